@@ -19,7 +19,7 @@ func (s *Stream) Compact(ctx context.Context) ([]stream.CompactReport, error) {
 }
 
 // fixedRange is a special value of Span.Horizon. It marks a reverse scan, or a scan with To, of a compacted stream.
-// Such scans do not check whether compaction has removed tombstones that they needed.
+// Such scans do not check whether they have missed a deletion because compaction removed its tombstone.
 const fixedRange = stream.Seq(math.MaxUint64)
 
 // inBase reports whether the scan is still in the compacted prefix in which it began. That prefix ends at s.Horizon.
@@ -46,8 +46,8 @@ func (s *scanner) followCompaction(span *Span, snap *stream.Snapshot) error {
 	if span.Next.Seq >= span.End {
 		return nil
 	}
-	// Compaction may have dropped a record before End in favor of a newer record after End. Extend the span, so that
-	// the scan still sees that record's key.
+	// Compaction may have dropped a record before span.End because a later record, after span.End, has the same key.
+	// Extend the span, so that the scan still sees that key.
 	span.End = max(span.End, min(compacted.To, snap.End()))
 	// Tombstones below span.Horizon do not matter, because the scan reads each key's final state in that range.
 	return snap.CheckTombstones(max(span.Next.Seq, span.Horizon))
@@ -91,7 +91,7 @@ func baseWindow(snap *stream.Snapshot, from, to stream.Seq, reverse bool) (_, _ 
 	case to > r.To:
 		return r.To, to, true
 	}
-	return max(from, to-min(to, blockRecords)), to, true // limit the range, as listing it takes memory
+	return max(from, to-min(to, blockRecords)), to, true // cap the size: listing records takes memory
 }
 
 // scanBase sends the matching records in [from, to), a block at a time. The range must lie in the compacted prefix.

@@ -12,7 +12,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// differences returns a warning for each setting that c specifies and that differs in the existing stream's Config.
+// differences compares the settings that c specifies with an existing stream's, and returns a warning per mismatch.
 func (c Config) differences(has Config) (warnings []string) {
 	differs := func(name string, stated bool, want, got any, remedy string) {
 		if stated && want != got {
@@ -84,8 +84,8 @@ func (s *Stream) warnOfAgeLimit(c Config) {
 	}
 }
 
-// endOf1970 returns the timestamp of the end of 1970, in the stream's unit. Appending an earlier ts causes a warning,
-// as its unit is probably wrong. Inside a server, which cannot warn the client program, it returns 0 to turn this off.
+// endOf1970 returns the timestamp of the end of 1970, in the stream's unit. An appended ts below it probably has the
+// wrong unit, and can cause a warning. A server cannot warn its clients, so there the result is 0: no check.
 func (s *Stream) endOf1970() uint64 {
 	if _, ofProgram := s.store.backend.(interface{ HasOnNote() bool }); !ofProgram {
 		return 0

@@ -53,8 +53,8 @@ func (s *Stream) Locate(ctx context.Context, start Start) (seq stream.Seq, err e
 	return seq, err
 }
 
-// locate implements Locate. It also returns the end of the compacted range (the horizon), which a new reader needs in
-// order to start inside that range.
+// locate implements Locate. It also returns the horizon, which is the end of the compacted range. A new reader needs
+// the horizon in order to start inside that range.
 func (s *Stream) locate(ctx context.Context, start Start) (seq, horizon stream.Seq, err error) {
 	if _, err := s.Log(ctx, "a sequence number"); err != nil {
 		return 0, 0, err
@@ -108,8 +108,8 @@ type ConsumeOptions struct {
 	// Restart begins at Start even if the consumer has a stored position. The restart happens once, when the Consume
 	// loop first locks the consumer's name. Another loop may have read past Start by then.
 	//
-	// With FromCursor, the program keeps the position itself. Each iteration then continues from the previous one, even
-	// if the consumer was reset or another loop has held the name in between.
+	// With FromCursor, the program keeps the position itself. Each iteration then continues where the previous
+	// iteration ended, even if the consumer was reset or another loop has held the name in between.
 	Restart bool
 	// Spin waits for records in a busy loop, as ScanRequest.Spin does.
 	Spin bool
@@ -178,7 +178,7 @@ func (c *consumption) loop(ctx context.Context) error {
 		switch {
 		case c.rewinding:
 			c.unlock()
-		case errors.Is(err, stream.ErrRewound): // only the commit has noticed lost records so far; retry after a pause
+		case errors.Is(err, stream.ErrRewound): // a commit found lost records that scans cannot see yet; retry soon
 			if err := follow.Sleep(ctx, standbyPollMax); err != nil {
 				return err
 			}
@@ -196,8 +196,8 @@ func mayFollowRestore(err error) bool {
 	return slices.ContainsFunc(signs, func(sign error) bool { return errors.Is(err, sign) })
 }
 
-// load locks the consumer's name and reads its position in each partition, creating any missing position. Partition 0
-// comes last, so a position in partition 0 proves that the consumer was fully created.
+// load locks the consumer's name and reads its position in each partition, creating any missing position. It handles
+// partition 0 last, so a position in partition 0 proves that the consumer was fully created.
 func (c *consumption) load(ctx context.Context) error {
 	parts, err := c.lock(ctx)
 	if err != nil {
@@ -233,7 +233,7 @@ func (c *consumption) starts(ctx context.Context, parts []*Stream) ([]Start, err
 	}
 	start := c.options.Start
 	if exists && !c.options.Restart {
-		start = FromSeq(0) // for newly added partitions: starting at 0 reports any dropped records as a gap
+		start = FromSeq(0) // a new partition starts at 0, so that its dropped records are reported as a gap
 	}
 	if c.rewinding {
 		start = FromCursor(c.handled)

@@ -10,8 +10,8 @@ import (
 // their tombstones before the consumer read them. A nil guard, for a stream that is not compacted, does nothing.
 //
 // The committed position does not tell which tombstones matter. For example, a consumer at position 0 may be new and
-// need none, or may have received records and crashed before its commit. So before delivering records, the guard stores
-// the sequence number from which the consumer needs tombstones, in stream.Position.Horizon.
+// need none, or may have received records and crashed before its commit. Before delivering records, the guard therefore
+// stores a horizon in stream.Position.Horizon: the sequence number from which the consumer needs tombstones.
 type tombstoneGuard struct {
 	part     *Stream
 	consumer Consumer
@@ -20,7 +20,7 @@ type tombstoneGuard struct {
 }
 
 func newTombstoneGuard(ctx context.Context, part *Stream, c Consumer, horizon stream.Seq) (*tombstoneGuard, error) {
-	// Find out whether the stream is compacted by scanning an empty range. Describe is slower, as it lists the bucket.
+	// Scan an empty range to learn whether the stream is compacted. Describe is slower, because it lists the bucket.
 	span, err := part.firstSpan(ctx, ScanRequest{To: new(stream.Seq)})
 	if err != nil || span.Horizon != fixedRange {
 		return nil, err
@@ -55,8 +55,8 @@ func (g *tombstoneGuard) beforeStep(ctx context.Context, committed stream.Positi
 	if g == nil || span.Next.Seq <= committed.Seq {
 		return nil
 	}
-	// Check that compaction has kept the tombstones that this consumer needs, by starting a trial scan at the first of
-	// them. The consumer's own scan may not check this: a scan from the start of the stream assumes a new reader.
+	// Start a trial scan at the first tombstone that this consumer needs, to check that compaction has kept them all.
+	// The consumer's own scan may skip this check, as a scan from the start of the stream assumes a new reader.
 	needed := max(committed.Seq, g.horizon)
 	if g.horizon != 0 && needed < span.Horizon {
 		if _, err := g.part.firstSpan(ctx, ScanRequest{From: &needed, Follow: true}); err != nil {
@@ -67,7 +67,7 @@ func (g *tombstoneGuard) beforeStep(ctx context.Context, committed stream.Positi
 	horizon := max(span.Horizon, g.first+1)
 	switch {
 	case g.horizon == 0 && horizon > committed.Seq:
-	case g.horizon > max(horizon, committed.Seq): // lower a horizon taken from a node that had compacted further
+	case g.horizon > max(horizon, committed.Seq): // lower g.horizon: it came from a node that had compacted further
 	default:
 		return nil
 	}

@@ -58,8 +58,8 @@ func (c *consumption) tryLock(ctx context.Context) ([]*Stream, error) {
 	return parts, nil
 }
 
-// lockRefusals are the errors that mean that no consumer can take the lock here, as on a read-only server. Reads may
-// still work.
+// lockRefusals lists the errors with which a location, such as a read-only server, refuses the lock to every consumer.
+// Reads may still work there.
 var lockRefusals = []error{wire.ErrReadOnly, wire.ErrNotLeader, wire.ErrOverloaded, fs.ErrPermission}
 
 // lockPartition takes or confirms the lock on the consumer's name in partition i. If locking is impossible here (see
@@ -88,9 +88,9 @@ func (c *consumption) unlock() {
 	}
 }
 
-// holding calls f, which needs the consumer lock. If the lock was lost, as in a failover, holding takes it again and
-// retries f. reached is how far the caller has handled records. If the stream has lost those records, or someone else
-// has moved the consumer past them or backward, holding returns stream.ErrConsumerMoved instead of retrying.
+// holding calls f, which needs the consumer lock. If the lock was lost, as in a failover, it locks again and retries f.
+// The argument reached is the cursor after the last handled record. If the stream has lost handled records, or someone
+// else has moved the consumer past them or backward, it returns stream.ErrConsumerMoved instead of retrying.
 func (c *consumption) holding(ctx context.Context, reached Cursor, f func() error) error {
 	for {
 		err := f()

@@ -110,8 +110,8 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 }
 
 // declareStrings marks the given fields as dictionary fields. It skips a field that already has records, so that a
-// wrong tag cannot turn stored numbers into dictionary codes. Errors are ignored, because a reader may be unable to
-// write, and appending a field's first string marks the field anyway.
+// wrong tag cannot turn stored numbers into dictionary codes. Errors are ignored, because a read-only program may be
+// unable to mark fields, and appending a field's first string marks that field anyway.
 func (s *Stream) declareStrings(ctx context.Context, fields []string) {
 	if len(fields) == 0 {
 		return
@@ -150,8 +150,8 @@ func (s *Stream) endsBy(ctx context.Context, seq stream.Seq) bool {
 }
 
 // BindByName is like Ensure, but takes a stream that is already open. Use it to avoid creating the stream, or to pass
-// OpenOptions. It selects the newest schema version that matches T, unless the caller has chosen a version for s. Every
-// appended value must have its ts field set.
+// OpenOptions. It uses s's schema version if that version matches T. Otherwise it uses the newest version that matches,
+// unless the caller has chosen a version for s. Every appended value must have its ts field set.
 func BindByName[T any](s *Stream) (Typed[T], error) {
 	fields, err := structs.OfRecord(reflect.TypeFor[T]())
 	if err != nil {
@@ -170,9 +170,8 @@ func BindPartial[T any](s *Stream) (Typed[T], error) {
 	return bindByName[T](s, fields.Partial(), shapeOf[T]() != nil, false)
 }
 
-// bindByName returns a Typed for the first schema version that matches the struct: s's own version, or else the newest
-// that fits. If trusted is set, tags may omit scales, which then come from the schema. If stamped is set, the stream
-// assigns ts itself.
+// bindByName returns a Typed for the schema version that BindByName describes. If the argument trusted is true, tags
+// may omit scales, which then come from the schema. If the argument stamped is true, the stream assigns ts itself.
 func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool) (Typed[T], error) {
 	versions := []*schema.Schema{s.Schema()}
 	for n := s.Versions().Len(); !s.chosen && n > 0; n-- {
@@ -275,8 +274,8 @@ func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c 
 }
 
 // checkConfig compares c with the stream's settings. A different Key or AppendTime is an error, because programs rely
-// on them and Alter cannot change them. Other differences are warnings. stamped reports whether the stream is known to
-// set ts itself.
+// on them and Alter cannot change them. Other differences are warnings. The first result reports whether the stream is
+// known to set ts itself.
 func (s *Stream) checkConfig(ctx context.Context, c Config) (stamped bool, _ error) {
 	h := s.Versions()
 	if key := s.driver.Layout().Key; c.Key != "" && h.Original(key) != h.Original(c.Key) {

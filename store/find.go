@@ -21,8 +21,9 @@ func (r ScanRequest) withParams() (_ ScanRequest, err error) {
 	return r, err
 }
 
-// Find returns the records in which a field has one of the IDs, as stored and in the order of Scan. It sees every
-// record acknowledged before the call, whatever the handle's MaxStaleness. Pass an integer ID as decimal text.
+// Find returns the records in which the given field has one of the given IDs, in the order of Scan. It does not apply
+// busts or corrections. It sees every record that was acknowledged before the call, whatever the handle's MaxStaleness.
+// Pass an integer ID as decimal text.
 //
 // An ID that is empty or does not fit the field is an error. If records in the middle of the stream have been dropped,
 // Find returns the matches among the remaining records, and a *stream.DroppedError.
@@ -52,7 +53,7 @@ func (s *Stream) findRequest(field string, ids []string) (r ScanRequest, _ error
 	}
 	r = ScanRequest{Where: field + " in ?", Params: []any{ids}, OnEvent: s.noteOnly(report.NoteUnknownString)}
 	if _, remote := s.Source().(Executor); !remote {
-		// Skip the search for busts, which would only give a warning. Set this only locally: old servers refuse it.
+		// Skip the search for busts, which can only cause a warning. Old servers refuse this, so do it only locally.
 		r.Amendments = AmendmentsIgnore
 	}
 	return r, nil

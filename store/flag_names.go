@@ -12,9 +12,9 @@ import (
 	"example.com/ledger/report"
 )
 
-// Errors and warnings name a setting by its ledgerctl flag. They also travel on the wire in that form, which clients of
-// every release expect. A Go program sets a struct field instead, so a Store replaces flag names with Go names just
-// before it returns a message.
+// Errors and warnings name a setting by its ledgerctl flag. Servers send messages in that form too, because clients of
+// every release expect it. A Go program sets struct fields instead of flags, so a Store replaces flag names with Go
+// names just before it returns a message.
 
 // KeepFlags makes the errors and warnings of s name ledgerctl flags instead of Go fields. It also stops Scan and Query
 // from setting AllowUnknown automatically. ledgerctl and servers call KeepFlags before any concurrent use of s.
@@ -67,7 +67,7 @@ func (s *Store) reword(message string, names goNames) string {
 	return wording.Rename(message, names)
 }
 
-// reworded returns err with the flag names in its message replaced by Go names. The result wraps err, which may be nil.
+// reworded returns err, wrapped if necessary so that its message has Go names instead of flag names. err may be nil.
 func (s *Store) reworded(err error, names goNames) error {
 	if err == nil {
 		return nil
@@ -79,7 +79,7 @@ func (s *Store) reworded(err error, names goNames) error {
 	return err
 }
 
-// rewordedSteps applies reworded to each error of a scan.
+// rewordedSteps passes each error of a scan through Store.reworded.
 func (s *Store) rewordedSteps(steps iter.Seq2[Records, error]) iter.Seq2[Records, error] {
 	if s.keepsFlags {
 		return steps

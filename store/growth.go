@@ -12,8 +12,8 @@ import (
 // A warner is a Backend that can pass a warning to its user or operator.
 type warner interface{ Warn(text string) }
 
-// isMilestone reports whether code is 10,000 (dictfile.GrowthFirst), 20,000, 40,000 and so on. Codes are sequential, so
-// these codes tell a writer that the dictionary has doubled, and that it is time to check for excessive growth.
+// isMilestone reports whether code is 10,000 (dictfile.GrowthFirst), 20,000, 40,000 and so on. Dictionary codes are
+// sequential, so each milestone means that the dictionary has doubled. The writer then checks for excessive growth.
 func isMilestone(code uint64) bool {
 	return code%dictfile.GrowthFirst == 0 && bits.OnesCount64(code/dictfile.GrowthFirst) == 1
 }

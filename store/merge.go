@@ -40,7 +40,7 @@ func (s *scanner) merge(ctx context.Context, v *report.View) error {
 	return m.flush()
 }
 
-// errPageFull interrupts a merge that has read enough from its current snapshots. The scan continues with new ones.
+// errPageFull interrupts a merge that has read enough from its current snapshots. The scan then takes new snapshots.
 var errPageFull = errors.New("page full")
 
 func (m *merger) run(ctx context.Context, v *report.View) error {
@@ -70,7 +70,7 @@ func (m *merger) run(ctx context.Context, v *report.View) error {
 	return m.flush()
 }
 
-// enqueue reads more records into h if it is empty, and inserts h into m.heads in merge order unless none are left.
+// enqueue refills h if it is empty. Unless h's partition is exhausted, it then inserts h into m.heads in merge order.
 func (m *merger) enqueue(h *head) error {
 	for len(h.rows) == 0 {
 		p, err, ok := h.next()

@@ -12,8 +12,8 @@ import (
 )
 
 // Fill replaces each ? in a condition with a parameter, as query.Fill does. Scans call it for ScanRequest.Params. A
-// parameter that is compared with one field is converted as an append would convert it for that field. So a parameter
-// may also be an enum, a time.Duration or the bytes of an ID.
+// parameter that is compared with one field is converted as an append would convert it for that field. This conversion
+// lets a parameter also be an enum, a time.Duration or the bytes of an ID.
 //
 // The exception is an integer compared with a decimal field: 101 means 101.00, not 1.01, and the store warns of that
 // once. Pass a scaled integer, such as cents, as a query.Scaled, unless its type has a MarshalText that gives 1.01.

@@ -29,8 +29,8 @@ type ProducerOptions struct {
 	// on, even after a restart or failover of the server.
 	Takeover bool
 	// New declares that no producer with this name has ever stored a batch. A stream that has forgotten old producers
-	// cannot tell a new name from theirs, and may refuse it with stream.ErrProducerUnknown unless New is set. Setting
-	// New for a name that was used before can store batches twice.
+	// cannot tell a new name from a forgotten one, and may refuse the name with stream.ErrProducerUnknown unless New is
+	// set. Setting New for a name that was used before can store batches twice.
 	New bool
 	// Unique names an ID or integer field whose values must not repeat, such as "client_order_id". With two fields, as
 	// in "account,client_order_id", each ID must be unique within its account. An empty or zero ID is not checked.
@@ -41,8 +41,8 @@ type ProducerOptions struct {
 	Unique string
 	// Window limits how far back the Unique check looks: with one hour, a value may repeat once its earlier record's ts
 	// is an hour older than the new record's. Values inside the longest Window of any producer are saved when retention
-	// drops their records. With 0, all retained records are checked, at one lookup per batch, and dropped records cause
-	// a warning.
+	// drops their records. With a Window of 0, all retained records are checked, at the cost of one lookup per batch,
+	// and dropped records cause a warning.
 	Window time.Duration
 	// AllowGaps accepts a batch, at the risk of duplicates, even if earlier Unique values inside Window were lost. By
 	// default such a batch fails with ErrKeysGone. AllowGaps also silences warnings about dropped records.
@@ -163,7 +163,7 @@ func (p *Producer[T]) Append(ctx context.Context, values []T) ([]Appended, error
 // first batch that failed. If ctx ends first, the error also wraps ErrFateUnknown, and the producer continues.
 //
 // Flush also returns the ErrDuplicate and ErrKeysGone errors of these batches, except errors that an earlier Wait or
-// Flush has returned. So goroutines that share a producer must call Wait to confirm their own batches.
+// Flush has returned. Goroutines that share a producer must therefore call Wait to confirm their own batches.
 func (p *Producer[T]) Flush(ctx context.Context) error { return p.sender.flush(ctx) }
 
 // Close flushes the producer, waiting at most 10 seconds for a server, and then releases the name. A nil error means
@@ -175,7 +175,7 @@ func (p *Producer[T]) Close() error { return p.sender.close() }
 type Pending struct {
 	sender  *sender
 	index   uint64  // how many batches the producer queued before this one
-	receipt Receipt // nil for an empty batch; for a partition set, its type is routed
+	receipt Receipt // nil for an empty batch; for a partition set, a value of the type routed
 	refused bool    // the batch is known to have failed the Unique check; guarded by the sender's mu
 
 	done chan struct{} // nil until Done is called; guarded by the sender's mu

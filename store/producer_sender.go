@@ -40,8 +40,8 @@ type sender struct {
 	spare  []Pending   // preallocated, to save allocations; guarded by turn
 	keys   *uniqueKeys // guarded by turn; nil without ProducerOptions.Unique
 
-	// room is how many more batches can be queued before Send must check the limit on unacknowledged batches again.
-	// stopped is set once no batch may be queued. Together the two fields let Send avoid locking mu.
+	// These two fields let Send avoid locking mu. The first counts the batches that can be queued before Send must
+	// check the limit on unacknowledged batches again. The second is set once no batch may be queued.
 	room    uint64 // guarded by turn
 	stopped atomic.Bool
 
@@ -96,7 +96,7 @@ func (s *Stream) openSender(ctx context.Context, name string, o ProducerOptions)
 	p.close = sync.OnceValue(p.shut)
 	s.store.senders.Store(p, nil)
 	err = p.openPipelines(ctx)
-	if err == nil && keys != nil { // load keys after opening, when no earlier producer can add more
+	if err == nil && keys != nil { // load keys only now, when no earlier producer of this name can add more
 		err = keys.open(ctx, p.pipelines[0])
 	}
 	if err == nil && keys != nil {
@@ -142,7 +142,7 @@ func (p *sender) named(err error) error {
 	return fmt.Errorf("producer %q of %s: %w", p.name, p.s.Name(), err)
 }
 
-// releaseKeys frees an idle producer's Unique keys if they are many and all have expired. It reports whether p is open.
+// releaseKeys frees an idle producer's Unique keys if there are many and all have expired. It returns !p.closed.
 func (p *sender) releaseKeys() bool {
 	if p.turn.taken.CompareAndSwap(false, true) {
 		p.keys.table.Release(p.keys.key.Now())
@@ -260,7 +260,7 @@ func (p *sender) send(ctx context.Context, rows []byte, g *codeguard.Guard) (*Pe
 	case count == 0:
 	case p.s.Partitions() > 0:
 		pending.receipt, err = p.sendRouted(g.Attach(ctx), rows)
-	case count > 1 && count > p.s.BatchMax(): // one record always fits, so spare it the lock that BatchMax takes
+	case count > 1 && count > p.s.BatchMax(): // one record always fits, so avoid the lock that BatchMax takes
 		err = fmt.Errorf("%w: %d records, and the limit is %d", stream.ErrBatchTooLarge, count, p.s.BatchMax())
 	case g != nil && p.remote != nil:
 		pending.receipt, err = p.remote.SendGuarded(ctx, rows, g)
@@ -353,8 +353,8 @@ func (p *sender) settle(ctx context.Context, n uint64) error {
 	return nil
 }
 
-// drain waits for the outcomes of all queued batches, for the Unique check of a new batch. Its error is reported for
-// that new batch, which has not been sent, so the error is never ErrFateUnknown. The caller holds p.turn.
+// drain waits for the outcomes of all queued batches, so that a new batch can be checked for duplicates. Any error is
+// reported for the new batch, which has not been sent, so it is never ErrFateUnknown. The caller holds p.turn.
 func (p *sender) drain(ctx context.Context) error {
 	_ = p.settle(ctx, p.taken.Load()) // p.refusal below reports a cancelled ctx
 	p.mu.Lock()

@@ -41,10 +41,11 @@ type DuplicateError struct {
 }
 
 // Records returns, in ascending order, the indexes of all records of the batch that are known to repeat a key. If a key
-// repeats only within the batch, its first record is not listed. So append the batch again without the listed records.
+// repeats only within the batch, its first record is not listed. To retry, append the batch without the listed records.
 //
-// The second append can be refused too, as the list may be incomplete: another writer may store a key meanwhile, keys
-// of dropped records are checked only if the others pass, and a server shortens the list (an older server to 1 record).
+// The retry can be refused too, because the list may be incomplete. Another writer may store a key meanwhile. The keys
+// of dropped records are checked only if no other duplicate is found. A server also shortens the list; an older server
+// lists only one record.
 func (e *DuplicateError) Records() []int {
 	records := []int{e.Record}
 	if e.later != nil {
@@ -68,8 +69,8 @@ func (e *DuplicateError) Unwrap() error { return ErrDuplicate }
 
 // A guardedPipeline is a Pipeline that can make the stream's writer refuse keys that other producers have appended.
 type guardedPipeline interface {
-	// Guard makes the stream's writer refuse a batch that repeats a key of any record from sequence number known on.
-	// The producer checks earlier records itself. Guard calls warn if the server is too old for this check.
+	// Guard makes the stream's writer refuse a batch that repeats the key of any record with seq >= known. The producer
+	// checks earlier records itself. Guard calls the callback if the server is too old for this check.
 	Guard(ctx context.Context, r unique.Rule, known stream.Seq, warn func()) error
 }
 
@@ -88,7 +89,7 @@ type uniqueKeys struct {
 	parts     []*Stream // the partitions that may hold the producer's keys; the producer's own is last
 	stamps    bool      // ProducerOptions.Window is set, and the stream assigns ts itself
 	compacted bool
-	missing   uint64 // how many dropped or lost records the last Find could not search
+	missing   uint64 // how many dropped or lost records the last call of Find could not search
 	tiered    bool   // ProducerOptions.Window is set, and the stream has a bucket
 	unsaved   int64  // latest ts of records dropped without saving their keys; unique.Never after the warning
 
@@ -171,7 +172,7 @@ func (u *uniqueKeys) open(ctx context.Context, pipeline Pipeline) error {
 	if u.rule.Window == 0 || u.rule.AllowGaps {
 		return u.warnOfGaps(ctx)
 	}
-	gone, err := u.GoneUntil(ctx, expired) // after the load, so that records dropped meanwhile count too
+	gone, err := u.GoneUntil(ctx, expired) // after loading, to include records dropped meanwhile
 	u.table.Miss(gone)
 	u.warnOfUnsaved(expired)
 	return err
@@ -274,8 +275,8 @@ func (u *uniqueKeys) load(ctx context.Context, s *Stream, expired int64) error {
 	if err != nil || room > 0 {
 		return err
 	}
-	// The table is full, so some records inside the Window were not loaded. Tell the table how recent they may be, so
-	// that a key that it lacks is looked up in the stream until those records have left the Window.
+	// The table is full, so some records inside the Window were not loaded. Tell the table how recent they may be.
+	// Until they have left the Window, any key that is not in the table is then looked up in the stream.
 	later, err := unique.Any(s.Scan(ctx, unread))
 	if u.table.Skip(*unread.Since - 1); later {
 		u.table.Skip(math.MaxInt64)

@@ -20,9 +20,9 @@ import (
 // their paths; the others read back as zero, and T's own tags are ignored. List each unwanted field with the tag "-",
 // because Ensure warns of a field that is not listed.
 //
-// Call it before the type is used with any store. A later call with the same tags and converted fields has no effect.
-// It is safe for concurrent use. The error is schema.ErrSchema for any other later call, an invalid tag, an unknown
-// path, or a path through a pointer.
+// Call Register before the type is used with any store. A later call with the same tags and converted fields has no
+// effect. Register is safe for concurrent use. The error is schema.ErrSchema for any other later call, an invalid tag,
+// an unknown path, or a path through a pointer.
 func Register[T any](tags map[string]string, converters ...Converter) error {
 	var inner []structs.Converter
 	for _, c := range converters {
@@ -34,12 +34,12 @@ func Register[T any](tags map[string]string, converters ...Converter) error {
 // A Converter converts one field of a registered struct to and from text. Create it with [Convert].
 type Converter struct{ inner structs.Converter }
 
-// Convert returns a Converter for a field whose type F has no usable text methods. field is the field's path in the
-// tags of [Register], which say how the text is stored: as a decimal, an ID or a dictionary string. For ts, or a name
-// that ends in _ts, the text is an RFC 3339 time, or a number if the tag has a unit.
+// Convert returns a Converter for a field whose type F has no usable text methods. The first argument is the field's
+// path, as in [Register]. The field's tag says how the text is stored: as a decimal, an ID or a dictionary string. For
+// ts, or a name that ends in _ts, the text is an RFC 3339 time, or a number if the tag has a unit.
 //
-// parse receives the text that format returned, except that a decimal has all decimals of its scale and a time is in
-// UTC. The empty text reads back as the zero value. Both functions must be safe for concurrent use.
+// The parse function receives the text that the format function returned, except that a decimal is padded to its scale
+// and a time is in UTC. Empty text reads back as the zero value. Both functions must be safe for concurrent use.
 func Convert[F any](field string, format func(F) string, parse func(string) (F, error)) Converter {
 	return Converter{structs.NewConverter(field, format, parse)}
 }

@@ -55,8 +55,8 @@ func (internalAPI) ParseNumber(text string, f schema.Field) (int64, error) {
 	return structs.ParseField(text, f)
 }
 
-// Send is like Producer.Send, but also takes g, which detects stale dictionary codes in rows. window is the limit on
-// unacknowledged batches, and is a power of two.
+// Send is like Producer.Send, but also takes g, which detects stale dictionary codes in rows. It also returns the limit
+// on unacknowledged batches, which is a power of two.
 func (internalAPI) Send(ctx context.Context, p *Producer[byte], rows []byte,
 	g *codeguard.Guard) (_ *Pending, window int, _ error) {
 	if err := p.sender.takeTurn(ctx); err != nil {

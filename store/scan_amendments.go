@@ -46,8 +46,8 @@ type budgetedSource interface {
 	QueryMemory() (shared *query.Budget, each int64)
 }
 
-// resolveWithinBudget calls resolve under the source's memory limit. If other requests hold the memory that is needed
-// to apply busts and corrections, it waits and retries, as a query does.
+// resolveWithinBudget calls scanner.resolve under the source's memory limit. If other requests hold the memory that is
+// needed to apply busts and corrections, it waits and retries, as a query does.
 func (s *scanner) resolveWithinBudget(ctx context.Context) error {
 	source, limited := s.source.(budgetedSource)
 	if !limited || !s.request.applies() {

@@ -177,7 +177,7 @@ func canBeAmended(snap *stream.Snapshot) bool {
 	return hasFlags && (query.ApplyAmendments.Applies(s) || query.HoldsExecutions(snap.Versions(), s))
 }
 
-// expiredSince reports whether a scan that starts at the time since may miss a deletion, because compaction may have
+// expiredSince reports whether a scan that starts at the given ts may miss a deletion, because compaction may have
 // removed a tombstone with that ts or a later one.
 func expiredSince(ctx context.Context, snap *stream.Snapshot, since int64) bool {
 	base, err := snap.Base()
@@ -193,7 +193,7 @@ func expiredSince(ctx context.Context, snap *stream.Snapshot, since int64) bool 
 
 // noteFollowed warns once when a scan with Follow first delivers a bust or correction.
 func (s *scanner) noteFollowed(r Records) {
-	_ = disk.Guard(func() error { // the caller meets the same error when it reads the records
+	_ = disk.Guard(func() error { // ignore an error: the caller gets it again when it reads the records
 		field, _ := r.Segment.Schema().Index("flags")
 		flags, err := r.Segment.Values(field)
 		if err != nil {

@@ -52,7 +52,7 @@ type scanner struct {
 
 	examined, total int64
 	workers         int // how many goroutines may read in parallel now
-	wanted          int // records per iteration that a server asked for, or 0: see WithFormatter
+	wanted          int // how many records per iteration a server has asked for, or 0: see WithFormatter
 
 	amended      []*query.Filter   // for each partition, the filter that applies busts and corrections, if asked
 	pinned       []stream.Position // for each partition, where the search for busts and corrections ended
@@ -235,7 +235,7 @@ func (s *scanner) update(_ context.Context, v *report.View) error {
 		if ok {
 			now = snap.Position(rewound.To)
 		} else if now.Seq > snap.End() {
-			// The cursor is beyond the stream's end. Keep its writer ID, so that a later check can detect lost records.
+			// The cursor is beyond the stream's end. Keep its Session, so that a later check can detect lost records.
 			now.Session = span.Next.Session
 		}
 		switch {

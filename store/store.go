@@ -70,15 +70,15 @@ type OpenOptions struct {
 	// Schema, if not nil, is the version of the stream's schema that the handle uses for its lifetime. If there is no
 	// such version, Open fails with stream.ErrSchemaMismatch. If nil, the handle uses the newest version as of Open.
 	Schema *schema.Schema
-	// Write makes Open fail if the stream cannot be appended to. In a directory it takes the
-	// writer's lock and runs recovery, which otherwise happens at the first Append or Intern.
+	// Write makes Open fail if the stream cannot be appended to. In a directory, Open then takes the writer's lock and
+	// runs recovery. Without Write, both happen at the first Append or Intern.
 	Write bool
 	// MaxStaleness, if not nil, limits how stale a read from a cluster's follower may be. With 0, a read sees every
 	// record acknowledged before the read began, as is always true outside clusters. The limit also holds throughout a
 	// scan or query with Follow: see client.Stream.Tail.
 	MaxStaleness *time.Duration
-	// KeyFunc chooses each appended record's partition, for a set that was created with a key function. It receives
-	// records in the version OpenOptions.Schema, so set that option too if the stream has several schema versions.
+	// KeyFunc chooses each appended record's partition, for a set that was created with a key function. The records
+	// have the schema version that OpenOptions.Schema selects, so set that option too if there are several versions.
 	KeyFunc partition.KeyFunc
 }
 

@@ -30,7 +30,7 @@ type Stream struct {
 	plain   bool // the stream is not a set, and can never become one
 	owner   bool // Close closes the driver; false for a result of Partition
 	closed  *atomic.Bool
-	warned  *atomic.Bool // the warning about an unnumbered batch has been given
+	warned  *atomic.Bool // the warning about a producer's batch with the number 0 has been given
 	noted   *sync.Map    // the warnings already given, so that each appears once
 	known   *knownVersions
 	assumed bool // the stream had several schema versions at Open, and the caller chose none

@@ -40,8 +40,8 @@ func (s *Struct) summarized(err error) error {
 		_, err = rest.columns()
 		err = errors.Join(fmt.Errorf("%w: %v has %d fields that need a tag", schema.ErrSchema, s.typ, untagged), err)
 	}
-	// Report too many fields. ts does not count toward the limit, so a struct without ts may have one field more: that
-	// field may still become ts.
+	// Report a struct that has too many fields. The limit does not count ts. If the struct has no ts yet, allow one
+	// extra field, because one of its fields may still be tagged as ts.
 	if n := len(recordFields(columns)); n > schema.MaxFields && (s.field("ts") != nil || n > schema.MaxFields+1) {
 		err = errors.Join(err, fmt.Errorf("%w: %v has %d fields, and a record holds at most %d besides its time",
 			schema.ErrSchema, s.typ, n, schema.MaxFields))
@@ -79,7 +79,8 @@ func (s *Struct) advice() string {
 	return b.String()
 }
 
-// suggestions returns a suggestion for each field. The tags aim to store whatever venues send, not to save space.
+// suggestions proposes a tag for each field. It chooses tags that can store any value that a trading venue may send,
+// even if other tags would take less space.
 func (s *Struct) suggestions() (all []suggestion) {
 	for i, f := range s.fields {
 		if f.copiesTime {
@@ -127,7 +128,7 @@ func newSuggestion(f field, earlier []suggestion) suggestion {
 	_, invalid := storedColumn(f)
 	_, inHead := head[f.Name]
 	isUnstated := f.tag == "" && (f.typ != timeType || f.unexported)
-	if inHead && (invalid != nil || isUnstated) { // every record has its own seq and ts, so rename a venue's
+	if inHead && (invalid != nil || isUnstated) { // seq and ts are reserved, so rename a venue's field of that name
 		f.Name = "own_" + f.Name
 	}
 	name := f.Name
@@ -245,8 +246,8 @@ func (x suggestion) bare() field {
 func timeName(name string) string { return strings.TrimSuffix(name, "_ts") + "_ts" }
 
 // suggestTS picks the field that supplies ts, the record's time. It prefers a time.Time to a number or text with a
-// time-like name. Among several, it prefers the update time, which sorts an order's updates, and then the creation
-// time. It considers only unexported fields if the argument unexported is true, and otherwise only exported fields.
+// time-like name. Among several candidates, it prefers the update time, which sorts an order's updates, and then the
+// creation time. The last argument selects the fields to consider: unexported if true, exported if false.
 func suggestTS(all []suggestion, unexported bool) {
 	var times, others []*suggestion
 	for i := range all {

@@ -26,7 +26,7 @@ func isTimeName(name string) bool {
 // vagueNames lists field names that hint at a role (what a field means to queries, such as price), but too weakly for
 // queries to rely on. If a struct has several of the names for one role, the earliest name in the list gets the role.
 var vagueNames = []struct {
-	role, beside string // suggest role only if some field has the role beside; "" means always
+	role, beside string // role is suggested only if beside is "", or if some field has beside as its role
 	names        []string
 }{
 	{roles.Symbol, "", []string{"trading_symbol", "tradingsymbol", "asset_pair", "coin", "market"}},
@@ -77,9 +77,9 @@ func suggestRoles(all []suggestion) {
 	}
 }
 
-// separateRivals suggests distinct roles for an order's several price (or quantity) fields, because queries refuse to
-// choose among them. For example, given LastPx and Price, LastPx keeps role (the price of a fill), and Price gets
-// ofOrder (the price of the order).
+// separateRivals suggests distinct roles if an order has several price (or quantity) fields, because queries refuse to
+// choose among them. The last two arguments are the roles for a fill's value and for the order's value. For example,
+// given the fields LastPx and Price, LastPx keeps roles.Price, and Price gets roles.OrderPrice.
 func separateRivals(all []suggestion, role, ofOrder string) {
 	var rivals []*suggestion
 	for i, x := range all {
@@ -170,7 +170,7 @@ func (x *suggestion) textOptions() string {
 	repeats := role == roles.Symbol || role == roles.Account || hasWord(x.Name, "asset", "market", "token", "user")
 	isID := hasWord(last, "id", "uuid", "oid", "tid") || slices.Contains([]string{roles.Order, roles.Client}, role)
 	switch {
-	case isLimited && texts.methods: // add round: a decimal type may hold a quotient with any number of decimals
+	case isLimited && texts.methods: // a decimal type may hold a quotient of any length, so it needs rounding
 		return fmt.Sprintf(",scale=%d,round,null=min", scale)
 	case isLimited:
 		return fmt.Sprintf(",scale=%d,null=min", scale)

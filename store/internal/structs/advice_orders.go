@@ -13,8 +13,8 @@ import (
 // quantity, and how much of it is filled or remaining.
 
 // isStatus reports whether the field may hold an order's status: it has the status role, or is named "state". That name
-// has no role by itself, because addresses have a state too. A struct named "state" does not count, because every
-// protobuf message has such an internal field.
+// alone implies no role, because postal addresses have a state too. A field named "state" does not count if it is a
+// struct, because every protobuf message has such an internal field.
 func (x suggestion) isStatus() bool {
 	isMachinery := x.bare().typ.Kind() == reflect.Struct && !x.bare().isText()
 	return x.usedRole() == roles.Status || (x.Name == "state" && !isMachinery)
@@ -34,7 +34,7 @@ func (s *Struct) omitsStatus() bool {
 	var hasID, omits bool
 	for i, f := range slices.Concat(s.fields, s.omitted) {
 		x := suggestion{field: f}
-		if x.usedRole() == "" && !x.isStatus() && !x.isOrderID() { // retry with Status in place of Order.Status
+		if x.usedRole() == "" && !x.isStatus() && !x.isOrderID() { // retry without the prefix: Status for Order.Status
 			x.Name = snakeCase(f.path[strings.LastIndexByte(f.path, '.')+1:])
 		}
 		hasID = hasID || x.isOrderID()
@@ -79,7 +79,7 @@ func (x suggestion) amountRole() string {
 }
 
 // suggestOrderRoles finds the fields for an order's total, filled and remaining quantities, and assigns their roles. It
-// assigns Filled only if the total has a field too. Otherwise the "filled" field may be the size of a single fill.
+// assigns roles.Filled only if a field holds the total. Without a total, a "filled" field may be one fill's size.
 func suggestOrderRoles(all []suggestion) {
 	isAmount := func(x suggestion) bool { return hasWord(x.Name, "amount") }
 	isWhole := func(x suggestion) bool {

@@ -38,7 +38,7 @@ func convertInteger(dst []byte, to schema.Kind, src []byte, from schema.Kind) er
 	return nil
 }
 
-// setInteger writes v to a Go integer or bool of type t and kind own. The last argument is v's kind in the record.
+// setInteger writes v to a Go integer or bool of type t. The first Kind describes t, and the second the stored value.
 func setInteger(t reflect.Type, own schema.Kind, value unsafe.Pointer, v int64, from schema.Kind) error {
 	noBool := v > 1 && t.Kind() == reflect.Bool
 	if !own.Fits(v, from) || noBool {
@@ -71,8 +71,8 @@ func unprintable(word uint64) uint64 {
 	return (word | (word - 0x20*ones) | (word + ones)) & (0x80 * ones)
 }
 
-// putPrintable is the fast path for an ID of 8 or more bytes of printable ASCII, which it stores in a zeroed field of
-// size bytes. It takes a quarter of the time of values.PutID. If it reports false, fall back to values.PutID.
+// putPrintable stores an ID in a zeroed field of the given size. It handles only printable ASCII of 8 or more bytes, in
+// a quarter of the time of values.PutID. If it reports false, fall back to values.PutID.
 func putPrintable(field unsafe.Pointer, size int, text string) bool {
 	if len(text) < wordSize || len(text) > size {
 		return false

@@ -74,8 +74,8 @@ func setPrintable(to Values, fields []byte, size int) bool {
 
 // printableOrZero reports whether every byte is printable ASCII or 0. len(words) must be a positive multiple of 8.
 func printableOrZero(words []byte) bool {
-	// unusual sets the top bit of each byte that is neither printable nor 0. Only such a byte can carry into its
-	// neighbor in the additions, so a valid word never gets a top bit.
+	// This function sets the top bit of each byte that is neither printable nor 0. In the additions, only such a byte
+	// can carry into its neighbor, so no top bit is ever set for a valid word.
 	unusual := func(word uint64) uint64 {
 		aboveZero, aboveControls := word+0x7f*ones, word+0x60*ones
 		return word | (word + ones) | (aboveZero ^ aboveControls)

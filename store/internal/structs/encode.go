@@ -252,15 +252,15 @@ func (c *column) putRounded(stored []byte, text string) error {
 	return c.putDecimal(stored, digits)
 }
 
-// These suffixes end an error that suggests a different tag. They say where the tag can be used, because Ensure would
-// reject it on the existing stream. ledgerctl migrate can change a scale, but cannot move a field to the dictionary.
+// These suffixes end an error that suggests a different tag. Ensure would reject that tag on the existing stream, so
+// they say where it can be used. ledgerctl migrate can change a scale, but cannot move a field to the dictionary.
 const (
 	inNewStream    = ", in a new stream"
 	afterMigration = inNewStream + " or after ledgerctl migrate"
 )
 
-// fittingScale returns advice to append to the error for a number that does not fit. The advice names the scale nearest
-// to the column's that can hold the number.
+// fittingScale returns advice to append to the error for a number that does not fit. Of the scales that can hold the
+// number, the advice names the one that is nearest to the column's scale.
 func (c *column) fittingScale(number string) string {
 	if c.holdsTime() || c.Scale == 0 {
 		return ""

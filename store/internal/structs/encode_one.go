@@ -66,7 +66,7 @@ func joinMoves(moves []move) (joined []move) {
 // code or a value is invalid; the caller must then use Encode.
 func (c *Codec) EncodeKnown(record, value unsafe.Pointer) bool {
 	p := &c.plan
-	for _, s := range p.strings { // strings first, so that their cache misses overlap with the other steps
+	for _, s := range p.strings { // strings first, so that their CPU cache misses overlap with the other steps
 		to, from := s.places(record, value)
 		slot, found, _, _ := probe(*s.column.strings.codes.slots.Load(), *(*string)(from))
 		if !found {

@@ -14,8 +14,8 @@ import (
 // A float is stored as the shortest decimal that parses back to the same float, which is the number that Go prints. A
 // "step" is one unit of the stored integer, such as 0.01 at scale 2.
 
-// exactSteps is the limit below which multiplying a float by the scale factor gives the exact stored integer. Below the
-// limit, the rounding errors of the float and of the product add up to less than 0.5.
+// exactSteps bounds the fast path. If a float times the scale factor is below this limit, rounding the product gives
+// the exact stored integer: the errors of the float and of the product add up to less than 0.5.
 const exactSteps = 1 << 51
 
 func isFloat(t reflect.Type) bool { return t.Kind() == reflect.Float32 || t.Kind() == reflect.Float64 }
@@ -104,10 +104,10 @@ func isResidue(f float64) bool {
 	return math.Abs(f) < tiny || (math.Abs(f) < 1e-6 && math.Float64bits(f)&lowBits == 0)
 }
 
-// checkRounded reports a rounding of f that loses too much. digits is the rounded text, and decimals is the number of
-// decimals before rounding. Rounding a price to 0 is an error, and changing it by more than priceTolerance causes a
-// warning. Another field may be a price under an unknown name, so rounding it to 0 causes a warning, unless f is only a
-// floating-point error.
+// checkRounded checks whether rounding f has lost too much. Its other arguments are the rounded number as text, and the
+// number of decimals before rounding. Rounding a price to 0 is an error, and changing it by more than priceTolerance
+// causes a warning. Another field may be a price under an unknown name, so rounding it to 0 causes a warning, unless f
+// is only a floating-point error.
 func (c *column) checkRounded(f float64, digits []byte, decimals int) error {
 	if c.unit != 0 {
 		c.warn(" has a time that is finer than the stream's unit, to which round changes it")

@@ -29,7 +29,7 @@ const (
 	timeText             // a time as text, in the form of RFC 3339
 )
 
-// stored works out how f is stored. It returns f with Kind set and any pointer or sql.Null removed, and the conversion.
+// stored works out how f is stored. It returns f, with Kind set and any pointer or sql.Null removed, and f's form.
 func (f field) stored() (field, form, error) {
 	f, form, err := f.unwrapped().storedValue()
 	if err == nil {
@@ -181,8 +181,8 @@ func recordFields(columns []column) (fields []schema.Field) {
 }
 
 // Check returns stream.ErrSchemaMismatch, listing every difference between the struct and a schema, except field order.
-// chosen means that the caller supplied the schema, so the tags may omit the time unit and the scales. The argument
-// name is the stream's path or URL, for the commands that the error suggests.
+// If the argument chosen is true, the caller supplied the schema, so the tags may omit the time unit and the scales.
+// The argument name is the stream's path or URL, for the commands that the error suggests.
 func (s *Struct) Check(name string, version *schema.Schema, chosen bool) error {
 	columns, err := s.columns()
 	if err != nil {

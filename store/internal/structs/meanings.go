@@ -51,9 +51,9 @@ func Lacking(h *schema.History, m *schema.Meanings) string {
 	return roles.Spell(h.WithMeanings(differing))
 }
 
-// meanings returns the field roles, value words (such as buy for 1) and nulls that the struct implies. tagged comes
-// from the tags. found holds the side codes inferred from how the side field's Go type prints its values. Either may be
-// empty. Check must have accepted version.
+// meanings returns the field roles, value words (such as buy for 1) and nulls that the struct implies. The first result
+// comes from the tags. The second holds the side codes that are inferred from how the side field's Go type prints its
+// values. Either may be empty. Struct.Check must have accepted the schema version.
 func (s *Struct) meanings(h *schema.History, version *schema.Schema) (tagged, found *schema.Meanings, err error) {
 	columns, _ := s.columns()
 	tagged, found = (&schema.Meanings{}).Clone(), (&schema.Meanings{}).Clone()
@@ -137,9 +137,9 @@ func (s *Struct) CheckMeanings(location string, h *schema.History, version *sche
 	return warnings, errors.Join(errs...)
 }
 
-// difference returns the entries of want that are missing or different in has, and whether any is different. A field's
-// value words (such as buy for 1) are returned together with its existing words, because ledgerctl alter replaces all
-// words of a field at once.
+// difference returns the wanted entries that the existing meanings (has) lack or contradict, and whether any is
+// contradicted. If a field's value words (such as buy for 1) differ, the result also includes the field's other
+// existing words, because ledgerctl alter replaces all words of a field at once.
 func difference(want, has *schema.Meanings) (differing *schema.Meanings, contradicts bool) {
 	want, has = want.Clone(), has.Clone()
 	differing = (&schema.Meanings{}).Clone()

@@ -13,7 +13,7 @@ import (
 )
 
 // A record has no null bitmap, so one stored value is reserved to mean "absent". For a number, the tag's null option
-// names it. For a time or a text, it is all zeros. Encoding refuses a real value that equals the reserved value.
+// gives that value. For a time or a text, it is all zeros. Encoding refuses a real value that equals the reserved one.
 
 // A wrapper describes how a Go field represents an absent value: as a nil pointer, or with a Valid flag.
 type wrapper struct {
@@ -201,7 +201,7 @@ func (c *Codec) decodeOptional(column *column, to, from Values) (int, error) {
 	return 0, nil
 }
 
-// decodeBesideNulls is like decode, for a stored field that may be null while its Go field has no way to say so.
+// decodeBesideNulls is like decode, for a stored field that may be null although its Go field cannot hold a null.
 //
 // A plain string gets "". Other types get zero if the null is stored as 0. Otherwise a float gets NaN, and a decimal
 // type causes an error.

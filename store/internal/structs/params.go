@@ -15,8 +15,8 @@ import (
 )
 
 // Param converts a Go value to a filter parameter for query.Fill, as an append would convert the value for the field f.
-// s describes the stream's Go struct, and may be nil. hasStrings reports whether f holds dictionary codes, and unit is
-// the stream's time unit.
+// The receiver describes the stream's Go struct, and may be nil. The callback hasStrings reports whether f holds
+// dictionary codes, and unit is the stream's time unit.
 func (s *Struct) Param(f schema.Field, unit schema.Unit, value any, hasStrings func() bool) any {
 	if value == nil {
 		return nil
@@ -115,7 +115,7 @@ func priceParam(f schema.Field, v reflect.Value, price encoding.TextMarshaler) a
 	count := storedParam(f, v)
 	text, err := price.MarshalText()
 	if string(text) == fmt.Sprint(count) {
-		return count // the type prints no decimals; a plain integer lets package store warn of a missing scale
+		return count // the type prints no decimals; return an integer, so that Stream.Fill warns about its scale
 	}
 	_, notNumber := strconv.ParseFloat(string(text), 64)
 	if err != nil || notNumber == nil {
@@ -133,7 +133,7 @@ func priceParam(f schema.Field, v reflect.Value, price encoding.TextMarshaler) a
 	return price
 }
 
-// namesNumber reports whether a filter can read the value's text without the dictionary, as it can 12 or "buy".
+// namesNumber reports whether a filter can parse the value's text, such as 12 or "buy", without the dictionary.
 func namesNumber(f schema.Field, value encoding.TextMarshaler) bool {
 	text, _ := value.MarshalText() // ignore the error: an enum may have no name for this number
 	_, isCode := shapes.ParseCode(f.Name, string(text))

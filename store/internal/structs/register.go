@@ -48,8 +48,8 @@ func (r *registration) equals(other *registration) bool {
 	return other != nil && maps.Equal(r.tags, other.tags) && maps.Equal(r.converted, other.converted)
 }
 
-// Register sets the tags of t's fields, keyed by path. Of then returns only the listed fields, sorted by path.
-// Repeating a call has no effect. The error is schema.ErrSchema.
+// Register sets the tags of t's fields, keyed by path. The function Of then returns only the listed fields, sorted by
+// path. Repeating a call has no effect. The error is schema.ErrSchema.
 func Register(t reflect.Type, tags map[string]string, converters []Converter) error {
 	old, err := lookup(t)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A struct for query results may use the same types and tags as a struct for records, so that a query such as latest
-// can fill the record's own struct.
+// A struct for query results may use the same types and tags as a struct for records, so that the result of a query
+// such as "latest" can be read into the record's own struct.
 
 // needsAdapter reports whether the field needs setAdapted, because results.set cannot handle its type or tag.
 func (f field) needsAdapter() bool {

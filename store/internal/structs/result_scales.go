@@ -9,7 +9,7 @@ import (
 	"example.com/ledger/schema"
 )
 
-// ResultWarnings warns about each integer field that Results filled from a decimal column, if its tag has no scale.
+// ResultWarnings warns about each integer field that gets its value from a decimal column but has no scale in its tag.
 // Such a field is easy to misread: 10.00 at scale 2 gives 10 in a query result, but 1000 in a decoded record.
 func (s *Struct) ResultWarnings(table *report.Table, version *schema.Schema, of report.Request) (warnings []string) {
 	r := results{request: of}

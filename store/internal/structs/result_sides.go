@@ -17,8 +17,8 @@ import (
 // UseOwnSides converts the side column of an order listing from Ledger's codes (0 buy, 1 sell) to the values that the
 // struct expects. Those values come from the field's tag or type, or else from the stream.
 //
-// A plain integer field is not converted, because programs may rely on Ledger's codes. warn is called if the stream
-// uses other codes. It is also called if a numeric field is converted although its tag has no buy= or sell= option.
+// A plain integer field is not converted, because programs may rely on Ledger's codes. Such a field causes a warning if
+// the stream uses other codes. So does converting a numeric field whose tag has no buy= or sell= option.
 func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stream, of report.Request,
 	warn func(string)) error {
 	listsStates, _ := strconv.ParseBool(of.Args["state"])

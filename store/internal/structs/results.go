@@ -102,8 +102,8 @@ func (r *results) callOf(column string) (function, source string) {
 	return strings.ToLower(match[1]), match[2]
 }
 
-// parsesText reports whether a cell of column c is read into type t with UnmarshalText. An integer type may be an enum,
-// whose UnmarshalText rejects digits. So an integer type also needs a text column, or the tag option scale or dict.
+// parsesText reports whether a cell of column c is read into type t with UnmarshalText. An integer type may be an enum
+// whose UnmarshalText rejects digits, so it qualifies only for a text column, or with the tag option scale or dict.
 func (f *field) parsesText(t reflect.Type, c report.Column) bool {
 	return unmarshals(t) && (integerKind(t) == 0 || f.scaled || f.dict || c.Kind == report.TextColumn)
 }
@@ -192,8 +192,8 @@ func (r *results) setNumber(f *field, v reflect.Value, c report.Column, cell str
 	return fmt.Errorf("%w: %v does not have the size of %v", stream.ErrSchemaMismatch, v.Type(), f.Kind)
 }
 
-// parseTime parses a time cell. It also accepts an integer, which is how an unset time and an aggregate of a field such
-// as venue_ts are printed.
+// parseTime parses a time cell. It also accepts an integer, because queries print integers for unset times, and for
+// aggregates of time fields such as venue_ts.
 func (r *results) parseTime(c report.Column, cell string) (time.Time, error) {
 	if c.Kind == report.TimeColumn && cell != "0" {
 		t, err := time.Parse(time.RFC3339Nano, cell)
@@ -204,8 +204,8 @@ func (r *results) parseTime(c report.Column, cell string) (time.Time, error) {
 }
 
 // stringOf returns the dictionary string that a result cell shows. A cell may instead show a bare code that has no
-// string: code 0 gives "", and other codes give an error. source names the stream field behind the cell. If the
-// argument other is true, that field belongs to the query's second stream.
+// string: code 0 gives "", and other codes give an error. The argument source names the stream field that the cell
+// comes from. If the argument other is true, that field belongs to the query's second stream.
 func (r *results) stringOf(ctx context.Context, f *field, source string, other bool, cell string) (string, error) {
 	m, isField := r.schema.Member(source)
 	if m.Kind.IsID() || !isField && !strings.Contains(source, ".") {

@@ -18,7 +18,7 @@ import (
 
 var dictionaries = dictionary.Internal(access.Key{})
 
-// A stringCache caches the dictionary entries of one field that a codec has used. It never evicts an entry: package
+// A stringCache caches, for one field, the dictionary entries that a codec has used. It never evicts an entry: package
 // store replaces the whole codec when codes may have changed. The empty string is code 0.
 type stringCache struct {
 	codes codeTable // reads are lock-free; writes hold mu
@@ -73,7 +73,7 @@ type stringList struct {
 	listed map[string]bool
 }
 
-// encodeString stores a string's code. If no code is cached, it adds the string to unknown instead.
+// encodeString stores a string's code. If no code is cached, it adds the string to *unknown instead.
 func (c *column) encodeString(stored []byte, text string, unknown *unknownStrings) error {
 	if code, found := c.strings.codes.find(text); found {
 		putInteger(stored, int64(code))
@@ -144,7 +144,7 @@ func (c *column) intern(ctx context.Context, s Stream, texts []string) error {
 	defer c.strings.mu.Unlock()
 	for i, text := range texts {
 		c.strings.codes.add(text, codes[i])
-		if _, changed := dictionary.Composed(text); !changed { // else the code decodes to a normalized form of text
+		if _, changed := dictionary.Composed(text); !changed { // if changed, the code decodes to a normalized text
 			c.strings.addText(codes[i], text)
 		}
 	}

@@ -1,8 +1,8 @@
 // Package structs converts between ordinary Go structs and records. Package store documents the tags.
 //
-// There are three steps. Of reads a type's fields and tags, once for each type. Struct.Check compares them with the
-// versions of a stream's schema. A Codec then converts batches, one field at a time, so that each inner loop does one
-// kind of work without reflection. Results does the same for the printed cells of a query.
+// There are three steps. [Of] reads a type's fields and tags, once for each type. [Struct.Check] compares them with the
+// versions of a stream's schema. A [Codec] then converts batches, one field at a time, so that each inner loop does one
+// kind of work without reflection. [Struct.Results] converts the printed cells of a query's result.
 package structs
 
 import (
@@ -57,14 +57,14 @@ type field struct {
 	notInJSON   bool // the field, or a struct that contains it, has the tag json:"-"
 	unexported  bool // the field is unexported and untagged: it appears only in suggested tags
 
-	fullPath string // path, with the names of embedded structs; "" in a registered struct
+	fullPath string // like field.path, but also names embedded structs; "" in a registered struct
 
 	null      string            // the value of the tag's null option, or ""
 	role      string            // the standard name of the tag's role option (the field's use in queries), or ""
 	words     map[string]string // maps each value to its word, from options such as buy=BOT
 	converter *Converter
 
-	wrapper wrapper // the pointer or sql.Null around the value; set by the method stored
+	wrapper wrapper // the pointer or sql.Null around the value; set by field.unwrapped
 }
 
 var known sync.Map // a cache from reflect.Type to *Struct
@@ -81,7 +81,7 @@ func Of(t reflect.Type) (*Struct, error) {
 	return s, nil
 }
 
-// lookup is like Of, but leaves tag errors in the result's problems instead of returning them. Results are cached.
+// lookup is like Of, but leaves tag errors in Struct.problems instead of returning them. It caches its results.
 func lookup(t reflect.Type) (*Struct, error) {
 	if s, ok := known.Load(t); ok {
 		return s.(*Struct), nil
@@ -235,7 +235,7 @@ func (f *field) invalid(format string, args ...any) error {
 	return fmt.Errorf("%w: %s: %s%s", schema.ErrSchema, f.label, fmt.Sprintf(format, args...), f.hint)
 }
 
-// field returns the field with a name, or nil.
+// field returns the field that has the given name, or nil.
 func (s *Struct) field(name string) *field {
 	for i := range s.fields {
 		if s.fields[i].Name == name {

@@ -23,7 +23,7 @@ type texts struct {
 	number    bool    // the text is a decimal
 	needed    bool    // a nil pointer is an error, because the field has no null
 	mixed     bool    // some of the methods may be those of an embedded field
-	scratch   *[]byte // the buffer into which get formats text, if methods is set
+	scratch   *[]byte // the buffer into which texts.get formats text; used only if texts.methods is true
 }
 
 func (f field) newTexts(form form) texts {
@@ -174,8 +174,8 @@ func (t *texts) zeroText() string {
 	return text
 }
 
-// textOf is like get, but turns a panic into an error. It is for synthetic values, such as the zero value, that the
-// type's methods may not expect.
+// textOf is like texts.get, but turns a panic into an error. It is for synthetic values, such as the zero value, that
+// the type's methods may not expect.
 func (t *texts) textOf(pointer reflect.Value) (text string, err error) {
 	defer func() {
 		if p := recover(); p != nil {

@@ -116,7 +116,7 @@ func unitOf(columns []column) schema.Unit {
 // checkUnit returns an error unless the struct's times suit the stream's time unit. A time.Time suits any unit. For a
 // number tagged with a unit, the stream's unit must be the same or finer. If ts is tagged ns, us or ms, the stream must
 // have the unit that the struct would give a new stream. An integer without a unit needs a stream in nanoseconds,
-// unless the caller supplied the schema (chosen).
+// unless the argument chosen is true, which means that the caller supplied the schema.
 func (s *Struct) checkUnit(name string, version *schema.Schema, columns []column, chosen bool) error {
 	has := version.Unit()
 	ts := cmp.Or(s.field("ts"), &field{label: "a field TS"})
@@ -153,9 +153,9 @@ func (c *Codec) putTime(column *column, stored []byte, t time.Time) error {
 	return nil
 }
 
-// checkTime decides whether t may be stored as 0, which means "no time". fits is false if t cannot be converted to the
-// stream's unit. The zero Time is allowed, except in a ts that the program must set. The Unix epoch also converts to 0,
-// and would read back as unset, so it is allowed only in ts or with omitempty.
+// checkTime decides whether t may be stored as 0, which means "no time". The argument fits is false if t cannot be
+// converted to the stream's unit. The zero Time is allowed, except in a ts that the program must set. The Unix epoch
+// also converts to 0, and would read back as unset, so it is allowed only in ts or with omitempty.
 func (c *Codec) checkTime(column *column, t time.Time, fits bool) error {
 	switch {
 	case t.IsZero() && column.Name == "ts" && !c.stamped:
@@ -188,7 +188,7 @@ func (c *Codec) putTimeText(column *column, stored []byte, text string) error {
 // timeOfCopy parses the text of a role=time field to get ts. For an unknown format it returns the zero Time rather than
 // an error, because the text itself is stored too.
 func (c *column) timeOfCopy(text string) time.Time {
-	// From 2001 to 2262, a count of seconds has 10 digits, and each finer unit has 3 more.
+	// Infer a Unix time's unit from its length. From 2001 to 2262, seconds have 10 digits, and each finer unit 3 more.
 	whole, _, _ := strings.Cut(text, ".")
 	if slices.Contains([]int{10, 13, 16, 19}, len(whole)) {
 		if nanoseconds, err := ParseNumber(text, schema.I64, uint8(19-len(whole))); err == nil {
@@ -229,7 +229,7 @@ func (c *Codec) setCount(column *column, value unsafe.Pointer, v int64) error {
 	return setInteger(column.typ, column.own, value, v/column.factor, schema.I64)
 }
 
-// trimDecimals removes the zeros at the end of a fraction, and a point that nothing follows.
+// trimDecimals removes the zeros at the end of a fraction, and then the decimal point if no digit follows it.
 func trimDecimals(number string) string {
 	if !strings.Contains(number, ".") {
 		return number
@@ -245,8 +245,8 @@ type NumberTime struct {
 	IsTS   bool   // the field is ts, which comes first in the list
 }
 
-// NumberTimes lists the struct's numeric times, for a schema that Check has accepted. stamped means that the stream
-// sets ts itself.
+// NumberTimes lists the struct's numeric times, for a schema that Check has accepted. If the argument stamped is true,
+// the stream sets ts itself.
 func (s *Struct) NumberTimes(version *schema.Schema, stamped bool) (times []NumberTime) {
 	columns, _ := s.columns()
 	for _, c := range columns {

@@ -10,8 +10,8 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// Warnings returns a warning for each field that is stored in a way that the struct's author may not expect. Check must
-// have accepted version.
+// Warnings returns a warning for each field that is stored in a way that the struct's author may not expect.
+// Struct.Check must have accepted the schema version.
 func (s *Struct) Warnings(version *schema.Schema) (warnings []string) {
 	columns, _ := s.columns()
 	for _, c := range columns {

@@ -56,9 +56,9 @@ func sideOf(t reflect.Type, n int64) string {
 // askSides probes the side type t and returns the word for each of its values. It returns nil unless it finds both buy
 // and sell.
 func askSides(t reflect.Type) map[string]string {
-	// Some String methods return a default word, such as "sell", for every unknown number. Detect that default with an
-	// unused number, and ignore it if the type has Ledger's own codes (0 buy, 1 sell). Otherwise the stream would
-	// declare needless extra codes, and older releases would refuse to read it.
+	// Some String methods return a default word, such as "sell", for every unknown number. If the type has Ledger's own
+	// codes (0 buy, 1 sell), find that default by probing an unused number, and ignore it. Keeping it would make the
+	// stream declare needless extra codes, and older releases would refuse to read the stream.
 	const unusedValue = 100
 	var otherwise string
 	if sideOf(t, 0) == "buy" && sideOf(t, 1) == "sell" {
@@ -111,7 +111,7 @@ func (c *column) spellingsOf() map[int64]string {
 	return spellings
 }
 
-// checkSpelling refuses a word whose stored code the field's type could not read back. Numbers are stored as they are.
+// checkSpelling refuses a word, such as "buy", if the field's type could not read its code back. It accepts any number.
 func (c *column) checkSpelling(code int64, text string) error {
 	if _, known := c.spellings[code]; known {
 		return nil
