@@ -24,12 +24,12 @@ type codeCaches struct {
 	s        *Stream
 	source   codeguard.Source
 	memory   *codeguard.Memory
-	bound    uint64 // CodesEpoch when the Typed was created; a different value means that codes may have changed
+	bound    uint64 // source.CodesEpoch() when the Typed was created; if that differs, codes may have changed
 	newCodec func(structs.Stream) *structs.Codec
 
 	writing atomic.Pointer[writeCache]
 	reading atomic.Pointer[readCache]
-	met     atomic.Bool // the handle has asked the stream for strings or codes
+	met     atomic.Bool // set by the first append or string load; from then on, Decode loads missing strings
 }
 
 func newCodeCaches(s *Stream, newCodec func(structs.Stream) *structs.Codec) *codeCaches {
@@ -155,7 +155,7 @@ func (c *codeCaches) forReading(cursor Cursor) *readCache {
 	}
 	r := &readCache{Stream: c.s, epoch: epoch, openings: map[[16]byte]opening{}}
 	r.codec = c.newCodec(r)
-	if old != nil { // remember the other partitions' writers too, or reading those would replace the cache again
+	if old != nil { // keep the other partitions' entries, or the next read of one would replace the cache again
 		maps.Copy(r.openings, old.openings)
 	}
 	for _, span := range cursor {
@@ -192,7 +192,7 @@ func (c *codeCaches) load(ctx context.Context, s *Stream, cursor Cursor, rows []
 // ignores other errors, which the caller's own scan will meet.
 func (s *Stream) rewound(ctx context.Context, cursor Cursor) bool {
 	if !slices.ContainsFunc(cursor, func(span Span) bool { return openingOf(span.Next) != opening{} }) {
-		return false // the cursor has no writer ID to compare, as in a cluster, which is never rewound
+		return false // without a lineage or session, as in a cluster, a cursor cannot show a rewind
 	}
 	empty := slices.Clone(cursor)
 	for i := range empty {

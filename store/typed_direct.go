@@ -44,7 +44,7 @@ func (t *Typed[T]) resolve() {
 		return
 	}
 	d := &direct{writer: writer, codec: t.codec, width: t.s.Schema().Width()}
-	if t.codes != nil { // do this after Lend, or the cached codes could belong to an earlier writer
+	if t.codes != nil { // get the codec after Lend, or its cached codes could belong to an earlier writer
 		d.codec = t.codes.forWriting().codec
 	}
 	t.direct.Store(d)

@@ -33,7 +33,7 @@ func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
 	remembered = s.windowLocked(producer.ID(o.Producer))
 	unsynced := s.commit && end > s.durable
 	if unsynced && !o.Async {
-		_ = s.awaitAndUnlock(end) // only WaitDurable reports a failure of the sync
+		_ = s.awaitAndUnlock(end) // the caller learns of a failed sync from WaitDurable
 		return remembered, err
 	}
 	if unsynced {
@@ -87,7 +87,7 @@ func (s *Stream) appendRunsLocked(recs []byte, entries []producer.Entry,
 		}
 		end = max(end, last)
 		recs, entries = recs[size:], entries[n:]
-		if s.commit && len(entries) > 0 { // the next batch may need a WAL file that only a sync can free
+		if s.commit && len(entries) > 0 { // request a sync: the next batch may need a WAL file that only a sync frees
 			s.group.ask()
 		}
 	}

@@ -23,19 +23,20 @@ func (b *backup) readDictionary() (content []byte, err error) {
 }
 
 // keepValues merges the backup's dictionary (old) into the stream's dictionary (content), and returns the result. If
-// the stream has lost values, the backup may have their only copy. If some cannot be merged, old is quarantined.
+// the stream has lost values, the backup may have their only copy. If some cannot be merged, old is quarantined. If old
+// is itself corrupt or belongs to another stream, it is neither merged nor quarantined.
 func (b *backup) keepValues(content, old []byte) ([]byte, error) {
 	id := metafile.FormatID(b.info.ID)
 	if metafile.CheckSidecar(metafile.DictionaryFile, old, id) != nil || metafile.DictionaryCovers(content, old) {
 		return content, nil
 	}
-	if merged, _, _ := metafile.MergeDictionaries(content, old); merged != nil { // on failure, old is quarantined
+	if merged, _, _ := metafile.MergeDictionaries(content, old); merged != nil { // a failed merge is handled below
 		content = merged
 	}
 	if metafile.DictionaryCovers(content, old) {
 		return content, nil
 	}
-	// Copied, not moved: a crash before the replacement must not leave the backup without a dictionary.
+	// Quarantine a copy: if the file were moved, a crash before it is replaced would leave the backup no dictionary.
 	if _, err := streamdir.CopyAside(b.fsys, b.dest, metafile.DictionaryFile, old); err != nil {
 		return nil, err
 	}

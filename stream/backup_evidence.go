@@ -12,7 +12,7 @@ import (
 // needs extra hashes. The note tells the tamper-evidence signer to save them before retention deletes the segment.
 func (b *backup) announceEnd(n *Snapshot) {
 	if b.info.Evidence && n.end > 0 {
-		_ = evidencelog.AddBackupEnd(b.fsys, b.dir, resolved(b.dest), n.end) // the source may be read-only
+		_ = evidencelog.AddBackupEnd(b.fsys, b.dir, resolved(b.dest), n.end) // may fail on a read-only source
 	}
 }
 

@@ -20,7 +20,7 @@ func (b *backup) keys(end uint64) error {
 	err := from.Visit(func(f *savedkeys.File) error {
 		keys = f
 		f.Cut(end)
-		if f.IsOld() { // the old format has no separate files of keys
+		if f.IsOld() { // the old format has all keys in keys.json, so there are no other files to copy
 			return nil
 		}
 		damage, failure = to.FetchAll(f, from.Send)

@@ -20,7 +20,7 @@ func (b *backup) followSchema(n *Snapshot) error {
 	if err != nil || copied.Versions().Len() == h.Len() {
 		return err
 	}
-	if copied.Evidence { // copy the audit log first: a schema version that it does not list would look forged
+	if copied.Evidence { // copy the audit log first: a schema version missing from the log would look forged
 		if err := b.copyEvidence(0); err != nil {
 			return err
 		}

@@ -75,7 +75,7 @@ func (b *backup) producers(end uint64) error {
 func (b *backup) keepsProducers(end uint64) bool {
 	if _, err := readProducers(b.fsys, b.info); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.ProducersFile, err))
-		// Keep the old copy only if the backup gets no new records: batches that it omits could be appended twice.
+		// Keep the old file only if the backup gets no new records. A batch missing from it could be appended twice.
 		for _, f := range b.have {
 			if f.Header().End() == end {
 				return true

@@ -17,7 +17,7 @@ import (
 type base struct {
 	metafile.Base
 	file *basefile.File
-	born int64 // the number of the first version of the stream's file list that includes this file
+	born int64 // the version of the stream's file list that added this file; older snapshots do not use it
 }
 
 // nextBase returns the base file that an entry of drops.json describes, or nil if there is no entry (named == nil). If

@@ -54,12 +54,11 @@ func (snap *Snapshot) Horizon() Seq {
 	return r.To
 }
 
-// CompactionKey returns the names of the key fields in the snapshot's schema, or nil unless the stream
-// is compacted by key.
+// CompactionKey returns the key fields' names in the snapshot's schema, or nil if the stream is not compacted by key.
 func (snap *Snapshot) CompactionKey() (names []string) {
 	for _, name := range snap.gone.key {
 		if h := snap.v.history; h != nil {
-			m, _ := h.Member(snap.s, name) // a key field cannot be retired
+			m, _ := h.Member(snap.s, name) // always found, because a key field cannot be retired
 			name = m.Name
 		}
 		names = append(names, name)
@@ -142,7 +141,7 @@ func (snap *Snapshot) baseBlocks(from, to uint64) iter.Seq2[baseBlock, error] {
 			return
 		}
 		for i := image.Find(from); i < image.Blocks(); i++ {
-			if snap.closed.Load() { // the caller may have closed it inside the loop
+			if snap.closed.Load() { // the caller may have closed the snapshot inside its loop
 				yield(baseBlock{}, ErrClosed)
 				return
 			}

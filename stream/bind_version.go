@@ -123,7 +123,7 @@ func bestVersions(t reflect.Type, h *schema.History) []*schema.Schema {
 func matchingNames(t reflect.Type, h *schema.History, s *schema.Schema) (matches []bool) {
 	fold := func(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", "")) }
 	members := s.Members()
-	field := -2 // seq and ts come first
+	field := -2 // index into members; the struct's first two fields, seq and ts, are not members
 	for f := range t.Fields() {
 		if f.Name == "_" {
 			continue

@@ -63,7 +63,7 @@ func (c *localCatalogue) open(fsys disk.FS, path string, first uint64, file disk
 	if i == g.Len() || g.First(i) != first {
 		return nil
 	}
-	if file.ID == 0 { // a writer's directory listing has only names
+	if file.ID == 0 { // a writer's directory listing lacks the file's ID and size, so fetch them
 		file, _ = fsys.Stat(path) // on error, the caller opens the file and reports it
 	}
 	if file.ID == 0 || file.ID != g.FileID(i) || file.Size != g.Size(i) {
@@ -98,7 +98,7 @@ type cataloguer struct {
 	due chan struct{} // capacity 1; signals that there may be work
 
 	mu      sync.Mutex
-	groups  []journal.Range // the ranges of the usable groups, in order
+	groups  []journal.Range // the sequence ranges of the up-to-date groups of cached headers, in order
 	unswept bool            // the folder may contain stale groups to delete
 }
 
@@ -180,8 +180,8 @@ func missingGroups(files []sealed, existing []journal.Range) (groups [][]sealed)
 func (s *Stream) writeGroup(files []sealed) error {
 	entries := make([]catalogue.Entry, len(files))
 	for i, f := range files {
-		entries[i].Header = f.Header()     // until FileID is set below, this entry matches no file
-		stat, err := s.fsys.Stat(f.Path()) // before the read, so a file replaced in between will not match
+		entries[i].Header = f.Header()     // a placeholder that matches no file, in case the file cannot be read
+		stat, err := s.fsys.Stat(f.Path()) // stat first, so that a file replaced before the read will not match
 		if err != nil {
 			continue
 		}

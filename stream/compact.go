@@ -31,7 +31,7 @@ type compactor struct {
 	passes sync.Mutex    // serializes compaction passes; lock it before obsoleteFiles.using
 	sealed chan struct{} // capacity 1; signals that a segment was sealed
 	base   *base         // guarded by Stream.mu; nil before the first pass
-	staged *stagedBase   // guarded by passes; nil except in a replica
+	staged *stagedBase   // a replica's built but uncommitted base file, or nil; guarded by compactor.passes
 }
 
 type passPlan struct {
@@ -148,7 +148,7 @@ func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error
 	first, bytes := next.horizon, int64(0)
 	next.bounded = first
 	for _, f := range snap.v.files[:max(0, len(snap.v.files)-1)] {
-		if f.end <= first { // already compacted; the file may have been lost and later put back
+		if f.end <= first { // skip a segment that is already compacted, such as a lost file that was put back
 			continue
 		}
 		if f.first != next.horizon {
@@ -211,7 +211,7 @@ func (s *Stream) compactInBackground() {
 		case <-s.ticks.stop:
 			return
 		case <-sealed:
-		case <-time.After(wait): // tombstones can expire, and holds can end, without a seal
+		case <-time.After(wait): // even without a seal, tombstones can expire and consumers' holds can end
 		}
 		wait, sealed = retainInterval, s.compactor.sealed
 		_, err := s.compact(context.Background(), true)

@@ -54,7 +54,7 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	if err != nil {
 		return h, err
 	}
-	if versions.At(horizon) != version { // to save memory, b.index stopped in an earlier schema version
+	if versions.At(horizon) != version { // b.index hit its memory limit in an older schema version, so start again
 		plan.horizon, b.pass = horizon, nil
 		return s.buildBase(ctx, plan)
 	}

@@ -68,7 +68,7 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 		case errors.Is(err, fs.ErrNotExist):
 			// Retention has deleted the file since the listing.
 		case errors.Is(err, ErrCorrupt) && gone.Has(first) && !lost.Has(first):
-			// The file was dropped, so its corruption does not matter. Its first record is known from its name.
+			// The first record, known from the file's name, was dropped on purpose, so the corruption does not matter.
 			d.obsolete = append(d.obsolete, e.Name)
 		case err != nil && !errors.Is(err, ErrCorrupt) && d.isFatal(err):
 			// The file may be intact, as after an I/O error or if a later release wrote it, so it cannot be skipped.

@@ -51,7 +51,7 @@ const (
 type Action struct {
 	Kind      ActionKind
 	Principal string  // who requested the action: see Stream.As
-	Reason    string  // the retention rule, for example
+	Reason    string  // why the action is taken, such as the retention rule that applies
 	Ranges    []Range // the records to delete, tier or reinstate
 	After     Info    // the stream's settings after ActionAlter
 }
@@ -109,7 +109,7 @@ func (s *Stream) stopEvidence() {
 	s.stoppingEvidence.Lock()
 	defer s.stoppingEvidence.Unlock()
 	if e := s.evidence.Load(); e != nil {
-		if err := (*e).Close(); err != nil { // the records are safe, and the next writer signs them
+		if err := (*e).Close(); err != nil { // only report it: the records are safe, and the next writer signs them
 			s.emit(Event{Kind: EventEvidence, Err: err})
 		}
 		s.evidence.Store(nil)
@@ -138,7 +138,7 @@ func (s *Stream) beginAction(a Action) (done func(error), err error) {
 	}
 	a.Principal = s.principal
 	done, err = s.beginWith(*e, a)
-	// A full disk must not prevent the retention that would empty it.
+	// If the disk is full, delete the file that reserves space and retry, so that retention can still free the disk.
 	reserve := filepath.Join(s.dir, metafile.Reserve)
 	if a.Kind != ActionAlter && errors.Is(err, ErrNoSpace) && s.fsys.Remove(reserve) == nil {
 		if err = disk.SyncNames(s.fsys, s.dir); err == nil {

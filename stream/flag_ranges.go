@@ -14,7 +14,7 @@ import (
 
 const (
 	flagBlocks   = 16
-	flagFilesMin = 32 // with fewer files, checking each is cheaper than the cache
+	flagFilesMin = 32 // with fewer segment files, checking each file is cheaper than using the cache
 )
 
 // A flagMemo caches the last answer for each block.

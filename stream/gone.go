@@ -68,9 +68,10 @@ func (snap *Snapshot) latestIn(gap *DroppedError) int64 {
 		if d.From >= uint64(gap.To) || d.To < uint64(gap.To) {
 			continue
 		}
-		if d.MaxTime != 0 && !tiered(d) { // a tiered range may have expired only in part, so its MaxTime may not apply
+		if d.MaxTime != 0 && !tiered(d) { // retention stored the latest ts when it deleted the records
 			return d.MaxTime
 		}
+		// This is only an upper bound. If d is tiered, the gap may be just the part that has expired in the bucket.
 		latest = cmp.Or(d.MaxTime, timeIn(d.At, snap.s.Unit()))
 	}
 	for seq := gap.To; seq < snap.End(); {

@@ -14,7 +14,7 @@ func (s *Stream) awaitIdle() {
 	s.deleteObsoleteOrReport()
 	s.keys.await()
 	s.updateCatalogue()
-	_ = s.updateIndex(0, 0, func() error { return nil }) // the index is only a cache
+	_ = s.updateIndex(0, 0, func() error { return nil }) // ignore errors: the index is only a cache
 	s.events.awaitDelivered()
 }
 

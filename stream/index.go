@@ -71,7 +71,7 @@ func (s indexSource) Local(from, to uint64) bool {
 
 // Index returns a view of the snapshot's index. The view is empty with ReadOptions.Recheck, which trusts no index.
 func (internalAPI) Index(snap *Snapshot) index.View {
-	if snap.base != nil { // set only with Recheck; it is unrelated to compaction's base file
+	if snap.base != nil { // the snapshot was taken with Recheck (snap.base is not compaction's base file)
 		return index.View{}
 	}
 	return snap.v.owner.index.View(snap.gone.indexPlace(), indexSource{snap})
@@ -80,14 +80,14 @@ func (internalAPI) Index(snap *Snapshot) index.View {
 // IndexStatus describes the index of one copy of a stream.
 type IndexStatus struct {
 	Fields  []string `json:"fields"`  // empty if the index is off, or if there is nothing to index
-	Records uint64   `json:"records"` // indexed records; lookups scan the others
+	Records uint64   `json:"records"` // the number of indexed records; lookups scan the others
 	Bytes   int64    `json:"bytes"`
 }
 
 // IndexStatus returns the status of the snapshot's index. It does not contact the bucket.
 func (internalAPI) IndexStatus(snap *Snapshot) (status IndexStatus) {
 	place, history := snap.gone.indexPlace(), snap.Versions()
-	settings, _ := place.ReadSettings() // verify reports unreadable settings
+	settings, _ := place.ReadSettings() // package verify reports unreadable settings
 	fields := settings.Fields(history)
 	if fields == 0 {
 		return status

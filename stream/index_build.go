@@ -157,7 +157,7 @@ func (x *indexPass) add(b *index.Builder, from, to uint64) (whole bool, _ error)
 			x.damage = cmp.Or(x.damage, err)
 			whole = false
 		}
-		if errors.Is(err, ErrTiered) { // the bucket is not attached
+		if errors.Is(err, ErrTiered) { // the segment is in a bucket that is not attached, so it cannot be indexed
 			whole = false
 		}
 		if x.progress != nil && err == nil && p.End > x.done {

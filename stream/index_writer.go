@@ -17,7 +17,7 @@ import (
 type indexer struct {
 	due     chan struct{} // capacity 1; signals that there may be work
 	pending atomic.Bool   // an update was requested and has not run yet
-	changed atomic.Bool   // this writer has sealed or dropped segments
+	changed atomic.Bool   // this writer has sealed or dropped segments, so Close must update the index
 	recent  uint64        // Close indexes the segments from this sequence number on
 
 	mu sync.Mutex // serializes updates
@@ -34,7 +34,7 @@ const (
 	// Close indexes the segments that this writer has sealed and a few earlier segments, within these limits.
 	closeIndexTime    = 10 * time.Second
 	closeIndexEarlier = 16
-	closeMergeMax     = 1 << 27 // the size of the largest merge, in index pairs
+	closeMergeMax     = 1 << 27 // the most entries (pairs of hash and segment) in one merge of index files
 )
 
 func (x *indexer) resume(files []sealed) {
@@ -116,7 +116,7 @@ func (s *Stream) finishIndex(limit time.Duration) (took time.Duration) {
 		return 0
 	}
 	began := time.Now()
-	_ = s.updateIndex(s.indexer.recent, closeMergeMax, func() error { // the index is only a cache
+	_ = s.updateIndex(s.indexer.recent, closeMergeMax, func() error { // ignore errors: the index is only a cache
 		if time.Since(began) > limit {
 			return ErrClosed
 		}

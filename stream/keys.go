@@ -23,7 +23,7 @@ type keySaver struct {
 	mu       sync.Mutex         // held from reading keys.json to writing it
 	declared []savedkeys.Window // deduplication windows declared since Open; kept in case keys.json is lost
 	ahead    journal.Ranges     // records whose keys SaveKeysAhead has already saved
-	now      int64              // the time by which keys expire: the newest record's ts at the last drop
+	now      int64              // current time for key expiry: min(newest sealed ts, clock) at the last drop
 	merging  chan struct{}      // closed when mergeKeys ends; nil while no merge runs
 	corrupt  []uint64           // the IDs of the key files that are corrupt and cannot be merged
 }
@@ -66,13 +66,13 @@ func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error {
 	}
 	s.keys.longest.Store(max(s.keys.longest.Load(), w.Span))
 	s.keys.declared = append(slices.DeleteFunc(s.keys.declared, w.Covers), w)
-	defer func() { // refill the reserved disk space last, because keys.json needs the space more
+	defer func() { // reserve disk space for future drops last, so that writing keys.json gets the space first
 		s.keys.rules.Store(int64(len(f.Rules)))
 		s.keepReserve()
 	}()
 	if r := f.Rule(w.Fields); r != nil && r.Covers(w) {
 		if f.IsOld() {
-			_ = s.writeKeys(f) // on failure, the old format still works, and the next drop tries again
+			_ = s.writeKeys(f) // upgrade the format; on failure, the old format works, and the next drop retries
 		}
 		return nil
 	}
@@ -118,7 +118,7 @@ func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 		return nil
 	}
 	read := s.gone.keyPlace().Read
-	if len(s.keys.declared) > 0 { // ReadOwn may list the directory, so use it only if needed
+	if len(s.keys.declared) > 0 { // keys are in use, so list the directory if needed to detect a lost keys.json
 		read = s.gone.keyPlace().ReadOwn
 	}
 	f, err := read()
@@ -148,7 +148,7 @@ func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 	s.keys.now = min(now, timeIn(at, snap.s.Unit()))
 	defer s.startMergingKeys() // the merge also removes key files that a failure leaves behind
 	for _, r := range f.Rules {
-		// Note which earlier drops saved no keys. Do it first: drops.json will merge this drop's range with theirs.
+		// Record in r which earlier drops saved no keys, before drops.json merges their ranges with this drop's range.
 		snap.countAllUnsaved(r)
 		if err := snap.addKeys(r, chosen, r.Expired(s.keys.now)); err != nil {
 			return err

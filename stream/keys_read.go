@@ -125,14 +125,14 @@ func (internalAPI) UseSavedKeys(of interface{ Snapshot() (*Snapshot, error) }, f
 	err = place.Visit(func(f *savedkeys.File) error {
 		r := f.Declare(savedkeys.Window{Fields: fields})
 		lost = savedkeys.Never
-		if f.Damaged { // report the loss here too: a producer may have opened before the damage was found
+		if f.Damaged { // report lost keys here too, for a producer that started before the damage was found
 			snap.countAllUnsaved(r)
 			lost = r.Gaps.Add(f.Inherited).Latest()
 		}
 		damage = l.Use(place, r.Runs)
 		return damage
 	})
-	if errors.Is(damage, ErrCorrupt) && errors.Is(err, damage) { // only lookups in the corrupt key file will fail
+	if errors.Is(damage, ErrCorrupt) && errors.Is(err, damage) { // go on: only lookups in the corrupt file fail
 		err = nil
 	}
 	return lost, current, err

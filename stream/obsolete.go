@@ -92,7 +92,7 @@ func (o *obsoleteFiles) end(late func(retiredFile)) {
 func (s *Stream) deleteObsoleteFiles() {
 	defer close(s.obsoleteFiles.done)
 	var retry <-chan time.Time
-	if disk.KeepsOpenFiles(s.fsys) { // nothing tells the writer when a reader closes a file
+	if disk.KeepsOpenFiles(s.fsys) { // open files cannot be unlinked here, so retry until readers close them
 		retry = time.Tick(retainInterval)
 	}
 	for {

@@ -45,7 +45,7 @@ func (p *sharedPage) release() {
 	if p.refs.Add(-1) > 0 {
 		return
 	}
-	_ = p.view.Unmap() // nothing in the page has to reach the disk
+	_ = p.view.Unmap() // ignore errors: nothing in the page has to reach the disk
 	if p.writable != nil {
 		_ = p.writable.Unmap()
 	}
@@ -107,7 +107,7 @@ func (p *pageProbe) changed() bool {
 			same = false
 		}
 	}
-	if !same { // decode only if a checksummed field has changed; an unsynced append changes none
+	if !same { // decode only if a checksummed field has changed, which an append without a sync never causes
 		var err error
 		if p.decoded, err = decodeState(p.buf[:], p.id, p.file); err != nil {
 			return false
@@ -187,7 +187,7 @@ func (p *pageProbe) sleep() (changed bool, err error) {
 		if err := pageBell(p.view).Sleep(ticket, left); err != nil {
 			return false, err
 		}
-		if p.changed() { // check before registering again, which would cost the writer a system call
+		if p.changed() { // return before the next Register, which would cost the writer a needless wakeup call
 			return true, nil
 		}
 	}

@@ -85,7 +85,7 @@ type partFilter struct {
 	uncounted   bool          // do not count skipped segments in Stats
 
 	catalogue bool            // look up tiered segments in the bucket's catalogue
-	wanted    func(Part) bool // selects the tiered parts to look up in the bucket; nil selects none
+	wanted    func(Part) bool // false skips a tiered part; if nil, parts come from the catalogue unchecked
 }
 
 func (f *partFilter) excludes(minTime, maxTime int64) bool {

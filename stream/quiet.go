@@ -25,7 +25,7 @@ func recoveredSize(capacity, width int, records uint64) int {
 // startRingLocked asks makeJournals to prepare the next WAL file. To save memory, that is put off while the active
 // segment is nearly empty.
 func (s *Stream) startRingLocked() {
-	// With a short stall timeout, prepare it now: a burst could fill the segment first, and appends would time out.
+	// With a short stall timeout, do not wait: a burst could fill the segment before the file is ready, and time out.
 	isImpatient := s.writeStallTimeout != 0 && s.writeStallTimeout < time.Second
 	if isImpatient || s.ring.want > 0 || s.active == nil || !s.active.small {
 		s.wantJournal()

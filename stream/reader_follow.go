@@ -14,7 +14,7 @@ import (
 
 // A follow is a Reader's state for reading the newest WAL file incrementally, so that new batches need no full scan.
 type follow struct {
-	f   *journal.Follower // if nil, every refresh scans the directory
+	f   *journal.Follower // reads the newest WAL file; if nil, every refresh scans the directory
 	mem *memtable         // the active segment of the current version; new rows are appended to it
 	n   int               // the number of bytes of mem.rows in use
 }
@@ -39,7 +39,7 @@ func (r *Reader) readOn(now cursorState) bool {
 		}
 		rows, err := a.f.Next(a.mem.rows[:a.n:len(a.mem.rows)], until)
 		if err != nil || len(rows) > len(a.mem.rows) {
-			r.unfollow() // rows that overflowed the buffer are not in a.mem
+			r.unfollow() // stop following: the read failed, or the new rows did not fit in a.mem and were not kept
 			return false
 		}
 		if a.n = len(rows); a.f.Seq() >= want {
@@ -136,7 +136,7 @@ func (r *Reader) follow(d *dirState, l journal.Live, m *memtable) {
 	}
 	f, err := journal.Follow(r.fsys, r.dir, l.Scan)
 	if err != nil {
-		return // every refresh then scans the directory
+		return // without a follower, every refresh scans the directory
 	}
 	n := len(m.rows)
 	m.rows = m.rows[:cap(m.rows)]

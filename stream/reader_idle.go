@@ -49,7 +49,7 @@ func (r *Reader) releaseDeleted() {
 	r.idle.checks++
 	v := r.versions.present.Load()
 	switch {
-	case r.versions.snapshots() > 0: // a snapshot, which may stay open for days, needs the mappings
+	case r.versions.snapshots() > 0: // an open snapshot needs the mappings, perhaps for days, so back off
 		r.idle.timer.Reset(idleCheck * time.Duration(max(1, r.idle.checks-idleChecksMax)))
 		return
 	case r.idle.checks > idleChecksMax:

@@ -36,7 +36,7 @@ const (
 type writerWatch struct {
 	presence  presence
 	confirmed uint64 // records below this number are confirmed to be on the storage device
-	hopeless  bool   // the system cannot confirm that data is on the storage device
+	hopeless  bool   // the system cannot confirm that data is on the storage device, so do not try again
 
 	// waitingAt is the writer's last known state, and waitingSince is when the reader saw that state. They measure how
 	// long the reader has withheld records that may not be durable.
@@ -78,7 +78,7 @@ func (r *Reader) scanAsRecovered(state cursorState, valid bool) (d *dirState, da
 	if valid && !state.sameSession(r.state) {
 		watch.confirmed = 0 // a new writer has started, or the directory was replaced
 	}
-	found := r.findMark(state) // check first: a scan may miss the last records of a writer that dies meanwhile
+	found := r.findMark(state) // before the scan, which may miss the last records of a writer that dies during it
 	watch.presence, watch.waitingAt, watch.waitingSince = writerUnknown, state, time.Now()
 	d, damaged, err = r.scanSteadily()
 	if err != nil {

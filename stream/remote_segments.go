@@ -63,7 +63,7 @@ func (snap *Snapshot) oldestKept() Seq {
 	for _, err := range snap.Parts(seq, Seq(snap.v.first(snap.end))) {
 		gap, ok := errors.AsType[*DroppedError](err)
 		if !ok || gap.Is(ErrTiered) {
-			break // the read reports any error
+			break // seq is not known to have expired; a later read reports any error
 		}
 		seq = gap.To
 	}
@@ -84,7 +84,7 @@ func (snap *Snapshot) drops() []metafile.Drop {
 		var drops []metafile.Drop
 		for _, d := range snap.v.drops {
 			switch {
-			case expired(d) && unknown: // the catalogue is lost, so only the bucket can tell
+			case expired(d) && unknown: // the catalogue is lost, so make reads ask the bucket whether d has expired
 				d.Reason = metafile.ReasonTiered
 				drops = append(drops, d)
 			case expired(d) && c != nil && c.Floor < d.To:

@@ -105,7 +105,7 @@ const (
 
 // applyPolicy applies the stream's retention policy, and reports a failure as an event.
 func (s *Stream) applyPolicy(how unlinking) {
-	if s.ownPolicy().IsZero() { // return early, so that the sealer does not wait for the lock needlessly
+	if s.ownPolicy().IsZero() { // nothing to apply, so spare the sealer the wait for obsoleteFiles.using
 		return
 	}
 	if err := s.retainByPolicy(how); !errors.Is(err, ErrClosed) {

@@ -18,7 +18,7 @@ type SegmentInfo struct {
 	SealedAt         int64 // Unix milliseconds; 0 for a segment in memory
 	Bytes            int64 // the size of the file, or of the rows in memory
 	Layout           segment.Layout
-	State            string // "sealed", "sealing" or "active"
+	State            string // "sealed", "sealing", "active", or StateTiered from TieredSegments
 }
 
 // Segments describes the local segments, oldest first. It scans in-memory segments to find their time ranges.

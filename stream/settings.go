@@ -10,7 +10,7 @@ import (
 func encodeSettings(fsys disk.FS, i Info, strings metafile.Strings, dirs ...string) ([]byte, error) {
 	m := i.meta()
 	m.Strings = strings
-	if m.HasFeatures() { // the features determine the format version
+	if m.HasFeatures() { // optional format features already determine the version, so dirs need no check
 		return m.Encode()
 	}
 	for _, dir := range dirs {

@@ -175,8 +175,8 @@ func (r *Reader) advance(now cursorState) (end Seq, ok bool) {
 	return Seq(r.until()), true
 }
 
-// idle reports whether the tail has nothing new to read. It also returns false if a directory scan has run or is due,
-// because after the writer has died, a scan can find more records than the cursors page announces.
+// idle reports whether the tail has nothing new to read. It also returns false if the directory was scanned again since
+// the tail's snapshot, or must be: after the writer dies, a scan can find more records than the cursors page announces.
 func (t *readerTail) idle() bool {
 	r := t.r
 	r.mu.Lock()

@@ -16,9 +16,9 @@ type view struct {
 	schema     *schema.Schema
 	width      int
 	padding    padding
-	scattered  bool // a record's padding spans several words
+	scattered  bool // a record's padding bytes lie in more than one 8-byte word
 	appendTime bool // a copy of Info.AppendTime, for use without mu
-	stampsMore bool // appends must do extra work on each record, in stampMore
+	stampsMore bool // appends must call stampMore, because scattered or appendTime is set
 	// assumed means that the stream had several schema versions, and the caller did not choose one.
 	assumed bool
 	named   bool // the caller chose the version

@@ -43,11 +43,11 @@ func (a *audit) countOf(f *segmentFile) (n uint64, known bool) {
 	fits := func(n uint64) bool {
 		return n > 0 && n <= most && (layout == segment.Packed || segment.Size(f.schema, layout, n) == f.size)
 	}
-	// With Sealed or Os durability the recorded end can lag, so trust it only if it matches the file's size.
+	// Trust the recorded end if it fits the file's size, or cannot lag: the mode is Commit, or a WAL has f's start.
 	if fits(written) || written > 0 && (a.commit() || a.held(f.first, f.first+1)) {
 		return min(most, written), true
 	}
-	// Most corruption of a header leaves its count intact.
+	// Most corruption of a header leaves its record count (bytes 16 to 23) intact, so use that count if it fits.
 	if len(f.raw) == headerSize && fits(unsigned(f.raw[16:24])) {
 		return unsigned(f.raw[16:24]), true
 	}
@@ -66,7 +66,7 @@ func (a *audit) layoutOf(f *segmentFile) segment.Layout {
 			return segment.Packed
 		}
 	}
-	layout, _ := segment.ParseLayout(a.stream.Layout) // checkStream has accepted it
+	layout, _ := segment.ParseLayout(a.stream.Layout) // cannot fail: checkStream has validated the layout
 	return layout
 }
 

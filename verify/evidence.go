@@ -25,7 +25,7 @@ const evidenceRemedy = "restore it with repair --from BACKUP, or run ledgerctl e
 type evidenceState struct {
 	logs  []scannedLog // oldest first
 	bytes int64
-	err   error // the folder cannot be listed
+	err   error // the error from listing the folder, if any
 }
 
 type scannedLog struct {
@@ -104,7 +104,7 @@ func (a *audit) auditEvidence() {
 // keepEvidence enables tamper evidence in rebuilt settings if the stream had it.
 func (r *planner) keepEvidence(m *metafile.Stream) (detail string) {
 	var old struct{ Features []string }
-	_ = json.Unmarshal(r.streamBytes, &old) // the file may be corrupt
+	_ = json.Unmarshal(r.streamBytes, &old) // ignore errors: the old stream.json may be corrupt
 	if m.Evidence || m.Compaction != (metafile.Compaction{}) ||
 		len(r.evidence.logs) == 0 && !slices.Contains(old.Features, metafile.FeatureEvidence) {
 		return ""

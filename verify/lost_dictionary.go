@@ -94,7 +94,7 @@ func (r *planner) recoverFromPartitions() {
 		dir := filepath.Join(parent, fmt.Sprintf("%03d", i))
 		other, err := openBackup(r.do.fsys, dir)
 		if err != nil {
-			continue // repairing that partition reports the error
+			continue // skip the partition; its own repair reports the error
 		}
 		path := filepath.Join(dir, metafile.DictionaryFile)
 		b, err := streamdir.Read(r.do.fsys, path, metafile.SidecarMax)

@@ -18,7 +18,7 @@ func (d *dirState) readQuarantined(fsys disk.FS) {
 	if !slices.ContainsFunc(d.entries, func(e disk.Entry) bool { return e.Dir && e.Name == metafile.Quarantine }) {
 		return
 	}
-	entries, _ := fsys.ReadDir(filepath.Join(d.dir, metafile.Quarantine)) // the stream works without its quarantine
+	entries, _ := fsys.ReadDir(filepath.Join(d.dir, metafile.Quarantine)) // on error, nothing is restored from there
 	for _, e := range entries {
 		// Never restore an older keys.json: the key files that it does not list would be deleted.
 		if original := originalName(e.Name); e.Regular && metafile.Sidecar(original) && original != metafile.KeysFile {
