@@ -91,7 +91,7 @@ func baseWindow(snap *stream.Snapshot, from, to stream.Seq, reverse bool) (_, _ 
 	case to > r.To:
 		return r.To, to, true
 	}
-	return max(from, to-min(to, blockRecords)), to, true // cap the size: listing records takes memory
+	return max(from, to-min(to, blockRecords)), to, true // one block at most, to limit memory use
 }
 
 // scanBase sends the matching records in [from, to), a block at a time. The range must lie in the compacted prefix.

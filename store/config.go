@@ -70,7 +70,7 @@ func (c Config) StreamOptions() stream.Options {
 // TierURL returns the URL of the stream's bucket, or "".
 func (c Config) TierURL() string {
 	var settings struct{ URL string }
-	_ = json.Unmarshal([]byte(c.Tier), &settings) // an empty Tier is not JSON
+	_ = json.Unmarshal([]byte(c.Tier), &settings) // ignore the error: an empty Tier leaves URL empty
 	return settings.URL
 }
 

@@ -19,7 +19,7 @@ import (
 // record is only in the bucket.
 type Start struct {
 	End   bool   // start after the newest record
-	Since *int64 // the first record with at least this ts, or the end if there is none
+	Since *int64 // start at the first record with at least this ts, or at the end if there is none
 
 	seq    *stream.Seq
 	cursor *Cursor // a pointer keeps Start comparable
@@ -164,7 +164,7 @@ func (c *consumption) loop(ctx context.Context) error {
 		return c.stream.store.reworded(err, scanNames)
 	}
 	if c.options.Spin {
-		if err := c.stream.checkSpin(ctx); err != nil { // fail before a position is stored
+		if err := c.stream.checkSpin(ctx); err != nil { // check now, before c.load stores a position
 			return err
 		}
 	}
@@ -233,7 +233,7 @@ func (c *consumption) starts(ctx context.Context, parts []*Stream) ([]Start, err
 	}
 	start := c.options.Start
 	if exists && !c.options.Restart {
-		start = FromSeq(0) // a new partition starts at 0, so that its dropped records are reported as a gap
+		start = FromSeq(0) // used only for newly added partitions; from 0, dropped records are reported as a gap
 	}
 	if c.rewinding {
 		start = FromCursor(c.handled)
@@ -347,8 +347,9 @@ func wentBack(old, next stream.Position) bool {
 	return next.Seq < old.Seq || toldOfLoss
 }
 
-// beforeStep runs before the Consume loop advances to cursor, and checks that no tombstone was missed. If records will
-// be delivered, it also confirms the consumer lock, so that two loops do not both receive them after a failover.
+// beforeStep runs before the Consume loop advances to cursor. It checks that no tombstone was missed, and may commit a
+// new tombstone horizon (see tombstoneGuard). If records will be delivered, it also confirms the consumer lock, so that
+// two loops do not both receive them after a failover.
 func (c *consumption) beforeStep(ctx context.Context, cursor Cursor, deliver bool) error {
 	for i, span := range cursor {
 		if deliver && span.Next.Seq != c.committed[i].Next.Seq {

@@ -32,7 +32,7 @@ func (c *consumption) lock(ctx context.Context) ([]*Stream, error) {
 		}
 		c.unlock()
 		wait.NoteStandby(ctx)
-		if pause == standbyPollMax { // ignore short waits: a server takes a moment to free a finished loop's lock
+		if pause == standbyPollMax { // warn only of a long wait: a server needs a moment to free an old loop's lock
 			c.warnOnce(&c.warnedStandby, "is held by another loop: waiting as a standby")
 		}
 		if err := follow.Sleep(ctx, pause); err != nil {
@@ -102,7 +102,7 @@ func (c *consumption) holding(ctx context.Context, reached Cursor, f func() erro
 		if err != nil {
 			return err
 		}
-		if c.stream.rewound(ctx, reached) { // records were lost: a commit would skip their replacements
+		if c.stream.rewound(ctx, reached) { // handled records were lost; a commit would skip those that replaced them
 			return stream.ErrConsumerMoved
 		}
 		for i, span := range reached {

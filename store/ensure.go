@@ -85,7 +85,7 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 		return Typed[T]{}, err
 	}
 	created := c
-	if shapeOf[T]() == nil { // package shapes has built-in structs, whose field roles are already known
+	if shapeOf[T]() == nil { // T is the program's own type, so derive meanings; built-in shapes have known roles
 		if created.Meanings, err = fields.NewMeanings(c.Schema, c.Meanings); err != nil {
 			return Typed[T]{}, err
 		}
@@ -287,7 +287,7 @@ func (s *Stream) checkConfig(ctx context.Context, c Config) (stamped bool, _ err
 	}
 	d, err := s.log().Describe(ctx)
 	switch {
-	case errors.Is(err, wire.ErrAccess): // a gateway may have only the right to append
+	case errors.Is(err, wire.ErrAccess): // the caller may have only append access, so check just the age limit
 		s.warnOfAgeLimit(c)
 		return false, nil
 	case err != nil && !c.AppendTime:

@@ -120,8 +120,8 @@ func producerID(name string) (id stream.ProducerID) {
 	}
 	sum := sha1.Sum([]byte(urlNamespace + "ledger:producer:" + name))
 	id = stream.ProducerID(sum[:len(id)])
-	id[6] = id[6]&0x0f | 0x50 // the version
-	id[8] = id[8]&0x3f | 0x80 // the variant
+	id[6] = id[6]&0x0f | 0x50 // UUID version 5
+	id[8] = id[8]&0x3f | 0x80 // the UUID variant of RFC 9562
 	return id
 }
 

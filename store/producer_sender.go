@@ -40,8 +40,8 @@ type sender struct {
 	spare  []Pending   // preallocated, to save allocations; guarded by turn
 	keys   *uniqueKeys // guarded by turn; nil without ProducerOptions.Unique
 
-	// These two fields let Send avoid locking mu. The first counts the batches that can be queued before Send must
-	// check the limit on unacknowledged batches again. The second is set once no batch may be queued.
+	// These two fields let Send avoid locking mu. sender.room counts the batches that can be queued before Send must
+	// check the limit on unacknowledged batches again. sender.stopped is set once no batch may be queued.
 	room    uint64 // guarded by turn
 	stopped atomic.Bool
 
@@ -209,7 +209,7 @@ func (p *sender) settleKnown(from, to uint64) uint64 {
 		}
 	}
 	for ; from < to; from++ {
-		if known, _ := (*p.slot(from)).wait(ended, func(Appended) {}); !known { // wait itself stores any failure in p
+		if known, _ := (*p.slot(from)).wait(ended, func(Appended) {}); !known { // Pending.wait records any failure
 			break
 		}
 	}
@@ -312,7 +312,7 @@ func (p *sender) sendRouted(ctx context.Context, rows []byte) (Receipt, error) {
 		}
 		if err != nil {
 			receipts[i] = refused{err}
-			_ = p.fail(p.taken.Load(), errors.Join(p.s.inPartition(i, err), ErrPartial)) // Wait reports it
+			_ = p.fail(p.taken.Load(), errors.Join(p.s.inPartition(i, err), ErrPartial)) // Pending.Wait reports err
 		}
 		begun = true
 	}
@@ -343,7 +343,7 @@ func (p *sender) settle(ctx context.Context, n uint64) error {
 	for p.settled < n {
 		oldest := *p.slot(p.settled)
 		p.mu.Unlock()
-		known, err := oldest.wait(ctx, func(Appended) {}) // wait itself stores any failure in p
+		known, err := oldest.wait(ctx, func(Appended) {}) // Pending.wait records any failure
 		p.mu.Lock()
 		if !known {
 			return err

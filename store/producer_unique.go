@@ -340,7 +340,7 @@ func (u *uniqueKeys) Find(ctx context.Context, after int64, ids string,
 			r.From = new(stream.Seq) // with an explicit From, the scan also reports dropped oldest records
 		}
 		n, err := unique.Each(s.Scan(ctx, r), found)
-		if errors.Is(err, query.ErrInvalid) { // an older server cannot search for an ID that is not text
+		if errors.Is(err, query.ErrInvalid) { // an older server cannot filter by a non-text ID, so retry unfiltered
 			r.Where = ""
 			n, err = unique.Each(s.Scan(ctx, r), found)
 		}

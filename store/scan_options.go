@@ -52,7 +52,7 @@ func (api internalAPI) ParseScan(args report.Args, unit schema.Unit) (ScanReques
 //
 // Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
-	ranges := report.Args{"amendments": args["amendments"], "tz": args["tz"]} // a query's "limit" is for its results
+	ranges := report.Args{"amendments": args["amendments"], "tz": args["tz"]} // omit "limit", which caps result rows
 	for _, p := range report.RangeParams() {
 		ranges[p.Name] = args[p.Name]
 	}

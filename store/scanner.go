@@ -54,7 +54,7 @@ type scanner struct {
 	workers         int // how many goroutines may read in parallel now
 	wanted          int // how many records per iteration a server has asked for, or 0: see WithFormatter
 
-	amended      []*query.Filter   // for each partition, the filter that applies busts and corrections, if asked
+	amended      []*query.Filter   // with AmendmentsApply, each partition's filter that applies busts and corrections
 	pinned       []stream.Position // for each partition, where the search for busts and corrections ended
 	memory       *query.Budget     // limits the memory of the filters in s.amended; may be nil
 	watchesFlags bool              // warn when the first bust or correction is delivered
@@ -130,7 +130,7 @@ func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.
 	if s.admit == nil && !s.request.Follow {
 		s.workers = parallel.Processors()
 	}
-	empty := s.request.To != nil && *s.request.To == 0 // reads nothing, so Consume's initial probe need not queue
+	empty := s.request.To != nil && *s.request.To == 0 // an empty scan, such as Consume's probe, skips s.admit
 	if s.admit != nil && !s.live() && !empty {
 		slot, workers, done, err := s.admit(ctx)
 		if err != nil {

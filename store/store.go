@@ -50,7 +50,7 @@ type Store struct {
 	senders *sync.Map // its keys are the *sender of each open Producer
 
 	askedCodes     *sync.Map // a set of fieldKey: the fields whose dictionary codes the program has asked for
-	integerWriters *sync.Map // maps a fieldKey to a local *Stream that appends numbers, not strings, to it
+	integerWriters *sync.Map // maps a fieldKey to a local *Stream that appends numbers, not strings, to that field
 
 	keepsFlags bool // messages name ledgerctl flags rather than Go fields: see flag_names.go
 }

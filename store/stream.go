@@ -22,7 +22,7 @@ const whole = -1
 // per partition return exactly one for a plain stream.
 type Stream struct {
 	store   *Store
-	name    string // without the partition suffix
+	name    string // the name without a partition suffix such as @3
 	driver  Driver
 	keyFunc partition.KeyFunc
 	keyed   *schema.Schema // the schema that keyFunc expects; nil if the caller chose none of several versions
@@ -30,7 +30,7 @@ type Stream struct {
 	plain   bool // the stream is not a set, and can never become one
 	owner   bool // Close closes the driver; false for a result of Partition
 	closed  *atomic.Bool
-	warned  *atomic.Bool // the warning about a producer's batch with the number 0 has been given
+	warned  *atomic.Bool // set once a producer batch numbered 0 has caused a warning: see warnUnnumbered
 	noted   *sync.Map    // the warnings already given, so that each appears once
 	known   *knownVersions
 	assumed bool // the stream had several schema versions at Open, and the caller chose none

@@ -79,7 +79,7 @@ func (s *Struct) advice() string {
 	return b.String()
 }
 
-// suggestions proposes a tag for each field. It chooses tags that can store any value that a trading venue may send,
+// suggestions proposes a tag for each field. The tags aim to store any value that a trading venue may send,
 // even if other tags would take less space.
 func (s *Struct) suggestions() (all []suggestion) {
 	for i, f := range s.fields {
@@ -89,7 +89,7 @@ func (s *Struct) suggestions() (all []suggestion) {
 		isRival := func(other field) bool { return other.Name == f.Name && !s.isShadowed(other) }
 		isTaken := slices.ContainsFunc(s.fields[:i], isRival) || (s.isShadowed(f) && slices.ContainsFunc(s.fields, isRival))
 		f.path = s.uniquePath(f)
-		if isTaken || f.hint != "" { // the name is taken, or the tag seems to lack a name
+		if isTaken || f.hint != "" { // the name is taken, or the tag seems to lack one, so derive a name from the path
 			f.Name = nameOfPath(f.path)
 		}
 		all = append(all, newSuggestion(f, all))
@@ -157,7 +157,7 @@ func (x suggestion) column() (column, error) {
 	probe.add(field{typ: x.typ, converter: x.converter}, x.tag, nesting{}, x.Name)
 	c, err := storedColumn(probe.fields[0])
 	if _, inHead := head[c.Name]; err == nil && !inHead {
-		_, err = schema.New(schema.Nanosecond, c.Field) // checks the name
+		_, err = schema.New(schema.Nanosecond, c.Field) // only to validate the field's name
 	}
 	return c, errors.Join(err, errors.Join(probe.problems...))
 }

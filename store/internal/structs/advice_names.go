@@ -64,7 +64,7 @@ func suggestRoles(all []suggestion) {
 				continue
 			}
 			isBool := all[i].typ.Kind() == reflect.Bool
-			staysText := hasWord(name, "average", "avg") && all[i].bare().isText() // an average has too many decimals
+			staysText := hasWord(name, "average", "avg") && all[i].bare().isText() // too many decimals for a price
 			if isBool == hasWord(name, "buy", "buyer") && !staysText {
 				all[i].role = vague.role
 			}
@@ -139,7 +139,7 @@ func (x *suggestion) usualScale() (scale int, isLimited bool) {
 		return slices.Contains(wanted, x.usedRole()) || slices.Contains(wanted, roles.Of(last))
 	}
 	switch {
-	case isTimeName(x.Name): // the time may be in milliseconds
+	case isTimeName(x.Name): // leave 13 digits before the point, enough for a Unix time in milliseconds
 		return 6, false
 	case last == "amount", last == "cost": // an amount without a role is often a cost, whose decimals are not limited
 		return 10, x.role != ""

@@ -34,7 +34,7 @@ func (s *Struct) omitsStatus() bool {
 	var hasID, omits bool
 	for i, f := range slices.Concat(s.fields, s.omitted) {
 		x := suggestion{field: f}
-		if x.usedRole() == "" && !x.isStatus() && !x.isOrderID() { // retry without the prefix: Status for Order.Status
+		if x.usedRole() == "" && !x.isStatus() && !x.isOrderID() { // retry with the last name: Status in Order.Status
 			x.Name = snakeCase(f.path[strings.LastIndexByte(f.path, '.')+1:])
 		}
 		hasID = hasID || x.isOrderID()

@@ -104,7 +104,7 @@ func ParseNumber(text string, kind schema.Kind, scale uint8) (int64, error) {
 	if !errors.Is(err, schema.ErrDecimal) {
 		return v, err
 	}
-	const exponentMax = len("+999") // a longer exponent could take a second to expand
+	const exponentMax = len("+999") // refuse a longer exponent, which could take a second to expand
 	_, exponent, _ := strings.Cut(strings.ToLower(text), "e")
 	// Refuse a fraction with a leading zero, such as 010/3, because big.Rat.SetString would read the number as octal.
 	numerator, denominator, isFraction := strings.Cut(strings.TrimLeft(text, "+-"), "/")
@@ -126,7 +126,7 @@ func ParseNumber(text string, kind schema.Kind, scale uint8) (int64, error) {
 // countOf returns t as a count of units since 1970. It returns 0 and false if the count is inexact or overflows, or if
 // t is the zero Time.
 func countOf(t time.Time, unit schema.Unit) (int64, bool) {
-	switch v, ok := nanosecondsOf(&t); { // constant divisors compile to multiplications
+	switch v, ok := nanosecondsOf(&t); { // one case per unit, because constant divisors compile to multiplications
 	case ok && unit == schema.Nanosecond:
 		return v, true
 	case ok && unit == schema.Microsecond && v%1e3 == 0:

@@ -14,7 +14,7 @@ const sharedIDBytes = 512
 
 // decodeIDs decodes stored IDs into strings. The strings share buffers, whose bytes are never modified afterwards.
 func (c *column) decodeIDs(to, from Values) {
-	longest := c.size // an ID with escapes is longer, and makes AppendID allocate
+	longest := c.size // the space reserved per ID; escapes can make an ID longer, and AppendID then allocates
 	if c.Kind == schema.UUID {
 		longest = len("01234567-89ab-cdef-0123-456789abcdef")
 	}
@@ -74,8 +74,8 @@ func setPrintable(to Values, fields []byte, size int) bool {
 
 // printableOrZero reports whether every byte is printable ASCII or 0. len(words) must be a positive multiple of 8.
 func printableOrZero(words []byte) bool {
-	// This function sets the top bit of each byte that is neither printable nor 0. In the additions, only such a byte
-	// can carry into its neighbor, so no top bit is ever set for a valid word.
+	// The closure below sets the top bit of each byte that is neither printable nor 0. In its additions, only such a
+	// byte can carry into its neighbor, so no top bit is ever set for a valid word.
 	unusual := func(word uint64) uint64 {
 		aboveZero, aboveControls := word+0x7f*ones, word+0x60*ones
 		return word | (word + ones) | (aboveZero ^ aboveControls)

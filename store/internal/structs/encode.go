@@ -181,7 +181,7 @@ func (c *Codec) encodeValue(column *column, stored []byte, value unsafe.Pointer,
 	case column.form == timeText:
 		return c.putTimeText(column, stored, text)
 	}
-	if text != "" && text[0] > '9' { // a word such as "buy"; numbers skip this lookup, which would slow down prices
+	if text != "" && text[0] > '9' { // not a number, so try a word such as "buy"; the lookup is too slow for prices
 		return c.putWord(column, stored, text)
 	}
 	return column.putDecimal(stored, text)

@@ -152,7 +152,7 @@ func (c *column) setFloats(to, from Values) {
 		if bits == 32 || steps > exactFloats || steps < -exactFloats || isWrapped {
 			var buffer [24]byte
 			digits := schema.Field{Kind: c.Kind, Scale: c.decimals}.AppendValue(buffer[:0], steps)
-			f, _ = strconv.ParseFloat(string(digits), bits) // every integer of 64 bits is in range
+			f, _ = strconv.ParseFloat(string(digits), bits) // cannot fail: any 64-bit integer is in a float's range
 		}
 		if bits == 32 {
 			*(*float32)(to.at(i)) = float32(f)

@@ -94,7 +94,7 @@ func (f field) storedArray() (field, form, error) {
 
 func (f field) storedInteger() (field, form, error) {
 	own := integerKind(f.typ)
-	switch f.typ.Kind() { // the schema must not depend on the machine
+	switch f.typ.Kind() { // int and uint default to 64 bits, so that the schema does not depend on the machine
 	case reflect.Int:
 		f.Kind = cmp.Or(f.Kind, schema.I64)
 	case reflect.Uint:

@@ -37,7 +37,7 @@ func (s *Struct) Param(f schema.Field, unit schema.Unit, value any, hasStrings f
 	marshaler, marshals := value.(encoding.TextMarshaler)
 	if s != nil {
 		if own := s.field(f.Name); own != nil && own.typ == v.Type() {
-			_, form, _ := own.stored() // binding the struct has validated the field
+			_, form, _ := own.stored() // cannot fail: the field was validated when the struct was bound
 			if form > integer && form != floating {
 				return textParam(v)
 			}
@@ -60,7 +60,7 @@ func (s *Struct) Param(f schema.Field, unit schema.Unit, value any, hasStrings f
 // adaptParam converts a value of the struct field's own type to a form that query.Fill understands: it removes a
 // wrapper, applies a Converter or JSON methods, and converts time units. Other values are returned unchanged.
 func (s *Struct) adaptParam(f schema.Field, unit schema.Unit, value any) any {
-	columns, _ := s.columns() // binding the struct has validated the columns
+	columns, _ := s.columns() // cannot fail: the columns were validated when the struct was bound
 	at := slices.IndexFunc(columns, func(c column) bool { return c.Name == f.Name })
 	if at < 0 {
 		return value
@@ -144,7 +144,7 @@ func namesNumber(f schema.Field, value encoding.TextMarshaler) bool {
 // storedParam converts a named integer, bool or byte array to a plain value, so that its text methods are not used.
 func storedParam(f schema.Field, v reflect.Value) any {
 	switch {
-	case f.IsTime(): // a time.Duration must keep its type
+	case f.IsTime(): // leave the value as it is, so that query.Fill can recognize a time.Duration
 		return v.Interface()
 	case v.CanInt():
 		return v.Int()

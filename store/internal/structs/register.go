@@ -16,7 +16,7 @@ import (
 // A Converter holds the functions that convert one struct field to and from text.
 type Converter struct {
 	path   string
-	typ    reflect.Type // nil if a function is missing
+	typ    reflect.Type // the field's type; nil if NewConverter was given a nil function
 	format func(value unsafe.Pointer) string
 	parse  func(value unsafe.Pointer, text string) error
 }
@@ -81,7 +81,7 @@ func Register(t reflect.Type, tags map[string]string, converters []Converter) er
 	}
 	s.problems = nil
 	if old.registered == nil && !old.used.Load() {
-		known.CompareAndSwap(t, old, s) // a concurrent call may win
+		known.CompareAndSwap(t, old, s) // if a concurrent call wins, the check below compares its tags with ours
 	}
 	if current, _ := lookup(t); !call.equals(current.registered) {
 		return fmt.Errorf("%w: %v is already registered with other tags, or in use; call Register before Ensure",

@@ -45,7 +45,7 @@ func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stre
 		return d.Err()
 	}
 	values := map[string]string{}
-	for _, value := range slices.Backward(slices.Sorted(maps.Keys(words))) { // so that the first synonym wins
+	for _, value := range slices.Backward(slices.Sorted(maps.Keys(words))) { // each word ends up with its first value
 		values[words[value]] = value
 	}
 	isChanged := false

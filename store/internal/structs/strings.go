@@ -144,7 +144,7 @@ func (c *column) intern(ctx context.Context, s Stream, texts []string) error {
 	defer c.strings.mu.Unlock()
 	for i, text := range texts {
 		c.strings.codes.add(text, codes[i])
-		if _, changed := dictionary.Composed(text); !changed { // if changed, the code decodes to a normalized text
+		if _, changed := dictionary.Composed(text); !changed { // cache for decoding only NFC text, the stored form
 			c.strings.addText(codes[i], text)
 		}
 	}

@@ -46,8 +46,8 @@ type field struct {
 	offset uintptr
 	scaled bool // the tag has a scale, which may be 0
 	dict   bool
-	unit   schema.Unit // 0 unless the tag has one
-	hint   string      // advice appended to the field's errors if the tag seems to lack its name
+	unit   schema.Unit // the value of the tag's unit option, or 0
+	hint   string      // advice appended to the field's errors if the tag seems to have options but no name
 	round  bool
 	broken bool // the tag has an error
 
@@ -186,7 +186,7 @@ func isOpaque(t reflect.Type) bool {
 
 // add parses a field's tag and adds the field. An invalid field is added too, so that the advice covers every field.
 func (s *Struct) add(f field, tag string, at nesting, ownName string) {
-	// A column's name may have commas, as in vwap(px,qty).
+	// A result column's name may have commas, as in vwap(px,qty), so look for options only after the last parenthesis.
 	call := strings.LastIndexByte(tag, ')') + 1
 	name, options, _ := strings.Cut(tag[call:], ",")
 	f.tag, f.Name = tag, tag[:call]+name

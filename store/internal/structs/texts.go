@@ -22,7 +22,7 @@ type texts struct {
 	json      bool
 	number    bool    // the text is a decimal
 	needed    bool    // a nil pointer is an error, because the field has no null
-	mixed     bool    // some of the methods may be those of an embedded field
+	mixed     bool    // the type may inherit only some text methods from an embedded field: see embedded.go
 	scratch   *[]byte // the buffer into which texts.get formats text; used only if texts.methods is true
 }
 
@@ -115,7 +115,8 @@ func (t *texts) set(value unsafe.Pointer, text string) error {
 		v.Set(reflect.New(t.typ.Elem()))
 	}
 	err := t.unmarshal(v, text)
-	if err == nil || t.setPaddedTime(v, text) || t.isTextOfZero(v, text) { // parsing may reject a zero date, 0000-00-00
+	// A type may fail to parse the text of its own zero value, such as the date 0000-00-00, so accept that text too.
+	if err == nil || t.setPaddedTime(v, text) || t.isTextOfZero(v, text) {
 		return nil
 	}
 	return err

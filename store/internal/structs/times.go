@@ -95,7 +95,8 @@ func (f field) storedTime() (field, form, error) {
 	return f, 0, f.invalid("%v is not a time or a number", f.typ)
 }
 
-// unitOf returns the time unit for a new stream: the unit of ts, or a finer unit if another field needs it.
+// unitOf returns the time unit for a new stream: ns if the tag of ts has no unit, and otherwise the finest unit in any
+// tag. The result is at least as fine as us if ts counts seconds, or if any time is a float.
 func unitOf(columns []column) schema.Unit {
 	finest := schema.Millisecond
 	for _, c := range columns {

@@ -18,7 +18,7 @@ func (s *Struct) Warnings(version *schema.Schema) (warnings []string) {
 		m, _ := version.Member(c.Name)
 		scale := ownScale(c.typ)
 		switch {
-		case c.hint != "" && c.Name != "uuid": // a field named uuid is too common to warn about
+		case c.hint != "" && c.Name != "uuid": // the name looks like a tag option, and is not the common name uuid
 			warnings = append(warnings, fmt.Sprintf("%s is stored under the name %s%s", c.label, c.Name, c.hint))
 		case c.form <= integer && !c.scaled && m.Scale == 0 && scale > 0 && !c.holdsTime():
 			warnings = append(warnings, fmt.Sprintf("%s is stored as a whole number, but its type prints 1 as %s, so "+

@@ -26,7 +26,7 @@ func nameOf(t reflect.Type, n int64) (name string) {
 	if kind := integerKind(t); kind == 0 || setInteger(t, kind, v.UnsafePointer(), n, schema.I64) != nil {
 		return ""
 	}
-	defer func() { _ = recover() }() // the method may index a table of names that is too short for n
+	defer func() { _ = recover() }() // return "" if the method panics, as when n is beyond its table of names
 	if marshaler, ok := v.Interface().(interface{ MarshalText() ([]byte, error) }); ok {
 		if text, err := marshaler.MarshalText(); err == nil {
 			return string(text)
@@ -53,8 +53,7 @@ func sideOf(t reflect.Type, n int64) string {
 	return shapes.Side(code).String()
 }
 
-// askSides probes the side type t and returns the word for each of its values. It returns nil unless it finds both buy
-// and sell.
+// askSides probes the side type t and returns each value's word. It returns nil unless it finds both buy and sell.
 func askSides(t reflect.Type) map[string]string {
 	// Some String methods return a default word, such as "sell", for every unknown number. If the type has Ledger's own
 	// codes (0 buy, 1 sell), find that default by probing an unused number, and ignore it. Keeping it would make the
@@ -111,7 +110,8 @@ func (c *column) spellingsOf() map[int64]string {
 	return spellings
 }
 
-// checkSpelling refuses a word, such as "buy", if the field's type could not read its code back. It accepts any number.
+// checkSpelling checks a word, such as "buy", that is stored as a numeric code. It refuses the word if the field's type
+// could not read that code back. Text that is already a number is always accepted.
 func (c *column) checkSpelling(code int64, text string) error {
 	if _, known := c.spellings[code]; known {
 		return nil
