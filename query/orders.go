@@ -146,7 +146,7 @@ type orderRun struct {
 	q            *Query
 	o            *OrderOptions
 	own, fills   *orderSource // fills may be nil
-	scope        []string     // fields such as the symbol: an order ID is unique only within one value of each
+	scope        []string     // the fields, such as the symbol, that identify an order together with its ID
 	qtyScale     uint8
 	tests        []orderTest
 	matches      recordSet   // the records that match the filter (nil means all); an order needs one to be selected
@@ -154,7 +154,7 @@ type orderRun struct {
 	eventPlaces  map[eventPlace][]int
 	isSearch     bool  // the run only groups records into orders, for Lifecycle
 	lastTime     int64 // the time of the last record; set only with OrderOptions.Open
-	isUnordered  bool  // a pass has failed with errReportsUnordered
+	isUnordered  bool  // a pass has failed with errReportsUnordered, so later passes sort the records by time
 
 	periods    int64 // the number of time ranges scanned at once, which share the memory budget; 0 means 1
 	prepared   *orderRun

@@ -28,7 +28,7 @@ func (s *orderState) restartsTotals(e *orderEvent) bool {
 		return false
 	}
 	isStoredLater := e.stream != s.decided.stream || e.seq > s.decided.seq
-	if e.prior != 0 && e.prior == s.fillClient { // e replaces the ClOrdID of the last fill
+	if e.prior != 0 && e.prior == s.fillClient { // e replaces the last fill's ClOrdID, so weaker evidence is enough
 		return isStoredLater || e.ts > s.last
 	}
 	hasTraded := e.client != 0 && e.client == s.fillClient

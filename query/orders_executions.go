@@ -147,7 +147,8 @@ func (t *orderTable) applyKind(s *orderState, e *orderEvent, rank *reportRank) {
 	isLeg := e.flags&shapes.FlagImplied != 0
 	switch {
 	case e.kind == shapes.Execute, e.isCopy():
-	case e.flags&fixrecord.Working != 0: // e.g. a rejected duplicate: only fill in a missing price or quantity
+	case e.flags&fixrecord.Working != 0:
+		// The order is still working, as after a rejected duplicate, so take only a price or quantity that it lacks.
 		s.px, s.qty = cmp.Or(s.px, e.px), cmp.Or(s.qty, e.qty)
 	case e.kind == shapes.Memo:
 		if !isLeg && e.flags&fixrecord.Charged == 0 {
@@ -188,17 +189,17 @@ func (s *orderState) applyEntry(e *orderEvent) {
 	}
 	ending := s.ending
 	s.accept(e)
-	if ending != shapes.Reject { // an acknowledgement after a rejection means a successful retry; other endings stand
+	if ending != shapes.Reject { // an ended order stays ended, except that after a rejection e is a successful retry
 		s.ending = ending
 	}
-	if s.notes&markLeaves == 0 { // keep the quantity if a report with LeavesQty has set it: that report is more recent
+	if s.notes&markLeaves == 0 { // take e's quantity only if no report had LeavesQty: such a report is newer than e
 		s.restate(e.qty)
 	}
 }
 
 // applyReplacement applies a replacement's IDs, price and quantity, unless a later replacement was already applied.
 func (t *orderTable) applyReplacement(s *orderState, e *orderEvent, rank *reportRank) {
-	if rank.isReplaced { // the replacements arrived out of order
+	if rank.isReplaced { // a later replacement arrived before e, so e is obsolete
 		return
 	}
 	if isSkipping := e.prior != s.client; isSkipping || rank.cumQty > 0 || s.more != nil {

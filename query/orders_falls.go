@@ -45,7 +45,7 @@ func (s *orderState) lowersTotal(before, r stateReport) bool {
 	switch {
 	case !isLower, r.isRequest, r.status == 0, r.status == roles.StatusRejected:
 		return false
-	case !r.hasEnded(): // a bust reopens only a filled order
+	case !r.hasEnded(): // r shows an open order; if the order had ended, a bust can reopen it only if it was filled
 		return !before.hasEnded() || before.status == roles.StatusFilled
 	case r.filled == 0: // 0 may be an omitted value, so it counts as a drop only if the order had already ended
 		return before.hasEnded() && !s.more.endsWithZero
@@ -75,7 +75,7 @@ func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 	f := more.fall
 	f.countTotal(r, more.endsWithZero)
 	if s.lowersTotal(f.report, r) {
-		if r.filled == 0 && !f.report.hasEnded() && e.terms().differFrom(f.terms) { // a replacement restarts at 0
+		if r.filled == 0 && !f.report.hasEnded() && e.terms().differFrom(f.terms) { // a replacement restarts the total
 			f.base, f.restartTerms = f.base+f.report.filled, e.terms()
 			f.isRest = e.qty == f.report.leaves && s.hasStart && e.terms() != more.entryTerms
 			f.isProven = f.isProven || (f.isRest && r.isPartial)

@@ -36,7 +36,7 @@ func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 			s.notes |= noteNamesake | markUnsureID
 		}
 	}
-	if s == nil && len(t.shared) > 0 && !e.opens() { // several open orders may share the ClOrdID
+	if s == nil && len(t.shared) > 0 && !e.opens() { // if several open orders share the ClOrdID, choose among them
 		byPrior = t.choose(byPrior, e.prior, e)
 		if e.order == 0 {
 			byClient = t.choose(byClient, e.client, e)

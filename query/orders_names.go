@@ -19,7 +19,7 @@ type nameColumn struct {
 	schema.Member
 	table     int      // the field's ID table: ofIDs or ofClients
 	at, words int      // the index of the ID's first 64-bit word in orderSource.fields, and the word count
-	ids       []uint32 // the number of each row's ID, for the current batch
+	ids       []uint32 // for each row of the current batch, the index of its ID in the table (nameID - 1)
 	isEmpty   bool     // the field is empty in all rows of the current batch
 	hasShort  bool     // a row of the current batch may have a placeholder ID, such as NONE
 }
@@ -54,7 +54,7 @@ func (r *orderRun) bindNames(ctx context.Context) error {
 	order, client, prior := r.q.role(roles.Order), r.q.role(roles.Client), r.q.role(roles.Prior)
 	scope, err := r.findScope(ctx, order)
 	r.ids, r.clients = &nameTable{field: order, scope: scope}, &nameTable{field: client, scope: scope}
-	if r.holdsStates && client.Name != "" { // with a ClOrdID field, the prior ID is an OrigClOrdID, so ignore it
+	if r.holdsStates && client.Name != "" { // the prior field then holds an OrigClOrdID, not an OrderID, so ignore it
 		prior = schema.Member{}
 	}
 	priors := ofIDs
@@ -91,7 +91,7 @@ func (s *orderSource) addName(m schema.Member, table int) error {
 // addWords adds the 64-bit words of an ID field to the scanned columns. Words that no record uses may be left out.
 func (s *orderSource) addWords(m schema.Member) nameColumn {
 	c, _ := lookupAny(s.q.s, m.Name, 0)
-	if s.run.o.Events == nil && !s.run.isSearch { // skip unused words; for a small search, checking costs too much
+	if s.run.o.Events == nil && !s.run.isSearch { // omit words that are always 0; not worth checking in a small search
 		c.kind = s.q.survey(always).usedKind(c)
 	}
 	at := len(s.fields)
@@ -109,7 +109,7 @@ func (s *orderSource) name(e *orderEvent, rows *Rows, i int) {
 		e.prior = prior.id(rows, i)
 	}
 	if !s.run.isReports {
-		if !order.Kind.IsID() { // 0 is a valid numeric order ID
+		if !order.Kind.IsID() { // 0 is a valid numeric order ID, but nameColumn.id has treated it as no ID
 			e.order = nameID(order.ids[i] + 1)
 		}
 		return

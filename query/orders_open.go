@@ -241,7 +241,7 @@ func (r *orderRun) forgetNamesakes(c *candidates) error {
 		if s == nil {
 			continue
 		}
-		mayReturn := !s.isOver() && isSought(name.table, name.id) // if evicted, its reports would go to a candidate
+		mayReturn := !s.isOver() && isSought(name.table, name.id) // keep s, or its reports would go to a candidate
 		if day == r.today || mayReturn {
 			isReached[s.number] = true
 		}

@@ -34,7 +34,7 @@ func (r stateReport) hasEnded() bool { return r.status > roles.StatusOpen }
 // A stateHistory holds the facts that an order keeps from its earlier states.
 type stateHistory struct {
 	fills        heldFills    // the order's fills and busts; empty unless state records have LastQty
-	fall         *fallenState // the alternative state after a drop in the filled total; nil without a drop
+	fall         *fallenState // the state if a drop in the filled total was real; nil while no drop is in doubt
 	entryTerms   orderTerms   // the price and quantity in the order's first record
 	hasFallen    bool         // a drop in the filled total was proven real, so later drops are trusted too
 	endsWithZero bool         // a final report had a filled total of 0
@@ -300,7 +300,7 @@ func (r *stateReport) complete(qty int64, hasStatus bool) {
 func (r stateReport) statusWithoutLeaves(qty int64, hasStatus bool) uint8 {
 	isShort := r.filled != unreported && r.filled < qty
 	switch {
-	case isShort && hasStatus: // the status says open, yet nothing is left and the order is not filled
+	case isShort && hasStatus: // return unknown: the status says open, yet nothing is left and the order is not filled
 		return 0
 	case isShort:
 		return roles.StatusCancelled

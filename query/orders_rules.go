@@ -205,7 +205,7 @@ func (s *orderState) isRenewedBy(e *orderEvent, r *reportRank) bool {
 // timestamp, and remembers e's position if e advanced the order. The last argument is s.ending before e.
 func (s *orderState) recordOutcome(e *orderEvent, r *reportRank, before shapes.Kind) {
 	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject // these often carry dummy CumQty and LeavesQty
-	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0      // the timestamp is that of the resend
+	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0      // e may have the resend's time, not the event's
 	staysEnded := before != 0 && s.ending != 0
 	hasLess := r.isBehind && r.cumQty < r.known
 	claimsRest := e.Leaves > 0 || (e.kind == shapes.New && r.isBehind)

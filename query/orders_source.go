@@ -28,7 +28,7 @@ type orderEvent struct {
 	day, flags           uint32 // day is the trading day of an execution report, as YYYYMMDD; otherwise 0
 	kind                 shapes.Kind
 	side                 shapes.Side
-	sidePlace            uint16 // which of the stream's own side values the record has; used by filters
+	sidePlace            uint16 // 1 + the index of a nonstandard side in roles.Codes.Values; used by filters
 	followsGap           bool
 }
 
@@ -184,7 +184,7 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 	if err := q.refuseIDsBeside(s.fields, s.places[ofSide], s.places[ofKind]); err != nil {
 		return nil, err
 	}
-	s.side = q.codeColumn(roles.Side, &s.fields, s.places[ofSide]) // a missing field has index 0, the ts column
+	s.side = q.codeColumn(roles.Side, &s.fields, s.places[ofSide]) // the index is 0 (ts) if the stream has no side
 	s.kind = q.codeColumn(roles.Kind, &s.fields, s.places[ofKind])
 	for _, column := range texts {
 		s.addText(column)

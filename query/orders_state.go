@@ -41,7 +41,7 @@ const (
 	markLeaves    // a report has stated the remaining quantity
 	markDayOnly   // the order is good only for its day
 	markLasting   // the order is good beyond its day
-	markUncounted // a report without a quantity says that the order is filled
+	markUncounted // a report says that the order is filled, but has no CumQty
 	markMultileg  // the order's records have several symbols
 	markReported  // rareOrderState.report holds a reported state, which overrides the summed events
 	markUnsureID  // the records may belong to two orders
@@ -95,7 +95,7 @@ type orderState struct {
 	notes                orderNotes
 	ending               shapes.Kind // how the order ended: Cancel, Reject, Expire or Execute (filled); else 0
 	side                 shapes.Side
-	sidePlace            uint16 // which of the stream's own side values the order has; used by filters
+	sidePlace            uint16 // 1 + the index of a nonstandard side in roles.Codes.Values; used by filters
 	hasStart, isAccepted bool
 	isSelected           bool
 }
@@ -103,12 +103,13 @@ type orderState struct {
 // rareOrderState has the fields that most orders do not need.
 type rareOrderState struct {
 	statedTotals
-	*stateHistory              // nil unless each record holds its order's whole state
-	captured, copied fillTotal // fills known from trade capture reports, and from replayed copies; these may overlap
-	unreduced        int64     // quantity that has traded, but that the feed has not yet removed from the book
-	events           []int     // indexes in OrderOptions.Events, or the order's numbers in findOpen's first pass
+	*stateHistory // nil unless each record holds its order's whole state
+	// captured sums the fills in trade captures or state records; copied sums replayed fills. The two may overlap.
+	captured, copied fillTotal
+	unreduced        int64 // quantity that has traded, but that the feed has not yet removed from the book
+	events           []int // indexes in OrderOptions.Events, or the order's numbers in findOpen's first pass
 	amended          []amendedFill
-	former           []tableName // the order's IDs that other orders have taken
+	former           []tableName // the IDs that the order has given up in a replacement, or lost to other orders
 	report           stateReport // the order's merged state, if the records have state fields
 	sinceReport      int64       // the quantity filled in the stream of fills since the last state record
 	matched          uint64      // bit i is set if a record of the order is in orderRun.alternatives[i]
@@ -261,7 +262,7 @@ func (s *orderState) reduce(qty int64) {
 	}
 }
 
-// accept marks the order as accepted and open, and copies the IDs, account and price (not the quantity) from e.
+// accept marks s as accepted and open. It copies e's IDs, account, price and (the first time) side, but not quantity.
 func (s *orderState) accept(e *orderEvent) {
 	if !s.isAccepted {
 		s.side, s.sidePlace = e.side, e.sidePlace

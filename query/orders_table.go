@@ -91,7 +91,7 @@ type orderTable struct {
 	beforeGap    uint32                   // orders numbered up to this value may have lost records to retention
 	entries      []orderMark              // maps a record's sequence number to its order; used only with bySeq
 	clears       map[[2]int64][]orderMark // the Clear records of each book, which is a symbol and a venue
-	strays       []orderEvent             // fills without an order
+	strays       []orderEvent             // fills that have matched no order yet; see orderRun.retryStrays
 	rebased      orderEvent               // the buffer for the result of orderState.rebase
 	uncharged    int64                    // bytes not yet reserved from the budget
 
@@ -341,7 +341,7 @@ func (t *orderTable) orderOf(e *orderEvent) (*orderState, error) {
 	}
 	s := t.orderOfRequest(e)
 	if t.bySeq && e.kind != shapes.Cancel {
-		mark := orderMark{at: int64(e.seq)} // also index a trade that has no order, since a fill may refer to it
+		mark := orderMark{at: int64(e.seq)} // mark.order stays 0 for a trade with no order; a fill may still name it
 		if s != nil {
 			mark.order = s.number
 		}
@@ -387,7 +387,7 @@ func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 	case !e.enters(): // the record changes the order that it names
 	case isLive && e.kind == shapes.New: // the record acknowledges the open order
 	case isLive && !s.isAccepted: // the order's first record arrived after its other records
-	case e.kind == shapes.New && s.accepted == 0 && s.hasStart: // acknowledges an order that has already ended
+	case e.kind == shapes.New && s.accepted == 0 && s.hasStart: // e acknowledges an order that has already ended
 	case isLive && e.isImmediate() && (t.bySeq || t.isFeed): // an immediate order never rests, so s keeps the ID
 		return t.add(e)
 	case isLive && t.isFeed: // the feed repeats the record that added the order
@@ -425,7 +425,7 @@ func (t *orderTable) orderOfFill(e *orderEvent) (*orderState, error) {
 	if t.bySeq {
 		compare := func(m orderMark, seq stream.Seq) int { return cmp.Compare(stream.Seq(m.at), seq) }
 		i, found := slices.BinarySearchFunc(t.entries, e.entrySeq, compare)
-		if found && t.entries[i].order == 0 { // the fill belongs to a Print, which has no order
+		if found && t.entries[i].order == 0 { // the fill refers to a trade (a Print) that has no order
 			return nil, nil
 		}
 		if found {

@@ -199,7 +199,7 @@ func (r *orderRun) hasStatus(row *testedOrder, v statusValue) bool {
 		return false
 	case v.key == nil:
 		return true
-	case r.isReports: // execution reports keep only the standard status, not the stored value
+	case r.isReports: // the order keeps only its standard status, which matched above, so any known key passes
 		return r.o.stateNames.own.Of(*v.key) != 0
 	}
 	return row.more != nil && row.more.report.key == *v.key

@@ -10,8 +10,7 @@ import (
 	"example.com/ledger/internal/format/fieldname"
 )
 
-// ErrNeedsMigration is returned for a Change that could lose or reinterpret a stored value.
-// It also matches ErrSchema.
+// ErrNeedsMigration is returned for a Change that could lose or reinterpret a stored value. It also matches ErrSchema.
 var ErrNeedsMigration = fmt.Errorf("%w change", ErrSchema)
 
 // A Change is one step from a version of a schema to the next. Its parts apply in the order listed below, so Widen,
@@ -37,7 +36,7 @@ type Rename struct {
 // A NewField is a field to add, with the default value that it has in records written before the change.
 type NewField struct {
 	Field   Field `json:"field"`
-	Default int64 `json:"default,string"` // as Schema.Int returns it; 0 for an ID
+	Default int64 `json:"default,string"` // encoded as Schema.Int returns it; must be 0 for an ID
 }
 
 // IsZero reports whether the change lists nothing.

@@ -10,7 +10,7 @@ import (
 type versionJSON struct {
 	From     uint64            `json:"from,string"`
 	Schema   *Schema           `json:"schema"`             // as stored, with the retired fields
-	Defaults map[string]string `json:"defaults,omitempty"` // unscaled integers; 0 is omitted
+	Defaults map[string]string `json:"defaults,omitempty"` // the stored integers, by field name; 0 is omitted
 	Retired  []string          `json:"retired,omitempty"`
 }
 

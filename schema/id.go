@@ -15,7 +15,7 @@ var ErrID = errors.New("ledger: bad ID")
 
 const (
 	uuidSize     = 16
-	uuidTextSize = 36 // with four hyphens
+	uuidTextSize = 36 // 32 hex digits and four hyphens
 )
 
 // PutID stores text in dst, which must have the size of the ID field f, as Member.Bytes returns it.
@@ -83,7 +83,7 @@ func firstInvalid(text []byte) int {
 		at += wordSize
 	}
 	if last := len(text) - wordSize; 0 <= last && last < at && printableASCII(le.Uint64(text[last:])) {
-		return -1 // the overlapping last word covered the remaining bytes
+		return -1 // the last 8 bytes are valid, and include every byte that the loop left unchecked
 	}
 	for at < len(text) {
 		r, size := utf8.DecodeRune(text[at:])

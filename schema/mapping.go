@@ -18,7 +18,7 @@ type Mapping struct {
 // A Source says where a Mapping takes the values of one field from.
 type Source struct {
 	Field   int   // the field's index in the source schema; -1 if the source lacks it and Default is used
-	Default int64 // as Schema.Int returns it
+	Default int64 // the value to use if Field is -1, encoded as Schema.Int returns it
 	Narrows bool  // the source field can hold values that the target field cannot
 }
 
@@ -40,7 +40,7 @@ func (h *History) Mapping(from, to *Schema) (*Mapping, error) {
 	if from.Equal(to) {
 		return nil, nil
 	}
-	// The cache is keyed by the history's own schemas, which bounds its size.
+	// key now holds the history's own copies of the schemas. Storing only such keys bounds the size of the cache.
 	m, ok := h.mappings.Load(key)
 	if !ok {
 		m, _ = h.mappings.LoadOrStore(key, h.newMapping(key[0], key[1]))

@@ -131,7 +131,7 @@ func interleave(out []byte, s *schema.Schema, first uint64, lo int, columns []Va
 	for at, n := 0, 0; at < count; at += n {
 		n = min(blockRows, count-at)
 		if blocks {
-			n = min(packed.Block-(lo+at)%packed.Block, count-at) // so that each block is unpacked only once
+			n = min(packed.Block-(lo+at)%packed.Block, count-at) // stop at the block's end, to unpack it only once
 		}
 		rows := out[at*width:][:n*width]
 		if s.Padded() {
