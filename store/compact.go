@@ -41,7 +41,7 @@ func (s *scanner) followCompaction(span *Span, snap *stream.Snapshot) error {
 	if ok && span.Next.Seq <= compacted.From {
 		span.Horizon = compacted.To
 	}
-	// A lagging node or a restored copy may have been compacted less far than the copy that the scan read before.
+	// Cap the horizon, because the scan may have moved to a lagging node or a restored copy that is less compacted.
 	span.Horizon = min(span.Horizon, compacted.To)
 	if span.Next.Seq >= span.End {
 		return nil

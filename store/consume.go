@@ -178,7 +178,7 @@ func (c *consumption) loop(ctx context.Context) error {
 		switch {
 		case c.rewinding:
 			c.unlock()
-		case errors.Is(err, stream.ErrRewound): // a commit found lost records that scans cannot see yet; retry soon
+		case errors.Is(err, stream.ErrRewound): // a commit saw a loss of records that scans cannot see yet; retry soon
 			if err := follow.Sleep(ctx, standbyPollMax); err != nil {
 				return err
 			}
@@ -233,7 +233,8 @@ func (c *consumption) starts(ctx context.Context, parts []*Stream) ([]Start, err
 	}
 	start := c.options.Start
 	if exists && !c.options.Restart {
-		start = FromSeq(0) // used only for newly added partitions; from 0, dropped records are reported as a gap
+		// Only newly added partitions lack a position. Start them at 0, so that dropped records are reported as a gap.
+		start = FromSeq(0)
 	}
 	if c.rewinding {
 		start = FromCursor(c.handled)

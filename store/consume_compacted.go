@@ -56,14 +56,15 @@ func (g *tombstoneGuard) beforeStep(ctx context.Context, committed stream.Positi
 		return nil
 	}
 	// Start a trial scan at the first tombstone that this consumer needs, to check that compaction has kept them all.
-	// The consumer's own scan may skip this check, as a scan from the start of the stream assumes a new reader.
+	// The consumer's own scan is not enough, because a scan from the start of the stream is taken for a new reader,
+	// which needs no old tombstones.
 	needed := max(committed.Seq, g.horizon)
 	if g.horizon != 0 && needed < span.Horizon {
 		if _, err := g.part.firstSpan(ctx, ScanRequest{From: &needed, Follow: true}); err != nil {
 			return err
 		}
 	}
-	// Even if nothing is compacted yet, the consumer needs every tombstone after the first record.
+	// Once the consumer has the first record, it needs every later tombstone, even if nothing is compacted yet.
 	horizon := max(span.Horizon, g.first+1)
 	switch {
 	case g.horizon == 0 && horizon > committed.Seq:

@@ -114,7 +114,7 @@ func (c *consumption) holding(ctx context.Context, reached Cursor, f func() erro
 }
 
 // checkUnmoved returns stream.ErrConsumerMoved if the consumer's stored position is outside [from, to]. It uses a
-// temporary Consumer: calling Position on the loop's own Consumer would stop its next Commit from reporting a reset.
+// temporary Consumer, because Position acknowledges a reset, which the loop's next Commit would then fail to report.
 func (c *consumption) checkUnmoved(ctx context.Context, part *Stream, from stream.Position, to stream.Seq) error {
 	p, exists, err := part.log().Consumer(c.name).Position(ctx)
 	if err != nil || !exists {

@@ -62,7 +62,8 @@ import (
 // out. The rest of c configures a new stream. An existing stream keeps its settings, which operators may have changed,
 // and a warning names each setting that differs from c. If c.Durability is Commit, the zero value, that warning comes
 // with the first append, unless c.AnyDurability is set. The stream must have c.Key and c.AppendTime if they are set.
-// Without read access, only c.Key, an age limit and Commit are compared, and a zero time.Time in TS is refused.
+// Without read access, Ensure compares only c.Key, c.Retention.MaxAge and a durability of Commit. It then cannot
+// confirm c.AppendTime, so appends refuse a zero time.Time in TS.
 //
 // The stream records which fields have the option dict, so a filter on them works before the first record.
 //
@@ -239,8 +240,7 @@ func shapeOf[T any]() *schema.Schema {
 	return nil
 }
 
-// openOrCreate opens a stream, creating it if necessary. It retries for about two seconds if another program is
-// creating the same stream.
+// openOrCreate opens or creates a stream. It retries for about two seconds if another program is creating the stream.
 func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c Config) (*Stream, error) {
 	const tries, pause = 100, 20 * time.Millisecond
 	for try := 1; ; try++ {

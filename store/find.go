@@ -53,7 +53,7 @@ func (s *Stream) findRequest(field string, ids []string) (r ScanRequest, _ error
 	}
 	r = ScanRequest{Where: field + " in ?", Params: []any{ids}, OnEvent: s.noteOnly(report.NoteUnknownString)}
 	if _, remote := s.Source().(Executor); !remote {
-		// Skip the search for busts, which can only cause a warning. Old servers refuse this, so do it only locally.
+		// Skip the search for busts, whose only result is a warning. Do so only locally: old servers refuse the option.
 		r.Amendments = AmendmentsIgnore
 	}
 	return r, nil

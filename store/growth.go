@@ -30,7 +30,7 @@ func (s *Stream) watchGrowth(ctx context.Context, field string, codes []uint64) 
 	if err != nil && highest < dictfile.GrowthLarge {
 		return
 	}
-	if err != nil { // a writer may lack read access; then the dictionary's size alone decides
+	if err != nil { // counting records needs read access, which a writer can lack; assume one record per string
 		records = before
 	}
 	if dictfile.GrowsWithRecords(field, before, records) {
@@ -38,8 +38,7 @@ func (s *Stream) watchGrowth(ctx context.Context, field string, codes []uint64) 
 	}
 }
 
-// watchLookalikes warns of the first string that is easily mistaken for another, such as a name with an invisible
-// character.
+// watchLookalikes warns of the first string that looks like another, such as a name with an invisible character.
 func (s *Stream) watchLookalikes(field string, entries []dictionary.Entry) {
 	w, canWarn := s.store.backend.(warner)
 	var stated map[string]string // the field's values that Meanings defines, such as FIX's "0" for a new order

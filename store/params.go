@@ -16,7 +16,7 @@ import (
 // lets a parameter also be an enum, a time.Duration or the bytes of an ID.
 //
 // The exception is an integer compared with a decimal field: 101 means 101.00, not 1.01, and the store warns of that
-// once. Pass a scaled integer, such as cents, as a query.Scaled, unless its type has a MarshalText that gives 1.01.
+// once. To pass cents or another scaled integer, use query.Scaled, or a type whose MarshalText prints 101 as 1.01.
 func (s *Stream) Fill(ctx context.Context, condition string, params ...any) (string, error) {
 	params = slices.Clone(params)
 	compared := queries.ParamFields(condition, s.Schema())

@@ -163,7 +163,8 @@ func (p *Producer[T]) Append(ctx context.Context, values []T) ([]Appended, error
 // first batch that failed. If ctx ends first, the error also wraps ErrFateUnknown, and the producer continues.
 //
 // Flush also returns the ErrDuplicate and ErrKeysGone errors of these batches, except errors that an earlier Wait or
-// Flush has returned. Goroutines that share a producer must therefore call Wait to confirm their own batches.
+// Flush has returned. If goroutines share a producer, each must confirm its own batches with Wait, because another
+// goroutine's Flush could take the error.
 func (p *Producer[T]) Flush(ctx context.Context) error { return p.sender.flush(ctx) }
 
 // Close flushes the producer, waiting at most 10 seconds for a server, and then releases the name. A nil error means
@@ -206,8 +207,7 @@ type routed struct {
 // never.
 //
 // After ErrDuplicate or ErrKeysGone the batch has no number, and the producer continues with the next batch.
-// stream.ErrProducerWindow is not a failure: the batch was stored before a reconnect, but the stream no longer knows
-// its sequence numbers.
+// stream.ErrProducerWindow is not a failure: the batch was stored before a reconnect, at sequence numbers now unknown.
 func (p *Pending) Wait(ctx context.Context) ([]Appended, error) {
 	var done []Appended
 	_, err := p.wait(ctx, func(a Appended) { done = append(done, a) })

@@ -277,8 +277,8 @@ func (p *sender) send(ctx context.Context, rows []byte, g *codeguard.Guard) (*Pe
 	*p.slot(pending.index) = pending
 	p.taken.Store(pending.index + 1)
 	p.room--
-	// The batch must be counted (above) before this check of p.watched. Otherwise a background goroutine that starts
-	// collecting outcomes at this moment could miss the batch.
+	// Read p.watched only after raising p.taken. watchLocked sets p.watched and then reads p.taken, so at least one
+	// side sees the other's write, and the goroutine that collects outcomes cannot miss this batch.
 	if p.keys == nil && !p.watched.Load() {
 		return pending, nil
 	}
@@ -353,8 +353,8 @@ func (p *sender) settle(ctx context.Context, n uint64) error {
 	return nil
 }
 
-// drain waits for the outcomes of all queued batches, so that a new batch can be checked for duplicates. Any error is
-// reported for the new batch, which has not been sent, so it is never ErrFateUnknown. The caller holds p.turn.
+// drain waits for the outcomes of all queued batches, so that a new batch can be checked for duplicates. An ended ctx
+// does not cause ErrFateUnknown, because the error is for the new batch, which is unsent. The caller holds p.turn.
 func (p *sender) drain(ctx context.Context) error {
 	_ = p.settle(ctx, p.taken.Load()) // p.refusal below reports a cancelled ctx
 	p.mu.Lock()
@@ -363,8 +363,7 @@ func (p *sender) drain(ctx context.Context) error {
 	return p.refusal(ctx)
 }
 
-// noteRefusal reports whether err is a refusal by the Unique check, and if so records it. Such a refusal does not stop
-// the producer.
+// noteRefusal records err and returns true if err is a refusal by the Unique check, which does not stop the producer.
 func (p *sender) noteRefusal(pending *Pending, err error) bool {
 	r, ok := errors.AsType[*unique.Refusal](err)
 	if !ok || r.Rows == nil {

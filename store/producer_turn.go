@@ -17,8 +17,9 @@ func (t *turn) take(ctx context.Context) error {
 	if t.waiting.Load() == 0 && t.taken.CompareAndSwap(false, true) {
 		return nil
 	}
-	// While t.waiting is positive, each unlock signals t.next. Only the first waiter tries the lock without awaiting
-	// that signal, so that new arrivals cannot starve earlier waiters.
+	// While t.waiting is positive, each unlock signals t.next. The first waiter tries the lock at once, because an
+	// unlock just before its increment sent no signal. Later waiters await a signal before they try, so that they
+	// cannot starve earlier waiters.
 	first := t.waiting.Add(1) == 1
 	defer t.waiting.Add(-1)
 	for try := first; !try || !t.taken.CompareAndSwap(false, true); try = true {

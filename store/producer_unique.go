@@ -20,8 +20,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Errors of ProducerOptions.Unique. No record of the batch is stored, the batch has no number, and the producer
-// continues.
+// Errors of ProducerOptions.Unique. None of the batch is stored, the batch has no number, and the producer continues.
 var (
 	// ErrDuplicate means that a batch repeats a key. The returned error is a *DuplicateError that wraps ErrDuplicate.
 	ErrDuplicate = unique.ErrDuplicate

@@ -23,7 +23,7 @@ func (t Typed[T]) Rebuild(ctx context.Context, apply func(T)) error {
 	if err != nil {
 		return err
 	}
-	if err := writer.Close(); err != nil { // the write lock stays held, as t has the same stream open
+	if err := writer.Close(); err != nil { // the write lock stays held, because t still has the stream open
 		return err
 	}
 	ctx = wait.Linearizable(ctx)

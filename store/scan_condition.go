@@ -11,8 +11,8 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Parsing a condition can be slow, as it may list 100,000 values, and a scan with Follow may wake for every record. So
-// a scan parses its condition again only when the condition's meaning may have changed.
+// A scan parses its condition again only when the condition's meaning may have changed. Parsing it for every page would
+// be too slow: a condition can list 100,000 values, and a scan with Follow can wake for every record.
 
 // bind compiles the scan's Where condition into s.filter for the snapshots in v, unless s.filter is still valid.
 func (s *scanner) bind(ctx context.Context, v *report.View) error {
@@ -59,7 +59,7 @@ func (s *scanner) needsBinding(ctx context.Context, v *report.View) (bool, error
 	return outdated, nil
 }
 
-// reopened reports whether the stream's writer has restarted since Where was compiled, so dictionary codes may differ.
+// reopened reports whether a writer has restarted since Where was compiled. If so, dictionary codes may have changed.
 func (s *scanner) reopened(v *report.View) bool {
 	same := func(o opening, snap *stream.Snapshot) bool { return o == openingOf(snap.Position(snap.End())) }
 	return s.request.Where != "" && !slices.EqualFunc(s.bound, v.Snapshots, same)

@@ -194,7 +194,7 @@ func (s *scanner) resolve(ctx context.Context, v *report.View) error {
 		span := &s.cursor[0]
 		span.Next.Seq, span.End = *cmp.Or(r.From, &span.Next.Seq), min(span.End, *cmp.Or(r.To, &span.End))
 		if r.From != nil {
-			span.Next.Session = 0 // disable the check for lost records, because From may be beyond the stream's end
+			span.Next.Session = 0 // skip the session check, which would mistake a From beyond the end for lost records
 		}
 	}
 	if err := s.update(ctx, v); err != nil {
@@ -227,7 +227,7 @@ func (s *scanner) update(_ context.Context, v *report.View) error {
 		span, snap := &s.cursor[i], v.Snapshots[i]
 		err := snap.Check(span.Next)
 		rewound, ok := errors.AsType[*stream.RewoundError](err)
-		// With AmendmentsApply, a rewind is fatal too: it may have removed busts that were already applied.
+		// A scan continues after a rewind, except with AmendmentsApply: the lost records could include applied busts.
 		if err != nil && (!ok || s.request.applies()) {
 			return err
 		}

@@ -284,7 +284,7 @@ func suggestTS(all []suggestion, unexported bool) {
 		x.tag, x.remark = "ts,unit=s,round", "check the unit; rounds to microseconds"
 	case integerKind(f.typ) != 0 && f.converter == nil:
 		x.tag, x.remark = "ts,unit=ms", "check the unit"
-	default: // store the field and derive ts from it, because the time may be unset, or be text in an unknown format
+	default: // role=time stores the field and derives ts; unlike the tag ts, it accepts an unset or unparsable time
 		x.tag, x.remark = x.tag+",role=time", "gives ts, which should be the time of the event"
 	}
 }

@@ -34,7 +34,7 @@ func (s *Struct) omitsStatus() bool {
 	var hasID, omits bool
 	for i, f := range slices.Concat(s.fields, s.omitted) {
 		x := suggestion{field: f}
-		if x.usedRole() == "" && !x.isStatus() && !x.isOrderID() { // retry with the last name: Status in Order.Status
+		if x.usedRole() == "" && !x.isStatus() && !x.isOrderID() { // try the path's end: Status in Order.Status
 			x.Name = snakeCase(f.path[strings.LastIndexByte(f.path, '.')+1:])
 		}
 		hasID = hasID || x.isOrderID()
@@ -98,7 +98,7 @@ func suggestOrderRoles(all []suggestion) {
 		state(roles.OrderQuantity, roles.Quantity)
 	}
 	state(roles.OrderQuantity, roles.OrderQuantity)
-	// Beware of a struct such as {Amount, FilledQty}: it may describe one fill, by its value in money and its size.
+	// Do not assign roles.Filled in a struct such as {Amount, FilledQty}, which could be one fill's cost and size.
 	mayBeFill := !amountsAreMoney && hasRole(all, roles.Quantity) && !hasRole(all, roles.OrderQuantity)
 	if slices.ContainsFunc(all, isWhole) && !mayBeFill {
 		state(roles.Filled, roles.Filled)

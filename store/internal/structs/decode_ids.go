@@ -8,8 +8,7 @@ import (
 	"example.com/ledger/schema"
 )
 
-// sharedIDBytes is the size of the allocations that decoded ID strings share. It bounds the memory that one retained ID
-// keeps alive.
+// sharedIDBytes is the size of a buffer that decoded ID strings share. It bounds the memory that one ID keeps alive.
 const sharedIDBytes = 512
 
 // decodeIDs decodes stored IDs into strings. The strings share buffers, whose bytes are never modified afterwards.
@@ -74,8 +73,8 @@ func setPrintable(to Values, fields []byte, size int) bool {
 
 // printableOrZero reports whether every byte is printable ASCII or 0. len(words) must be a positive multiple of 8.
 func printableOrZero(words []byte) bool {
-	// The closure below sets the top bit of each byte that is neither printable nor 0. In its additions, only such a
-	// byte can carry into its neighbor, so no top bit is ever set for a valid word.
+	// The closure below sets the top bit of each byte that is neither printable nor 0. Its additions can carry into the
+	// next byte, but only from an invalid byte, so a valid word never gets a top bit set.
 	unusual := func(word uint64) uint64 {
 		aboveZero, aboveControls := word+0x7f*ones, word+0x60*ones
 		return word | (word + ones) | (aboveZero ^ aboveControls)

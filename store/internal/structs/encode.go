@@ -181,7 +181,7 @@ func (c *Codec) encodeValue(column *column, stored []byte, value unsafe.Pointer,
 	case column.form == timeText:
 		return c.putTimeText(column, stored, text)
 	}
-	if text != "" && text[0] > '9' { // not a number, so try a word such as "buy"; the lookup is too slow for prices
+	if text != "" && text[0] > '9' { // probably a word such as "buy"; numbers skip putWord, because it is slow
 		return c.putWord(column, stored, text)
 	}
 	return column.putDecimal(stored, text)
@@ -252,8 +252,8 @@ func (c *column) putRounded(stored []byte, text string) error {
 	return c.putDecimal(stored, digits)
 }
 
-// These suffixes end an error that suggests a different tag. Ensure would reject that tag on the existing stream, so
-// they say where it can be used. ledgerctl migrate can change a scale, but cannot move a field to the dictionary.
+// These suffixes end an error that suggests a different tag. They say where that tag works, because Ensure would reject
+// it on the existing stream. ledgerctl migrate can change a scale, but cannot move a field to the dictionary.
 const (
 	inNewStream    = ", in a new stream"
 	afterMigration = inNewStream + " or after ledgerctl migrate"

@@ -29,8 +29,9 @@ func (c *column) stepsOf(f float64) (int64, bool) {
 	factor := float64(c.factor)
 	product := float64(f * factor) // the explicit conversion prevents a fused multiply-add
 	steps := math.RoundToEven(product)
-	// Rounding the computed product is safe unless it lies exactly halfway between two integers. The exact product
-	// could then be on either side. (Below exactSteps, a float64 can represent every halfway point.)
+	// With the option round, leave a product that lies exactly halfway between two integers to putPrinted, because the
+	// exact product could be on either side. Any other product rounds as the exact one would, because below exactSteps
+	// a float64 can represent every halfway point.
 	change := math.Abs(product - steps)
 	isSmall := !c.isNearPrice || change < math.Abs(product)*priceTolerance/2
 	isRounded := c.round && change < 0.5 && steps != 0 && isSmall && c.unit == 0
@@ -106,8 +107,8 @@ func isResidue(f float64) bool {
 
 // checkRounded checks whether rounding f has lost too much. Its other arguments are the rounded number as text, and the
 // number of decimals before rounding. Rounding a price to 0 is an error, and changing it by more than priceTolerance
-// causes a warning. Another field may be a price under an unknown name, so rounding it to 0 causes a warning, unless f
-// is only a floating-point error.
+// causes a warning. Rounding another field to 0 causes a warning, because that field could be a price under an unknown
+// name. There is no such warning if f is just a floating-point error (see isResidue).
 func (c *column) checkRounded(f float64, digits []byte, decimals int) error {
 	if c.unit != 0 {
 		c.warn(" has a time that is finer than the stream's unit, to which round changes it")

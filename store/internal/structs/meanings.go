@@ -120,7 +120,7 @@ func (s *Struct) CheckMeanings(location string, h *schema.History, version *sche
 		}
 		remedy := fmt.Sprintf("ledgerctl alter %s %s", location, roles.Spell(h.WithMeanings(differing)))
 		switch {
-		case want == tagged && hasOtherNull(differing, h.Meanings()): // altering would turn stored nulls into numbers
+		case want == tagged && hasOtherNull(differing, h.Meanings()): // offer no alter: old nulls would become numbers
 			errs = append(errs, fmt.Errorf("%w: the tags of %v contradict what the stream states, %s; "+
 				"give the tags the stream's nulls, which its records have", stream.ErrSchemaMismatch, s.typ, roles.Spell(h)))
 		case contradicts && want == tagged:

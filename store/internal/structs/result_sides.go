@@ -18,7 +18,7 @@ import (
 // struct expects. Those values come from the field's tag or type, or else from the stream.
 //
 // A plain integer field is not converted, because programs may rely on Ledger's codes. Such a field causes a warning if
-// the stream uses other codes. So does converting a numeric field whose tag has no buy= or sell= option.
+// the stream uses other codes. Converting a numeric field also causes a warning, unless its tag has buy= or sell=.
 func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stream, of report.Request,
 	warn func(string)) error {
 	listsStates, _ := strconv.ParseBool(of.Args["state"])
@@ -45,7 +45,7 @@ func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stre
 		return d.Err()
 	}
 	values := map[string]string{}
-	for _, value := range slices.Backward(slices.Sorted(maps.Keys(words))) { // each word ends up with its first value
+	for _, value := range slices.Backward(slices.Sorted(maps.Keys(words))) { // backward, so that the first value wins
 		values[words[value]] = value
 	}
 	isChanged := false

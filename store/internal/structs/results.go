@@ -87,8 +87,7 @@ func (r *results) sourceOf(column string) string {
 	return source
 }
 
-// callOf returns the function and the field of a column such as last(sym). For any other column it returns "" and the
-// column's name.
+// callOf returns the function and the field of a column such as last(sym). Other columns give "" and their name.
 func (r *results) callOf(column string) (function, source string) {
 	const argument = `(\w*)\s*\(\s*([\pL\w.]+)[\s)]+`
 	named := regexp.MustCompile(argument + `(?i:as)\s*["']?` + regexp.QuoteMeta(column) + `["']?\s*(,|$)`)
@@ -102,8 +101,8 @@ func (r *results) callOf(column string) (function, source string) {
 	return strings.ToLower(match[1]), match[2]
 }
 
-// parsesText reports whether a cell of column c is read into type t with UnmarshalText. An integer type may be an enum
-// whose UnmarshalText rejects digits, so it qualifies only for a text column, or with the tag option scale or dict.
+// parsesText reports whether a cell of column c is read into type t with UnmarshalText. For an integer type, that needs
+// a text column or the tag option scale or dict, because the type could be an enum that cannot parse digits.
 func (f *field) parsesText(t reflect.Type, c report.Column) bool {
 	return unmarshals(t) && (integerKind(t) == 0 || f.scaled || f.dict || c.Kind == report.TextColumn)
 }

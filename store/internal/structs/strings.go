@@ -144,7 +144,8 @@ func (c *column) intern(ctx context.Context, s Stream, texts []string) error {
 	defer c.strings.mu.Unlock()
 	for i, text := range texts {
 		c.strings.codes.add(text, codes[i])
-		if _, changed := dictionary.Composed(text); !changed { // cache for decoding only NFC text, the stored form
+		// The dictionary stores text in Unicode NFC form, so decoding must not return a text in any other form.
+		if _, changed := dictionary.Composed(text); !changed {
 			c.strings.addText(codes[i], text)
 		}
 	}

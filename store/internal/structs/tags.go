@@ -245,8 +245,8 @@ func (s *Struct) field(name string) *field {
 	return nil
 }
 
-// snakeCase turns ClOrdID into cl_ord_id, HTTPCode into http_code, and NumIDs into num_ids. Streams store the
-// result, so the rule never changes.
+// snakeCase turns ClOrdID into cl_ord_id, HTTPCode into http_code, and NumIDs into num_ids. The rule must never change,
+// because streams store these names.
 func snakeCase(name string) string {
 	runes := []rune(name)
 	var b strings.Builder

@@ -144,7 +144,7 @@ func (s *Struct) checkUnit(name string, version *schema.Schema, columns []column
 func (c *Codec) putTime(column *column, stored []byte, t time.Time) error {
 	if column.copiesTime && !c.stamped && (t.IsZero() || t.Equal(time.Unix(0, 0))) {
 		column.warn(" is not set in a record, or is no time in a known form; ts is then the time of the append")
-		t = time.Now().Truncate(time.Millisecond) // every unit can hold whole milliseconds
+		t = time.Now().Truncate(time.Millisecond) // truncated, so that it fits any stream's unit
 	}
 	v, fits := countOf(t, c.schema.Unit())
 	putInteger(stored, v)

@@ -56,8 +56,8 @@ func sideOf(t reflect.Type, n int64) string {
 // askSides probes the side type t and returns each value's word. It returns nil unless it finds both buy and sell.
 func askSides(t reflect.Type) map[string]string {
 	// Some String methods return a default word, such as "sell", for every unknown number. If the type has Ledger's own
-	// codes (0 buy, 1 sell), find that default by probing an unused number, and ignore it. Keeping it would make the
-	// stream declare needless extra codes, and older releases would refuse to read the stream.
+	// codes (0 buy, 1 sell), find that default by probing an unused number, and ignore the other numbers that get it.
+	// Otherwise the stream would declare needless codes, and older releases would refuse to read the stream.
 	const unusedValue = 100
 	var otherwise string
 	if sideOf(t, 0) == "buy" && sideOf(t, 1) == "sell" {
