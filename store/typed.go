@@ -117,7 +117,7 @@ const encodeTries = 3
 var rowBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // Encode appends values to dst in row format, and assigns codes to new dictionary strings. On error it returns dst
-// unchanged. A later append of the rows does not check that their codes are still valid, so do not keep the rows: see
+// unchanged. Do not keep the rows, because an append does not check that their codes are still valid: see
 // Stream.Intern.
 func (t Typed[T]) Encode(ctx context.Context, dst []byte, values []T) ([]byte, error) {
 	if t.codec == nil {

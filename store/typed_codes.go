@@ -24,7 +24,7 @@ type codeCaches struct {
 	s        *Stream
 	source   codeguard.Source
 	memory   *codeguard.Memory
-	bound    uint64 // source.CodesEpoch() when the Typed was created; if that differs, codes may have changed
+	bound    uint64 // source.CodesEpoch() when the Typed was created; a new epoch means codes may have changed
 	newCodec func(structs.Stream) *structs.Codec
 
 	writing atomic.Pointer[writeCache]
@@ -93,8 +93,8 @@ func mayEncodeAgain(err error) bool {
 	return errors.Is(err, codeguard.ErrChanged) && !errors.Is(err, ErrFateUnknown) && !errors.Is(err, ErrPartial)
 }
 
-// An opening identifies one run of a partition's writer, from open to close. Its lineage counts the restores from
-// backup. Its session is the ID of the run, and is needed because rolling back a disk volume does not change lineage.
+// An opening identifies one run of a partition's writer, from open to close. The lineage changes when the stream is
+// restored from a backup. The session, the ID of the run, is needed because a volume rollback keeps the lineage.
 type opening struct{ lineage, session uint64 }
 
 func openingOf(p stream.Position) opening { return opening{p.Lineage, p.Session} }
@@ -155,7 +155,7 @@ func (c *codeCaches) forReading(cursor Cursor) *readCache {
 	}
 	r := &readCache{Stream: c.s, epoch: epoch, openings: map[[16]byte]opening{}}
 	r.codec = c.newCodec(r)
-	if old != nil { // keep the other partitions' entries, or the next read of one would replace the cache again
+	if old != nil { // keep the other partitions' openings, or reading those partitions would replace the cache again
 		maps.Copy(r.openings, old.openings)
 	}
 	for _, span := range cursor {
@@ -192,7 +192,7 @@ func (c *codeCaches) load(ctx context.Context, s *Stream, cursor Cursor, rows []
 // ignores other errors, which the caller's own scan will meet.
 func (s *Stream) rewound(ctx context.Context, cursor Cursor) bool {
 	if !slices.ContainsFunc(cursor, func(span Span) bool { return openingOf(span.Next) != opening{} }) {
-		return false // without a lineage or session, as in a cluster, a cursor cannot show a rewind
+		return false // without a lineage or a session, a cursor cannot show a rewind
 	}
 	empty := slices.Clone(cursor)
 	for i := range empty {

@@ -20,7 +20,7 @@ var streams = stream.Internal(access.Key{})
 
 // A lender is a Log that can hand out its writer, if the writer is in this process.
 type lender interface {
-	// Lend returns the open writer, or nil if there is none. Use it only for appends without a producer's batch number.
+	// Lend returns the open writer, or nil if there is none. Do not use the writer for a producer's numbered batches.
 	// Once the writer is no longer valid, appends to it fail with stream.ErrClosed.
 	Lend() *stream.Stream
 }

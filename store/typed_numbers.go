@@ -66,9 +66,9 @@ func (f *integerFields) watch() {
 	f.watched.Store(true)
 }
 
-// check warns, once, if the struct appends integers to a field that already has dictionary strings. On a server, it
-// checks only a producer's numbered batches, because the server checks the others. In a directory, the caller must hold
-// the writer's lock, so that no other store can add strings after the check.
+// check warns, once, if the struct appends integers to a field that already has dictionary strings. For a remote stream
+// it checks only a producer's numbered batches, because the server checks the other appends. For a local stream, the
+// caller must hold the writer's lock, so that no other store can add strings after the check.
 func (f *integerFields) check(ctx context.Context, numbered bool) {
 	serverWatches := f.remote && !numbered
 	if serverWatches || f.checked.Load() {
@@ -76,7 +76,7 @@ func (f *integerFields) check(ctx context.Context, numbered bool) {
 	}
 	f.checked.Store(true)
 	d, err := f.s.DictionaryOnDemand(ctx)
-	if err != nil { // skip the check: a client may be allowed to append but not to read
+	if err != nil { // skip the check, because the client might have permission to append but not to read
 		return
 	}
 	for _, name := range f.names {

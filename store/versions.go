@@ -17,7 +17,7 @@ type knownVersions struct {
 	history *schema.History
 }
 
-// learn stores h (which may be nil) if it has more versions than k.history, and m if it is newer than k's Meanings.
+// learn keeps h (which may be nil) if it has more versions than k.history, and keeps m if it is the newer Meanings.
 func (k *knownVersions) learn(h *schema.History, m *schema.Meanings) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -47,8 +47,8 @@ func (s *Stream) useInfoLocked(info Info) {
 	}
 }
 
-// lowerVersionStarts repairs a restored stream.json that is newer than the records. Such a file can name a schema
-// version that starts beyond the last record, so that start is moved back to the end of the stream.
+// lowerVersionStarts repairs a restored stream.json that is newer than the records. If the file has a schema version
+// that starts beyond the last record, that start is moved back to the end of the stream.
 func (s *Stream) lowerVersionStarts() error {
 	h := s.info.History
 	// A replica needs no repair, because it will fetch the missing records.
@@ -80,8 +80,8 @@ func (d *dirState) storedAt(seq uint64) *schema.Schema {
 	return d.history.Version(d.history.At(seq)).Stored
 }
 
-// saveSchemas updates the spare copy of the schema history. Only repair needs that copy, so a failure is only reported
-// as an event, and the next Open retries.
+// saveSchemas updates the spare copy of the schema history. A failure is just reported as an event, because nothing but
+// a repair needs that copy. The next Open retries.
 func (s *Stream) saveSchemas(h *schema.History) {
 	if err := streamdir.WriteSchemas(s.fsys, s.dir, s.id, h); err != nil {
 		s.emit(Event{Kind: EventLost, Err: fmt.Errorf("%s is not up to date: %w", metafile.SchemasFile, err)})

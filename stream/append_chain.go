@@ -87,7 +87,7 @@ func (s *Stream) appendRunsLocked(recs []byte, entries []producer.Entry,
 		}
 		end = max(end, last)
 		recs, entries = recs[size:], entries[n:]
-		if s.commit && len(entries) > 0 { // request a sync: the next batch may need a WAL file that only a sync frees
+		if s.commit && len(entries) > 0 { // request a sync, in case the next batch needs the WAL file that it frees
 			s.group.ask()
 		}
 	}
@@ -99,8 +99,8 @@ func (s *Stream) appendRunsLocked(recs []byte, entries []producer.Entry,
 func (s *Stream) nextRun(entries []producer.Entry) (n, records int) {
 	records = int(entries[0].Count)
 	m := s.active
-	// If the append may have to wait, for a new segment or for an Alter, take only one batch. Waiting releases mu, so a
-	// retry on another connection could store a part of a longer run meanwhile.
+	// Take only one batch if the append might wait for a new segment or an Alter. Waiting releases mu. Meanwhile, the
+	// producer could resend on another connection, and a longer run would then be partly stored already.
 	if m == nil || m.n == 0 || s.altering {
 		return 1, records
 	}

@@ -91,8 +91,8 @@ func (b *backup) removeCompacted(snap *Snapshot) error {
 	return b.fsys.SyncDir(b.dest)
 }
 
-// PinReplica takes the snapshot from which BackupReplica will copy a compacted stream, so that later compaction passes
-// cannot remove its records. The caller calls release afterwards.
+// PinReplica takes the snapshot from which BackupReplica will copy a compacted stream. The snapshot keeps its records
+// readable despite later compaction passes. The caller calls release after the backup.
 func (internalAPI) PinReplica(fsys disk.FS, dir string) (_ *Snapshot, release func(), _ error) {
 	r, err := openReaderOn(fsys, dir)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"example.com/ledger/internal/format/evidencelog"
 )
 
-// announceEnd notes in the source stream where this backup ends. If that is inside a segment, verifying the backup
-// needs extra hashes. The note tells the tamper-evidence signer to save them before retention deletes the segment.
+// announceEnd notes in the source stream where this backup ends. Verifying a backup that ends inside a segment needs
+// extra hashes. The note tells the tamper-evidence signer to save those hashes before retention deletes the segment.
 func (b *backup) announceEnd(n *Snapshot) {
 	if b.info.Evidence && n.end > 0 {
 		_ = evidencelog.AddBackupEnd(b.fsys, b.dir, resolved(b.dest), n.end) // may fail on a read-only source
@@ -47,8 +47,8 @@ func (b *backup) evidence(end uint64) error {
 	}
 }
 
-// forgetEvidence deletes the backup's tamper evidence, which the caller has archived with records that the stream has
-// lost. Evidence that signs those records contradicts the stream's audit log, and would block copying that log.
+// forgetEvidence deletes the backup's tamper evidence. The caller has archived it, along with records that the stream
+// has lost. The evidence signs those records, so it would contradict the stream's audit log and block copying that log.
 func (b *backup) forgetEvidence() error {
 	if !b.info.Evidence {
 		return nil

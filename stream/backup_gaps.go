@@ -43,8 +43,8 @@ func (b *backup) drops(n *Snapshot, held journal.Ranges) metafile.Drops {
 	return drops
 }
 
-// checkUnchanged returns an error if the source segment f was replaced during the copy, so that this is not mistaken
-// for corruption. The source may itself be a backup, and each run of a backup replaces its last segment.
+// checkUnchanged returns an error if the source segment f was replaced during the copy, which would otherwise look like
+// corruption. That can happen if the source is itself a backup, because each backup run replaces the last segment.
 func (b *backup) checkUnchanged(f *segment.File) error {
 	now, err := openSegmentIn(b.fsys, f.Path(), b.info.Versions(), b.info.ID)
 	if err != nil || now.Header().End() == f.Header().End() {

@@ -11,7 +11,7 @@ import (
 )
 
 // keys copies the unique keys that retention saves when it drops a segment, so that duplicates are still detected. Call
-// it after the segments are copied: a segment that is dropped during the backup then still has its keys in the backup.
+// it after copying the segments, so that it also copies the keys of any segment that was dropped in the meantime.
 func (b *backup) keys(end uint64) error {
 	from := savedkeys.Place{FS: b.fsys, Dir: b.dir, Stream: b.info.ID}
 	to := savedkeys.Place{FS: b.fsys, Dir: b.dest, Stream: b.info.ID}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// followSchema gives the backup the snapshot's schema versions, including any added since the backup started. They are
-// written before any segment that needs them, so that an existing backup stays readable if this run is interrupted.
+// followSchema gives the backup the snapshot's schema versions, including any added since the backup started. It writes
+// them before any segment that needs them, so that an existing backup stays readable if this run is interrupted.
 func (b *backup) followSchema(n *Snapshot) error {
 	h := n.Versions()
 	b.info = b.info.withHistory(h)

@@ -14,8 +14,9 @@ import (
 
 // readSidecar returns the content of a sidecar (an auxiliary file of the stream), or nil if it does not exist.
 //
-// A backup reads the import progress before its snapshot and writes it last, so that it is never ahead of the records.
-// It reads the dictionary after the snapshot and writes it first, so that every record's strings are present.
+// The order matters for two sidecars. A backup reads the import progress before taking its snapshot, and writes the
+// progress last, so that the progress is never ahead of the records. It reads the dictionary after taking the snapshot,
+// and writes the dictionary first, so that every record's strings are present.
 func readSidecar(fsys disk.FS, dir, name string) ([]byte, error) {
 	path := filepath.Join(dir, name)
 	e, err := fsys.Stat(path)
@@ -75,7 +76,8 @@ func (b *backup) producers(end uint64) error {
 func (b *backup) keepsProducers(end uint64) bool {
 	if _, err := readProducers(b.fsys, b.info); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.ProducersFile, err))
-		// Keep the old file only if the backup gets no new records. A batch missing from it could be appended twice.
+		// Keep the old file only if the backup gets no new records. The file would lack the numbers of new batches, so
+		// those batches could be appended twice.
 		for _, f := range b.have {
 			if f.Header().End() == end {
 				return true

@@ -88,11 +88,11 @@ func (r *Reader) switchBase(next *version, named *metafile.Base) []obsolete {
 // listBases prepares a writer's recovery. It checks the base file that drops.json names, and marks all other base files
 // for deletion.
 //
-// A compaction pass syncs its base file, then names it in drops.json, and only then deletes the old base file and the
-// segments. So after a crash, the stream needs no base file that drops.json does not name. Either the file is new and
-// all its sources still exist, or it is old and the named file replaces it. Recovery syncs the directory before it
-// deletes, so a power loss cannot bring back a drops.json that names a deleted file. If drops.json is lost, the
-// compacted records count as missing, and dirState.refusal stops the recovery before it deletes anything.
+// A compaction pass syncs its base file, names it in drops.json, and only then deletes the old base file and the
+// segments. So a base file that drops.json does not name is safe to delete: either it is new and all its sources still
+// exist, or it is old and the named file replaces it. Recovery syncs the directory before it deletes, so a power loss
+// cannot bring back a drops.json that names a deleted file. If drops.json is lost, the compacted records count as
+// missing, and dirState.refusal stops the recovery before it deletes anything.
 func (d *dirState) listBases(fsys disk.FS, entries []disk.Entry) error {
 	if !d.alone || d.info.Compaction.IsZero() && d.drops.Base == nil {
 		return nil

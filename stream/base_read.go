@@ -76,9 +76,9 @@ func (snap *Snapshot) CheckTombstones(next Seq) error {
 	return nil
 }
 
-// horizonAfter returns the new Position.Horizon for a reader that continues from p. From that sequence number on, the
-// reader must see every tombstone (a record that deletes a key), or it would keep a deleted key. The error is
-// ErrCompacted if compaction may already have removed such a tombstone.
+// horizonAfter returns the new Position.Horizon for a reader that continues from p. The reader must see every tombstone
+// (a record that deletes a key) with seq >= Horizon, or it would keep a deleted key. The error is ErrCompacted if
+// compaction might already have removed such a tombstone.
 func (snap *Snapshot) horizonAfter(p Position) (Seq, error) {
 	if snap.gone.key == nil && snap.v.base == nil {
 		return 0, nil

@@ -20,9 +20,9 @@ import (
 )
 
 // The catalogue caches the headers of local segments, so that opening a stream need not open every file. An entry is
-// used only while the file's size, inode and modification time are unchanged, so a writer that does not maintain the
-// catalogue cannot make it wrong. Two kinds of segment are always opened: the newest, which decides the next sequence
-// number, and any that are about to be deleted.
+// used only while the file's size, inode and modification time are unchanged. That makes it safe for a writer to change
+// files without updating the catalogue. Two kinds of segment are always opened: the newest, which decides the next
+// sequence number, and any that are about to be deleted.
 
 var segmentAPI = segment.Internal(access.Key{})
 
@@ -206,8 +206,8 @@ func (s *Stream) reopen(f *segment.File) (*segment.File, error) {
 	return now, err
 }
 
-// checkChosen verifies the segments that retention is about to drop. Retention chose them by cached headers, so the
-// files are read again: a wrong catalogue entry must not cause a deletion.
+// checkChosen rereads the headers of the segments that retention is about to drop, if retention chose them by headers
+// from the catalogue. A wrong catalogue entry must not cause a deletion.
 func (s *Stream) checkChosen(chosen []retention.Dropped) error {
 	files := s.versions.files()
 	for _, d := range chosen {

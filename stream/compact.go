@@ -193,8 +193,8 @@ func (c *compactor) noteSealed() {
 	}
 }
 
-// compactInBackground runs compaction passes as they become due, until the stream is closed. It returns only when no
-// pass is running, so that Close keeps the directory locked until then.
+// compactInBackground runs compaction passes as they become due, until the stream is closed. Before it returns, it
+// waits for any running pass, so that Close does not unlock the directory during a pass.
 func (s *Stream) compactInBackground() {
 	settings := s.Info().Compaction
 	if settings.IsZero() {

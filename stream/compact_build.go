@@ -61,9 +61,9 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	h = basefile.Header{ID: s.id, Tag: snap.s.Tag(s.id), Width: snap.s.Width(), From: first, Horizon: horizon}
 	if old := snap.v.base; old != nil {
 		h.From, h.Purge = old.From, old.Purge
-		// A pass without new segments only removes expired tombstones. Always raise Purge then: it is part of the
-		// file's name, which must differ from the old name. This matters if the pass removes nothing after all, because
-		// a newly declared null value has turned the oldest tombstone into a live record.
+		// A pass without new segments does nothing but remove expired tombstones. Always raise Purge, so that the
+		// checksum in the new file's name differs from the old checksum even if the pass removes nothing. That happens
+		// when a newly declared null value has turned the oldest tombstone into a live record.
 		if image, err := snap.baseImage(); err == nil && horizon == old.Horizon && image.OldestTombstone < plan.expired {
 			h.Purge = min(max(h.Purge, image.OldestTombstone)+1, horizon)
 		}
@@ -202,7 +202,7 @@ func (s *Stream) commitBase(h basefile.Header, at time.Time) (segments int, _ er
 		err = s.replaceDrops(drops.WithBase(named, at, settings.TombstoneLifetime), gone)
 	}
 	if err != nil {
-		if !errors.Is(err, ErrPoisoned) { // after ErrPoisoned, drops.json may name the file, so keep it
+		if !errors.Is(err, ErrPoisoned) { // keep the file after ErrPoisoned, because drops.json might name it
 			err = errors.Join(err, s.fsys.Remove(filepath.Join(s.dir, h.Name())))
 		}
 		return 0, err

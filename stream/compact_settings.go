@@ -20,8 +20,7 @@ const TombstoneLifetimeDefault = 24 * time.Hour
 // It is chosen at creation and excludes retention rules and a tier. The zero value is no compaction.
 // Fields keep the names that they had at creation. See docs/compaction.md.
 type Compaction struct {
-	// Key lists the key fields, separated by commas. Together they have at most 16 bytes, so
-	// uuid, char8 and char16 fit.
+	// Key lists the key fields, separated by commas. They total at most 16 bytes, so uuid, char8 and char16 fit.
 	Key string `json:"key"`
 	// Tombstone, if not empty, selects the records that delete their key, such as "qty == 0". It compares fields with
 	// numbers (==, !=, <, <=, >, >=, in [1, 2]), joined by && and || without parentheses. No comparison holds for a
@@ -100,8 +99,7 @@ func (c Compaction) CheckSettings(keep retention.Policy, tier string) error {
 
 func (c Compaction) stored() metafile.Compaction { return metafile.Compaction(c) }
 
-// CheckVersions returns an error if the schema history h retires a field that compaction uses, or widens the key beyond
-// its limit.
+// CheckVersions returns an error if the history h retires a field that compaction uses, or makes the key too wide.
 func (c Compaction) CheckVersions(h *schema.History) error {
 	if c.IsZero() || c.lost() {
 		return nil

@@ -18,8 +18,8 @@ import (
 // list reads drops.json and the headers of the segments. It changes nothing, but classifies the files for a writer's
 // recovery, which keeps d.files, deletes d.obsolete and quarantines d.bad.
 //
-// A segment is deleted only if drops.json says that its records were dropped on purpose. A drop writes drops.json
-// before it unlinks, so a crash in between leaves such files. Any other file may be the last copy of its records.
+// A segment is deleted only if drops.json says that its records were dropped on purpose. Such a file remains if a drop
+// crashes between writing drops.json and unlinking. Any other file could be the last copy of its records.
 func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 	d.drops, d.dropsErr = readDrops(fsys, d.info.Dir, d.info.ID)
 	if d.dropsErr != nil && (d.isFatal(d.dropsErr) || errors.Is(d.dropsErr, errForeign)) {
@@ -71,11 +71,11 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 			// The first record, known from the file's name, was dropped on purpose, so the corruption does not matter.
 			d.obsolete = append(d.obsolete, e.Name)
 		case err != nil && !errors.Is(err, ErrCorrupt) && d.isFatal(err):
-			// The file may be intact, as after an I/O error or if a later release wrote it, so it cannot be skipped.
+			// Fail rather than skip a file that could be intact: err may be an I/O error, or mean a newer format.
 			return err
 		default:
-			// The file is corrupt, or is listed as lost and failed verification, or a reader cannot read it. It is
-			// never deleted, because a repair may save records. dirState.refusal decides whether a writer can open.
+			// The file is corrupt, or is listed as lost and failed verification, or a reader cannot read it. Keep it,
+			// because a repair might save records. dirState.refusal decides whether a writer can open the stream.
 			d.bad = append(d.bad, d.examineBad(fsys, e, lost.Has(first), err))
 		}
 	}
@@ -89,8 +89,7 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 	return d.listBases(fsys, entries)
 }
 
-// examineBad describes a segment file that dirState.list rejected with err. isLost is true if drops.json lists the
-// file's records as lost.
+// examineBad describes a segment that dirState.list rejected with err. isLost means that drops.json lists it as lost.
 func (d *dirState) examineBad(fsys disk.FS, e disk.Entry, isLost bool, err error) badFile {
 	path := filepath.Join(d.info.Dir, e.Name)
 	if now, serr := fsys.Stat(path); serr == nil {

@@ -109,7 +109,7 @@ func (s *Stream) stopEvidence() {
 	s.stoppingEvidence.Lock()
 	defer s.stoppingEvidence.Unlock()
 	if e := s.evidence.Load(); e != nil {
-		if err := (*e).Close(); err != nil { // only report it: the records are safe, and the next writer signs them
+		if err := (*e).Close(); err != nil { // not fatal: the records are safe, and the next writer signs them
 			s.emit(Event{Kind: EventEvidence, Err: err})
 		}
 		s.evidence.Store(nil)
@@ -154,8 +154,8 @@ func (s *Stream) beginAction(a Action) (done func(error), err error) {
 // beginAlter records in the audit log that info replaces the old settings. See beginAction.
 func (s *Stream) beginAlter(old, info Info) (done func(error), err error) {
 	if info.Evidence && !old.Evidence && !s.replica {
-		// Enabling evidence must be the only change. Another change would not be logged, and if it sealed a segment,
-		// the seal could deadlock with retention.
+		// Enabling evidence must be the only change, because this Alter is not recorded in the audit log. Also, another
+		// change could seal a segment, and that seal could deadlock with retention.
 		only := old
 		if only.Evidence = true; info != only {
 			return nil, fmt.Errorf("%w: enable tamper evidence in a change of its own", ErrOption)

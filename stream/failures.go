@@ -24,8 +24,7 @@ const (
 // repeatEvery is the least time between two equal warnings in the log.
 const repeatEvery = time.Minute
 
-// noteOutcome records the result of a run of job j. It emits v if v.Err is set, and EventResumed if the job has
-// succeeded after a failure.
+// noteOutcome records the result of job j. It emits v if v.Err is set, and EventResumed on a success after a failure.
 func (s *Stream) noteOutcome(j job, v Event) {
 	e := &s.events
 	e.mu.Lock()

@@ -21,10 +21,10 @@ func (internalAPI) GoneUntil(snap *Snapshot, from Seq) int64 {
 	return latest
 }
 
-// DroppedSince reports whether records with ts >= since were dropped from the start of the stream. A read of that time
-// range would be incomplete without reporting a gap. DroppedSince contacts the bucket only if such a read would.
+// DroppedSince reports whether records with ts >= since were dropped from the start of the stream. If so, a read of
+// that time range is incomplete but reports no gap. DroppedSince contacts the bucket only if such a read would.
 //
-// The first result is the highest ts of the dropped records, or an upper bound if the drop did not record that ts.
+// The first result is the highest ts of the dropped records, or an estimate if the drop did not record that ts.
 func (snap *Snapshot) DroppedSince(since int64) (latest int64, dropped bool) {
 	latest = math.MinInt64
 	mayReach := func(d metafile.Drop) bool {
@@ -71,7 +71,7 @@ func (snap *Snapshot) latestIn(gap *DroppedError) int64 {
 		if d.MaxTime != 0 && !tiered(d) { // retention stored the latest ts when it deleted the records
 			return d.MaxTime
 		}
-		// This is only an upper bound. If d is tiered, the gap may be just the part that has expired in the bucket.
+		// This is only an estimate. If d is tiered, the gap could be just the part of d that has expired in the bucket.
 		latest = cmp.Or(d.MaxTime, timeIn(d.At, snap.s.Unit()))
 	}
 	for seq := gap.To; seq < snap.End(); {

@@ -12,8 +12,7 @@ import (
 	"example.com/ledger/internal/format/index"
 )
 
-// An indexer keeps the index of an open stream up to date. It reads only local segments, and never blocks appends or
-// retention.
+// An indexer updates an open stream's index. It reads only local segments, and never blocks appends or retention.
 type indexer struct {
 	due     chan struct{} // capacity 1; signals that there may be work
 	pending atomic.Bool   // an update was requested and has not run yet
@@ -207,8 +206,8 @@ func (s *Stream) indexFile(b *index.Builder, listed sealed) error {
 	return b.Add(index.SegmentOf(f.Header()), g)
 }
 
-// unindexable reports whether err means that a segment is gone, damaged or offline. Such a segment stays out of the
-// index, so that lookups try to read it and report the error.
+// unindexable reports whether err means that a segment is gone, damaged or offline. Such a segment is left out of the
+// index. Lookups then try to read the segment itself, and report the error.
 func unindexable(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrDropped) || errors.Is(err, ErrCorrupt) ||
 		errors.Is(err, disk.ErrFault) || errors.Is(err, disk.ErrOffline)

@@ -82,8 +82,8 @@ func (d *dirState) copyJournal(fsys disk.FS, n int) ([]byte, error) {
 	return streamdir.Read(fsys, d.journalPath(n), streamdir.JournalMax())
 }
 
-// recycle scans a WAL file that a reader has just read. If sealed files hold all its records, only the scan's result is
-// kept, and the buffer is reused for the next WAL file: page faults in new memory take longer than the scan.
+// recycle scans a WAL file that a reader has just read. If sealed files hold all its records, recycle keeps just the
+// scan's result, and reuses the buffer for the next WAL file: page faults in a new buffer cost more than the scan.
 func (d *dirState) recycle(n int) {
 	f := &d.journals[n]
 	if d.keepJournals || !d.owns(f) {
@@ -117,8 +117,9 @@ func (d *dirState) needsRecycled() bool {
 		slices.ContainsFunc(d.plan.Orphans, func(o journal.Orphan) bool { return o.Scan.Data == nil })
 }
 
-// witnessed reports whether the records of the segment f are durable or were written since the last boot, so that no
-// power loss can have damaged f. A reader may then skip f's WAL file, unless checkUnsynced rejects f.
+// witnessed reports whether a reader can skip the WAL file of the segment f. It can if f's records are durable or were
+// published since the last boot, because then no power loss can have damaged f. If f still turns out to be corrupt, the
+// WAL file is needed after all: see needsSkipped. With keepJournals, the result is always false.
 func (d *dirState) witnessed(f *segment.File) bool {
 	return !d.keepJournals && f.Header().End() <= max(d.cursor.Durable, d.published)
 }

@@ -66,7 +66,7 @@ func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error {
 	}
 	s.keys.longest.Store(max(s.keys.longest.Load(), w.Span))
 	s.keys.declared = append(slices.DeleteFunc(s.keys.declared, w.Covers), w)
-	defer func() { // reserve disk space for future drops last, so that writing keys.json gets the space first
+	defer func() { // reserve space for future drops afterwards, so that the reserve cannot crowd out keys.json
 		s.keys.rules.Store(int64(len(f.Rules)))
 		s.keepReserve()
 	}()
@@ -106,9 +106,8 @@ func (s *Stream) saveKeysInTurn(chosen []retention.Dropped, at time.Time) error 
 //
 // Every key in a deduplication window must be in a segment or in a key file (run) that keys.json lists. So the order
 // is: write the runs, replace keys.json, and only then record the drop in drops.json. A crash after the first step
-// leaves unlisted runs, which the next merge removes. A crash after the second leaves keys in both places, which is
-// harmless: a duplicate is refused wherever its key is found. The next drop saves them again, and Rule.Add lists an
-// equal run only once.
+// leaves unlisted runs, which the next merge removes. A crash after the second leaves keys in both places. That is
+// harmless: either copy catches a duplicate, and when the next drop saves the same run again, Rule.Add lists it once.
 //
 // If the keys cannot be saved, recordDrop decides whether the drop goes ahead, and then records their loss.
 func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
@@ -118,7 +117,7 @@ func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 		return nil
 	}
 	read := s.gone.keyPlace().Read
-	if len(s.keys.declared) > 0 { // keys are in use, so list the directory if needed to detect a lost keys.json
+	if len(s.keys.declared) > 0 { // keys are in use, so use ReadOwn, which also detects a lost keys.json
 		read = s.gone.keyPlace().ReadOwn
 	}
 	f, err := read()

@@ -78,9 +78,9 @@ func (s *Stream) dueKeys(f *savedkeys.File) (savedkeys.Window, []savedkeys.Run) 
 // mergeRuns merges runs into a single run. It releases keys.mu while it writes, so that no drop waits for the merge.
 //
 // The input files are safe to read without the lock, because they never change and only this goroutine removes them.
-// But keys.json can change: a drop can add runs and unlist expired runs, and a producer can declare a longer window. So
-// mergeRuns reads keys.json again, and uses the merged run only if the window is the same and all inputs are still
-// listed. With a longer window, the merged run could lack keys that are needed again.
+// But keys.json can change: a drop can add runs and unlist expired runs, and a producer can declare a longer window,
+// which may need keys that the merge has discarded as expired. So mergeRuns reads keys.json again, and uses the merged
+// run only if the window is the same and all inputs are still listed.
 //
 // Replacing keys.json is the commit point. A crash before it leaves the merged run unlisted, and a crash after it
 // leaves the inputs unlisted. The next sweep removes all unlisted runs, including a result that was not used.

@@ -77,7 +77,7 @@ func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (
 		} else if r.Counted.Covers(d.From, d.To) && !d.KeysLost {
 			unsaved = min(unsaved, r.Gaps.Latest())
 		}
-		if d.MaxTime == 0 { // as in Drops.Add, a drop without MaxTime is assumed to be no newer than the next drop
+		if d.MaxTime == 0 { // assume that a drop without MaxTime is no newer than the next drop, as Drops.Add does
 			undated = max(undated, unsaved)
 			continue
 		}
@@ -97,7 +97,7 @@ func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (
 func (internalAPI) FirstWithoutKeys(snap *Snapshot, after int64, distance uint64) (_ Seq, found bool) {
 	for _, d := range snap.v.drops {
 		inWindow := d.MaxTime == 0 || d.MaxTime > after
-		// A deleted range counts only if it starts at least distance records before the snapshot's end.
+		// Ignore a deleted range that starts within distance records of the end: a producer's own key table covers it.
 		counts := tiered(d) || d.From+distance <= snap.end
 		if d.KeysLost && inWindow && counts {
 			return Seq(d.From), true

@@ -92,7 +92,7 @@ func (o *obsoleteFiles) end(late func(retiredFile)) {
 func (s *Stream) deleteObsoleteFiles() {
 	defer close(s.obsoleteFiles.done)
 	var retry <-chan time.Time
-	if disk.KeepsOpenFiles(s.fsys) { // open files cannot be unlinked here, so retry until readers close them
+	if disk.KeepsOpenFiles(s.fsys) { // open files cannot be unlinked, and nothing signals a reader's close, so poll
 		retry = time.Tick(retainInterval)
 	}
 	for {
@@ -153,8 +153,8 @@ func (s *Stream) deleteObsoleteAside() error {
 	return errors.Join(err, s.syncUnlinks(len(files)))
 }
 
-// deleteObsoletePaced unlinks the queued files slowly, in the background. It locks obsoleteFiles.using for one file at
-// a time, so the sealer hardly waits, and a caller that needs space at once can unlink the remaining files.
+// deleteObsoletePaced unlinks the queued files slowly, in the background. It releases obsoleteFiles.using after each
+// file, so that the sealer hardly waits, and a caller that needs space at once can unlink the remaining files.
 func (s *Stream) deleteObsoletePaced() error {
 	o := &s.obsoleteFiles
 	var errs []error

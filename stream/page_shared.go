@@ -23,8 +23,8 @@ type sharedPage struct {
 	generation uint64
 	view       disk.Mapping // read-only
 
-	// Before a tail sleeps, it sets a bit in the page to ask for a wakeup, so the first such tail creates a writable
-	// mapping. The sleep itself uses the read-only view: a futex wait on a writable mapping would dirty the page.
+	// Before a tail sleeps, it sets a bit in the page to ask for a wakeup. That needs a writable mapping, which the
+	// first such tail creates. The futex wait uses p.view, because on a writable mapping it would dirty the page.
 	opening  sync.Once
 	writable disk.Mapping // nil if this process cannot write the file
 
@@ -107,7 +107,7 @@ func (p *pageProbe) changed() bool {
 			same = false
 		}
 	}
-	if !same { // decode only if a checksummed field has changed, which an append without a sync never causes
+	if !same { // decode only if a checksummed field has changed; an append without a sync changes no such field
 		var err error
 		if p.decoded, err = decodeState(p.buf[:], p.id, p.file); err != nil {
 			return false

@@ -40,9 +40,9 @@ func (s *Stream) showClosed() {
 	})
 }
 
-// closerOf returns the ID that a writer leaves in the cursors page to show that it closed cleanly. The writer's
-// generation number alone is not unique: Ledger release 9 can reuse one after damage to the page. So the ID includes
-// the writer's random session ID, and an earlier writer's clean close cannot be mistaken for a later writer's.
+// closerOf returns the ID that a writer leaves in the cursors page to show that it closed cleanly. The ID includes the
+// writer's random session ID, so that an earlier writer's clean close cannot be mistaken for a later writer's. The
+// generation number alone is not unique, because Ledger release 9 can reuse a number after damage to the page.
 func closerOf(generation uint64, sessions metafile.Sessions) uint64 {
 	return generation ^ sessions.Last()
 }

@@ -85,7 +85,7 @@ type partFilter struct {
 	uncounted   bool          // do not count skipped segments in Stats
 
 	catalogue bool            // look up tiered segments in the bucket's catalogue
-	wanted    func(Part) bool // false skips a tiered part; if nil, parts come from the catalogue unchecked
+	wanted    func(Part) bool // whether to ask the bucket for a tiered part or skip it; nil uses only the catalogue
 }
 
 func (f *partFilter) excludes(minTime, maxTime int64) bool {
@@ -179,8 +179,7 @@ func (snap *Snapshot) farPart(seq, upTo uint64, f *partFilter) (p Part, at uint6
 	return snap.elsewhere(seq, upTo)
 }
 
-// without counts the leading files that have no ts in [first, last]. It stops at a gap, or at a file whose first
-// sequence number is >= end.
+// without counts the leading files that have no ts in [first, last]. It stops at a gap, or once f.first >= end.
 func without(files []sealed, end uint64, first, last int64) int {
 	next := files[0].first
 	for i := range files {

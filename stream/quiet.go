@@ -6,8 +6,7 @@ import "time"
 // has a small buffer, and the next WAL file is not opened. When that small buffer is half full, the makeJournals
 // goroutine enlarges it and opens the next WAL file. The writer never returns to quiet mode.
 //
-// Quiet mode saves only memory. The next WAL file exists on disk, because sealing and recovery need that file even
-// when the disk is full.
+// Quiet mode saves no disk space. The next WAL file exists, because sealing and recovery need it even on a full disk.
 
 const (
 	quietShare       = 16   // the small buffer holds 1/quietShare of a segment
@@ -25,7 +24,8 @@ func recoveredSize(capacity, width int, records uint64) int {
 // startRingLocked asks makeJournals to prepare the next WAL file. To save memory, that is put off while the active
 // segment is nearly empty.
 func (s *Stream) startRingLocked() {
-	// With a short stall timeout, do not wait: a burst could fill the segment before the file is ready, and time out.
+	// If the stall timeout is short, prepare the file now. Otherwise a burst of appends could fill the segment before
+	// the file is ready, and the next append could time out.
 	isImpatient := s.writeStallTimeout != 0 && s.writeStallTimeout < time.Second
 	if isImpatient || s.ring.want > 0 || s.active == nil || !s.active.small {
 		s.wantJournal()
@@ -65,8 +65,9 @@ func (s *Stream) growActive() {
 	}
 }
 
-// grow copies the records of m into rows, a full-size buffer, and switches m to that buffer. Snapshots that still use
-// the small buffer miss no record, because a snapshot fixes its end before it takes a buffer. The caller holds mu.
+// grow copies the records of m into rows, a full-size buffer, and switches m to that buffer. The caller holds mu. A
+// snapshot that still uses the small buffer misses no record: it chose its end first, and then took a buffer that
+// already held all records up to that end.
 func (s *Stream) grow(m *memtable, rows []byte) {
 	copy(rows, m.rows[:m.n*s.width])
 	m.rows, m.small = rows, false

@@ -54,8 +54,8 @@ func (r *Reader) readOn(now cursorState) bool {
 	return true
 }
 
-// makeRoom enlarges the buffer of the followed segment to its full capacity. The first scan leaves it small, because
-// most readers never follow, and allocating megabytes would trigger a garbage collection in a short command.
+// makeRoom enlarges the buffer of the followed segment to its full capacity. The first scan allocates a small buffer,
+// because most readers never follow, and allocating megabytes would trigger a garbage collection in a short command.
 func (r *Reader) makeRoom() {
 	a, old := &r.ahead, r.versions.present.Load()
 	size := r.info.Capacity * old.stored.Width()

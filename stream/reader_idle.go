@@ -10,8 +10,7 @@ import (
 // A deleted file keeps its disk space for as long as it is mmapped, and a Reader learns of deletions only when it takes
 // a snapshot. So after its first snapshot, a Reader also checks for deleted files on a timer.
 
-// The timer fires every idleCheck. After idleChecksMax checks without a snapshot, the Reader unmaps all files and stops
-// the timer.
+// The timer fires every idleCheck. After idleChecksMax checks without a snapshot, it unmaps all files and stops.
 const (
 	idleCheck     = 5 * time.Second
 	idleChecksMax = 120

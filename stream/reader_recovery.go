@@ -54,7 +54,8 @@ func (s cursorState) sameSession(other cursorState) bool {
 }
 
 // findMark checks whether the writer is alive, by testing its lock on the cursors file. The caller must first read that
-// file into state. A writer locks before it writes, so a missing lock then proves that this writer is gone.
+// file into state. A writer takes the lock before it writes the file, so a missing lock then proves that the writer
+// described by state is gone, provided that this writer took the lock at all (state.marks).
 func (r *Reader) findMark(state cursorState) presence {
 	if r.page.f == nil {
 		return writerUnmarked
@@ -78,7 +79,7 @@ func (r *Reader) scanAsRecovered(state cursorState, valid bool) (d *dirState, da
 	if valid && !state.sameSession(r.state) {
 		watch.confirmed = 0 // a new writer has started, or the directory was replaced
 	}
-	found := r.findMark(state) // before the scan, which may miss the last records of a writer that dies during it
+	found := r.findMark(state) // check first: the scan could miss the last records of a writer that dies meanwhile
 	watch.presence, watch.waitingAt, watch.waitingSince = writerUnknown, state, time.Now()
 	d, damaged, err = r.scanSteadily()
 	if err != nil {
@@ -96,8 +97,8 @@ func (r *Reader) scanAsRecovered(state cursorState, valid bool) (d *dirState, da
 		case now != state, d.plan.Stop != stop: // the second scan differs, so a writer is at work
 			found = writerActive
 		case found == writerUnmarked:
-			// The writer may only be waiting for a sync. Treating it as gone is still safe: the reader shows only the
-			// records that it has confirmed to be on disk, and recovery keeps those.
+			// The writer could be alive but blocked in a sync. Treating it as gone is still safe: the reader shows only
+			// the records that it has confirmed to be on disk, and recovery keeps those records.
 			found = writerGone
 		}
 	}
@@ -109,7 +110,7 @@ func (r *Reader) scanAsRecovered(state cursorState, valid bool) (d *dirState, da
 		r.confirm(d)
 	}
 	d.plan.Watermark = max(d.plan.Watermark, min(d.plan.Stop, watch.confirmed))
-	// Report lost records even if the writer may be alive: they are missing, and were never known to be durable.
+	// Report losses even with writerUnknown: the records are missing either way, and were never known to be durable.
 	if (found == writerGone || found == writerUnknown) && d.hasLosses() {
 		d.acceptLosses()
 		damaged = false
@@ -197,7 +198,7 @@ func (r *Reader) writerMayHaveLeft() bool {
 }
 
 // outlived reports whether the writer is gone and the cursors page (state) is unchanged since the reader last read it.
-// The writer may have died before announcing its last records there, so the reader then trusts its directory scan.
+// If so, the reader trusts its scan over the page, because the writer may have died before announcing its last records.
 func (r *Reader) outlived(state cursorState) bool {
 	return r.writer.presence == writerGone && state == r.state && r.info.Durability != Replicated
 }

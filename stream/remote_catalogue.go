@@ -13,8 +13,8 @@ import (
 	"example.com/ledger/segment"
 )
 
-// The bucket's catalogue is a local list of tiered segments, which package tier writes. It lets a snapshot skip and
-// count those segments without a request. Records may have expired since, so Parts and all reads still ask the bucket.
+// The bucket's catalogue, which package tier writes, is a local list of tiered segments. It lets a snapshot skip and
+// count those segments without a request. Parts and all reads still ask the bucket, because records can expire.
 
 // A catalogueView is a RemoteView backed by the catalogue. Its files have headers and bounds, but no records.
 type catalogueView struct {
@@ -163,7 +163,7 @@ func (snap *Snapshot) bucketCataloguePath() string {
 	return filepath.Join(snap.gone.dir, metafile.Tier, catalogue.ArchiveFile)
 }
 
-// checkCatalogues returns an error if a catalogue entry disagrees with the part's file, so queries could miss records.
+// checkCatalogues returns an error if a catalogue entry disagrees with the part's file. Such an entry can hide records.
 func (p Part) checkCatalogues(actual *segment.File) error {
 	h := actual.Header()
 	if !p.far {

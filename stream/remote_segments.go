@@ -105,8 +105,9 @@ func (snap *Snapshot) expiredOnDisk(seq uint64) bool {
 	})
 }
 
-// hasUploaded reports whether this directory has uploaded segments, and so should have a catalogue of the bucket. Old
-// releases write no TierLocation file and do not count: they keep no catalogue, and never reinstate expired records.
+// hasUploaded reports whether this directory has uploaded segments, and so should have a catalogue of the bucket. It is
+// false for uploads by old releases, which write no TierLocation file. Those releases keep no catalogue, and need none
+// here, because they never bring expired records back.
 func (snap *Snapshot) hasUploaded() bool {
 	has := func(name string) bool {
 		_, err := snap.gone.fsys.Stat(filepath.Join(snap.gone.dir, metafile.Tier, name))

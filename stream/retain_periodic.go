@@ -1,8 +1,8 @@
 package stream
 
-// A writer applies the stream's stored retention policy automatically: when it opens, after a segment is sealed or
-// signed, and on a timer. A writer opened for maintenance never does, so an operator can correct a wrong policy before
-// it deletes anything.
+// A writer applies the stored retention policy automatically: when it opens, after a segment is sealed or signed, and
+// on a timer. A writer opened for maintenance does not, so that an operator can fix a wrong policy before it deletes
+// data.
 
 import (
 	"errors"
@@ -66,8 +66,8 @@ func (s *Stream) retrySeal() {
 	}
 }
 
-// droppable returns the segments that a policy selects and no consumer holds. Unlike a dry run it emits no
-// event and does not ask the bucket, so it can be polled.
+// droppable returns the segments that the policy p selects and that no consumer holds. It is suitable for polling
+// because, unlike a dry run, it emits no event and does not ask the bucket.
 func (s *Stream) droppable(p retention.Policy) ([]retention.Dropped, error) {
 	if p.IsZero() {
 		return nil, nil
@@ -105,7 +105,7 @@ const (
 
 // applyPolicy applies the stream's retention policy, and reports a failure as an event.
 func (s *Stream) applyPolicy(how unlinking) {
-	if s.ownPolicy().IsZero() { // nothing to apply, so spare the sealer the wait for obsoleteFiles.using
+	if s.ownPolicy().IsZero() { // return early, so that the sealer does not wait needlessly for obsoleteFiles.using
 		return
 	}
 	if err := s.retainByPolicy(how); !errors.Is(err, ErrClosed) {

@@ -12,7 +12,7 @@ import (
 
 // A session is one opening of the stream by a writer. A reader checks its saved position against the session list to
 // detect a rollback of the disk volume, which a writer cannot detect (see lineage.go). The list is in the cursors page,
-// so a volume snapshot includes it, a backup does not, and writing it needs no free space.
+// because that page is part of a volume snapshot but not of a backup, and writing to it needs no free space.
 
 // beginSession adds this writer to the session list in memory. resetPage stores the list.
 func (s *Stream) beginSession(d *dirState) {
@@ -31,8 +31,8 @@ func (s *Stream) beginSession(d *dirState) {
 func (s *Stream) showSessions(sessions metafile.Sessions, end uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// Ignore a list that is older than the replica's records, as can happen after a restart. A reader's position taken
-	// with that list would later look rolled back.
+	// If s.appended > end, as can happen after a restart, the list is older than the replica's records. Ignore that
+	// list: it could assign records to the wrong session, and a reader's position would later look rolled back.
 	if sessions.Last() == s.sessions.Last() || s.appended > end || s.usable() != nil {
 		return
 	}
@@ -74,8 +74,8 @@ func (s *Stream) saveSessions() error {
 	return f.DataSync()
 }
 
-// forgetSessions lets the writer continue without a session list after saving the list has failed. It is unknown
-// whether the cursors page lists this writer, so readers' positions will not refer to any session.
+// forgetSessions drops the session list after saveSessions has failed, because the cursors page might not list this
+// writer. The writer continues, but readers cannot detect a rollback until the stream is reopened.
 func (s *Stream) forgetSessions(err error) {
 	s.sessions = nil
 	s.emit(Event{Kind: EventLost,

@@ -22,9 +22,9 @@ func nextPoll(wait, quiet time.Duration) time.Duration {
 
 // Tail is like Stream.Tail, but follows a writer in another process. It continues across rolls, restarts and crashes.
 //
-// On Linux the tail sleeps until the writer wakes it. To ask for that, it sets one bit in the stream's file
-// "cursors". If it may not write that file, or the writer cannot wake it, it polls: after about a millisecond while
-// records arrive, and at least every 20 ms. See also ReadOptions.Spin.
+// On Linux the tail sleeps until the writer wakes it. To ask for that, it sets one bit in the stream's file "cursors".
+// If the tail has no permission to write that file, or the writer cannot wake it, the tail polls: after about a
+// millisecond while records arrive, and at least every 20 ms. See also ReadOptions.Spin.
 //
 // If sequence numbers that Tail has already yielded are reused, as after a restore or after a power loss on a Sealed or
 // Os stream, it yields a *RewoundError. The loop may then continue with the new records.
@@ -175,8 +175,8 @@ func (r *Reader) advance(now cursorState) (end Seq, ok bool) {
 	return Seq(r.until()), true
 }
 
-// idle reports whether the tail has nothing new to read. It also returns false if the directory was scanned again since
-// the tail's snapshot, or must be: after the writer dies, a scan can find more records than the cursors page announces.
+// idle reports whether the tail has nothing new to read. It is false if the directory was scanned since the tail's
+// snapshot, or needs a scan. After the writer dies, a scan can find more records than the cursors page announces.
 func (t *readerTail) idle() bool {
 	r := t.r
 	r.mu.Lock()

@@ -58,7 +58,7 @@ func (t *tailState) read(snap *Snapshot, check bool) (goOn bool) {
 }
 
 // readRecent is a tail's fast path: it yields the new records with seq < end straight from the active segment. done is
-// false if a snapshot is needed instead. The caller must load end first, so that vs is sure to have those records.
+// false if a snapshot is needed instead. end must be read before the call, so that vs is sure to have those records.
 func (t *tailState) readRecent(vs *versions, end Seq) (done, goOn bool) {
 	v := vs.acquire()
 	defer v.release()

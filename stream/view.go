@@ -129,8 +129,8 @@ func (vs *versions) snapshotIn(v view, end uint64, gone *gapLookup, o ReadOption
 	return snap, nil
 }
 
-// own returns the schema in v's history that equals s, or nil if there is none. Callers need the history's own pointer,
-// because conversions between schema versions depend on it. With one schema version, s itself will do.
+// own returns the schema in v's history that equals s, or nil if there is none. Conversions between schema versions
+// need the history's own pointer, not just an equal schema. If the stream has only one version, s itself will do.
 func (v *version) own(s *schema.Schema) *schema.Schema {
 	if v.history != nil {
 		s, _ = v.history.Find(s)

@@ -176,7 +176,7 @@ func (r *planner) takeBase(b *baseFile) error {
 }
 
 // withBase takes d, a drops.json that is being rebuilt, and adds the base file that planner.planBase has chosen. It
-// returns d unchanged if there is no base file, or if r.returned is false, which means that planBase chose none.
+// returns d unchanged if there is no base file, or if r.returned is false: planBase sets that flag when it picks one.
 func (r *planner) withBase(d metafile.Drops) metafile.Drops {
 	if r.drops.Base == nil || !r.returned {
 		return d

@@ -43,7 +43,8 @@ func (a *audit) countOf(f *segmentFile) (n uint64, known bool) {
 	fits := func(n uint64) bool {
 		return n > 0 && n <= most && (layout == segment.Packed || segment.Size(f.schema, layout, n) == f.size)
 	}
-	// Trust the recorded end if it fits the file's size, or cannot lag: the mode is Commit, or a WAL has f's start.
+	// Trust the count that a.writtenEnd implies if it fits the file's size, or if a.writtenEnd cannot lag behind f. It
+	// cannot lag on a Commit stream, or if a write-ahead log holds f's first record.
 	if fits(written) || written > 0 && (a.commit() || a.held(f.first, f.first+1)) {
 		return min(most, written), true
 	}

@@ -19,8 +19,8 @@ type keysState struct {
 	bad  map[string]error // the error of each damaged or missing run, by file name
 }
 
-// readKeys checks the files of saved keys (runs) that keys.json lists. A file that a concurrent merge removes looks
-// missing in this scan, but keys.json no longer lists it when the directory is scanned again.
+// readKeys checks the files of saved keys (runs) that keys.json lists. If a concurrent merge removes a run, the run
+// looks missing in this scan. The next scan does not report it, because keys.json no longer lists it by then.
 func (d *dirState) readKeys(ctx context.Context, fsys disk.FS) error {
 	f, err := savedkeys.Decode(d.sidecars[metafile.KeysFile], metafile.FormatID(d.id))
 	if err != nil || f.Unreadable {

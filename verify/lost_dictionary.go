@@ -32,9 +32,10 @@ func (a *audit) auditLostDictionary() {
 	}
 }
 
-// replaceLostDictionary plans a new dictionary file for a stream that has lost it. If no copy exists, the old codes in
-// the records must not be given to new strings. So the new file marks each field with a placeholder for code 1. Before
-// a string is added to such a field, a scan of all records, including those in a bucket, reserves the other codes.
+// replaceLostDictionary plans a new dictionary file for a stream that has lost its dictionary. If no copy exists, new
+// strings must not get the codes that old records use. So the new file gives each field a placeholder for code 1. The
+// placeholder is a signal: before a string is added to that field, all records, including those in a bucket, are
+// scanned to reserve their codes.
 func (r *planner) replaceLostDictionary() error {
 	const name = metafile.DictionaryFile
 	if r.lostStrings == nil {

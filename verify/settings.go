@@ -10,8 +10,8 @@ import (
 	"example.com/ledger/segment"
 )
 
-// settingsFrom returns the settings to take from a backup, and a description of them. If the stream got its bucket
-// after the backup was made, retention is turned off, because it would delete records without uploading them.
+// settingsFrom returns the settings to take from a backup, and a description of them. It turns retention off if the
+// stream has a bucket that the backup's settings lack. Retention would otherwise delete records without uploading them.
 func (r *planner) settingsFrom(from *backup) (metafile.Stream, string) {
 	m := from.stream
 	if r.known && r.history.Len() > m.Versions().Len() {

@@ -84,7 +84,7 @@ func (r *planner) restoreSidecars() error {
 	if err := r.recoverFromBackup(metafile.DictionaryFile); err != nil {
 		return err
 	}
-	if b, ok := r.dirState.sidecars[metafile.ImportsFile]; ok && !r.intact(b) { // a missing file may be deliberate
+	if b, ok := r.dirState.sidecars[metafile.ImportsFile]; ok && !r.intact(b) { // its absence could be deliberate
 		if err := r.recoverFromBackup(metafile.ImportsFile); err != nil {
 			return err
 		}

@@ -59,8 +59,8 @@ func (d *dirState) journalSize(size int64) bool {
 }
 
 // inferVersions recovers the schema history from its second copy, schemas.json, when stream.json is lost. If the schema
-// has evidently changed and that copy is missing or too old, the stream's settings stay unknown: a guess would give
-// wrong defaults to old records, and a wrong version to old clients.
+// has evidently changed and that copy is missing or too old, inferVersions leaves the settings unknown. A guess would
+// give wrong defaults to old records, and a wrong version to old clients.
 func (d *dirState) inferVersions(fsys disk.FS, footers []segment.Meta) {
 	path := filepath.Join(d.dir, metafile.SchemasFile)
 	b, err := streamdir.Read(fsys, path, streamdir.SmallMax)
