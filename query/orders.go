@@ -222,7 +222,7 @@ func (r *orderRun) finish() error {
 	if r.own.hasGap || cmp.Or(r.fills, r.own).hasGap {
 		r.beforeGap = r.count
 	}
-	isOneDay := true // whether all orders share one session and day; if so, their IDs are unique
+	isOneDay := true // all orders have the same session and day, so none can be the continuation of another
 	for s := range r.all {
 		r.settle(s, math.MaxUint32)
 		isOneDay = isOneDay && s.day == r.states.at(1).day && s.source == r.states.at(1).source
@@ -248,7 +248,7 @@ func (r *orderRun) narrow() {
 	}
 }
 
-// areOfTwoLifecycles reports whether OrderOptions.Events, the result of Lifecycle, has e in an order other than s.
+// areOfTwoLifecycles reports whether Lifecycle put e in an order other than s, according to OrderOptions.Events.
 func (r *orderRun) areOfTwoLifecycles(s *orderState, e *orderEvent) bool {
 	indexes := r.eventPlaces[e.eventPlace]
 	if len(indexes) == 0 || s.more == nil || len(s.more.events) == 0 {

@@ -11,7 +11,7 @@ import (
 // that restarts CumQty at 0, and an amendment (a bust or correction of a fill).
 
 // netFilled returns the order's filled quantity after any busts and corrections. If the order has a bust or correction,
-// netFilled sums the fills instead of trusting the reported CumQty, which may be older.
+// netFilled sums the fills instead of trusting the reported CumQty, which could predate that change.
 func (s *orderState) netFilled() int64 {
 	if s.notes&markAmended != 0 {
 		return s.filled
@@ -28,7 +28,7 @@ func (s *orderState) restartsTotals(e *orderEvent) bool {
 		return false
 	}
 	isStoredLater := e.stream != s.decided.stream || e.seq > s.decided.seq
-	if e.prior != 0 && e.prior == s.fillClient { // e replaces the last fill's ClOrdID, so weaker evidence is enough
+	if e.prior != 0 && e.prior == s.fillClient { // e replaces the last fill's ClOrdID, so a later seq or ts is enough
 		return isStoredLater || e.ts > s.last
 	}
 	hasTraded := e.client != 0 && e.client == s.fillClient

@@ -8,9 +8,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Many venues do not report that a day order has expired, so expiry must be inferred. One later date proves nothing: a
-// session may cross midnight UTC, and an order placed on Friday night is valid on Monday. A day order therefore counts
-// as expired only once its session has had fills on two later days.
+// Many venues do not report that a day order has expired, so expiry must be inferred. A record with a later date proves
+// nothing: a session may cross midnight UTC, and an order placed on Friday night is valid on Monday. A day order
+// therefore counts as expired only once its session has had fills on two later days.
 
 // sessionDays holds the latest days on which a FIX session was active. They show whether a day order has expired.
 type sessionDays struct {

@@ -69,7 +69,7 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 	s.recordOutcome(e, rank, before)
 }
 
-// applyStatus applies the order status in the flags of e. The last argument is s.ending before e was applied.
+// applyStatus applies the order status in the flags of e. The parameter "before" is s.ending prior to e.
 func (s *orderState) applyStatus(e *orderEvent, before shapes.Kind) {
 	isUnknown := e.flags&(fixrecord.Status|fixrecord.Endings) == fixrecord.Status|fixrecord.Rejected
 	if isUnknown && (s.isAccepted || s.filled > 0) { // a status report says that the venue cannot find the order
@@ -117,7 +117,7 @@ func (t *orderTable) takeDuration(s *orderState, e *orderEvent) {
 	case s.more == nil:
 	case e.kind == shapes.Replace, s.notes&markDayOnly != 0, isRestated && e.Duration == fixrecord.Lasting:
 		s.more.expiry, s.more.isExpiryUnsure = 0, false
-	case isRestated: // the report has no expiry date, or the date did not fit into the record
+	case isRestated: // the expiry could have changed: e has no expiry date, or the date did not fit into the record
 		s.more.isExpiryUnsure = true
 	}
 }
@@ -148,7 +148,7 @@ func (t *orderTable) applyKind(s *orderState, e *orderEvent, rank *reportRank) {
 	switch {
 	case e.kind == shapes.Execute, e.isCopy():
 	case e.flags&fixrecord.Working != 0:
-		// The order is still working, as after a rejected duplicate, so take only a price or quantity that it lacks.
+		// e leaves the order working (for example, it rejects a duplicate). Only supply a missing price or quantity.
 		s.px, s.qty = cmp.Or(s.px, e.px), cmp.Or(s.qty, e.qty)
 	case e.kind == shapes.Memo:
 		if !isLeg && e.flags&fixrecord.Charged == 0 {
@@ -301,8 +301,8 @@ func (s *orderState) hasRareTotals() bool {
 	return hasOtherFills || s.notes&markLeaves != 0 || more.statedTotals != statedTotals{}
 }
 
-// applyLateTotals handles a late fill e whose quantity an earlier report's CumQty has already counted. The last
-// argument is the order's filled quantity before e arrived.
+// applyLateTotals handles a late fill e whose quantity an earlier report's CumQty has already counted. The parameter
+// "known" is the order's filled quantity before e arrived.
 func (t *orderTable) applyLateTotals(s *orderState, e *orderEvent, known int64) {
 	if e.kind != shapes.Execute || s.notes&markAmended != 0 {
 		return
@@ -349,7 +349,7 @@ func (s *orderState) orderedIn(e *orderEvent) int64 {
 }
 
 // isUntradedIn reports whether e claims that nothing has traded, although the order has a filled quantity. CumQty 0
-// alone may be an omitted value, so LeavesQty must also be too large for an order with those fills.
+// could be just an omitted value, so the function also requires that filled + LeavesQty exceeds the order's quantity.
 func (s *orderState) isUntradedIn(e *orderEvent, filled int64) bool {
 	return e.HasLeaves && e.CumQty == 0 && e.kind != shapes.Execute && filled > 0 && filled+e.Leaves > s.orderedIn(e)
 }
@@ -418,8 +418,8 @@ func (s *orderState) settleReports() {
 }
 
 // settleFilled reconciles the sum of the order's fills with the reported CumQty, and returns the quantity that the
-// sender counts as traded. Fills that arrive after the report with that CumQty need not be added to it: a fill that
-// raises the total either stores a new CumQty, or makes the sum of the fills correct.
+// sender counts as traded. It need not add later fills to that CumQty, because each fill that raises the total has
+// either updated the stored CumQty or made the sum of the fills correct.
 func (s *orderState) settleFilled() int64 {
 	more := s.more
 	if more.cumQty == 0 || s.notes&(noteLegs|noteUnclear) != 0 {

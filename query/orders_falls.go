@@ -47,7 +47,7 @@ func (s *orderState) lowersTotal(before, r stateReport) bool {
 		return false
 	case !r.hasEnded(): // r shows an open order; if the order had ended, a bust can reopen it only if it was filled
 		return !before.hasEnded() || before.status == roles.StatusFilled
-	case r.filled == 0: // 0 may be an omitted value, so it counts as a drop only if the order had already ended
+	case r.filled == 0: // a final report can omit the total, so its 0 is a drop only if the order had already ended
 		return before.hasEnded() && !s.more.endsWithZero
 	}
 	return before.hasEnded() || r.status != roles.StatusFilled // "filled" with a lower total is a late report
@@ -58,7 +58,7 @@ func (s *orderState) lowersTotal(before, r stateReport) bool {
 func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 	more, r := s.more, *e.report
 	if f := more.fall; f != nil && f.base > more.base && r.filled >= more.report.filled {
-		// The old price and quantity are back, so the report that seemed to restart the total was only stale.
+		// The old price and quantity are back, so the report that seemed to restart the total was in fact stale.
 		if e.terms() == s.terms() && e.terms().differFrom(f.restartTerms) && f.terms == f.restartTerms {
 			more.fall = nil
 		}

@@ -130,8 +130,7 @@ func (e *orderEvent) isWorking() bool {
 }
 
 // claimByBothIDs looks for an order with both the OrderID and the ClOrdID of e, even if its account or symbol differs.
-// It is the fallback when the lookup by OrderID, byID, found no order with the same account and symbol. It returns byID
-// if it finds nothing.
+// It is the fallback if the lookup by OrderID found no order with e's account and symbol. On failure it returns byID.
 func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderClaim {
 	switch {
 	case e.order == 0, e.opens(): // a new order for another account or symbol is a separate order
@@ -145,9 +144,9 @@ func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderCla
 		case s == nil, s.order != e.order, s.client == 0:
 		case !c.isToday && s.isOver(): // the order ended on an earlier day, so its IDs were reused
 		case e.kind == shapes.Execute && e.CumQty > 0 && e.CumQty <= s.filled && s.filled == s.knownFilled():
-			// The fill does not raise CumQty, and s is not missing a fill, so the fill belongs to another order.
+			// The fills of s already cover e's CumQty, and s is not missing a fill, so e is a fill of another order.
 		case differ(e.account, s.account) && differ(e.sym, s.sym) && e.contradicts(s):
-			// Only the IDs match, so e belongs to another order whose first report is missing.
+			// s has ended and has another account and symbol, so e belongs to an order whose first report is missing.
 		case e.kind == shapes.Replace: // a replacement may change the account or symbol
 			if e.prior == s.client {
 				return orderClaim{s, c.isToday, true}
@@ -164,9 +163,9 @@ func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderCla
 	return byID
 }
 
-// choose decides which order e belongs to when two orders share the given ClOrdID: the most recent order (the first
-// argument), or an earlier order that is still open. It prefers an open order whose fills match e's CumQty. In a tie it
-// returns the most recent order, and adds a warning note to both.
+// choose decides which order e belongs to when two orders share the given ClOrdID: the most recent order (last.order),
+// or an earlier order that is still open. It prefers an open order whose fills match e's CumQty. In a tie it returns
+// the most recent order, and adds a warning note to both.
 func (t *orderTable) choose(last orderClaim, id nameID, e *orderEvent) orderClaim {
 	isRival := func(s *orderState) bool { return s != nil && s != last.order && !s.isOver() && s.client == id }
 	key := tableName{ofClients, id}.of(e.account, e.sym)
@@ -215,8 +214,8 @@ func (e *orderEvent) hasOrderIDOf(byID, byPrior, byClient orderClaim) bool {
 		return isLeg && (byID.isToday || !s.isOver())
 	}
 	if byID.isToday {
-		// On the same day, a different ClOrdID usually means a missing replacement. But a New report with a different
-		// ClOrdID after the order has ended starts a new order.
+		// On the same day, a different ClOrdID usually means that a replacement report is missing. But a New report
+		// with a different ClOrdID after the order has ended starts a new order.
 		isReused := e.kind == shapes.New && isOtherClient && s.isOver()
 		return !isReused && !e.sharesPlaceholderWith(s)
 	}
@@ -263,8 +262,7 @@ func (e *orderEvent) restates(byClient orderClaim) bool {
 	return hasSameTerms && !s.isOver() && !hasLapsed
 }
 
-// hasPriorOf reports whether e should join the order c, which was found by e's OrigClOrdID. s is the order that was
-// found by e's OrderID, or nil.
+// hasPriorOf reports whether e should join c, the match by e's OrigClOrdID. s is the match by e's OrderID, or nil.
 func (e *orderEvent) hasPriorOf(c orderClaim, s *orderState) bool {
 	other := c.order
 	switch {

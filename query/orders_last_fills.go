@@ -67,7 +67,7 @@ func (t *orderTable) meaningOf(s *orderState, e *orderEvent) fillMeaning {
 		return meansNothing
 	case s.repeatsFill(e):
 		return meansRepeat
-	case e.isOppositeTo(s): // a program may book a bust as a trade on the other side
+	case e.isOppositeTo(s): // some programs record a bust as a trade on the other side
 		if isLower && !e.terms().differFrom(s.terms()) && fills.hasLive(fill) {
 			return meansBust
 		}
@@ -117,8 +117,8 @@ func (s *orderState) repeatsFill(e *orderEvent) bool {
 		if held.lastFill != r.lastFill || held.side != e.side || !hasSameTotal || !held.isOfSameBook(e) {
 			continue
 		}
-		// A fill may be busted and then happen again. So after a bust, an identical record is new if it is later, and
-		// changes the filled total by its own quantity.
+		// After a bust, the same fill can happen again. An identical record then counts as new if it has a later
+		// timestamp and changes the filled total by its own quantity.
 		isNextFill := total+size == r.filled
 		if held.isVoid || (more.fills.hasBust && isNextFill) {
 			isNextBust := total-size == r.filled && more.fills.hasLive(r.lastFill)
@@ -199,14 +199,14 @@ func (t *orderTable) omit(e *orderEvent) {
 // price and quantity, then fills with its price, then fills with its quantity, and then any fill.
 func (t *orderTable) voidFills(s *orderState, e *orderEvent) {
 	more, bust := s.more, e.report.lastFill
-	isBookedBack := e.isOppositeTo(s) // the bust is stored as an opposite trade, so positions count both trades
+	isBookedBack := e.isOppositeTo(s) // a bust stored as an opposite trade offsets its fill, so positions count both
 	if !isBookedBack {
 		t.omit(e)
 	}
 	rest, searched := bust.size(), more.fills.searched()
 	lacksFills := more.captured.filled < more.base+e.report.filled+rest
 	for _, needs := range [...]struct{ px, qty bool }{{true, true}, {true, false}, {false, true}, {false, false}} {
-		if lacksFills && !needs.px { // some fills are not stored, so the bust may be for one of them: require the price
+		if lacksFills && !needs.px { // the bust could be for a fill that is not stored, so require an equal price
 			break
 		}
 		for i := len(searched) - 1; i >= 0 && rest > 0; i-- {

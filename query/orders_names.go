@@ -54,7 +54,7 @@ func (r *orderRun) bindNames(ctx context.Context) error {
 	order, client, prior := r.q.role(roles.Order), r.q.role(roles.Client), r.q.role(roles.Prior)
 	scope, err := r.findScope(ctx, order)
 	r.ids, r.clients = &nameTable{field: order, scope: scope}, &nameTable{field: client, scope: scope}
-	if r.holdsStates && client.Name != "" { // the prior field then holds an OrigClOrdID, not an OrderID, so ignore it
+	if r.holdsStates && client.Name != "" { // ignore prior: it holds an OrigClOrdID, but orderOfState needs an OrderID
 		prior = schema.Member{}
 	}
 	priors := ofIDs
@@ -88,10 +88,10 @@ func (s *orderSource) addName(m schema.Member, table int) error {
 	return nil
 }
 
-// addWords adds the 64-bit words of an ID field to the scanned columns. Words that no record uses may be left out.
+// addWords adds the 64-bit words of an ID field to the scanned columns. It can omit words that no record uses.
 func (s *orderSource) addWords(m schema.Member) nameColumn {
 	c, _ := lookupAny(s.q.s, m.Name, 0)
-	if s.run.o.Events == nil && !s.run.isSearch { // omit words that are always 0; not worth checking in a small search
+	if s.run.o.Events == nil && !s.run.isSearch { // omit all-zero words, unless the scan is too small to gain by it
 		c.kind = s.q.survey(always).usedKind(c)
 	}
 	at := len(s.fields)

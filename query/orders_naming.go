@@ -20,7 +20,7 @@ func (r *orderRun) withClears(p Pred) Pred {
 	return Or(p, oneOf(r.own.kind.Codes, uint8(shapes.Clear)))
 }
 
-// fillsOf returns a predicate for the fills of the orders in c. The last argument selects those orders' own records.
+// fillsOf returns a predicate for the fills of the orders in c. The predicate "named" selects those orders' records.
 func (r *orderRun) fillsOf(ctx context.Context, c *candidates, named Pred) (Pred, error) {
 	if r.bySeq {
 		return seqsOfOrder(ctx, r.q, named, r.fills.q.s, r.o.FillFields)

@@ -146,8 +146,8 @@ func (r *orderRun) generation() uint32 {
 
 func (s *orderState) isCandidate() bool { return s.more != nil && len(s.more.events) > 0 }
 
-// markIdle marks all orders as idle shortly before an eviction is due. An event clears its order's mark. Recently
-// active orders thus stay in memory, where their late reports can find them.
+// markIdle marks all orders as idle shortly before an eviction is due. An event clears its order's mark, and
+// forgetClosed evicts only marked orders. Recently active orders thus stay in memory, where late reports can find them.
 func (r *orderRun) markIdle() {
 	f := r.forgetting
 	if f == nil || f.isMarked || r.count+r.generation()/8 < f.roomUntil {

@@ -170,7 +170,8 @@ func (s *stateSource) read(e *orderEvent, rows *Rows, i int, rules *orderRules) 
 	return nil
 }
 
-// readLastFill returns the fill in row i. A quantity too large to scale becomes 0: the state does not need it.
+// readLastFill returns the fill in row i. A quantity that would overflow when scaled becomes 0. That is not an error,
+// because the order's state does not need that quantity.
 func (s *stateSource) readLastFill(rows *Rows, i int) (fill lastFill) {
 	qty, most := rows.Bits(s.lastQty.at)[i], math.MaxInt64/s.lastQty.factor
 	if -most <= qty && qty <= most {
@@ -228,7 +229,8 @@ func (t *orderTable) takeReport(s *orderState, e *orderEvent) {
 		return
 	}
 	more := t.rare(s)
-	// A lower filled total is not stale after a bust or replacement, or if it is just an unset 0 after the first event.
+	// joinReport would treat a lower filled total as stale. Unless e is older, bypass it after a bust or correction,
+	// for a replacement, and for a total of 0 in any event but the order's entry, because that 0 is an unset field.
 	startsAgain := s.notes&markAmended != 0 || e.kind == shapes.Replace || (e.report.filled == 0 && !e.enters())
 	switch {
 	case s.notes&markReported == 0, startsAgain && e.ts >= more.report.ts:

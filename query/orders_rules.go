@@ -155,7 +155,7 @@ func (s *orderState) knownFilled() int64 {
 }
 
 // place ranks the report e against its order s, and stores the result in r. If e is a fill, the caller must have added
-// it to s. The last argument is the order's filled quantity before e.
+// it to s. The parameter "known" is the order's filled quantity before e.
 func (r *reportRank) place(s *orderState, e *orderEvent, known int64) {
 	isStoredLater := e.stream != s.decided.stream || e.seq > s.decided.seq
 	r.cumQty, r.known, r.isLater, r.wasOver = s.cumQtyOf(e), known, e.ts > s.last && isStoredLater, s.isOver()
@@ -202,7 +202,7 @@ func (s *orderState) isRenewedBy(e *orderEvent, r *reportRank) bool {
 }
 
 // recordOutcome does the bookkeeping after the report e is applied. It warns if e was ignored as stale despite a later
-// timestamp, and remembers e's position if e advanced the order. The last argument is s.ending before e.
+// timestamp, and remembers e's position if e advanced the order. The parameter "before" is s.ending prior to e.
 func (s *orderState) recordOutcome(e *orderEvent, r *reportRank, before shapes.Kind) {
 	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject // these often carry dummy CumQty and LeavesQty
 	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0      // e may have the resend's time, not the event's

@@ -28,7 +28,7 @@ type orderEvent struct {
 	day, flags           uint32 // day is the trading day of an execution report, as YYYYMMDD; otherwise 0
 	kind                 shapes.Kind
 	side                 shapes.Side
-	sidePlace            uint16 // 1 + the index of a nonstandard side in roles.Codes.Values; used by filters
+	sidePlace            uint16 // roles.Codes.Place of the side, for filters; 0 if the stream uses standard codes
 	followsGap           bool
 }
 
@@ -258,7 +258,7 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 	events = slices.Grow(events, rows.n)
 	for i, ts := range rows.Bits(0) {
 		events = append(events, orderEvent{})
-		e := &events[len(events)-1] // fill in place: copying the event would take a tenth of the replay time
+		e := &events[len(events)-1] // build the event in place: copying it would take a tenth of the replay time
 		e.ts, e.px, e.qty = ts, v[ofPrice][i], v[ofQuantity][i]
 		e.account, e.sym, e.source = v[ofAccount][i], v[ofSymbol][i], v[ofSource][i]
 		e.day, e.flags = uint32(v[ofDay][i]), uint32(v[ofFlags][i])

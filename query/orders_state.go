@@ -41,12 +41,12 @@ const (
 	markLeaves    // a report has stated the remaining quantity
 	markDayOnly   // the order is good only for its day
 	markLasting   // the order is good beyond its day
-	markUncounted // a report says that the order is filled, but has no CumQty
+	markUncounted // a report other than a fill says that the order is filled, but has no CumQty
 	markMultileg  // the order's records have several symbols
 	markReported  // rareOrderState.report holds a reported state, which overrides the summed events
 	markUnsureID  // the records may belong to two orders
-	markAmended
-	markIdle // the order has had no event since orderRun.markIdle ran, so it may be evicted
+	markAmended   // the order has a bust or correction; in a stream of order states, a fill has no price
+	markIdle      // the order has had no event since orderRun.markIdle ran, so it may be evicted
 
 	notesPrinted = markBegun - 1
 	// With any of these notes, the open quantity of an order that has not ended is unknown.
@@ -95,7 +95,7 @@ type orderState struct {
 	notes                orderNotes
 	ending               shapes.Kind // how the order ended: Cancel, Reject, Expire or Execute (filled); else 0
 	side                 shapes.Side
-	sidePlace            uint16 // 1 + the index of a nonstandard side in roles.Codes.Values; used by filters
+	sidePlace            uint16 // roles.Codes.Place of the side, for filters; 0 if the stream uses standard codes
 	hasStart, isAccepted bool
 	isSelected           bool
 }

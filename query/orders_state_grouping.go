@@ -71,7 +71,7 @@ func (t *orderTable) entersAfter(s *orderState, e *orderEvent, byClient *orderSt
 		return r.filled == r.lastFill.qty && isLaterDay && (hasOtherTerms || hasOtherClient)
 	case r.filled != 0:
 		return false
-	case r.status == roles.StatusRejected: // this may reject only a request to cancel, so require more evidence
+	case r.status == roles.StatusRejected: // e could be the rejection of a cancel request, so require more evidence
 		return (isLaterDay && hasOtherTerms) || (hasOtherClient && last.status == roles.StatusRejected)
 	case r.status != roles.StatusOpen:
 		return false

@@ -194,7 +194,8 @@ func (t *orderTable) claim(names *nameTable, id nameID, e *orderEvent) orderClai
 		return orderClaim{}
 	}
 	if last.agreesWith(e) {
-		// Equal timestamps count as the same day, because some venues state the trading day only in fills.
+		// Treat equal timestamps as the same day. Some venues state the trading day only in fills, so two simultaneous
+		// reports of one order can be stored with different days.
 		return orderClaim{last, lastDay == e.day || (t.isReports && last.last == e.ts), true}
 	}
 	for _, key := range e.sharedNames(t.nameOf(names, id)) {
@@ -341,7 +342,7 @@ func (t *orderTable) orderOf(e *orderEvent) (*orderState, error) {
 	}
 	s := t.orderOfRequest(e)
 	if t.bySeq && e.kind != shapes.Cancel {
-		mark := orderMark{at: int64(e.seq)} // mark.order stays 0 for a trade with no order; a fill may still name it
+		mark := orderMark{at: int64(e.seq)} // a trade with no order gets a mark too, because a fill can refer to it
 		if s != nil {
 			mark.order = s.number
 		}
@@ -382,7 +383,7 @@ func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 		return nil
 	case s == nil:
 		s = t.add(e)
-	case !t.hasKinds: // without event kinds, the record may either change the order or reuse its ID
+	case !t.hasKinds: // without event kinds, it is unclear whether the record changes the order or reuses its ID
 		s.notes |= noteUnclear
 	case !e.enters(): // the record changes the order that it names
 	case isLive && e.kind == shapes.New: // the record acknowledges the open order
@@ -400,7 +401,7 @@ func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 	if e.kind == shapes.New {
 		s.accepted = e.order
 	}
-	// If a replacement changes the ID, free the old ID. With a separate stream of fills, keep it: a fill may name it.
+	// If a replacement changes the ID, free the old ID, unless a fill from a separate stream could still refer to it.
 	if id != e.order && !t.fillsApart {
 		t.free(id, s)
 	}

@@ -199,7 +199,9 @@ func (r *orderRun) hasStatus(row *testedOrder, v statusValue) bool {
 		return false
 	case v.key == nil:
 		return true
-	case r.isReports: // the order keeps only its standard status, which matched above, so any known key passes
+	case r.isReports:
+		// v.key is a status value as the stream stores it, but an order built from execution reports does not keep that
+		// value. The order's standard status has matched above, so accept any key that stands for a known status.
 		return r.o.stateNames.own.Of(*v.key) != 0
 	}
 	return row.more != nil && row.more.report.key == *v.key

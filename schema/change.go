@@ -204,7 +204,7 @@ func (k Kind) Holds(other Kind) bool {
 	return k.min() <= other.min() && k.max() >= other.max()
 }
 
-// Fits reports whether k can represent v, a value as Schema.Int returns it. The second argument is the kind of v.
+// Fits reports whether k can represent v, a value as Schema.Int returns it. The parameter "of" is the kind of v.
 func (k Kind) Fits(v int64, of Kind) bool {
 	if v < 0 && of != U64 {
 		return v >= k.min()

@@ -205,7 +205,7 @@ func (h *History) Default(name string) (value int64, optional bool) {
 	return s.initial, s.retired || i >= len(h.versions[0].slots)
 }
 
-// With returns the history extended by the change c. The second argument is the new version's first sequence number.
+// With returns the history extended by the change c. The new version starts at the sequence number "from".
 //
 // It returns h itself if c changes nothing or is the change that produced the newest version, so that a retry is
 // harmless. Errors: ErrSchema, ErrNeedsMigration, and ErrRange for a default that does not fit its field.

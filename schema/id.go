@@ -96,8 +96,8 @@ func firstInvalid(text []byte) int {
 }
 
 // printableASCII reports whether all 8 bytes are from 0x20 to 0x7e. Subtracting 0x20 sets the top bit of a byte below
-// 0x20, and adding 1 sets the top bit of 0x7f. Only an invalid byte can carry into its neighbour, so carries do not
-// change the result.
+// 0x20, and adding 1 sets the top bit of 0x7f. A carry into the next byte is harmless: only an invalid byte causes a
+// carry, and the result is then false anyway.
 func printableASCII(word uint64) bool {
 	const ones = 0x0101010101010101
 	return (word|(word-0x20*ones)|(word+ones))&(0x80*ones) == 0
@@ -165,8 +165,8 @@ var hexValues = func() (values [256]uint8) {
 	return values
 }()
 
-// parseUUID decodes 32 hex digits, with or without hyphens. For speed it validates the digits once, after the loop:
-// five calls of hex.Decode take nearly twice as long.
+// parseUUID decodes 32 hex digits, with or without hyphens. For speed it uses a table, and validates the digits once,
+// after the loop. Calling hex.Decode on each of the five groups takes nearly twice as long.
 func parseUUID(text []byte) (id [uuidSize]byte, ok bool) {
 	starts := &compact
 	switch {

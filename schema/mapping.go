@@ -40,7 +40,8 @@ func (h *History) Mapping(from, to *Schema) (*Mapping, error) {
 	if from.Equal(to) {
 		return nil, nil
 	}
-	// key now holds the history's own copies of the schemas. Storing only such keys bounds the size of the cache.
+	// key now holds the history's own copies of the schemas. Cache only such keys: callers can pass any number of equal
+	// copies, whose pointers would make the cache grow without bound.
 	m, ok := h.mappings.Load(key)
 	if !ok {
 		m, _ = h.mappings.LoadOrStore(key, h.newMapping(key[0], key[1]))

@@ -12,9 +12,8 @@ import (
 //		Null:   map[string]int64{"price": 0},
 //	}
 //
-// A caller may use any alias of a role, and any current or former name of a field. The copy that a stream keeps uses
-// each role's standard name and each field's original name (see History.Original). That copy is shared, so Clone it
-// before changing it.
+// A caller may use any alias of a role, and any current or former name of a field. A stream's own copy uses each role's
+// standard name and each field's original name (see History.Original). That copy is shared, so change only a Clone.
 type Meanings struct {
 	// Revision rises with each change. The stream sets it.
 	Revision uint64 `json:"revision,omitempty"`

@@ -8,8 +8,8 @@ import (
 
 // A Member is a field as it was declared: an integer, or a whole ID, which is stored as one or more 8-byte words.
 //
-// NumFields, Field, Offset and Index describe the stored fields, which are all integers. They show an ID as several U64
-// fields with names such as "id.1of3", and do not accept "id". Code that prints or parses records uses members instead.
+// Schema's methods NumFields, Field, Offset and Index describe the stored fields, which are all integers. They show an
+// ID as U64 fields named like "id.1of3", and do not accept "id". Code that prints or parses records uses members.
 type Member struct {
 	Field      // with the declared name and kind
 	Index  int // the index of the first stored field, for Schema.Field, Schema.Int and a segment's columns

@@ -58,7 +58,8 @@ func (f *File) step() {
 	fresh := f.checked.Load() &^ checkedFooter
 	f.expiry.aging.Store(fresh)
 	// Set aging before clearing checked, so that a concurrent read always finds a verified column in one of the two
-	// sets. The outer And ensures that a concurrent dropChecks is not undone.
+	// sets. The inner And returns the old value of checked. The outer And uses that value to remove from aging any
+	// column that a concurrent dropChecks has cleared since the Load.
 	f.expiry.aging.And(f.checked.And(^fresh))
 	f.expiry.timed.Store(false)
 	if f.trusted() != 0 {

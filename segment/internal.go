@@ -9,8 +9,7 @@ import (
 // Internal returns operations for Ledger's own packages. It is not part of the supported API.
 func Internal(access.Key) internalAPI { return internalAPI{} }
 
-// internalAPI holds the operations that Internal returns. A method without a comment is documented at the function that
-// it calls.
+// internalAPI holds the operations of Internal. For a method without a comment, see the function that it calls.
 type internalAPI struct{}
 
 func (internalAPI) Open(fsys disk.FS, path string, s *schema.Schema, tag uint32) (*File, error) {

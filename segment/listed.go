@@ -5,16 +5,15 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A listing gives the headers, sizes and column bounds of segment files without opening the files. The stream's
-// catalogue implements it.
+// A listing, such as a stream's catalogue, gives segment files' headers, sizes and column bounds without opening them.
 type listing interface {
 	Header(i int) [HeaderSize]byte
 	Size(i int) int64
 	Bounds(i, field int) (lo, hi int64, ok bool)
 }
 
-// OpenListed is like OpenIn, but does no I/O: it takes the file's header and size from entry i of l. The map holds the
-// stream's stored schemas by tag. A later mmap of the file fails unless the file has that header and size.
+// OpenListed is like OpenIn, but does no I/O: it takes the file's header and size from entry i of l. schemas maps each
+// tag to a stored schema of the stream. A later mmap of the file fails unless the file has that header and size.
 func (internalAPI) OpenListed(fsys disk.FS, path string, schemas map[uint32]*schema.Schema, l listing,
 	i int) (*File, error) {
 	f := &File{fsys: fsys, path: path, raw: l.Header(i), size: l.Size(i), listing: l, listedAt: i}

@@ -62,10 +62,9 @@ func (s *Stream) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([
 // Alter changes the settings of each partition in turn, and returns the new settings of the first partition. If Alter
 // is interrupted, call it again.
 //
-// After a schema change, open handles keep their version: pass the result's Schema to WithSchema to use the new
-// version. c.Schema and c.Meanings cannot be changed for a single partition of a set. A refused change returns
-// stream.ErrOption, which also matches schema.ErrNeedsMigration if a value could be lost. The other settings in c are
-// then not applied either.
+// After a schema change, open handles keep their version: to use the new one, pass the result's Schema to WithSchema.
+// c.Schema and c.Meanings cannot be changed for a single partition of a set. If a change is refused, no setting in c is
+// applied. The error is stream.ErrOption, which also matches schema.ErrNeedsMigration if a value could be lost.
 func (s *Stream) Alter(ctx context.Context, c stream.Change) (Config, error) {
 	config, err := s.alter(ctx, c)
 	return config, s.store.reworded(err, configNames)

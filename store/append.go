@@ -184,8 +184,8 @@ func (s *Stream) Producer(ctx context.Context, id stream.ProducerID) (uint64, er
 // detects a restore, but raw rows are stored unchecked. So call Intern again for each batch if the stream may be
 // restored while the program runs.
 //
-// Except in a restore, a dictionary never shrinks, so it suits values that repeat. For IDs, use the kinds schema.UUID
-// and schema.Char8 to schema.Char64. If a field's dictionary keeps growing with the number of records,
+// Except in a restore, a dictionary never shrinks, so use it only for values that repeat. For IDs, use the kinds
+// schema.UUID and schema.Char8 to schema.Char64. If a field's dictionary keeps growing with the number of records,
 // connect.Options.OnNote receives a warning.
 func (s *Stream) Intern(ctx context.Context, field string, values ...string) ([]uint64, error) {
 	return s.InternEntries(ctx, field, entriesOf(values))

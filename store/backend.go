@@ -44,7 +44,7 @@ type Backend interface {
 // Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 type Driver interface {
 	extension
-	// Schema returns the version in which the driver appends and reads: the newest at Open, unless WithSchema chose it.
+	// Schema returns the version in which the driver appends and reads: the newest at Open, or the one from WithSchema.
 	Schema() *schema.Schema
 	// Versions returns the schema history as of Open, or the history given to WithSchema.
 	Versions() *schema.History
