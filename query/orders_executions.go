@@ -117,7 +117,7 @@ func (t *orderTable) takeDuration(s *orderState, e *orderEvent) {
 	case s.more == nil:
 	case e.kind == shapes.Replace, s.notes&markDayOnly != 0, isRestated && e.Duration == fixrecord.Lasting:
 		s.more.expiry, s.more.isExpiryUnsure = 0, false
-	case isRestated: // the expiry could have changed: e has no expiry date, or the date did not fit into the record
+	case isRestated: // a restatement with no stored expiry date (not sent, or no room): the old date may be stale
 		s.more.isExpiryUnsure = true
 	}
 }

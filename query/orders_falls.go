@@ -93,9 +93,9 @@ func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 	f.terms = orderTerms{cmp.Or(e.px, f.terms.px), cmp.Or(e.qty, f.terms.qty)}
 }
 
-// countTotal looks for proof that the order's filled total really fell, and sets f.isProven if r supplies it. A final
-// report is proof if its total is below another report's. A cancellation with a total of 0 may just omit the total, so
-// it is proof only after another final report, and only if no earlier final report had a total of 0 (isZeroKnown).
+// countTotal records r's filled total, and sets f.isProven once a final report's total is below another report's.
+// A cancellation with a total of 0 may just omit the total, so it is proof only if it follows another final report.
+// Even then it is no proof if isZeroKnown, which means that an earlier final report also had a total of 0.
 func (f *fallenState) countTotal(r stateReport, isZeroKnown bool) {
 	f.greatest = max(f.greatest, r.filled)
 	switch {

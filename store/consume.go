@@ -79,8 +79,8 @@ func (s *Stream) locate(ctx context.Context, start Start) (seq, horizon stream.S
 		case err != nil && !errors.Is(err, stream.ErrDropped):
 			return 0, 0, err
 		case start == Start{} && records.Cursor[0].Horizon != 0:
-			// The stream is compacted, so return the start of the compacted range. If the first compaction finished
-			// during this scan, the cursor is already past that point, so use the position before this iteration.
+			// The stream is compacted, so start where the compacted range starts. That is normally the cursor's
+			// position. If the first compaction finished during this scan, the cursor is past it, so use stepStart.
 			return min(stepStart, records.Cursor[0].Next.Seq), 0, nil
 		case records.Len() > 0:
 			return stream.Seq(records.Segment.SeqAt(int(records.At[0]))), records.Cursor[0].Horizon, nil

@@ -206,8 +206,8 @@ type routed struct {
 // ErrFateUnknown: the batch is still in flight, and must not be sent again. Wait may be called any number of times, or
 // never.
 //
-// After ErrDuplicate or ErrKeysGone the batch has no number, and the producer continues with the next batch.
-// stream.ErrProducerWindow is not a failure: the batch was stored before a reconnect, at sequence numbers now unknown.
+// After ErrDuplicate or ErrKeysGone, the batch is not stored and has no Number, and the producer continues. After
+// stream.ErrProducerWindow, the batch is stored: it was appended before a reconnect, at sequence numbers now unknown.
 func (p *Pending) Wait(ctx context.Context) ([]Appended, error) {
 	var done []Appended
 	_, err := p.wait(ctx, func(a Appended) { done = append(done, a) })

@@ -67,8 +67,8 @@ type Cursor []Span
 type Span struct {
 	Next stream.Position `json:"next"`
 	End  stream.Seq      `json:"end"`
-	// Horizon lets a scan of a compacted stream resume. It is the end of the compacted range while the scan reads that
-	// range, and otherwise 0. For a reverse scan, or one with To, it is math.MaxUint64. Callers keep it unchanged.
+	// Horizon lets a scan of a compacted stream resume. It is the end of the compacted range in which the scan began,
+	// or 0. For a reverse scan of such a stream, or one with To, it is math.MaxUint64. Callers keep it unchanged.
 	Horizon stream.Seq `json:"horizon,omitzero"`
 }
 

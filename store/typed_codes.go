@@ -29,7 +29,7 @@ type codeCaches struct {
 
 	writing atomic.Pointer[writeCache]
 	reading atomic.Pointer[readCache]
-	met     atomic.Bool // set by the first append or string load; from then on, Decode loads missing strings
+	met     atomic.Bool // lets Typed.Decode fetch missing strings; set by Declare, an append, or a read that may fetch
 }
 
 func newCodeCaches(s *Stream, newCodec func(structs.Stream) *structs.Codec) *codeCaches {

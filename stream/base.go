@@ -89,7 +89,7 @@ func (r *Reader) switchBase(next *version, named *metafile.Base) []obsolete {
 // for deletion.
 //
 // A compaction pass syncs its base file, names it in drops.json, and only then deletes the old base file and the
-// segments. So a base file that drops.json does not name is safe to delete: either it is new and all its sources still
+// segments. So recovery can delete any base file that drops.json does not name: either it is new and all its sources
 // exist, or it is old and the named file replaces it. Recovery syncs the directory before it deletes, so a power loss
 // cannot bring back a drops.json that names a deleted file. If drops.json is lost, the compacted records count as
 // missing, and dirState.refusal stops the recovery before it deletes anything.

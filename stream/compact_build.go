@@ -61,7 +61,7 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	h = basefile.Header{ID: s.id, Tag: snap.s.Tag(s.id), Width: snap.s.Width(), From: first, Horizon: horizon}
 	if old := snap.v.base; old != nil {
 		h.From, h.Purge = old.From, old.Purge
-		// A pass without new segments does nothing but remove expired tombstones. Always raise Purge, so that the
+		// A pass without new segments only removes expired tombstones. Always raise Purge in such a pass, so that the
 		// checksum in the new file's name differs from the old checksum even if the pass removes nothing. That happens
 		// when a newly declared null value has turned the oldest tombstone into a live record.
 		if image, err := snap.baseImage(); err == nil && horizon == old.Horizon && image.OldestTombstone < plan.expired {

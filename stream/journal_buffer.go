@@ -24,7 +24,7 @@ import (
 // journal may be the only copy, so needsSkipped and needsRecycled make scanDir start again with keepJournals. A writer
 // always sets keepJournals, because its recovery decides permanently which records survive a crash.
 
-// noteCurrent notes how far the WAL was written, according to b, the content of a valid cursors file.
+// noteCurrent sets d.current if b, a valid cursors file, matches the WAL files, and notes how far readers may read.
 func (d *dirState) noteCurrent(fsys disk.FS, b []byte) {
 	// After a reboot, or in a copied directory, the cursors file may not match the WAL files.
 	if d.keepJournals || d.session.Boot == [16]byte{} || d.session.Boot != disk.BootID(fsys) || d.isCopy(fsys) {

@@ -99,8 +99,8 @@ type unlinking int
 
 const (
 	unlinkLater  unlinking = iota // by the background goroutine
-	unlinkAtOnce                  // immediately, by an engine goroutine that must not wait for a caller's Retain
-	unlinkAside                   // immediately, as Retain does: the caller waits, but the sealer does not
+	unlinkAtOnce                  // now, by an engine goroutine, which does not queue behind a running Retain
+	unlinkAside                   // now, as Retain does: the sealer can continue while the files are unlinked
 )
 
 // applyPolicy applies the stream's retention policy, and reports a failure as an event.

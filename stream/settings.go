@@ -18,7 +18,7 @@ func encodeSettings(fsys disk.FS, i Info, strings metafile.Strings, dirs ...stri
 		if err != nil {
 			return nil, err
 		}
-		if dir != i.Dir { // ignore any format feature that a backup's source has gained since the copy
+		if dir != i.Dir { // dir is a backup's source; the copy must not inherit the version of its newer features
 			version = min(version, metafile.VersionPacked)
 		}
 		m.Version = max(m.Version, version)

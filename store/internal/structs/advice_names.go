@@ -64,7 +64,7 @@ func suggestRoles(all []suggestion) {
 				continue
 			}
 			isBool := all[i].typ.Kind() == reflect.Bool
-			staysText := hasWord(name, "average", "avg") && all[i].bare().isText() // averages have too many decimals
+			staysText := hasWord(name, "average", "avg") && all[i].bare().isText() // too many decimals for a price
 			if isBool == hasWord(name, "buy", "buyer") && !staysText {
 				all[i].role = vague.role
 			}

@@ -38,7 +38,7 @@ func convertInteger(dst []byte, to schema.Kind, src []byte, from schema.Kind) er
 	return nil
 }
 
-// setInteger writes v to a Go integer or bool of type t. The first Kind describes t, and the second the stored value.
+// setInteger writes v, a stored value of kind from, to *value: a Go integer or bool whose type is t and kind is own.
 func setInteger(t reflect.Type, own schema.Kind, value unsafe.Pointer, v int64, from schema.Kind) error {
 	noBool := v > 1 && t.Kind() == reflect.Bool
 	if !own.Fits(v, from) || noBool {
