@@ -25,7 +25,9 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 			call, before := s.read(wirecall.OpQuery), q.delivered
 			call.Query, q.held = q.request, nil
 			err := l.invoke(ctx, call, q.receive)
-			if err != nil && q.delivered > 0 && !q.follows && !errors.As(err, new(finalError)) {
+			if errors.Is(err, report.ErrUndecided) { // all rows have arrived
+				err = finalError{err}
+			} else if err != nil && q.delivered > 0 && !q.follows && !errors.As(err, new(finalError)) {
 				err = finalError{fmt.Errorf("the result is incomplete: %w", err)}
 			} else if !q.follows && errors.Is(err, query.ErrMemoryBusy) {
 				if busy++; busy == busyTries {

@@ -7,9 +7,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-// ErrIncomplete: records are missing that the answer depends on. The error also is
-// a *stream.DroppedError, which names them.
-var ErrIncomplete = errors.New("query: records are missing")
+// ErrIncomplete means that the records do not decide the whole answer. If records are missing, the error is also a
+// *stream.DroppedError, which names them.
+var ErrIncomplete = errors.New("query: the result is incomplete")
 
 // Complete makes it an error, ErrIncomplete, if any record that the condition on
 // seq allows was dropped, from the stream's very first one on. Use it where an

@@ -132,6 +132,7 @@ func RangeParams() []Param {
 var (
 	rawParam = Param{Name: "raw", Flag: "raw-values", Type: Bool,
 		Help: "print times and scaled fields as stored integers"}
-	partialParam = Param{Name: "partial", Type: Bool, Help: "skip dropped records and report them"}
-	byParam      = Param{Name: "by", Type: Fields, Help: "group by this `list` of fields"}
+	partialParam = Param{Name: "partial", Type: Bool,
+		Help: "accept a result that lacks records or has empty cells"}
+	byParam = Param{Name: "by", Type: Fields, Help: "group by this `list` of fields"}
 )

@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -25,19 +26,22 @@ type QueryOptions struct {
 // Query runs the named query from report.Definitions and returns the whole result. A server runs the query remotely.
 //
 //	table, err := fills.Query(ctx, "query", report.Args{"select": "vwap(px,qty)", "by": "sym"})
+//
+// If the records do not decide some cells, it returns the table and query.ErrIncomplete: see report.ErrUndecided.
 func (s *Stream) Query(ctx context.Context, name string, args report.Args) (*report.Table, error) {
 	r, table := report.Request{Name: name, Args: args}, new(report.Table)
 	if r.Follows() {
 		err := &report.ArgumentError{Message: "--follow has no final result; in Go, use QueryWith"}
 		return nil, s.store.reworded(err, queryNames)
 	}
-	if err := s.QueryWith(ctx, r, table, QueryOptions{}); err != nil {
+	err := s.QueryWith(ctx, r, table, QueryOptions{})
+	if err != nil && !errors.Is(err, report.ErrUndecided) {
 		return nil, err
 	}
 	for i, note := range table.Notes {
 		table.Notes[i] = s.store.reword(note, queryNames)
 	}
-	return table, nil
+	return table, err
 }
 
 // Query is like Stream.Query, but returns each row as a struct T. T's fields are matched to columns by the same names
@@ -62,9 +66,9 @@ func Query[T any](ctx context.Context, s *Stream, name string, args report.Args)
 	if raw, _ := strconv.ParseBool(args["raw"]); raw {
 		return nil, &report.ArgumentError{Message: "raw values have no scales or strings: use Stream.Query"}
 	}
-	table, err := s.Query(ctx, name, args)
-	if err != nil {
-		return nil, err
+	table, incomplete := s.Query(ctx, name, args)
+	if table == nil {
+		return nil, incomplete
 	}
 	rows := make([]T, len(table.Rows))
 	request := report.Request{Name: name, Args: args}
@@ -88,7 +92,7 @@ func Query[T any](ctx context.Context, s *Stream, name string, args report.Args)
 			return rows, &gap.DroppedError
 		}
 	}
-	return rows, nil
+	return rows, incomplete
 }
 
 // QueryWith is like Query, but streams the result to w. The errors are those of report.Run.

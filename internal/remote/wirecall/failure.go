@@ -21,6 +21,7 @@ var sentinels = map[string]error{
 	"unsupported":     errors.ErrUnsupported,
 	"invalid":         query.ErrInvalid,
 	"incomplete":      query.ErrIncomplete,
+	"undecided":       report.ErrUndecided,
 	"too_many":        query.ErrTooMany,
 	"memory":          query.ErrMemory,
 	"memory_busy":     query.ErrMemoryBusy,

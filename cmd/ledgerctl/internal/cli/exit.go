@@ -17,6 +17,7 @@ import (
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
 	"example.com/ledger/internal/errno"
 	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
@@ -31,6 +32,8 @@ const (
 	exitUsage  = 2 // of the command: flags, arguments, values of either
 	exitDamage = 3 // found by any verb that meets it
 	exitDiffer = 4 // reconcile found differences
+
+	exitIncomplete = 5 // a result lacks records or has empty cells
 )
 
 // A usageError is the caller's mistake.
@@ -89,6 +92,9 @@ func (a *app) exit(cmd *cobra.Command, err error) int {
 	a.complain(err, a.hint(err))
 	if errors.Is(err, stream.ErrCorrupt) || isTampering(err) {
 		return exitDamage
+	}
+	if errors.Is(err, query.ErrIncomplete) {
+		return exitIncomplete
 	}
 	return exitFailed
 }

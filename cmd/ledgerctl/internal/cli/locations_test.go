@@ -41,20 +41,20 @@ var flagClasses = map[string]string{
 	"get":  "tz schema-version columns null max-staleness" + listingFlagNames,
 	"tail": "tz amendments schema-version lines follow spin since where param columns null max-staleness" +
 		listingFlagNames,
-	"query": "stats memory select top having asof on tolerance asof-offset asof-where asof-partial amendments" +
+	"query": "stats memory select top having asof on tolerance asof-offset asof-where asof-partial partial amendments" +
 		groupFlagNames,
-	"candles": "stats memory amendments price quantity order empty plot follow running" + groupFlagNames,
-	"levels":  "stats memory amendments price quantity tick sides role by output/" + rangeFlagNames,
+	"candles": "stats memory amendments price quantity order empty plot follow running partial" + groupFlagNames,
+	"levels":  "stats memory amendments price quantity tick sides role by partial output/" + rangeFlagNames,
 	"positions": "stats memory amendments method order taker maker opening/ save/ partial output/ carry instruments/" +
 		" role day map opening-account fees lots marks/ marks-stream changes offset decimal thousands" + rangeFlagNames,
 	"book": "memory amendments role levels quotes records ignore-venue opening/ save/ partial output/" + rangeFlagNames,
-	"bars": "stats memory amendments role ticks volume price quantity by output/" + rangeFlagNames,
+	"bars": "stats memory amendments role ticks volume price quantity by partial output/" + rangeFlagNames,
 	"lifecycle": "schema-version memory amendments where partial output/ max-staleness order-field fill-field" +
 		" stats role tz exec history state param" + listingFlagNames,
 	"orders": "stats memory amendments role fill-field open limit partial output/" + rangeFlagNames,
 	"latest": "stats amendments memory by having order columns null limit reverse save/ partial output/" +
 		rangeFlagNames,
-	"gaps": "memory field by resets output/" + rangeFlagNames,
+	"gaps": "memory field by resets partial output/" + rangeFlagNames,
 	"reconcile": "schema-version memory key compare ignore right-where partial output/ since until where max-staleness" +
 		" stats tz amendments param" + listingFlagNames,
 	"export": "tz schema-version output/ portable columns null from to since until where param max-staleness amendments" +

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -185,7 +186,8 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 	}
 	return q.explain(names, q.withStream(ctx, args[0], func(s *store.Stream) error {
 		q.queried, q.joined = s, o.Streams["asof"]
-		return q.toFile(q.output, &q.listFlags, func(to *app) error {
+		var undecided error // which leaves a whole listing, also in a file
+		err := q.toFile(q.output, &q.listFlags, func(to *app) error {
 			w := &resultWriter{q: q, to: to, bar: q.progress("records", 1, true)}
 			defer w.bar.end()
 			if w.bar != nil {
@@ -195,6 +197,9 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 				r.Args[roles.ShowsWords] = "true"
 			}
 			err := s.QueryWith(ctx, r, w, o)
+			if errors.Is(err, report.ErrUndecided) {
+				undecided, err = err, nil
+			}
 			if interrupted := r.Follows() && ctx.Err() != nil && w.Writer != nil; err != nil && !interrupted {
 				return err
 			}
@@ -203,6 +208,10 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 			}
 			return w.Close()
 		})
+		if err == nil && undecided != nil {
+			err = q.out.Flush() // the rows come before the message
+		}
+		return cmp.Or(err, undecided)
 	}))
 }
 

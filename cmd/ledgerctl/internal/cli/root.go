@@ -87,7 +87,8 @@ Data goes to standard output, and messages go to standard error. Listings are
 tables on a terminal and CSV in a pipe; --format overrides this.
 
 Exit codes: 0 success, 1 failure, 2 usage error, 3 corruption found.
-Tampering also exits with 3. reconcile exits with 4 if the streams differ.`,
+Tampering also exits with 3. reconcile exits with 4 if the streams differ.
+A result that is incomplete exits with 5, unless --partial is given.`,
 		Example: `  ledgerctl create data/fills --shape fill
   ledgerctl append data/fills < fills.csv
   ledgerctl import data/executions broker.log
