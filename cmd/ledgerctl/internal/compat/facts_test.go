@@ -65,9 +65,6 @@ func (f facts) addCSV(t *testing.T, source, text string, d detail) {
 	}
 	for i, row := range rows {
 		for j, cell := range row {
-			if strings.HasPrefix(cell, "CumQty: ") { // releases keep a report's totals in different records
-				cell = ""
-			}
 			f.add("%s: line %d, column %d is %q", source, i+1, j+1, cell)
 		}
 	}

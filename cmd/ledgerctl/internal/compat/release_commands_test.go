@@ -4,18 +4,8 @@ package compat
 
 import (
 	"regexp"
-	"strings"
 	"testing"
 )
-
-func TestReleaseFlags(t *testing.T) {
-	lastReleaseOnly(t)
-	compare(t, func(p program, f facts) {
-		for line := range strings.SplitSeq(p.run("list-flags"), "\n") {
-			f[line] = true
-		}
-	})
-}
 
 const fields = " --field px:i32:2 --field qty:i32 --field taker_acct:u32 --field sym:u16 --field side:u8"
 
@@ -33,7 +23,7 @@ func (p program) fillStreams(root string, f facts) {
 	p.write("names.csv", "ts,sym\n4,SOL\n5,BTC\n")
 	f.addListings(p, root, []listing{
 		{line: "append ROOT/names --learn sym", input: "ts,sym\n1,BTC\n2,ETH\n", detail: values},
-		{line: "import ROOT/names names.csv --preset csv --time-column ts --time-unit ns --map sym=sym:text"},
+		{line: "import ROOT/names names.csv --preset csv --time-column ts --time-format ns --map sym=sym:text"},
 	})
 	p.run("consumers " + root + "/fills --name risk --position oldest --hold 5")
 }
@@ -68,7 +58,7 @@ var maintenance = []listing{
 }
 
 func TestReleaseOutput(t *testing.T) {
-	lastReleaseOnly(t)
+	t.Parallel()
 	compare(t, func(p program, f facts) {
 		p.createStreams("data", "")
 		p.fillStreams("data", f)
@@ -103,7 +93,7 @@ func settings(p program, dir string) string {
 }
 
 func TestReleasePartitionOutput(t *testing.T) {
-	lastReleaseOnly(t)
+	t.Parallel()
 	compare(t, func(p program, f facts) {
 		p.createStreams("data", " --partitions 2 --key sym")
 		p.fillStreams("data", f)

@@ -24,7 +24,7 @@ const dropCopy = "ledger-dropcopy"
 var flagOrDefault = regexp.MustCompile(`  --[\w-]+|\(default [^)]+\)`)
 
 func TestReleaseDropCopyFlags(t *testing.T) {
-	lastReleaseOnly(t)
+	t.Parallel()
 	flags := func(path string) []string {
 		return flagOrDefault.FindAllString(newProgram(t, path).sibling(dropCopy).run("--help"), -1)
 	}
@@ -41,7 +41,7 @@ func TestReleaseDropCopyFlags(t *testing.T) {
 
 // The program names each setting that it does not know. It then exits, because the file has no session.
 func TestReleaseDropCopySettings(t *testing.T) {
-	lastReleaseOnly(t)
+	t.Parallel()
 	list, err := os.ReadFile("testdata/dropcopy-settings.txt")
 	check(t, err)
 	names := strings.Fields(string(list))
@@ -71,7 +71,7 @@ TargetCompID=VENUE
 
 // The working tree continues a session with the release's settings, sequence numbers and stream.
 func TestReleaseDropCopyUpgrade(t *testing.T) {
-	since(t, "4aa0460")
+	t.Parallel()
 	p, address := newProgram(t, *oldPath), ports.Reserve(t)
 	host, port, err := net.SplitHostPort(address)
 	check(t, err)
@@ -85,7 +85,7 @@ func TestReleaseDropCopyUpgrade(t *testing.T) {
 
 // The working tree reads how far the release has seen the stream go, and refuses an older copy of it.
 func TestReleaseDropCopyRefusesAnOlderStream(t *testing.T) {
-	since(t, "745f641c")
+	t.Parallel()
 	p, address := newProgram(t, *oldPath), ports.Reserve(t)
 	host, port, err := net.SplitHostPort(address)
 	check(t, err)
@@ -100,7 +100,7 @@ func TestReleaseDropCopyRefusesAnOlderStream(t *testing.T) {
 
 // Before its venue has logged on, the drop copy is unhealthy and has all its metrics.
 func TestReleaseDropCopyMonitoring(t *testing.T) {
-	lastReleaseOnly(t)
+	t.Parallel()
 	observe := func(path string) facts {
 		p, s := newProgram(t, path).sibling(dropCopy), server{http: ports.Reserve(t)}
 		host, port, err := net.SplitHostPort(ports.Reserve(t))

@@ -49,14 +49,14 @@ func (f facts) addMetrics(t *testing.T, s server) {
 // The server builds its router and its OpenAPI description from one table, so the description
 // has every route, parameter, header and media type.
 func TestReleaseRoutes(t *testing.T) {
-	lastReleaseOnly(t)
+	t.Parallel()
 	compare(t, func(p program, f facts) {
 		f.addJSON(t, "OpenAPI", p.serve(".").request(t, "GET /api/v1/openapi.json", "", http.StatusOK), values)
 	})
 }
 
 func TestReleaseResponses(t *testing.T) {
-	lastReleaseOnly(t)
+	t.Parallel()
 	const streams = "/api/v1/streams"
 	compare(t, func(p program, f facts) {
 		p.createStreams("data", "")

@@ -52,7 +52,7 @@ func (p program) follow(location string, next int) func() {
 }
 
 func TestReleaseServer(t *testing.T) {
-	since(t, "a7945b9")
+	t.Parallel()
 	crossed(t, func(t *testing.T, client, server string) facts {
 		p, host, f := newProgram(t, client), newProgram(t, server), facts{}
 		host.createStreams("data", "")
@@ -76,7 +76,7 @@ func TestReleaseServer(t *testing.T) {
 
 // A handle stays valid when the server is replaced by the other version.
 func TestReleaseServerUpgrade(t *testing.T) {
-	since(t, "a7945b9")
+	t.Parallel()
 	for _, client := range []string{*oldPath, *newPath} {
 		p, host := newProgram(t, client), newProgram(t, *oldPath)
 		host.createStreams("data", "")
@@ -92,7 +92,7 @@ func TestReleaseServerUpgrade(t *testing.T) {
 }
 
 func TestReleaseCluster(t *testing.T) {
-	since(t, "a7945b9")
+	t.Parallel()
 	want := crossed(t, func(t *testing.T, client, server string) facts {
 		return observeCluster(newProgram(t, client), server, server, server)
 	})
