@@ -38,7 +38,7 @@ BUILT = ledgerctl ledgerctl.exe exchange exchange.exe desk querydriver ledger-ic
 	site .site-tools .site-pages .tools .passed .releases
 
 # The last release, which `make compat` compares with. When it changes, the file VERSION must rise.
-RELEASE ?= 9d6d0e16
+RELEASE ?= c4cabfac
 # `make lint` checks the files added after this commit. It stays when RELEASE moves.
 LINT_BASE ?= a7945b9
 # `make mutants-changed` plants the faults of the files changed since this commit.
@@ -490,7 +490,7 @@ bench-kafka: kafka-programs ## the Kafka sink against one that discards its mess
 version: ## write the number in the file VERSION to the packages and pages that repeat it
 	$(TEST) ./internal/testkit/tidy -run '^TestVersionCopies$$' -update-version
 
-compat: ## compare APIs and programs with RELEASE; ONLY=CHECK for a part; see docs/internals/releasing.md
+compat: ## run the programs of RELEASE with ours; ONLY=CHECK for a part; see docs/internals/releasing.md
 	PYTHON=$(PYTHON) .ci/compat $(RELEASE) $(ONLY)
 
 # Builds run in turn, because parallel ones would compile the same packages twice.

@@ -16,7 +16,7 @@
     <dependency>
       <groupId>com.example.ledger</groupId>
       <artifactId>ledger-client</artifactId>
-      <version>1.11.0</version>
+      <version>1.12.0</version>
     </dependency>
     <dependency>
       <groupId>org.quickfixj</groupId>

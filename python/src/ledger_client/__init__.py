@@ -38,7 +38,7 @@ from ._sql_result import SQLResult
 from ._stream import Stream
 from ._time import Timestamp
 
-__version__ = "1.11.0"
+__version__ = "1.12.0"
 
 __all__ = [
     "AbortedError",

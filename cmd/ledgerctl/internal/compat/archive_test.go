@@ -129,6 +129,7 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 			".contents.json 1"},
 		"9d6d0e16": {"cursors with closer", "root with unadopted", "removal with root and end", "removal mark with a name",
 			"backup history", "level 16", "pass with nulls"},
+		"c4cabfac": {"drops.json with source", ".contents.json with refused", "watched columns"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {
@@ -221,7 +222,7 @@ func formats(t *testing.T, name string, b []byte) []string {
 // optionalMembers names the members that a kind of JSON file has gained without a new version.
 func optionalMembers(kind string, b []byte) (found []string) {
 	for _, member := range []string{"max_ts", "erased", "lapsed", "sources", "names", "fees", "basis", "others",
-		"unadopted"} {
+		"unadopted", "source", "refused"} {
 		if bytes.Contains(b, []byte(`"`+member+`":`)) {
 			found = append(found, kind+" with "+member)
 		}
@@ -242,6 +243,8 @@ func optionalPart(name string, b []byte) string {
 		return "removal with root and end"
 	case strings.Contains(name, ".history/"):
 		return "backup history"
+	case bytes.Contains(b, []byte("-watch ")):
+		return "watched columns"
 	}
 	return ""
 }

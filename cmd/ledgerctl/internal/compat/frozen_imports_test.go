@@ -52,3 +52,13 @@ func TestFrozenOrderExpiry(t *testing.T) {
 	p.expectTable("orders executions", "client,note\nO1,day has passed\nO2,start missing; day has passed\n"+
 		"O3,start missing\nO4,\n")
 }
+
+// The stream remembers that the column venue was constant, and the column remark empty.
+func TestFrozenWatchedColumns(t *testing.T) {
+	longtest.Sequential(t)
+	p := unpack(t, "c4cabfac-watched")
+	p.write("second.csv", "time,symbol,side,price,qty,venue,remark\n2026-10-15T15:00:00Z,BOLT,buy,11.25,100,X,\n")
+	p.run("import fills first.csv")
+	p.run("import fills second.csv")
+	p.expectTable("dump fills", "sym,px,qty\nBOLT,11.5,300\nACME,10.5,200\nBOLT,11.25,100\n")
+}

@@ -511,6 +511,22 @@ passes() { # the Raft log has two passes of compaction: order 1 has a null, and 
 	kill -KILL $!
 	wait $! || true
 }
+refusals() { # a drill has continued "other" in the backup, and "fills" has dropped a segment that the backup keeps
+	fill data/fills
+	fill data/other
+	ctl backup data backup
+	cp -r data drill
+	records | sed -n 1,2p | ctl append drill/other
+	ctl backup drill backup
+	rm -r drill
+	ctl retain data/fills --before-seq 256 --yes
+	! ctl backup data backup
+}
+watched() { # the column venue is constant, and the column remark is empty
+	printf '%s\n' time,symbol,side,price,qty,venue,remark 2026-10-14T15:00:00Z,BOLT,sell,11.5,300,X, \
+		2026-10-14T15:00:01Z,ACME,buy,10.5,200,X, >first.csv
+	ctl import fills first.csv
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -598,3 +614,6 @@ freeze 9d6d0e16 expiry
 freeze 9d6d0e16 histories
 freeze 9d6d0e16 unadopted
 freeze 9d6d0e16 passes
+freeze c4cabfac streams
+freeze c4cabfac refusals
+freeze c4cabfac watched
