@@ -154,7 +154,7 @@ class MeaningsTest(ServerTest):
         name = self.create("side:i8", "--values=side:{1=buy,-1=sell}").name
         self.ctl("alter", self.url(name), "--rename=side=way", "--add=fee:i32")
         self.ctl("alter", self.url(name), "--null=fee=-1")
-        self.client.stream(name).append([(1, "sell")])
+        self.client.stream(name, schema="ns side:i8").append([(1, "sell")])
         self.client.stream(name, schema="ns way:i8 fee:i32").append([(2, "buy", None)])
         got = self.client.sql(f"select way, fee from {name} order by seq")
         self.assertEqual(got.rows, [("sell", 0), ("buy", None)])

@@ -27,8 +27,9 @@ class VersionsTest(ServerTest):
         )
         unnamed = self.connect().stream(old.name)
         self.assertEqual([str(v) for v in unnamed.versions], [str(old.schema), NEWEST])
-        for s in old, unnamed:
-            self.assertEqual([(r["sym"], r["note"]) for r in s.read()], [("A", 7), ("B", 8), ("C", 0)])
+        self.assertEqual([(r["sym"], r["note"]) for r in old.read()], [("A", 7), ("B", 8), ("C", 0)])
+        self.assertEqual(str(unnamed.schema), NEWEST)
+        self.assertEqual([r["fee"] for r in unnamed.read()], list(fees))
 
     def test_value_that_does_not_fit(self) -> None:
         old, new = self.altered()

@@ -42,7 +42,7 @@ class Client:
     def stream(self, name: str, *, schema: str | None = None, learn: Iterable[str] = ()) -> Stream:
         """Opens a stream, a partition set, or a partition such as "fills@3".
 
-        schema, such as "ns px:i64:2 qty:u32", selects one of the stream's versions; without it the version is 1.
+        schema, such as "ns px:i64:2 qty:u32", selects one of the stream's versions; the default is the newest.
         learn names the fields that take new strings, besides sym and those that already have strings.
         """
         nodes = self._nodes
@@ -54,7 +54,7 @@ class Client:
         target = target.with_schema(schema)
         if target.version:
             target = with_meanings(nodes, target, nodes.max_staleness)
-        return Stream(nodes, target, learn, version_named=schema is not None)
+        return Stream(nodes, target, learn)
 
     def sql(self, statement: str, params: Sequence[object] | Mapping[str, object] | None = None) -> SQLResult:
         """Runs one select in DuckDB. params has a value for each ?, or for each name such as $symbol.

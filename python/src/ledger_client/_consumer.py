@@ -4,7 +4,7 @@ import struct
 import threading
 from collections.abc import Callable, Mapping, Sequence
 from enum import IntEnum
-from typing import Any, Protocol
+from typing import Any
 
 from ._connection import Connection
 from ._cursor import Cursor, Span
@@ -18,12 +18,6 @@ from ._target import Target, shared_handle
 from ._tombstones import TombstoneGuard
 from ._values import stored_nulls
 from ._wire import ANY, HAS_HORIZONS, HAS_MOVES, Code, Type
-
-
-class _Stream(Protocol):
-    """What a consumer needs of the stream that creates it."""
-
-    def _warn_of_later_fields(self) -> None: ...
 
 
 class _Action(IntEnum):
@@ -40,9 +34,9 @@ class Consumer:
     It does not lock the name: run one reader per consumer.
     """
 
-    def __init__(self, stream: _Stream, nodes: Nodes, target: Target, name: str) -> None:
+    def __init__(self, nodes: Nodes, target: Target, name: str) -> None:
         self.name = name
-        self._stream, self._nodes, self._target = stream, nodes, target
+        self._nodes, self._target = nodes, target
         self._lock = threading.Lock()
         self._moves = ANY  # how often the position had been reset, by the last response
         self._absent = False  # the last response said that there is no such consumer
@@ -69,7 +63,6 @@ class Consumer:
         On a compacted stream it raises CompactedError if the consumer may have missed a deletion, also of a record
         that it has not committed. Discard its state, and call reset(0).
         """
-        self._stream._warn_of_later_fields()
         span = self._do(_Action.POSITION, 0)
         scan = Scan(self._target, follow=True, cursor=() if self._absent else (span,), with_dictionary=not raw)
         where = fill(where, params)

@@ -21,7 +21,6 @@ from ._portable import portable_table
 from ._pruning import Ranges
 from ._snapshot import Snapshot
 from ._stream import Stream
-from ._target import with_meanings
 from ._wire import Code
 
 _NET_FILLS = "net_fills"
@@ -166,11 +165,7 @@ class _Tables:
 
     def _pin(self, name: str) -> tuple[Stream, Snapshot]:
         if name not in self._pinned:
-            first = self._open(name)
-            target = first._target.with_schema(str(first.versions[-1]))
-            if target.version:
-                target = with_meanings(first._nodes, target, first._nodes.max_staleness)
-            stream = Stream(first._nodes, target, ())
+            stream = self._open(name)
 
             def keep(note: Note) -> None:  # DuckDB's threads have no caller to warn
                 self._notes[name, note] = None

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import date, timedelta
 from typing import TYPE_CHECKING, Any
 
-from . import _arrow, _call, _find, _notes, _query
+from . import _arrow, _call, _find, _query
 from ._consumer import Consumer
 from ._cursor import amendments_of, parse_cursor
 from ._encoder import Encoder, Record
@@ -42,11 +42,11 @@ if TYPE_CHECKING:
 class Stream:
     """A stream, a partition set or one partition. Open it with Client.stream. It is thread safe."""
 
-    def __init__(self, nodes: Nodes, target: Target, learn: Iterable[str], version_named: bool = True) -> None:
+    def __init__(self, nodes: Nodes, target: Target, learn: Iterable[str]) -> None:
         self.name, self.id, self.schema = target.name, target.id, target.schema
         self.versions = tuple(v.schema for v in target.versions) or (target.schema,)  # at open, oldest first
         self.batch_max = target.batch_max  # the most records in one append
-        self._nodes, self._target, self._version_named = nodes, target, version_named
+        self._nodes, self._target = nodes, target
         self._encoder = Encoder(nodes, target, learn)
         self._writer = Writer(nodes, self._encoder.forget, self._encoder.number_fields)
 
@@ -63,7 +63,7 @@ class Stream:
         parts = self._target.parts if index < len(self._target.parts) else self._reopen().parts
         if not 0 <= index < len(parts):
             raise ValueError(f"{self.name} has {len(parts)} partitions, and none has index {index}")
-        return Stream(self._nodes, parts[index], self._encoder.learn, self._version_named)
+        return Stream(self._nodes, parts[index], self._encoder.learn)
 
     def declare(self, field: str, strings: Iterable[str]) -> None:
         """Stores the strings of a field now. Otherwise the first append of each waits for the server's disk."""
@@ -134,13 +134,6 @@ class Stream:
         scan = Scan(self._target, follow=False, last=1, filters={"amendments": "ignore"})
         return not list(Reader(self._nodes, scan, {}, None))
 
-    def _warn_of_later_fields(self) -> None:
-        """Warns that records lack fields, unless the caller has chosen the version."""
-        later = [] if self._version_named else self._target.later_fields()
-        if later:
-            advice = f"open it with schema={str(self.versions[-1])!r}, or name version 1 in schema"
-            _notes.warn(self.name, f"the records lack {', '.join(later)}, which a later schema has; {advice}")
-
     def flush(self) -> None:
         """Retries the batches whose append ended with OutcomeUnknownError. If it returns, they are appended."""
         self._writer.flush()
@@ -190,7 +183,7 @@ class Stream:
     def consumer(self, name: str) -> Consumer:
         """Returns the consumer of that name. Without the admin role, the name must start with "PRINCIPAL."."""
         self._target.require_single("a consumer")
-        return Consumer(self, self._nodes, self._target, name)
+        return Consumer(self._nodes, self._target, name)
 
     def read(
         self,
@@ -296,7 +289,6 @@ class Stream:
             raise ValueError(f'amendments is "apply" or "ignore", got {amendments!r}')
         if decimals not in (None, "duckdb", "pandas"):
             raise ValueError(f'decimals is "duckdb" or "pandas", got {decimals!r}')
-        self._warn_of_later_fields()
         options = {"amendments": amendments} if amendments else {}
         where = fill(where, params)
         if where and where.strip():
@@ -329,8 +321,6 @@ class Stream:
         result._codes = functools.partial(self._codes_in, name, args)
         for note in result._notes:
             note.give(self.name)
-        if name in ("latest", "asof"):  # which return whole records
-            self._warn_of_later_fields()
         for gap in result.gaps:
             if on_gap:
                 on_gap(gap)
@@ -388,5 +378,4 @@ class Stream:
             raise StreamChangedError(Code.CHANGED, f"the cursor belongs to a different stream than {self.name}")
         if resume and filters.get("amendments") == "apply" and (ends := amendments_of(resume)):
             filters["amendments_to"] = ends
-        self._warn_of_later_fields()
         return Scan(self._target, follow, start, end, last, filters, cursor, with_dictionary=not raw)

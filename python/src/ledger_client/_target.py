@@ -102,8 +102,10 @@ class Target:
         return replace(self, schema=version.schema, version=version, parts=parts)
 
     def with_schema(self, expected: str | None) -> "Target":
-        """Returns the target in the version that expected spells out."""
-        if expected is not None and expected.split() != str(self.schema).split():
+        """Returns the target in the version that expected spells out, or in the newest."""
+        if expected is None:
+            expected = str(self.versions[-1].schema if self.versions else self.schema)
+        if expected.split() != str(self.schema).split():
             for version in self.versions:
                 if expected.split() == str(version.schema).split():
                     return self.in_version(version)
