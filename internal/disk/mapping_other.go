@@ -23,6 +23,8 @@ var writableMaps struct {
 type mapTie struct {
 	info os.FileInfo // of the mapped file; nil if it is mapped for reading
 	own  *os.File    // kept open for the mapping's sake, or nil
+
+	flushes sync.WaitGroup // under way; they begin only while the mapping is in writableMaps
 }
 
 // hold returns the description to map: one that stays open as long as the
@@ -56,8 +58,9 @@ func (t *mapTie) enter(m *osMapping) {
 // leave waits for a flush that is under way.
 func (t *mapTie) leave(m *osMapping) {
 	writableMaps.Lock()
-	defer writableMaps.Unlock()
 	delete(writableMaps.m, m)
+	writableMaps.Unlock()
+	t.flushes.Wait()
 }
 
 func (t *mapTie) release() {
@@ -68,23 +71,30 @@ func (t *mapTie) release() {
 
 // flushMaps hands what was stored into the mappings of f to the file.
 func flushMaps(f *os.File) error {
-	writableMaps.Lock()
-	defer writableMaps.Unlock()
-	if len(writableMaps.m) == 0 {
-		return nil
-	}
 	info, err := f.Stat()
 	if err != nil {
 		return err
 	}
+	for _, m := range beginFlushes(info) {
+		if err == nil {
+			err = m.m.Flush()
+		}
+		m.tie.flushes.Done()
+	}
+	return err
+}
+
+// beginFlushes returns the writable mappings of a file. The flush runs without the lock, which all streams share.
+func beginFlushes(file os.FileInfo) (found []*osMapping) {
+	writableMaps.Lock()
+	defer writableMaps.Unlock()
 	for m, of := range writableMaps.m {
-		if os.SameFile(info, of) {
-			if err := m.m.Flush(); err != nil {
-				return err
-			}
+		if os.SameFile(file, of) {
+			m.tie.flushes.Add(1)
+			found = append(found, m)
 		}
 	}
-	return nil
+	return found
 }
 
 // Sync is File.Sync: F_FULLFSYNC on macOS, FlushFileBuffers on Windows, fsync

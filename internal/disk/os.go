@@ -9,7 +9,6 @@ import (
 	"slices"
 	"syscall"
 
-	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/errno"
 )
 
@@ -73,7 +72,7 @@ func emptied(f *osFile) (File, error) {
 }
 
 func openRegular(path string, flag int) (*osFile, error) {
-	f, err := descriptors.OpenFile(path, flag|openNoWait, 0o640)
+	f, err := openAfterRename(path, flag|openNoWait, 0o640)
 	if err != nil {
 		return nil, Classify(whyNotOpen(path, flag, err))
 	}

@@ -133,3 +133,8 @@ func (l *dirLock) Close() error {
 	_ = uninterrupted(func() error { return unix.Flock(int(l.d.Fd()), unix.LOCK_UN) }) // closing frees it, too
 	return l.d.Close()
 }
+
+// openAfterRename need not wait, because a rename excludes no open here.
+func openAfterRename(path string, flag int, perm os.FileMode) (*os.File, error) {
+	return descriptors.OpenFile(path, flag, perm)
+}

@@ -4,12 +4,9 @@ package ctxio
 
 import (
 	"context"
-	"errors"
 	"io"
 	"os"
 	"syscall"
-
-	"golang.org/x/sys/unix"
 
 	"example.com/ledger/internal/descriptors"
 )
@@ -31,6 +28,11 @@ func waiter(ctx context.Context, src io.ReadCloser) (wait func() error, stop fun
 	if err != nil {
 		return nil, nil
 	}
+	if !canPoll(conn, ended) {
+		ended.Close()
+		end.Close()
+		return nil, nil
+	}
 	undo := context.AfterFunc(ctx, func() { end.Close() })
 	wait = func() error {
 		var err error
@@ -47,23 +49,5 @@ func waiter(ctx context.Context, src io.ReadCloser) (wait func() error, stop fun
 			end.Close()
 		}
 		ended.Close()
-	}
-}
-
-// poll waits until src has something, its end or an error included, or ended has: then
-// the error is that of ctx.
-func poll(ctx context.Context, src, ended int32) error {
-	for {
-		fds := []unix.PollFd{{Fd: src, Events: unix.POLLIN}, {Fd: ended, Events: unix.POLLIN}}
-		_, err := unix.Poll(fds, -1)
-		switch {
-		case errors.Is(err, unix.EINTR):
-		case err != nil:
-			return err
-		case fds[0].Revents != 0:
-			return nil
-		case fds[1].Revents != 0:
-			return ctx.Err()
-		}
 	}
 }
