@@ -92,6 +92,12 @@ func (l *link) invokeOnce(ctx context.Context, request wirecall.Request, f itemF
 		cut = wirecall.CutJoined
 	}
 	var a answer
+	defer func() { // also if f panics, or the server would continue to send
+		if !a.last {
+			l.out.Put(id, wire.Bare(wire.TypeCancel))
+			l.out.Flush()
+		}
+	}()
 	var pending []byte
 	for used := uint32(0); err == nil && !a.last; {
 		if a, err = r.take(ctx); err != nil {
@@ -106,10 +112,6 @@ func (l *link) invokeOnce(ctx context.Context, request wirecall.Request, f itemF
 			l.out.Flush()
 			used = 0
 		}
-	}
-	if !a.last {
-		l.out.Put(id, wire.Bare(wire.TypeCancel))
-		l.out.Flush()
 	}
 	if err == nil && len(pending) > 0 {
 		return fmt.Errorf("%w: the response ends within an item", wire.ErrProtocol)
