@@ -3,11 +3,11 @@ package query
 import (
 	"cmp"
 	"context"
-	"iter"
 	"math"
 	"slices"
 
 	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/parallel"
 )
 
 // matches holds the joined fields for every record of a window.
@@ -60,7 +60,7 @@ func (j *joinPlan) start(ctx context.Context, mem *Budget) *joiner {
 	if j.leftIDs > 0 {
 		m.latest.Expect(j.leftIDs)
 	}
-	m.pull, m.stop = iter.Pull2(j.read(ctx, m.latest))
+	m.pull, m.stop = parallel.Pull(j.read(ctx, m.latest))
 	return m
 }
 

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"example.com/ledger/internal/parallel"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -53,7 +54,7 @@ func (q *Query) mergedRows(ctx context.Context, fields []string) iter.Seq2[*Rows
 				one.Where(Ge("seq", from[i]))
 			}
 			one.limit = max(0, m.left)
-			pull, stop := iter.Pull2(one.storedRows(ctx, fields...))
+			pull, stop := parallel.Pull(one.storedRows(ctx, fields...))
 			defer stop()
 			m.streams = append(m.streams, &rowStream{stream: i, pull: pull, at: -1})
 		}

@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/parallel"
 	"example.com/ledger/stream"
 )
 
@@ -48,7 +49,7 @@ func (r *orderRun) replay(ctx context.Context) error {
 	if r.fills == nil {
 		return r.takeAll(ctx, r.own, nil)
 	}
-	next, stop := iter.Pull2(r.fills.batches(ctx))
+	next, stop := parallel.Pull(r.fills.batches(ctx))
 	defer stop()
 	takeFills := func(last int64) (err error) {
 		for more := true; more && err == nil; {

@@ -3,8 +3,9 @@ package query
 import (
 	"cmp"
 	"context"
-	"iter"
 	"slices"
+
+	"example.com/ledger/internal/parallel"
 )
 
 // alignedRun is the number of equal records in a row that shows two streams to be aligned.
@@ -72,9 +73,9 @@ func (r tupleReader) distance(o tupleReader) int {
 // balance is the first pass. It reads the streams in step, so that most counts soon return to 0.
 // Runs that are equal on both sides would cancel out, so they are not counted at all.
 func (c *reconciler) balance(ctx context.Context) error {
-	nextLeft, stopLeft := iter.Pull2(c.left.rows(ctx, c.left.q))
+	nextLeft, stopLeft := parallel.Pull(c.left.rows(ctx, c.left.q))
 	defer stopLeft()
-	nextRight, stopRight := iter.Pull2(c.right.rows(ctx, c.right.q))
+	nextRight, stopRight := parallel.Pull(c.right.rows(ctx, c.right.q))
 	defer stopRight()
 	left, right := tupleReader{c.left, nextLeft}, tupleReader{c.right, nextRight}
 	for step := 1; ; {

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"iter"
 	"slices"
 
+	"example.com/ledger/internal/parallel"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -46,7 +46,7 @@ var errPageFull = errors.New("page full")
 func (m *merger) run(ctx context.Context, v *report.View) error {
 	s, width := m.scanner, m.schema.Width()
 	for i := range s.cursor {
-		next, stop := iter.Pull2(s.walk(ctx, v, i))
+		next, stop := parallel.Pull(s.walk(ctx, v, i))
 		defer stop()
 		if err := m.enqueue(&head{index: i, next: next}); err != nil {
 			return err

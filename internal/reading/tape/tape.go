@@ -8,6 +8,7 @@ import (
 	"iter"
 
 	"example.com/ledger/internal/lease"
+	"example.com/ledger/internal/parallel"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -53,7 +54,7 @@ func Merge(ctx context.Context, from []stream.Seq, snapshots []*stream.Snapshot,
 				yield(Entry{Stream: i}, err)
 				return
 			}
-			next, stop := iter.Pull2(all.Scan(ctx, n, query.Scan{From: from[i], Missing: missing}))
+			next, stop := parallel.Pull(all.Scan(ctx, n, query.Scan{From: from[i], Missing: missing}))
 			r.pull = next
 			defer stop()
 			more, err := r.advance()
