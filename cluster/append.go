@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
@@ -165,6 +166,9 @@ func (l *listed) batch(recs []byte, o AppendOptions) (command.Command, error) {
 	case count > l.batchMax || len(recs) > BatchBytesMax:
 		return c, fmt.Errorf("%w: %d records; the stream's limit is %d", stream.ErrBatchTooLarge,
 			count, min(l.batchMax, BatchBytesMax/width))
+	}
+	if err := l.policy.CheckTime(schema.Time(recs), sent.Unit(), time.Now); err != nil {
+		return c, err
 	}
 	if o.At != nil {
 		c.HasAt, c.At = true, uint64(*o.At)

@@ -154,7 +154,8 @@ func (s *Stream) storeInfoLocked(info Info) error {
 			s.setBacklog(info.Backlog)
 		}
 		s.info.Backlog, s.info.Journals = info.Backlog, info.Journals
-		s.info.SyncEvery, s.info.Retention, s.info.Tier = info.SyncEvery, info.Retention, info.Tier
+		s.info.SyncEvery, s.info.Tier = info.SyncEvery, info.Tier
+		s.useRetentionLocked(info.Retention)
 		s.info.Evidence = info.Evidence
 	}
 	return err

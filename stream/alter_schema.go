@@ -6,6 +6,7 @@ import (
 
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 )
 
@@ -45,6 +46,13 @@ func (s *Stream) useInfoLocked(info Info) {
 	if stored := info.stored(); stored != s.schema {
 		s.schema, s.width, s.tag = stored, stored.Width(), stored.Tag(info.ID)
 	}
+	s.useRetentionLocked(info.Retention)
+}
+
+// useRetentionLocked sets the policy. A replica checks no times, because its leader has acknowledged the records.
+func (s *Stream) useRetentionLocked(p retention.Policy) {
+	s.info.Retention = p
+	s.checksTimes = p.MaxAge > 0 && !s.info.AppendTime && !s.replica
 }
 
 // lowerVersionStarts repairs a restored stream.json that is newer than the records. If the file has a schema version

@@ -88,7 +88,7 @@ func TestSetRetention(t *testing.T) {
 	if st := must[Stats](t)(s.Stats()); st.FirstSeq != 8 {
 		t.Errorf("after SetRetention the first record is %d, want 8", st.FirstSeq)
 	}
-	put(t, s, 4, 4)
+	put(t, s, 3, 4, 1)
 	poll.Until(t, "the policy to be applied after a seal",
 		func() bool { return must[Stats](t)(s.Stats()).FirstSeq == 16 })
 	if err := s.SetRetention(retention.Policy{MaxBytes: -1}); !errors.Is(err, ErrOption) {

@@ -25,7 +25,8 @@ const anySeq = math.MaxUint64
 // are being sealed. After an error nothing of the batch was appended, but for
 // ErrPoisoned: whether it is there is known then when the stream is opened again.
 //
-// Errors: ErrBatchSize, ErrBatchTooLarge, ErrNoSpace, ErrBusy, ErrPoisoned, ErrClosed, ErrSchemaChanged.
+// Errors: ErrBatchSize, ErrBatchTooLarge, ErrNoSpace, ErrBusy, ErrPoisoned, ErrClosed, ErrSchemaChanged, and ErrRange
+// for a time that retention.Policy.CheckTime refuses.
 func (s *Stream) Append(recs []byte) (first, end Seq, err error) {
 	if len(recs) != s.view.width {
 		return s.appendWait(anySeq, recs, nil)
@@ -212,6 +213,11 @@ func (s *Stream) appendLocked(want uint64, recs []byte, b *numberedBatch) (first
 	if n == 0 {
 		return first, first, nil
 	}
+	if g.checksTimes {
+		if err := g.info.Retention.CheckTime(schema.Time(recs), s.view.schema.Unit(), g.now); err != nil {
+			return 0, 0, err
+		}
+	}
 	placeEntries(e, first)
 	s.stamp(recs, first)
 	if s.view.stampsMore {
@@ -325,7 +331,7 @@ func paddingOf(s *schema.Schema) (p padding, many bool) {
 // number. The journals that it needs are ready. Segments that it fills are ended
 // when it is complete. Any error leaves a part of it, which recovery cuts.
 func (s *Stream) spread(recs []byte, n int, e []producer.Entry) error {
-	seq, numbered := s.appended, e != nil
+	seq := s.appended
 	if s.left(n, e) == 0 {
 		s.active = nil
 	}
@@ -355,7 +361,7 @@ func (s *Stream) spread(recs []byte, n int, e []producer.Entry) error {
 		seq += uint64(k)
 		recs = recs[k*s.width:]
 	}
-	if numbered && !s.commit && s.active.first > s.appended {
+	if s.mayLoseSegments() && s.active.first > s.appended {
 		s.keepWholeLocked(s.appended, seq)
 	}
 	for _, m := range s.live {

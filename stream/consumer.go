@@ -424,7 +424,7 @@ func (s *Stream) Consumers() ([]ConsumerInfo, error) {
 
 // Consumers returns where the stream's consumers are. See Stream.Consumers.
 func (r *Reader) Consumers() ([]ConsumerInfo, error) {
-	n, err := r.Snapshot()
+	n, err := r.confirmedSnapshot()
 	if err != nil {
 		return nil, err
 	}

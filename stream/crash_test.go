@@ -79,14 +79,11 @@ func (h *history) attempt(first uint64, b []byte) {
 func (h *history) restart(found map[uint64][]byte, next uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for seq, b := range h.batches {
+	for seq := range h.batches {
 		if _, ok := found[seq]; !ok {
 			delete(h.recs, seq)
 			delete(h.batches, seq)
-			continue
 		}
-		// A power loss may have torn it, but on a Commit stream, where that was checked.
-		h.batches[seq] = [2]uint64{b[0], min(b[1], next)}
 	}
 	h.returned, h.durable = next, next
 	lost := maps.Clone(h.lost)
@@ -333,14 +330,12 @@ func (r *rig) compare(s *Stream, m moment, what string) uint64 {
 		r.fail("%s: ends at %d, but the records below %d were acknowledged; report %+v", what,
 			n.End(), m.lower, s.Report())
 	}
-	if r.mode == Commit || !m.power {
-		for seq := range found {
-			b := m.batches[seq]
-			for q := b[0]; q < b[1]; q++ {
-				if _, ok := found[q]; !ok && q >= m.retained && !m.lost[q] {
-					r.fail("%s: batch [%d, %d) is torn: %d is there, %d is not; report %+v", what,
-						b[0], b[1], seq, q, s.Report())
-				}
+	for seq := range found {
+		b := m.batches[seq]
+		for q := b[0]; q < b[1]; q++ {
+			if _, ok := found[q]; !ok && q >= m.retained {
+				r.fail("%s: batch [%d, %d) is torn: %d is there, %d is not; report %+v", what,
+					b[0], b[1], seq, q, s.Report())
 			}
 		}
 	}

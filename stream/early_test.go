@@ -20,7 +20,7 @@ func TestEndsEarly(t *testing.T) {
 		sch := small(t)
 		s := must[*Stream](t)(Create(dir, Options{Schema: sch, Capacity: 8, Durability: mode}))
 		defer s.Close()
-		for _, n := range []int{5, 6} {
+		for _, n := range []int{2, 9} {
 			if _, _, err := s.Append(recs(sch, 0, n)); err != nil {
 				t.Fatal(err)
 			}

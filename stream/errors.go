@@ -55,6 +55,9 @@ var (
 	// ErrNotDurable: nothing will make these records durable: the stream is Os
 	// and has no SyncEvery. Call Sync.
 	ErrNotDurable = errors.New("ledger: this stream's records become durable only through Sync")
+	// ErrUnconfirmed means that a writer has crashed, and that a reader cannot tell whether its last records are on disk.
+	// The next writer recovers those records. See Confirmed.
+	ErrUnconfirmed = errors.New("ledger: the stream needs a recovery")
 	// ErrExists: there is a stream already.
 	ErrExists = errors.New("ledger: stream exists")
 	// ErrNotFound: there is no stream, or no such record yet. It is fs.ErrNotExist, too.

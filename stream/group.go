@@ -23,6 +23,7 @@ type group struct {
 	running bool   // a sync is under way
 	target  uint64 // records below are covered by a sync that ended or is under way
 	waiters []*waiter
+	idle    sync.Pool  // of *waiter; not under Stream.mu
 	woken   bool       // the last sync had others than its leader: they are about to append again
 	asked   bool       // appends without a waiter want a sync
 	work    *sync.Cond // on Stream.mu: asked, or stop
@@ -43,7 +44,13 @@ type waiter struct {
 	ch    chan verdict
 }
 
-var waiterPool = sync.Pool{New: func() any { return &waiter{ch: make(chan verdict, 1)} }}
+// newWaiter reuses a waiter of this stream only, because a channel of a synctest bubble must not reach another test.
+func (g *group) newWaiter() *waiter {
+	if w, ok := g.idle.Get().(*waiter); ok {
+		return w
+	}
+	return &waiter{ch: make(chan verdict, 1)}
+}
 
 // wake ends the wait of those whose records are below to.
 func (g *group) wake(to uint64) {
@@ -100,12 +107,12 @@ func (s *Stream) awaitAndUnlock(end uint64) error {
 		case !s.group.running:
 			s.syncLocked()
 		default:
-			w := waiterPool.Get().(*waiter)
+			w := s.group.newWaiter()
 			w.end, w.leads = end, true
 			s.group.waiters = append(s.group.waiters, w)
 			s.mu.Unlock()
 			<-w.ch
-			waiterPool.Put(w)
+			s.group.idle.Put(w)
 			if s.durableNow.Load() >= end {
 				return nil
 			}

@@ -50,7 +50,7 @@ func (r *Reader) buildIndex(ctx context.Context, o IndexOptions) (none IndexStat
 		return none, err
 	}
 	defer lock.Close()
-	snap, err := r.Snapshot() // take the snapshot under the lock, so that no index file is newer than the snapshot
+	snap, err := r.confirmedSnapshot() // under the lock, so that no index file is newer than the snapshot
 	if err != nil {
 		return none, err
 	}

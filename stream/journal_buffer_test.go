@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/segment"
@@ -19,7 +20,15 @@ func TestReaderRereadsJournalOfCorruptSegment(t *testing.T) {
 
 func checkJournalIsReread(t *testing.T, closed bool) {
 	d, s := onSim(t, Os, 4)
-	put(t, s, 6) // one batch, so that the first journal is not reused
+	rolled := make(chan struct{})
+	d.SetHook(func(op sim.Op) error {
+		if op.Kind == sim.OpRename && op.To == "/s/"+segment.Name(0) {
+			<-rolled // so that the first journal is not reused
+		}
+		return nil
+	})
+	put(t, s, 4, 2)
+	close(rolled)
 	poll.Until(t, "the segment is sealed, without a sync", func() bool {
 		_, err := d.FS().Stat("/s/" + segment.Name(0))
 		return err == nil

@@ -236,6 +236,10 @@ func appendTyped(t *rapid.T, s *Stream, b []byte) (Seq, Seq, error) {
 
 // grow puts records into segments.
 func (m *model) grow(want [][]byte) {
+	if n := len(m.segs); n > 0 && m.o.Durability != Commit && len(want) <= m.o.Capacity {
+		last := &m.segs[n-1]
+		last.ended = last.ended || int(last.end-last.first)+len(want) > m.o.Capacity
+	}
 	for range want {
 		if n := len(m.segs); n == 0 || m.segs[n-1].ended {
 			at := uint64(len(m.recs))

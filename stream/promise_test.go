@@ -249,7 +249,7 @@ func TestSupersededGoesFirst(t *testing.T) {
 // disk, and not before.
 func TestAlterSyncsFirst(t *testing.T) {
 	d, s := onSim(t, Os, 4)
-	put(t, s, 8, 1) // the last one is in a journal, so that the next open has nothing to recover
+	put(t, s, 4, 4, 1) // the last one is in a journal, so that the next open has nothing to recover
 	settle(t, s)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)

@@ -3,6 +3,7 @@ package stream
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -26,7 +27,7 @@ import (
 // durable, on others all that are in the journal. If there is no writer, it sees what
 // the next one will recover: the same records, and the same gaps after a power loss.
 // For that it may sync the journal of a Commit stream. Outside Linux, and after a failed
-// sync, it cannot tell whether the last batches are durable, and leaves them out.
+// sync, it cannot tell whether the last batches are durable: see ErrUnconfirmed.
 //
 // A Reader keeps one version of the schema: ReadOptions.Schema, or the newest when it was opened.
 type Reader struct {
@@ -113,7 +114,17 @@ func (r *Reader) Info() Info {
 }
 
 // Snapshot reads what changed and takes a snapshot of what is there now.
+// After a crash, it may fail with ErrUnconfirmed.
 func (r *Reader) Snapshot() (*Snapshot, error) {
+	snap, err := r.judgedSnapshot()
+	if err == nil && snap.unconfirmed != nil && r.o.UpTo == Published {
+		return nil, errors.Join(snap.unconfirmed, snap.Close())
+	}
+	return snap, err
+}
+
+// confirmedSnapshot is Snapshot for a caller that needs no record beyond the confirmed ones.
+func (r *Reader) confirmedSnapshot() (*Snapshot, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.snapshotLocked()
@@ -410,7 +421,7 @@ func (r *Reader) Cursors() Cursors {
 // Stats returns the figures that a reader can know: those of what is there.
 func (r *Reader) Stats() (Stats, error) {
 	open := int(r.versions.snapshots()) // before there is one of our own
-	n, err := r.Snapshot()
+	n, err := r.confirmedSnapshot()
 	if err != nil {
 		return Stats{}, err
 	}

@@ -37,6 +37,8 @@ type writerWatch struct {
 	presence  presence
 	confirmed uint64 // records below this number are confirmed to be on the storage device
 	hopeless  bool   // the system cannot confirm that data is on the storage device, so do not try again
+	caughtUp  bool   // a snapshot has shown all records, or the writer's progress, so no power loss hides any since
+	waited    bool   // a snapshot has waited in vain for that progress
 
 	// waitingAt is the writer's last known state, and waitingSince is when the reader saw that state. They measure how
 	// long the reader has withheld records that may not be durable.
@@ -201,16 +203,4 @@ func (r *Reader) writerMayHaveLeft() bool {
 // If so, the reader trusts its scan over the page, because the writer may have died before announcing its last records.
 func (r *Reader) outlived(state cursorState) bool {
 	return r.writer.presence == writerGone && state == r.state && r.info.Durability != Replicated
-}
-
-// Unconfirmed returns the end of the reader's last snapshot, and how many more records the next recovery may keep. The
-// count is 0 unless the writer seems to be gone and the reader cannot tell whether the extra records are durable.
-func (r *Reader) Unconfirmed() (end Seq, records uint64) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	mayBeGone := r.writer.presence == writerGone || r.writer.presence == writerUnknown
-	if mayBeGone && r.info.Durability == Commit {
-		records = max(r.reached, r.end) - r.end
-	}
-	return Seq(r.end), records
 }

@@ -35,4 +35,7 @@ const (
 	// Durable ends with the last record that is known to be on disk, in any mode. On
 	// Sealed and Os streams that may be inside a batch that goes over a segment's end.
 	Durable
+	// Confirmed is like Published, but where Reader.Snapshot would fail with ErrUnconfirmed, the snapshot ends before
+	// the records in doubt. Snapshot.Unconfirmed then returns that error.
+	Confirmed
 )

@@ -23,17 +23,28 @@ func (s *Stream) keepReserve() {
 	path := filepath.Join(s.dir, metafile.Reserve)
 	size := reserveSize + s.keys.rules.Load()*int64(s.Info().Capacity)*reservePerKey
 	e, err := s.fsys.Stat(path)
-	isMissing := errors.Is(err, fs.ErrNotExist)
-	if size > reserveSize && (isMissing || (err == nil && e.Size < size)) {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return
+	}
+	isMissing := e.Size < reserveSize
+	if size > reserveSize && e.Size < size {
 		free, err := s.fsys.Free(s.dir)
 		if err != nil || free+e.Size > size {
-			_ = s.fsys.Remove(path)
-			isMissing = disk.Make(s.fsys, path, false, disk.Zeros(size)) != nil
+			isMissing = s.makeReserve(path, size) != nil
 		}
 	}
 	if isMissing {
-		_ = disk.Make(s.fsys, path, false, disk.Zeros(reserveSize))
+		_ = s.makeReserve(path, reserveSize)
 	}
+}
+
+// makeReserve syncs the file and its name, because the recovery from a power loss may need the space.
+func (s *Stream) makeReserve(path string, size int64) error {
+	_ = s.fsys.Remove(path)
+	if err := disk.Make(s.fsys, path, true, disk.Zeros(size)); err != nil {
+		return err
+	}
+	return s.fsys.SyncDir(s.dir)
 }
 
 // keepSecondJournal creates a second journal if the stream has only one. Without space for it the stream still opens,

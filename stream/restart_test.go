@@ -43,13 +43,15 @@ func checkRestart(image *sim.Disk, dir string) error {
 		return fmt.Errorf("a writer opens the stream, but no reader: %w", err)
 	}
 	defer func() { _ = r.Close() }() // it was only read
+	commit := r.Info().Durability == Commit
 	got, err := contentOf(r)
+	if errors.Is(err, ErrUnconfirmed) && commit && failedSync { // a reader that asks for it gets the rest
+		r.o.UpTo = Confirmed
+		got, err = contentOf(r)
+		want = want[:min(len(want), len(got))]
+	}
 	if err != nil {
 		return err
-	}
-	commit := r.Info().Durability == Commit
-	if commit && failedSync { // the reader may leave out what it cannot confirm
-		want = want[:min(len(want), len(got))]
 	}
 	if !slices.Equal(got, want) {
 		return fmt.Errorf("the reader has\n%q\nand the writer\n%q", got, want)
@@ -309,11 +311,28 @@ func killedInSync(t *testing.T, failure error) *sim.Disk {
 	return dead
 }
 
+// expectUnconfirmed checks that a read of 3 records and 2 unconfirmed ones fails, unless the caller accepts a part.
+func expectUnconfirmed(t *testing.T, fsys disk.FS) {
+	t.Helper()
+	r := must[*Reader](t)(openReaderOn(fsys, "/s"))
+	defer func() { noError(t, r.Close()) }()
+	if _, err := r.Snapshot(); !errors.Is(err, ErrUnconfirmed) || !strings.Contains(err.Error(), "ledgerctl seal /s") {
+		t.Errorf("Snapshot: %v, want ErrUnconfirmed with its remedy", err)
+	}
+	if st := must[Stats](t)(r.Stats()); st.NextSeq != 3 || st.Unsynced != 2 {
+		t.Errorf("Stats has %d and %d records, want 3 and 2", st.NextSeq, st.Unsynced)
+	}
+	r.o.UpTo = Confirmed
+	snap := must[*Snapshot](t)(r.Snapshot())
+	defer func() { noError(t, snap.Close()) }()
+	if snap.End() != 3 || !errors.Is(snap.Unconfirmed(), ErrUnconfirmed) {
+		t.Errorf("the confirmed records end at %d, with %v", snap.End(), snap.Unconfirmed())
+	}
+}
+
 func TestReaderShowsNothingOfAFailedSync(t *testing.T) {
 	dead := killedInSync(t, syscall.EIO)
-	if end := endInNewReader(t, dead.FS(), "/s"); end != 3 {
-		t.Errorf("the reader ends at %d, want 3", end)
-	}
+	expectUnconfirmed(t, dead.FS())
 	dead = killedInSync(t, nil)
 	dead.SetHook(func(op sim.Op) error {
 		if op.Kind == sim.OpDataSync {
@@ -321,9 +340,7 @@ func TestReaderShowsNothingOfAFailedSync(t *testing.T) {
 		}
 		return nil
 	})
-	if end := endInNewReader(t, dead.FS(), "/s"); end != 3 {
-		t.Errorf("after its own sync has failed the reader ends at %d, want 3", end)
-	}
+	expectUnconfirmed(t, dead.FS())
 }
 
 // A writer starts and appends at each step of a reader that has found none. The reader changes nothing, stops no

@@ -34,23 +34,26 @@ type ring struct {
 // left is how many records of a batch of n go into the active segment; none if its
 // producer's number doesn't fit with at least one.
 //
-// Where a power loss may take one segment and leave another, a numbered batch is in one,
-// so that its producer is never asked for the half of it: the active segment ends early.
-// Only one that is larger than a segment is divided: see memtable.whole.
+// Where a power loss may take one segment and leave another, a batch is in one segment, so that no half of it remains:
+// the active segment ends early. Only a batch that is larger than a segment is divided: see memtable.whole.
 func (s *Stream) left(n int, e []producer.Entry) int {
 	if s.active == nil {
 		return 0
 	}
-	free := s.active.limit - s.active.n
-	if e == nil {
-		return free
+	cost := 0
+	if e != nil {
+		cost = extensionCost(len(e)*producer.EntrySize, s.width)
 	}
-	cost := extensionCost(len(e)*producer.EntrySize, s.width)
-	if free = max(0, free-cost); !s.commit && free < n && n <= s.info.Capacity-cost {
+	free := max(0, s.active.limit-s.active.n-cost)
+	if free < n && n <= s.info.Capacity-cost && s.mayLoseSegments() {
 		return 0
 	}
 	return free
 }
+
+// mayLoseSegments reports whether a power loss can take one part of a batch that spans segments. A replica gets a lost
+// part again from its cluster's log.
+func (s *Stream) mayLoseSegments() bool { return !s.commit && !s.replica }
 
 // extensionCost is how many records of width bytes an extension frame of n bytes takes
 // the place of.

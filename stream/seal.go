@@ -25,7 +25,7 @@ type sealer struct {
 
 // sealable is the oldest segment if it can be sealed now, or nil. Commit
 // segments wait until they are durable, so that readers of files see nothing else, and so
-// does what has a part of a numbered batch.
+// does what has a part of a larger batch.
 func (s *Stream) sealable() *memtable {
 	if len(s.live) == 0 || s.fail != nil {
 		return nil

@@ -43,6 +43,8 @@ type Snapshot struct {
 	remote remoteHalf
 	pinned pinnedFiles
 
+	unconfirmed error // see Unconfirmed
+
 	indexChecker atomic.Pointer[index.Checker] // nil until a part is checked
 }
 

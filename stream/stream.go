@@ -52,6 +52,7 @@ type engine struct {
 	tag               uint32
 	id                [16]byte
 	commit            bool // durability is Commit: published is durable
+	checksTimes       bool // appends pass their first ts to Policy.CheckTime
 	replica           bool // durability is Replicated
 	report            OpenReport
 	gone              gapLookup

@@ -198,11 +198,12 @@ func TestReopen(t *testing.T) {
 			defer s.Close()
 			n := must[*Snapshot](t)(s.Snapshot())
 			defer n.Close()
-			if n.First() != 8 || n.End() != 21 {
-				t.Fatalf("after retention [%d, %d), want [8, 21)", n.First(), n.End())
+			first := map[Durability]int{Commit: 8, Sealed: 6, Os: 6}[mode] // only Commit divides the batch [3, 6)
+			if n.First() != Seq(first) || n.End() != 21 {
+				t.Fatalf("after retention [%d, %d), want [%d, 21)", n.First(), n.End(), first)
 			}
-			if got := all(t, n); string(got) != string(want[8*sch.Width():]) {
-				t.Fatalf("after retention: read %x, want %x", got, want[8*sch.Width():])
+			if got := all(t, n); string(got) != string(want[first*sch.Width():]) {
+				t.Fatalf("after retention: read %x, want %x", got, want[first*sch.Width():])
 			}
 			if _, err := n.Get(nil, 3); !errors.Is(err, ErrDropped) {
 				t.Fatalf("Get of a dropped record: %v, want ErrDropped", err)

@@ -304,7 +304,7 @@ func TestTailAllocatesNothingBetweenRolls(t *testing.T) {
 
 func TestTailRollsWithoutScanning(t *testing.T) {
 	const capacity, rolls = 8, 30
-	s := onRealDisk(t, Sealed, capacity)
+	s := onRealDisk(t, Commit, capacity)
 	appendSmall(t, s, 1)
 	r := patientReader(t, s.dir, ReadOptions{})
 	var kept Batch

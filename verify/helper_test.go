@@ -117,9 +117,12 @@ func (k kind) makeIn(parent string) (dir string) {
 		if k.early && at < 12 {
 			n = min(n, 12-at)
 		}
-		if _, _, err := st.Append(records(s, at, n)); err != nil {
-			panic(err)
+		fits := n
+		if k.durability != stream.Commit { // which would end the segment early
+			fits = min(n, k.capacity()-at%k.capacity())
 		}
+		must2(st.Append(records(s, at, fits)))
+		must2(st.Append(records(s, at+fits, n-fits)))
 		if k.early && at+n == 12 {
 			check(st.Seal())
 		}

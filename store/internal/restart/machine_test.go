@@ -51,6 +51,7 @@ type machine struct {
 	dirs    []string         // of the partitions, below the root of the disk or the mirror
 	writers []*stream.Stream // nil unless the writer runs
 	last    uint64           // the newest value
+	batches [][2]uint64      // the first and the last value of each
 	started bool             // a writer has started since the last boot
 }
 
@@ -114,7 +115,7 @@ func (m *machine) sealOnFullDisk() {
 			if err := w.Seal(); !errors.Is(err, stream.ErrNoSpace) {
 				check(m.t, err)
 			}
-			m.appendOne(w)
+			m.appendBatch(w, 1)
 		}
 	})
 	check(m.t, w.Seal())
@@ -156,18 +157,36 @@ func (m *machine) append() {
 	m.start()
 	w := m.writers[m.random.IntN(len(m.writers))]
 	for range 1 + m.random.IntN(6) {
-		m.appendOne(w)
+		m.appendBatch(w, []int{1, 1, 1, 1, 1, 2, 3, 7, 13, 40}[m.random.IntN(10)])
 	}
 }
 
-func (m *machine) appendOne(w *stream.Stream) {
-	m.last++
-	row := make([]byte, tickBytes)
-	byteOrder.PutUint64(row[8:], m.last)
-	byteOrder.PutUint64(row[16:], m.last)
-	_, _, err := w.Append(row)
+func (m *machine) appendBatch(w *stream.Stream, records int) {
+	m.batches = append(m.batches, [2]uint64{m.last + 1, m.last + uint64(records)})
+	rows := make([]byte, records*tickBytes)
+	for row := range slices.Chunk(rows, tickBytes) {
+		m.last++
+		byteOrder.PutUint64(row[8:], m.last)
+		byteOrder.PutUint64(row[16:], m.last)
+	}
+	_, _, err := w.Append(rows)
 	check(m.t, err)
 	engine.AwaitIdle(w) // so that a seed has one history
+}
+
+// expectWholeBatches fails if a partition has only a part of a batch.
+func (m *machine) expectWholeBatches(c content) {
+	has := map[uint64]bool{}
+	for _, value := range c.values {
+		has[value] = true
+	}
+	for _, batch := range m.batches {
+		for value := batch[0]; value < batch[1]; value++ {
+			if has[value] != has[value+1] {
+				m.t.Fatalf("the batch of the values %d to %d is torn after %d", batch[0], batch[1], value)
+			}
+		}
+	}
 }
 
 func (m *machine) sync() {
@@ -198,6 +217,9 @@ func (m *machine) kill() { m.continueOn(m.disk.Kill()) }
 func (m *machine) cut(keep float64) {
 	m.continueOn(m.disk.CutRandom(m.random, keep))
 	m.boot()
+	for _, dir := range m.dirs {
+		m.expectWholeBatches(readContent(m.t, m.disk.FS(), dir))
+	}
 }
 
 // show renews the mirror.
