@@ -115,12 +115,24 @@ func (d *Dir) create(ctx context.Context, path, witness string, body Content, o 
 	if o.Overwrite {
 		err = d.fsys.Rename(tmp, path)
 	} else {
-		err = os.Link(tmp, path)
+		err = explainLink(os.Link(tmp, path))
 	}
 	if err != nil {
 		return err
 	}
 	return d.fsys.SyncDir(folder)
+}
+
+// explainLink names the cause if the file system has no hard links. The caller has just created the file in the same
+// folder, so the permissions are not at fault.
+func explainLink(err error) error {
+	const invalidFunction = syscall.Errno(1) // the answer of Windows; elsewhere it is EPERM
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported) || errors.Is(err, invalidFunction) {
+		return fmt.Errorf("%w: a directory needs hard links to be a bucket, and its file system refuses them (%s); "+
+			"choose another file system or an S3 server, or use ledgerctl backup",
+			ErrSettings, errors.Unwrap(err).Error())
+	}
+	return err
 }
 
 // makeFolders makes a folder and those above it, each on disk in its own. It makes none that the

@@ -74,6 +74,8 @@ func openS3(name, prefix string, o Options) (*S3, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrSettings, err)
 	}
+	// The client replaces an Amazon host by its dual-stack twin, which a firewall or a VPC endpoint may not admit.
+	core.SetS3EnableDualstack(o.Endpoint == "" || strings.Contains(endpoint, ".dualstack."))
 	s := &S3{core: *core, name: name, prefix: prefix, o: o, sources: sources, creds: creds}
 	if s.sse, err = o.encryption(); err != nil {
 		return nil, err
