@@ -30,7 +30,9 @@ func withTier(o *Options) {
 
 var keepOne = retention.Policy{KeepRecords: 1}
 
-func (b *bench) dirBucket() tier.Settings { return tier.Settings{URL: "file://" + b.t.TempDir()} }
+func (b *bench) dirBucket() tier.Settings {
+	return tier.Settings{URL: "file://" + b.t.TempDir(), NoTails: true}
+}
 
 // atLeader retries f until the node that it runs on stays the leader.
 func (b *bench) atLeader(f func(*Node) error) (err error) {

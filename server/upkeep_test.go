@@ -204,7 +204,7 @@ func TestUpkeepBesideAnotherWriter(t *testing.T) {
 func TestUpkeepRecoversACrashedStream(t *testing.T) {
 	withUnattended(t, func(u *unattended) {
 		u.create("live", 0)
-		live := u.write("live", 19, tier.Settings{URL: u.bucket}, retention.Policy{})
+		live := u.write("live", 19, tier.Settings{URL: u.bucket, NoTails: true}, retention.Policy{})
 		u.pass(0)
 		u.check(os.CopyFS(u.dir("crashed"), os.DirFS(u.dir("live"))), live.Close(), stream.Remove(u.dir("live")))
 		u.serve(RegistryOptions{})

@@ -24,14 +24,27 @@ type Settings struct {
 	KeepDays int `json:"keep_days,omitempty"`
 	// Bandwidth bounds uploads, in bytes a second; 0 is no bound.
 	Bandwidth int64 `json:"bandwidth,omitempty"`
-	// TailSeconds is how often the newest records go up that aren't sealed yet; 0 is never.
+	// TailSeconds is how often the newest records go up that aren't sealed yet. String stores 5 for 0, so that
+	// the bucket of a quiet stream has its records too.
 	TailSeconds int `json:"tail_seconds,omitempty"`
+	// NoTails makes String store a TailSeconds of 0, which uploads only sealed segments. Decoding sets it.
+	NoTails bool `json:"-"`
 	// Compress compresses the columns of the segments that are uploaded from now on. Releases without this field refuse
 	// the bucket from then on.
 	Compress bool `json:"compress,omitempty"`
 }
 
-// tailSecondsMin bounds the requests that the newest records cost: a few each time.
+// storedSettings are Settings without their methods.
+type storedSettings Settings
+
+// UnmarshalJSON decodes the form that String returns.
+func (s *Settings) UnmarshalJSON(b []byte) error {
+	err := json.Unmarshal(b, (*storedSettings)(s))
+	s.NoTails = s.TailSeconds == 0
+	return err
+}
+
+// tailSecondsMin bounds the requests that the newest records cost: a few each time. It is also the default.
 const tailSecondsMin = 5
 
 // ErrNotTiered: the stream has no settings of a tier.
@@ -45,9 +58,10 @@ func SettingsOf(info stream.Info) (Settings, error) {
 	}
 	d := json.NewDecoder(bytes.NewReader([]byte(info.Tier)))
 	d.DisallowUnknownFields() // one that isn't obeyed could be a lock
-	if err := d.Decode(&s); err != nil {
+	if err := d.Decode((*storedSettings)(&s)); err != nil {
 		return s, fmt.Errorf("%w: %w", bucket.ErrSettings, err)
 	}
+	s.NoTails = s.TailSeconds == 0
 	return s, s.Validate()
 }
 
@@ -65,6 +79,9 @@ func (s Settings) Validate() error {
 
 // String is the form in which a stream keeps the settings: pass it to stream.Alter.
 func (s Settings) String() string {
+	if s.TailSeconds == 0 && !s.NoTails {
+		s.TailSeconds = tailSecondsMin
+	}
 	b, _ := json.Marshal(s) // strings and numbers never fail
 	return string(b)
 }

@@ -21,7 +21,7 @@ func newArchivedService(t *testing.T) *service {
 	s.open()
 	s.whileDown(func() {
 		for _, name := range serviceStreams {
-			change := stream.Change{Tier: new(tier.Settings{URL: s.bucket}.String())}
+			change := stream.Change{Tier: new(tier.Settings{URL: s.bucket, NoTails: true}.String())}
 			s.ok(stream.Alter(filepath.Join(s.root, name), change, stream.OpenOptions{}))
 		}
 	})

@@ -115,7 +115,7 @@ func TestErasureOfLapsedRecordsIsConfirmed(t *testing.T) {
 	w.tierSays(0, "consumer risk holds the records from 4 on", "tier expire s --yes")
 	w.tierSays(0, "would erase 6 expired records", "tier expire s --keep-days 7 --dry-run")
 	w.tierSays(1, "permanently erase 6 expired records", "tier expire s --keep-days 7")
-	w.run("tier set s", url)
+	w.run("tier set s --keep-days 0", url)
 	if got := w.run("dump s"); got != all {
 		t.Errorf("got %s, want %s", got, all)
 	}
@@ -135,7 +135,7 @@ func TestTierSetRecordsARaiseAtOnce(t *testing.T) {
 	w.tierSays(0, "another copy of this directory", "tier expire old --yes")
 	w.tierSays(0, "keeps the records from 0 on", "tier expire old --yes")
 	w.tierSays(0, "alter restored --keep-all", "tier restore --stream old", url, "restored")
-	w.tierSays(0, "has not reached the bucket", "tier set restored", url)
+	w.tierSays(0, "has not reached the bucket", "tier set restored --keep-days 0", url)
 }
 
 func TestRmNamesHoldsAndTheTargetOfALink(t *testing.T) {
@@ -158,7 +158,7 @@ func TestTierSetWithoutEffectLeavesTheBucketAlone(t *testing.T) {
 	w.aged("production")
 	url := w.bucketURL("bucket")
 	w.run("tier set production --keep-days 7", url)
-	w.tierSays(0, "has not reached the bucket", "tier set production", url)
+	w.tierSays(0, "has not reached the bucket", "tier set production --keep-days 0", url)
 	w.run("tier upload production")
 	w.check(os.CopyFS("test", os.DirFS("production")))
 	w.run("tier set test --keep-days 7", url)

@@ -65,20 +65,25 @@ var withOff = []string{"off", "yes", "evidence-key", "anchor", "anchor-cmd"}
 func newTierSet(a *app) *cobra.Command {
 	var f bucketFlags
 	var s tier.Settings
+	var cmd *cobra.Command
 	off, yes, tail := false, false, time.Duration(0)
-	cmd := a.verb(&cobra.Command{
+	cmd = a.verb(&cobra.Command{
 		Use:   "set DIR URL [flags]",
 		Short: "Set or remove a stream's bucket",
 		Long: `Set the bucket for a stream's sealed segments: s3://BUCKET/PREFIX or
 file:///DIRECTORY. The command checks that the bucket supports conditional
-writes, which Ledger requires.
+writes, which Ledger requires. For the bucket that the stream already has, it
+changes only the settings that you name.
+
+Every 5 seconds, a server also uploads the new records that are not yet sealed.
+--tail-every changes that interval, and 0 turns it off.
 
 --compress applies to segments that are uploaded from now on. Releases without
 this flag then refuse the bucket, so upgrade all its readers first.
 
---keep-days says how many records it would expire. Raising or omitting it brings
-back the expired records that the bucket or this disk still has, unless tier
-expire --keep-days has erased them.
+--keep-days says how many records it would expire. Raising it, or setting it to
+0, brings back the expired records that the bucket or this disk still has,
+unless tier expire --keep-days has erased them.
 
 --off disables tiering and leaves the objects in the bucket. A change that makes
 records unreadable prints a warning, and asks for confirmation on a terminal.
@@ -105,7 +110,12 @@ that is not mounted, is refused. --yes starts a new archive there.`,
 	}, func(ctx context.Context, args []string) error {
 		if !off {
 			s.URL, s.Endpoint, s.Region, s.PathStyle = args[1], f.o.Endpoint, f.o.Region, f.o.PathStyle
-			if err := completeSettings(&s, tail); err != nil {
+			if tail%time.Second != 0 || tail < 0 {
+				return usagef("--tail-every must be a whole number of seconds")
+			}
+			s.TailSeconds, s.NoTails = int(tail/time.Second), tail == 0
+			s = keepUnnamed(args[0], s, cmd.Flags().Changed)
+			if err := checkSettings(s); err != nil {
 				return err
 			}
 		}
@@ -118,8 +128,8 @@ that is not mounted, is refused. --yes starts a new archive there.`,
 	cmd.Flags().BoolVar(&s.LegalHold, "legal-hold", false, "put a legal hold on objects")
 	cmd.Flags().IntVar(&s.KeepDays, "keep-days", 0, "expire records in the bucket after this many days (never)")
 	cmd.Flags().Int64Var(&s.Bandwidth, "bandwidth", 0, "upload limit in bytes per second (unlimited)")
-	cmd.Flags().DurationVar(&tail, "tail-every", 0,
-		"also upload unsealed records at this interval; at least 5s (never)")
+	cmd.Flags().DurationVar(&tail, "tail-every", 5*time.Second,
+		"also upload unsealed records at this interval: at least 5s, or 0 for never")
 	cmd.Flag("tail-every").Value = longUnitsValue{cmd.Flag("tail-every").Value}
 	cmd.Flags().BoolVar(&s.Compress, "compress", false, "compress the columns of new uploads with zstd")
 	cmd.Flags().BoolVar(&off, "off", false, "disable tiering for the stream")
@@ -127,12 +137,8 @@ that is not mounted, is refused. --yes starts a new archive there.`,
 	return cmd
 }
 
-// completeSettings adds the interval of the tail, and checks the settings.
-func completeSettings(s *tier.Settings, tail time.Duration) error {
-	if tail%time.Second != 0 || tail < 0 {
-		return usagef("--tail-every must be a whole number of seconds")
-	}
-	s.TailSeconds = int(tail / time.Second)
+// checkSettings reports wrong settings as a usage error.
+func checkSettings(s tier.Settings) error {
 	_, err := bucket.Open(s.URL, s.Options)
 	if err == nil {
 		err = s.Validate()

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/control"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 	"example.com/ledger/tier/bucket"
@@ -34,7 +34,7 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 	if err != nil {
 		return err
 	}
-	strands, err := a.previewSettings(ctx, location, dirs, s)
+	strands, err := a.previewStranded(ctx, location, dirs, s)
 	if err != nil {
 		return err
 	}
@@ -80,8 +80,8 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 	return a.applyKeepDays(ctx, location, raised)
 }
 
-// previewSettings warns of the records that s strands, and of the settings that it turns off.
-func (a *app) previewSettings(ctx context.Context, location string, dirs []string,
+// previewStranded warns of the records that s strands.
+func (a *app) previewStranded(ctx context.Context, location string, dirs []string,
 	s tier.Settings) (strands bool, err error) {
 	for _, dir := range dirs {
 		old, ranges, err := strandedBy(ctx, dir, s)
@@ -92,10 +92,10 @@ func (a *app) previewSettings(ctx context.Context, location string, dirs []strin
 			strands = true
 			a.warnTier("%s: this strands %s, %s, moved to %s; unless they have expired, "+
 				"ledgerctl tier set %s %s makes them readable again", dir, plural(uint64(r.To-r.From), "record"),
-				seqRange(uint64(r.From), uint64(r.To)), old.URL, location, bucketArguments(old))
+				seqRange(uint64(r.From), uint64(r.To)), old.URL, location, bucketArguments(old, s))
 		}
 	}
-	return strands, a.warnOfOmitted(dirs[0], s)
+	return strands, nil
 }
 
 // prepareBucket probes the bucket of s. If that has lost what was stored in it, the user must confirm first, and
@@ -205,11 +205,13 @@ func bucketStatus(ctx context.Context, dir string, s tier.Settings) (tier.Status
 	return status, err
 }
 
-// bucketArguments returns the arguments of tier set that locate a bucket.
-func bucketArguments(s tier.Settings) string {
+// bucketArguments returns the arguments of tier set that locate the bucket of s, for a stream that has the present one.
+func bucketArguments(s, present tier.Settings) string {
 	text := s.URL
 	if s.Endpoint != "" {
 		text += " --endpoint " + s.Endpoint
+	} else if s.URL == present.URL { // the present endpoint would stay
+		text += " --endpoint="
 	}
 	if s.Region != "" {
 		text += " --region " + s.Region
@@ -220,39 +222,35 @@ func bucketArguments(s tier.Settings) string {
 	return text
 }
 
-// warnOfOmitted names what tier set is about to turn off. The command replaces all settings, so a user who only means
-// to add one would otherwise lose a lock or the tail uploads without noticing.
-func (a *app) warnOfOmitted(dir string, next tier.Settings) error {
-	if next.URL == "" {
-		return nil
+// keepUnnamed returns s with the present settings of the stream or set in place of those whose flags are not named, if
+// the bucket stays the same. A user who adds one setting would otherwise lose a lock or the encryption.
+func keepUnnamed(location string, s tier.Settings, named func(flag string) bool) tier.Settings {
+	if isPartitions(location) {
+		location = partition.Dir(location, 0)
 	}
-	return readTierDir(dir, nil, func(r *stream.Reader) error {
-		old, _ := tier.SettingsOf(r.Info()) // missing or invalid settings must remain replaceable
-		flags := omittedTierFlags(old, next)
-		if len(flags) > 0 {
-			a.warnTier("this turns off %s; tier set replaces all settings, so repeat those that you want to keep",
-				strings.Join(flags, ", "))
-		}
-		return nil
-	})
+	info, _ := stream.ReadInfo(location) // setTier reports the error
+	old, _ := tier.SettingsOf(info)      // missing or invalid settings must remain replaceable
+	next := s
+	keep(&next.Endpoint, old.Endpoint, named("endpoint"))
+	if !next.SameBucket(old) {
+		return s
+	}
+	keep(&next.Region, old.Region, named("region"))
+	keep(&next.PathStyle, old.PathStyle, named("path-style"))
+	keep(&next.SSE, old.SSE, named("sse"))
+	keep(&next.LockMode, old.LockMode, named("lock"))
+	keep(&next.LockDays, old.LockDays, named("lock-days") || next.LockMode == "")
+	keep(&next.LegalHold, old.LegalHold, named("legal-hold"))
+	keep(&next.KeepDays, old.KeepDays, named("keep-days"))
+	keep(&next.Bandwidth, old.Bandwidth, named("bandwidth"))
+	keep(&next.TailSeconds, old.TailSeconds, named("tail-every"))
+	keep(&next.NoTails, old.NoTails, named("tail-every"))
+	keep(&next.Compress, old.Compress, named("compress"))
+	return next
 }
 
-// omittedTierFlags leaves out --keep-days, because omitting that is the way to take an expiry back.
-func omittedTierFlags(old, next tier.Settings) (flags []string) {
-	for _, setting := range []struct {
-		flag    string
-		was, is bool
-	}{
-		{"--sse", old.SSE != "", next.SSE != ""},
-		{"--lock", old.LockMode != "", next.LockMode != ""},
-		{"--legal-hold", old.LegalHold, next.LegalHold},
-		{"--bandwidth", old.Bandwidth != 0, next.Bandwidth != 0},
-		{"--tail-every", old.TailSeconds != 0, next.TailSeconds != 0},
-		{"--compress", old.Compress, next.Compress},
-	} {
-		if setting.was && !setting.is {
-			flags = append(flags, setting.flag)
-		}
+func keep[T any](setting *T, old T, named bool) {
+	if !named {
+		*setting = old
 	}
-	return flags
 }
