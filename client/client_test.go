@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/shapes"
@@ -152,7 +153,7 @@ func TestRewound(t *testing.T) {
 	}
 	h.stop(t.Context())
 	dir, backup := filepath.Join(root, "a"), filepath.Join(t.TempDir(), "backup")
-	if _, err := stream.Backup(t.Context(), dir, backup); err != nil {
+	if _, err := restoring.Copy(t.Context(), dir, backup); err != nil {
 		t.Fatal(err)
 	}
 	h.start()

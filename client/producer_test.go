@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -99,7 +100,7 @@ func TestProducersLearnOfLostBatches(t *testing.T) {
 	t.Parallel()
 	ctx, backup := t.Context(), filepath.Join(t.TempDir(), "a")
 	h := newHost(t, newRoot(t, stream.Sealed, "a"), server.Options{})
-	must(stream.Backup(ctx, filepath.Join(h.root, "a"), backup))
+	must(restoring.Copy(ctx, filepath.Join(h.root, "a"), backup))
 	s := must(h.dial(Options{}).Store().Open(ctx, "a", store.OpenOptions{}))
 	var producers []*store.Producer[byte]
 	for _, name := range []string{"gateway", ""} {
@@ -144,7 +145,7 @@ func TestForgottenProducerHasLostNothing(t *testing.T) {
 	must(p.Append(ctx, rows(s.Schema(), 0, 1)))
 	h.stop(context.Background())
 	id := must(stream.ReadInfo(dir)).ID
-	must(stream.Backup(ctx, dir, backup))
+	must(restoring.Copy(ctx, dir, backup))
 	if err := errors.Join(os.RemoveAll(dir), os.Rename(backup, dir)); err != nil {
 		t.Fatal(err)
 	}

@@ -33,18 +33,12 @@ type BackupReport struct {
 	Index   uint64                         // all entries of the log up to this one, and no other
 	At      time.Time                      // when that entry was proposed
 	Streams map[string]stream.BackupReport // a set appears as its partitions, such as "fills@3"
-	// Skipped names the streams and sets in the node's directory that the cluster does not replicate.
-	// The backup does not contain them.
-	Skipped []string
 	// Complete is true if the backup has everything that was acknowledged before it began. That is not
 	// known for a stopped node, unless it is the only voter, nor with BackupOptions.Stale.
 	Complete bool
 	// Unconfirmed counts the last entries of a stopped node's log that are in the backup although the
 	// node had not recorded their commit. They may or may not have been acknowledged.
 	Unconfirmed uint64
-	// Vanished is true if an earlier backup of this node went to the same place and is no longer there: see
-	// stream.BackupReport.
-	Vanished bool
 	// Older has the directories in which this run has kept copies, because other streams now have their names, or
 	// other records their sequence numbers.
 	Older []string
@@ -57,6 +51,8 @@ type BackupOptions struct {
 	// Stale copies the last checkpoint without asking the node or reading its log. It needs neither a
 	// quorum nor write access to root, but the backup may lack acknowledged records.
 	Stale bool
+	// Adopt and Anew have the same meaning as in stream.BackupOptions. The owner of a backup is a cluster.
+	Adopt, Anew bool
 }
 
 const backupWaitDefault = 15 * time.Second
@@ -69,11 +65,12 @@ const backupWaitDefault = 15 * time.Second
 // acknowledged before the call; if it cannot, the error is ErrStale. Asking it needs write access to
 // root. Of a stopped node Backup copies all that its log has: see BackupReport.Complete.
 //
-// The copies are ordinary streams, with their consumers, producers and dictionaries. Create makes a
-// new cluster of them. A stream that the cluster has removed stays in an older copy, but ledgerctl restore
+// The copies are read-only streams, with their consumers, producers and dictionaries. Create makes a
+// new cluster of their restore. A stream that the cluster has removed stays in an older copy, but ledgerctl restore
 // leaves it out. A stream that fails keeps no other from being copied, and the backup counts as interrupted. Errors:
 // ErrNoCluster, ErrDiverged, those of stream.Backup; where a stream was removed meanwhile, stream.ErrNotFound;
-// stream.ErrLocked while another backup to dest runs; stream.ErrExists if dest has newer records or a node.
+// stream.ErrLocked while another backup to dest runs; stream.ErrExists if dest has newer records or a node, or is
+// another cluster's. A stream in root that the cluster does not replicate is an error, after all others are copied.
 func Backup(ctx context.Context, root, dest string) (BackupReport, error) {
 	return BackupWith(ctx, root, dest, BackupOptions{})
 }
@@ -81,12 +78,19 @@ func Backup(ctx context.Context, root, dest string) (BackupReport, error) {
 // BackupWith is Backup with options. Errors besides: ErrOption.
 func BackupWith(ctx context.Context, root, dest string, o BackupOptions) (BackupReport, error) {
 	folder := filepath.Join(root, nodeDir)
-	vanished := backuplog.Vanished(folder, dest)
+	if !o.Anew {
+		if err := contents.CheckMounted(dest, []string{folder}, stream.ErrNotFound); err != nil {
+			return BackupReport{}, err
+		}
+	}
 	for tries := 1; ; tries++ {
 		r, err := backupOnce(ctx, root, dest, o)
-		r.Vanished = vanished
+		for errors.Is(err, errWaited) {
+			r, err = backupOnce(ctx, root, dest, o)
+		}
 		if err == nil {
 			backuplog.Add(folder, dest)
+			return r, checkAllReplicated(disk.OS(), root, dest)
 		}
 		if !errors.Is(err, errOvertaken) || o.Stale || tries == backupTries {
 			return r, err
@@ -132,17 +136,27 @@ func backupOnce(ctx context.Context, root, dest string, o BackupOptions) (r Back
 	if err == nil && from.state.Index == 0 {
 		err = fmt.Errorf("%w: the node in %s has not received the cluster's data yet", ErrStale, root)
 	}
-	var endTurn func()
 	if err == nil {
-		endTurn, err = contents.BeginWriting(ctx, dest, func(string) {}) // only a restore can have the turn
-	}
-	if err == nil {
-		defer endTurn()
-		from.node, from.began = root, began
-		r, err = from.copyTo(ctx, fsys, dest, id)
-		r.Skipped = unreplicated(fsys, root)
+		from.node, from.began, from.adopt = root, began, o.Adopt
+		r, err = from.copyInTurn(ctx, fsys, dest, id)
 	}
 	return r, errors.Join(err, os.RemoveAll(scratch))
+}
+
+// errWaited means that a backup has waited for a restore or a prune, so its checkpoint may lack new streams.
+var errWaited = errors.New("the backup has waited for its turn")
+
+func (from backupSource) copyInTurn(ctx context.Context, fsys disk.FS, dest string, id identity) (BackupReport, error) {
+	waited := false
+	endTurn, err := contents.BeginWriting(ctx, dest, func(string) { waited = true })
+	if err != nil {
+		return BackupReport{}, err
+	}
+	defer endTurn()
+	if waited {
+		return BackupReport{}, errWaited
+	}
+	return from.copyTo(ctx, fsys, dest, id)
 }
 
 // copyTo continues after a stream that fails. The backup then stays marked as unfinished.
@@ -209,7 +223,7 @@ func (from backupSource) copyStream(ctx context.Context, fsys disk.FS, dest stri
 		consumers[i] = replica.ConsumerFile(st.ID, c)
 	}
 	x, err := backupReplica(ctx, fsys, partition.Path(from.root, st.Name), partition.Path(dest, st.Name), st.Next,
-		st.ProducersFile(), consumers, pinned)
+		st.ProducersFile(), consumers, pinned, stream.BackupOptions{Adopt: from.adopt})
 	if err != nil {
 		return x, err
 	}

@@ -73,8 +73,15 @@ func (f failures) list() (errs []error) {
 func (from backupSource) checkCopies(fsys disk.FS, dest string, id identity, l *contents.Listing,
 	failed failures) ([]contents.Entry, error) {
 	last, _ := contents.Read(dest) // without them the destination is unknown
-	listed := func(e contents.Entry) bool { return last.Streams[e.Name] == e.ID }
-	own := last.Cluster == id.Cluster || slices.ContainsFunc(l.Streams, listed) // a restored cluster has a new ID
+	if !from.adopt {
+		if last.Cluster != "" && last.Cluster != id.Cluster {
+			return nil, contents.NotOwner(dest, stream.ErrExists)
+		}
+		if err := l.CheckOwner(dest, stream.ErrExists); err != nil {
+			return nil, err
+		}
+	}
+	own := from.adopt || last.Cluster == id.Cluster
 	replaced, refused := l.Claim(dest)
 	for _, st := range from.state.Streams() {
 		if st.Removed {
@@ -88,6 +95,9 @@ func (from backupSource) checkCopies(fsys disk.FS, dest string, id identity, l *
 			continue
 		}
 		err := checkCopy(fsys, dest, st)
+		if err == nil && !from.adopt {
+			err = checkNotNewer(fsys, dest, st)
+		}
 		if refused[name] != nil {
 			err = fmt.Errorf("%w: %w; otherwise back up to another directory", stream.ErrExists, refused[name])
 		}
@@ -99,15 +109,11 @@ func (from backupSource) checkCopies(fsys disk.FS, dest string, id identity, l *
 	return replaced, nil
 }
 
-// checkCopy refuses a destination in which a stream or its set would be mixed with another one, or with a later state
-// of itself.
+// checkCopy refuses a destination in which a stream or its set would be mixed with another one.
 func checkCopy(fsys disk.FS, dest string, st *state.Stream) error {
 	dir := partition.Path(dest, st.Name)
 	if info, err := readInfo(fsys, dir); err == nil && info.ID != st.StreamID() {
 		return fmt.Errorf("%w: %s has another stream: back up to another directory", stream.ErrExists, dir)
-	}
-	if err := checkNotNewer(fsys, dest, st); err != nil {
-		return err
 	}
 	name, index, _ := partition.SplitName(st.Name)
 	if index > 0 {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/stream"
 )
 
@@ -65,6 +66,7 @@ func TestBackupOfCrashedNode(t *testing.T) {
 		b.equal(after, before)
 		_, err = os.Stat(filepath.Join(dest, replayDir))
 		b.is(err, os.ErrNotExist)
+		b.ok(restoring.InPlace(b.ctx, dest))
 		restored.join()
 		restored.check("orders", 75)
 	}

@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
@@ -21,6 +22,21 @@ func checkNoNode(dest string) error {
 	if _, err := Address(dest); err == nil {
 		return fmt.Errorf("%w: %s is the directory of a cluster node: back up to another directory",
 			stream.ErrExists, dest)
+	}
+	return nil
+}
+
+// checkNoBackup refuses to create a node in a backup, or in a directory that has the backup of a stream.
+func checkNoBackup(fsys disk.FS, root string) error {
+	entries, _ := fsys.ReadDir(root) // a new directory has none
+	for _, e := range entries {
+		dir := filepath.Join(root, e.Name)
+		if contents.IsStream(partition.Dir(dir, 0)) {
+			dir = partition.Dir(dir, 0)
+		}
+		if err := contents.CheckWritable(fsys, dir); err != nil {
+			return err
+		}
 	}
 	return nil
 }

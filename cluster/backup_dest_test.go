@@ -6,7 +6,12 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/host/dirbackup"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/migrate"
+	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
 
@@ -50,4 +55,64 @@ func TestBackupInterruptedDuringReplay(t *testing.T) {
 	_, err = Backup(b.ctx, b.dirs[0], dest)
 	b.ok(err)
 	b.ok(checkFinished(disk.OS(), dest))
+}
+
+func TestBackupBelongsToOneCluster(t *testing.T) {
+	t.Parallel()
+	b, drill := newOrdersBench(t, 1, func(*Options) {}), newBench(t, 0)
+	dest := t.TempDir()
+	_, err := Backup(b.ctx, b.dirs[0], dest)
+	b.ok(err)
+	b.ok(dirbackup.Restore(b.ctx, dest, filepath.Join(drill.root, "node0")))
+	drill.join()
+	_, err = Backup(b.ctx, drill.dirs[0], dest)
+	b.is(err, contents.ErrNotOwner)
+	_, err = Backup(b.ctx, b.dirs[0], dest)
+	b.ok(err)
+
+	for _, adopt := range []bool{true, false} {
+		_, err = BackupWith(b.ctx, drill.dirs[0], dest, BackupOptions{Adopt: adopt})
+		b.ok(err)
+	}
+	_, err = Backup(b.ctx, b.dirs[0], dest)
+	b.is(err, contents.ErrNotOwner)
+}
+
+func TestWaitingBackupHasTheNewStream(t *testing.T) {
+	t.Parallel()
+	b := newOrdersBench(t, 1, func(*Options) {})
+	dest := t.TempDir()
+	endRestore, err := contents.BeginWriting(b.ctx, dest, nil)
+	b.ok(err)
+	b.ok(os.Mkdir(filepath.Join(dest, replayDir), 0o700))
+	var r BackupReport
+	done := make(chan error)
+	go func() {
+		var err error
+		r, err = Backup(b.ctx, b.dirs[0], dest)
+		done <- err
+	}()
+	poll.Until(t, "the backup has its checkpoint", func() bool { // it then removes that folder
+		_, err := os.Stat(filepath.Join(dest, replayDir))
+		return err != nil
+	})
+	b.ok(b.leader().Create(b.ctx, "late", smallOrders))
+	endRestore()
+	b.ok(<-done)
+	_, copied := r.Streams["late"]
+	b.equal(copied, true)
+}
+
+func TestNodesStreamIsNotCopiedAlone(t *testing.T) {
+	t.Parallel()
+	b := newOrdersBench(t, 1, func(*Options) {})
+	b.ok(b.leader().CreatePartitions(b.ctx, "fills", smallOrders, 2, "n"))
+	orders, fills, dest := filepath.Join(b.dirs[0], "orders"), filepath.Join(b.dirs[0], "fills"), t.TempDir()
+	_, err := stream.Backup(b.ctx, orders, filepath.Join(dest, "a"))
+	b.is(err, stream.ErrOption)
+	b.is(partition.Backup(b.ctx, fills, filepath.Join(dest, "b")), stream.ErrOption)
+	_, err = migrate.Run(b.ctx, orders, filepath.Join(dest, "c"), migrate.Options{})
+	b.is(err, stream.ErrOption)
+	_, err = partition.Migrate(b.ctx, fills, filepath.Join(dest, "d"), migrate.Options{})
+	b.is(err, stream.ErrOption)
 }

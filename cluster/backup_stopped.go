@@ -28,6 +28,7 @@ type backupSource struct {
 	root        string
 	state       *state.State
 	complete    bool
+	adopt       bool
 	unconfirmed uint64
 	began       time.Time // a complete source is no older
 }

@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/stream"
 )
 
@@ -58,6 +59,7 @@ func TestBackup(t *testing.T) {
 	if err := <-done; err != nil {
 		t.Fatal(err)
 	}
+	b.ok(restoring.InPlace(b.ctx, dest))
 	n, err := Create(dest, Options{Listen: "127.0.0.1:0", logBytes: 1 << 20})
 	if err != nil {
 		t.Fatal(err)
@@ -127,6 +129,7 @@ func TestBackupInterrupted(t *testing.T) {
 	if r, err := Backup(b.ctx, b.dirs[0], dest); err != nil || len(r.Older) != 1 || endOfCopy(b.nodes[0].fsys, r.Older[0]) != 3 {
 		t.Errorf("another stream has the name of one in the copy: %v, %v", r.Older, err)
 	}
+	b.ok(restoring.InPlace(b.ctx, dest))
 	n, err := Create(dest, Options{Listen: "127.0.0.1:0", logBytes: 1 << 20})
 	if err == nil {
 		err = n.Close()

@@ -20,6 +20,7 @@ import (
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -322,6 +323,7 @@ func TestEvidenceAdoptionAndBackup(t *testing.T) {
 	_, err = Backup(b.ctx, b.dirs[1], dest)
 	b.ok(err)
 	b.equal(b.verify(b.dirLog(filepath.Join(dest, "orders"), evidence.Options{}), old, newer).Verified, uint64(250))
+	b.ok(restoring.InPlace(b.ctx, dest))
 	restored.add(own)
 	restored.write(10)
 	b.equal(restored.verifyAll("orders", old, newer, restored.sign("orders")).Verified, uint64(260))

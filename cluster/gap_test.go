@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -101,6 +102,7 @@ func TestInteriorGap(t *testing.T) {
 	restored := newBench(t, 0)
 	_, err := Backup(b.ctx, b.dirs[2], filepath.Join(restored.root, "node0"))
 	requireOK(t, err)
+	requireOK(t, restoring.InPlace(b.ctx, filepath.Join(restored.root, "node0")))
 	complete(restored, restored.join())
 	complete(restored, restored.join())
 }

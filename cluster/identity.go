@@ -102,6 +102,9 @@ func prepare(fsys disk.FS, root string) error {
 	if err := checkFinished(fsys, root); err != nil {
 		return err
 	}
+	if err := checkNoBackup(fsys, root); err != nil {
+		return err
+	}
 	if _, err := readIdentity(fsys, root); !errors.Is(err, ErrNoCluster) {
 		return errors.Join(fmt.Errorf("%w: %s has a node", ErrExists, root), err)
 	}

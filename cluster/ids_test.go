@@ -9,6 +9,7 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -95,6 +96,7 @@ func TestIDsReachEveryNode(t *testing.T) {
 	dest := filepath.Join(t.TempDir(), "copy")
 	_, err := Backup(b.ctx, b.dirs[2], dest)
 	b.ok(err)
+	b.ok(restoring.InPlace(b.ctx, dest))
 	restored, err := Create(dest, Options{Listen: "127.0.0.1:0", logBytes: 1 << 20})
 	b.ok(err)
 	expect(restored)

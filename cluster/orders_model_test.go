@@ -17,6 +17,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -351,6 +352,7 @@ func (d *desk) checkBackup() {
 	_, err := BackupWith(d.ctx, d.dirs[d.rng.IntN(len(d.dirs))], filepath.Join(next.root, "node0"),
 		BackupOptions{Wait: time.Minute})
 	d.ok(err)
+	d.ok(restoring.InPlace(d.ctx, filepath.Join(next.root, "node0")))
 	d.stopAndVerify()
 	d.bench = next
 	for range 3 {

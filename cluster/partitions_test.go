@@ -3,6 +3,7 @@ package cluster
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -272,9 +273,8 @@ func TestUnreplicatedSetIsKept(t *testing.T) {
 	i := b.learner()
 	b.localSet(filepath.Join(b.dirs[0], "old"), stream.Options{})
 	b.is(n.CreatePartitions(b.ctx, "old", smallOrders, 2, "n"), stream.ErrExists)
-	r, err := Backup(b.ctx, b.dirs[0], t.TempDir())
-	b.ok(err)
-	b.equal(r.Skipped, []string{"old"})
+	_, err := Backup(b.ctx, b.dirs[0], t.TempDir())
+	b.equal(strings.Contains(fmt.Sprint(err), "old is not replicated"), true)
 
 	dir := filepath.Join(b.dirs[i], "fills")
 	b.localSet(dir, stream.Options{})

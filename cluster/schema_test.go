@@ -12,6 +12,7 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
@@ -249,6 +250,7 @@ func TestBackupAndAdoptionOfAlteredStream(t *testing.T) {
 	e.write(2)
 	_, err := Backup(e.ctx, e.image(0), filepath.Join(root, "node0"))
 	e.ok(err)
+	e.ok(restoring.InPlace(e.ctx, filepath.Join(root, "node0")))
 
 	e.bench = newBench(t, 0)
 	e.root = root

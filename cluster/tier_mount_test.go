@@ -67,12 +67,15 @@ func TestBackupNoticesAnEmptyDestination(t *testing.T) {
 	t.Parallel()
 	b := newOrdersBench(t, 1, func(*Options) {})
 	dest := t.TempDir()
-	for i, want := range []bool{false, false, true} {
-		if i == 2 {
-			b.unmount(dest)
-		}
-		r, err := Backup(b.ctx, b.dirs[0], dest)
-		b.ok(err)
-		b.equal(r.Vanished, want)
+	_, err := Backup(b.ctx, b.dirs[0], dest)
+	b.ok(err)
+	b.unmount(dest)
+	for range 2 {
+		_, err = Backup(b.ctx, b.dirs[0], dest)
+		b.is(err, stream.ErrNotFound)
 	}
+	_, err = BackupWith(b.ctx, b.dirs[0], dest, BackupOptions{Anew: true})
+	b.ok(err)
+	_, err = Backup(b.ctx, b.dirs[0], dest)
+	b.ok(err)
 }

@@ -1,11 +1,15 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
@@ -18,13 +22,32 @@ func isLocal(fsys disk.FS, dir string) bool {
 
 // unreplicated returns the streams and sets in a node's directory that are not part of the cluster.
 func unreplicated(fsys disk.FS, root string) (names []string) {
-	entries, _ := fsys.ReadDir(root) // the result is only for warnings
+	entries, _ := fsys.ReadDir(root) // reading the streams reports the error
 	for _, e := range entries {
 		if dir := filepath.Join(root, e.Name); isLocal(fsys, dir) || isLocal(fsys, partition.Dir(dir, 0)) {
 			names = append(names, e.Name)
 		}
 	}
 	return names
+}
+
+// checkAllReplicated returns an error for each stream below root that the backup in dest lacks, because the cluster
+// does not have it.
+func checkAllReplicated(fsys disk.FS, root, dest string) error {
+	entries, err := fsys.ReadDir(root)
+	local := unreplicated(fsys, root)
+	for _, e := range entries {
+		dir := filepath.Join(root, e.Name)
+		switch {
+		case e.Regular, strings.HasPrefix(e.Name, "."), e.Name == "lost+found", dir == filepath.Clean(dest):
+		case slices.Contains(local, e.Name):
+			err = errors.Join(err, contents.Refuse(dir+" is not replicated, so the backup lacks it; move it out of the "+
+				"node's directory, and use ledgerctl backup"))
+		case !contents.IsStream(dir) && !contents.IsStream(partition.Dir(dir, 0)):
+			err = errors.Join(err, contents.CheckNotNested(dir))
+		}
+	}
+	return err
 }
 
 func warnUnreplicated(fsys disk.FS, root string, log *slog.Logger) {

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/stream"
 )
 
@@ -55,7 +57,7 @@ func TestEmptiedAnchorWarnsUnlessItIsRecognized(t *testing.T) {
 
 func TestRestoredStreamNoticesItsAnchor(t *testing.T) {
 	s, backup := newAnchoredOnDisk(t), t.TempDir()
-	must(stream.Backup(t.Context(), s.dir, backup))
+	check(stream.RestoreBackupOn(t.Context(), access.Key{}, disk.OS(), s.dir, backup))
 	s.add(16)
 	s.checkpoint()
 	s.unmount()

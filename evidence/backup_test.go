@@ -10,7 +10,9 @@ import (
 	"sync"
 	"testing"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/partition"
@@ -150,7 +152,7 @@ func TestBackupKeepsEachHistoryWithItsEvidence(t *testing.T) {
 	restored := onDisk{dir: t.TempDir()}
 	s.add(100)
 	s.checkpoint()
-	must(stream.Backup(t.Context(), s.dir, restored.dir))
+	check(stream.RestoreBackupOn(t.Context(), access.Key{}, disk.OS(), s.dir, restored.dir))
 	s.add(50)
 	earlier := s.checkpoint()
 	must(stream.Backup(t.Context(), s.dir, dest))
@@ -163,7 +165,7 @@ func TestBackupKeepsEachHistoryWithItsEvidence(t *testing.T) {
 	defer func() { check(restored.Close()) }()
 	restored.add(20)
 	later := restored.checkpoint()
-	kept := must(stream.Backup(t.Context(), restored.dir, dest)).Older
+	kept := must(stream.BackupWith(t.Context(), restored.dir, dest, stream.BackupOptions{Adopt: true})).Older
 	if report := must(verifyDir(dest, later)); report.Verified != 120 {
 		t.Errorf("the copy: %+v", report)
 	}

@@ -75,9 +75,6 @@ type Report struct {
 	FirstSeq, EndSeq stream.Seq // the new stream has records within [FirstSeq, EndSeq)
 	Copied, Compared uint64     // records
 	Info             stream.Info
-	// Unconfirmed counts the last records of the old stream that were left out: see stream.BackupReport. Spread has
-	// the sum in its first report.
-	Unconfirmed uint64
 }
 
 // ErrOther: the destination holds something else than an unused migration of this stream
@@ -136,6 +133,10 @@ func runOn(ctx context.Context, fsys disk.FS, dir, dest string, o Options) (Repo
 		return m.report, err
 	}
 	m.old = r.Info()
+	if m.old.Durability == stream.Replicated {
+		return m.report, contents.Refuse("the stream belongs to a cluster, and a copy of it would lack the producers: "+
+			"run ledgerctl cluster backup and ledgerctl restore, and migrate the restored stream", stream.ErrOption)
+	}
 	if err := o.checkEvidence(m.old); err != nil {
 		return m.report, err
 	}
@@ -149,7 +150,6 @@ func runOn(ctx context.Context, fsys disk.FS, dir, dest string, o Options) (Repo
 	}
 	defer lock.Close()
 	err = m.run(r)
-	_, m.report.Unconfirmed = r.Unconfirmed()
 	return m.report, err
 }
 

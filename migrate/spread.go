@@ -210,10 +210,6 @@ func (x *spreading) finish(consumers []*spreadConsumer) ([]Report, error) {
 		t.report.EndSeq = stream.Seq(t.end())
 		reports[i] = t.report
 	}
-	for _, r := range x.readers {
-		_, records := r.Unconfirmed()
-		reports[0].Unconfirmed += records
-	}
 	return reports, nil
 }
 

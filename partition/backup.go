@@ -44,7 +44,16 @@ func BackupWith(ctx context.Context, dir, dest string, o stream.BackupOptions) (
 	if err := vacant(dest); err != nil {
 		return nil, fmt.Errorf("ledger: backup to %s: %w", dest, err)
 	}
-	vanished := backuplog.Vanished(filepath.Join(Dir(dir, 0), metafile.Consumers), dest)
+	if info, err := stream.ReadInfo(Dir(dir, 0)); err == nil && info.Durability == stream.Replicated {
+		return nil, fmt.Errorf("ledger: backup: %w", contents.NodeStream(dir, stream.ErrOption))
+	}
+	folder := filepath.Join(Dir(dir, 0), metafile.Consumers)
+	if !o.Anew {
+		if err := contents.CheckMounted(dest, []string{folder}, stream.ErrNotFound); err != nil {
+			return nil, fmt.Errorf("ledger: backup of %s: %w", dir, err)
+		}
+	}
+	o.Anew = true // the share is mounted
 	// With only the partitions' locks, each of two jobs could fail at another partition.
 	if err := stream.Internal(access.Key{}).MakeDirs(disk.OS(), filepath.Clean(dest)); err != nil {
 		return nil, fmt.Errorf("ledger: backup to %s: %w", dest, err)
@@ -64,10 +73,9 @@ func BackupWith(ctx context.Context, dir, dest string, o stream.BackupOptions) (
 		if reports[i], err = stream.BackupWith(ctx, Dir(dir, i), Dir(dest, i), own); err != nil {
 			errs = append(errs, fmt.Errorf("partition %d: %w", i, err))
 		}
-		reports[i].Vanished = reports[i].Vanished || vanished
 	}
 	if len(errs) == 0 {
-		backuplog.Add(filepath.Join(Dir(dir, 0), metafile.Consumers), dest)
+		backuplog.Add(folder, dest)
 		errs = append(errs, set.write(dest))
 	}
 	return reports, errors.Join(errs...)

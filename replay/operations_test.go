@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/internal/format/snapshotlog"
 	"example.com/ledger/internal/host/dirbackup"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"
@@ -231,7 +232,7 @@ func TestReplayContinuesFromALiveBackup(t *testing.T) {
 	w.advance(o, 15)
 	after := &world{t: t, root: t.TempDir(), random: w.random}
 	var order []string
-	copyOne := func(name string, _ bool) error {
+	copyOne := func(name string, _ stream.BackupOptions, _ bool) error {
 		order = append(order, name)
 		if len(order) <= 6 {
 			w.advance(o, 15)
@@ -246,6 +247,7 @@ func TestReplayContinuesFromALiveBackup(t *testing.T) {
 	if want := slices.Repeat([]string{"saved", "fills", "orders"}, 3); !slices.Equal(order, want) {
 		t.Errorf("copied %v", order)
 	}
+	check(restoring.InPlace(t.Context(), after.root))
 	after.orders = w.orders
 	after.open()
 	defer func() { check(after.db.Close()) }()
@@ -260,10 +262,10 @@ func TestBackupLeavesNothingOutSilently(t *testing.T) {
 		check(must(stream.Create(filepath.Join(w.root, name), options)).Close())
 	}
 	check(os.Remove(filepath.Join(w.root, "damaged", "stream.json")))
-	dest, notes := t.TempDir(), ""
-	err := local.Backup(t.Context(), w.root, dest, local.BackupOptions{OnNote: func(s string) { notes += s }})
-	if err == nil || !strings.Contains(err.Error(), "damaged") || !strings.Contains(notes, "eu is not a stream") {
-		t.Errorf("the error is %v, and the notes are %q", err, notes)
+	dest := t.TempDir()
+	err := local.Backup(t.Context(), w.root, dest, local.BackupOptions{})
+	if err == nil || !strings.Contains(err.Error(), "damaged") || !strings.Contains(err.Error(), "is not in the backup") {
+		t.Errorf("the error is %v", err)
 	}
 	must(stream.ReadInfo(filepath.Join(dest, "my orders")))
 }

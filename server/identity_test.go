@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/stream"
 )
 
@@ -95,7 +96,7 @@ func TestNoFailoverToCopy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			ctx, root, backup := bounded(t), newRoot(t, "a"), t.TempDir()
-			check(t, errorOf(stream.Backup(ctx, filepath.Join(root, "a"), filepath.Join(backup, "a"))))
+			check(t, errorOf(restoring.Copy(ctx, filepath.Join(root, "a"), filepath.Join(backup, "a"))))
 			original, other := startSite(t, root, clustered[0]), startSite(t, backup, clustered[1])
 			c := original.dial("ops", other.address)
 			s, err := c.Open(ctx, "a")

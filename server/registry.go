@@ -139,6 +139,9 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	if err := contents.CheckRestored(root); err != nil {
 		return nil, fmt.Errorf("ledger: %w", err)
 	}
+	if err := contents.CheckNoBackup(root); err != nil && !o.ReadOnly {
+		return nil, fmt.Errorf("ledger: %w; to read the backup, serve it with --read-only", err)
+	}
 	// As streams of their own, partitions would get separate schemas and dictionaries, and records of any key.
 	if isSet, _ := partition.Is(root); isSet && !o.ReadOnly {
 		return nil, fmt.Errorf("%w: %s is a partition set: serve the directory that contains it", stream.ErrOption, root)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"
 	"example.com/ledger/stream"
@@ -36,7 +37,7 @@ func TestRewindOfAConsumerKeepsItsType(t *testing.T) {
 	// The consumer has committed two records, and the copy has only the first.
 	live, copied := t.TempDir(), t.TempDir()
 	db, ticks := open(live)
-	_, err := stream.Backup(t.Context(), filepath.Join(live, "ticks"), filepath.Join(copied, "ticks"))
+	_, err := restoring.Copy(t.Context(), filepath.Join(live, "ticks"), filepath.Join(copied, "ticks"))
 	check(err)
 	_, err = ticks.Append(t.Context(), []tick{{TS: 2}})
 	check(err)

@@ -30,12 +30,6 @@ type BackupReport struct {
 
 	// Tiered counts the records for which the copy depends on the bucket. Some may have expired there.
 	Tiered uint64
-	// Vanished is true if an earlier backup went to the same place and is no longer there. Unless it was removed on
-	// purpose, this copy went to the mount point of a share that is not mounted.
-	Vanished bool
-	// Unconfirmed counts the last records of the write-ahead log that are not in the copy, because they are not known
-	// to be durable: see Reader. If their writer has crashed, open the stream for writing and back it up again.
-	Unconfirmed uint64
 	// Older is "" unless the copy had records that the stream lacks. It is then the directory in which this run has
 	// kept that history, below .older beside the copy.
 	Older string
@@ -45,9 +39,11 @@ type BackupReport struct {
 // dest, alongside a live writer, without a lock on it. The copy is a stream: whole
 // batches, to one end, sealed. A later run brings only segments that are new,
 // and the last one, which has grown. What retention has taken from the stream
-// since stays in the copy. If the stream has given numbers of the copy to other records, as after a restore or a
-// power loss, both histories are kept: see BackupReport.Older. A stream whose history the copy has continued from
-// another directory is refused with ErrExists.
+// since stays in the copy.
+//
+// The copy is read-only, and belongs to the directory that it was made from. A restored or copied stream is refused
+// with ErrExists, as is one that lacks the copy's last records: see BackupOptions.Adopt. If an earlier copy is missing
+// from dest, the error is ErrNotFound: see BackupOptions.Anew. The stream of a cluster's node is refused with ErrOption.
 //
 // When it returns nil the copy is on disk, and every segment of it was read back and
 // checked, those that were there already too. One that was damaged is copied again, as
@@ -75,6 +71,11 @@ type BackupOptions struct {
 	SelfContained bool
 	// Remote is the bucket that SelfContained reads: see tier.NewRemote.
 	Remote Remote
+	// Adopt makes the stream the owner of the copy. Set it for one run after a restore, a move or a rollback, and never
+	// in a drill. If the copy has records that the stream lacks, both histories are kept: see BackupReport.Older.
+	Adopt bool
+	// Anew begins a new copy where an earlier one is missing. Without it, that is taken for a share that is not mounted.
+	Anew bool
 }
 
 // BackupWith is Backup with a choice.
@@ -83,24 +84,23 @@ func BackupWith(ctx context.Context, dir, dest string, o BackupOptions) (BackupR
 		return BackupReport{}, fmt.Errorf("ledger: backup of %s: %w: %s is the stream itself or lies in it", dir, ErrOption, dest)
 	}
 	folder := filepath.Join(dir, metafile.Consumers)
-	vanished := backuplog.Vanished(folder, dest)
+	if !o.Anew {
+		if err := backupcontents.CheckMounted(dest, []string{folder}, ErrNotFound); err != nil {
+			return BackupReport{}, fmt.Errorf("ledger: backup of %s: %w", dir, err)
+		}
+	}
 	report, err := backupOn(ctx, disk.OS(), dir, dest, o)
-	report.Vanished = vanished
 	if err == nil {
 		backuplog.Add(folder, dest)
 	}
 	return report, err
 }
 
-// RestoreBackup is Backup from a backup, in which it does not note dest. It is for Ledger's own packages, and not part
-// of the supported API.
-func RestoreBackup(ctx context.Context, key access.Key, backup, dest string) error {
-	return RestoreBackupOn(ctx, key, disk.OS(), backup, dest)
-}
-
-// RestoreBackupOn is RestoreBackup on any disk. It is not part of the supported API either.
+// RestoreBackupOn copies a backup to a stream that a writer can open. It is for Ledger's own packages, and not part of
+// the supported API.
 func RestoreBackupOn(ctx context.Context, _ access.Key, fsys disk.FS, from, dest string) error {
-	_, err := (&backup{ctx: ctx, fsys: fsys, dir: from, dest: dest, isRestore: true}).complete()
+	o := BackupOptions{Adopt: true} // dest may have the work of an interrupted restore
+	_, err := (&backup{ctx: ctx, fsys: fsys, dir: from, dest: dest, o: o, isRestore: true}).complete()
 	return err
 }
 
@@ -167,8 +167,9 @@ type replicaEnd struct {
 
 // backupReplica is Backup up to a number, where a batch ends.
 func backupReplica(ctx context.Context, fsys disk.FS, dir, dest string, end uint64, producers []byte,
-	consumers []metafile.Consumer, pinned *Snapshot) (BackupReport, error) {
-	b := &backup{ctx: ctx, fsys: fsys, dir: dir, dest: dest, replica: &replicaEnd{end, producers, consumers, pinned}}
+	consumers []metafile.Consumer, pinned *Snapshot, o BackupOptions) (BackupReport, error) {
+	b := &backup{ctx: ctx, fsys: fsys, dir: dir, dest: dest, o: o}
+	b.replica = &replicaEnd{end, producers, consumers, pinned}
 	return b.complete()
 }
 
@@ -182,6 +183,9 @@ func (b *backup) run(dir string) error {
 		r.o.Remote = b.o.Remote
 	}
 	b.info = r.Info()
+	if b.info.Durability == Replicated && b.replica == nil {
+		return backupcontents.NodeStream(dir, ErrOption)
+	}
 	if err := makeStreamDir(b.fsys, b.dest); err != nil {
 		return err
 	}
@@ -204,7 +208,6 @@ func (b *backup) run(dir string) error {
 	}
 	defer n.Close()
 	b.fixEnd(n)
-	_, b.report.Unconfirmed = r.Unconfirmed()
 	texts, err := b.readDictionary()
 	if err != nil {
 		return err

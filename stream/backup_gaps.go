@@ -32,12 +32,13 @@ func (b *backup) drops(n *Snapshot, held journal.Ranges) metafile.Drops {
 			}
 		}
 	}
-	if !b.isRestore {
-		drops.Source = &metafile.Source{First: n.first, End: n.end, Session: n.v.sessions.Newest(n.end)}
-		for _, d := range n.drops() {
-			if metafile.KindOf(d.Reason) == metafile.DropTiered {
-				drops.Source.Tiered = append(drops.Source.Tiered, d)
-			}
+	if b.isRestore {
+		return drops.Restored(n.end)
+	}
+	drops.Source = &metafile.Source{First: n.first, End: n.end, Session: n.v.sessions.Newest(n.end), Owned: true}
+	for _, d := range n.drops() {
+		if metafile.KindOf(d.Reason) == metafile.DropTiered {
+			drops.Source.Tiered = append(drops.Source.Tiered, d)
 		}
 	}
 	return drops

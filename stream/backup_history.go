@@ -1,8 +1,8 @@
 package stream
 
 // A backup destroys no record that only it has. A copy has the records 0 to 5, and the stream, after a restore or a
-// power loss, has given 3 to 5 to others. A stream with both histories cannot be opened. So the whole copy is kept in
-// another place, and only then loses the segments from 3 on.
+// power loss, has given 3 to 5 to others. A stream with both histories cannot be opened. So the backup is refused until
+// the stream adopts it. The whole copy is then kept in another place, and only then loses the segments from 3 on.
 
 import (
 	"bytes"
@@ -19,7 +19,7 @@ import (
 	"example.com/ledger/segment"
 )
 
-// A fork says where the histories of the copy and the stream may part. Without a fork, both numbers are the largest.
+// A fork says where the histories of the copy and the stream may part, at the latest at the stream's end.
 type fork struct {
 	certain uint64 // from here on, only a segment that the stream has too is known to be of its history
 	// possible is the start of a gap, or of unknown sessions. The histories part somewhere after it, if at all.
@@ -34,7 +34,12 @@ func (b *backup) keepHistory(n *Snapshot) error {
 	}
 	displaced := b.displacedBy(n, at)
 	if len(displaced) == 0 {
-		return b.checkNotAhead(n)
+		return nil
+	}
+	if !b.o.Adopt {
+		reason := fmt.Sprintf("the backup %s has records up to %d that the stream lacks, as after a rollback or a "+
+			"power loss", b.dest, b.copyEnd())
+		return backupcontents.RefuseUntilAdopted(reason, ErrExists)
 	}
 	kept, err := backupcontents.KeepHistory(b.fsys, b.dest, metafile.FormatID(b.info.ID))
 	if err != nil {
@@ -86,7 +91,7 @@ func (b *backup) displacedBy(n *Snapshot, at fork) []*segment.File {
 
 // findFork compares the lineages and sessions of the copy and the stream.
 func (b *backup) findFork(n *Snapshot) (fork, error) {
-	at := fork{math.MaxUint64, math.MaxUint64}
+	at := fork{certain: n.end, possible: math.MaxUint64}
 	copied, errCopy := readDrops(b.fsys, b.dest, b.info.ID)
 	_, errOwn := readDrops(b.fsys, b.dir, b.info.ID)
 	err := errors.Join(errCopy, errOwn)
@@ -96,16 +101,12 @@ func (b *backup) findFork(n *Snapshot) (fork, error) {
 	if err != nil {
 		return at, err
 	}
+	_, unfinished := b.fsys.Stat(filepath.Join(b.dest, metafile.DropsFile)) // a new copy has no owner yet
+	if unfinished == nil && !b.o.Adopt && !backupcontents.Owns(n.v.lineages, copied) {
+		return at, backupcontents.NotOwner(b.dest, ErrExists)
+	}
 	theirs, own := backupcontents.SinceCommon(copied.Lineages, n.v.lineages)
-	if err := b.checkNotContinued(n, theirs, own); err != nil {
-		return at, err
-	}
-	for _, l := range theirs {
-		// If the copy has merely continued from the stream's end, the stream is an older state, and displaces nothing.
-		if l.From < n.end {
-			at.certain = min(at.certain, l.From)
-		}
-	}
+	at.certain = min(at.certain, backupcontents.Earliest(theirs))
 	for _, l := range own {
 		if n.lostIn(segment.Header{First: l.From, Count: 1}) {
 			at.possible = min(at.possible, l.From)
@@ -122,43 +123,6 @@ func (b *backup) findFork(n *Snapshot) (fork, error) {
 		}
 	}
 	return at, nil
-}
-
-// checkNotContinued refuses the directory of a machine that another one has replaced. theirs are the lineages that only
-// the copy has, and own those that only the stream has. A directory that was restored since may take the copy over.
-func (b *backup) checkNotContinued(n *Snapshot, theirs, own []metafile.Lineage) error {
-	from := backupcontents.Earliest(theirs)
-	if from >= b.copyEnd() { // a directory that was merely opened has continued nothing
-		return nil
-	}
-	if len(own) > 0 {
-		// The first writer of a restored directory begins its first session and a lineage together.
-		inServiceBefore := len(n.v.sessions) > 0 && n.v.sessions[0].From < backupcontents.Earliest(own)
-		mayHaveForgotten := len(n.v.lineages) >= metafile.LineagesMax
-		if !inServiceBefore || mayHaveForgotten {
-			return nil
-		}
-	}
-	text := fmt.Sprintf("backup %s has continued this stream from %d on, after a restore or a power loss that this "+
-		"directory does not know, and ends at %d; %s", b.dest, from, b.copyEnd(), b.remedy())
-	return backupcontents.Refuse(text, ErrExists, backupcontents.ErrContinued)
-}
-
-// checkNotAhead refuses a copy that has numbers that the stream has not reached.
-func (b *backup) checkNotAhead(n *Snapshot) error {
-	if b.copyEnd() <= n.end {
-		return nil
-	}
-	text := fmt.Sprintf("backup %s is ahead of the stream (%d > %d); %s", b.dest, b.copyEnd(), n.end, b.remedy())
-	return backupcontents.Refuse(text, ErrExists)
-}
-
-// remedy says how a stream can be backed up whose copy has later records.
-func (b *backup) remedy() string {
-	if !backupcontents.Opened(b.fsys, b.dir) {
-		return "if you restored the stream, start its writer and back up again"
-	}
-	return "if this directory is the one in service, move that backup away and back up again"
 }
 
 // copyEnd returns the end of the copy's intact segments.

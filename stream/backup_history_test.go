@@ -16,6 +16,28 @@ import (
 	"example.com/ledger/segment"
 )
 
+var adopting = BackupOptions{Adopt: true}
+
+// restoredFrom returns the directory of a stream that is restored from a backup.
+func restoredFrom(t *testing.T, backup string) string {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "restored")
+	noError(t, RestoreBackupOn(t.Context(), access.Key{}, disk.OS(), backup, dir))
+	return dir
+}
+
+// refusedUntilAdopted checks that a backup of dir leaves /copy as it is, and then adopts it.
+func refusedUntilAdopted(t *testing.T, fsys disk.FS, dir string) {
+	t.Helper()
+	before := recordsIn(t, fsys, "/copy")
+	_, err := backupOn(t.Context(), fsys, dir, "/copy", BackupOptions{})
+	if !errors.Is(err, backupcontents.ErrNotOwner) || !bytes.Equal(recordsIn(t, fsys, "/copy"), before) {
+		t.Errorf("before the adoption, the backup gives %v", err)
+	}
+	must[BackupReport](t)(backupOn(t.Context(), fsys, dir, "/copy", adopting))
+	must[BackupReport](t)(backupOn(t.Context(), fsys, dir, "/copy", BackupOptions{}))
+}
+
 func recordsIn(t *testing.T, fsys disk.FS, dir string) []byte {
 	t.Helper()
 	r := must[*Reader](t)(OpenReaderOn(fsys, dir))
@@ -58,17 +80,19 @@ func TestBackupKeepsTheEarlierHistory(t *testing.T) {
 		noError(t, s.Close())
 		want := recordsIn(t, lost.FS(), "/s")
 
+		refusedUntilAdopted(t, lost.Kill().FS(), "/s")
+
 		random := rand.New(rand.NewPCG(uint64(later), 0))
 		for at, finished := 0, false; !finished; at++ {
 			run := lost.Kill()
 			run.SetHook(sim.FailFrom(at, errors.New("the power is cut")))
-			report, err := backupOn(t.Context(), run.FS(), "/s", "/copy", BackupOptions{})
+			report, err := backupOn(t.Context(), run.FS(), "/s", "/copy", adopting)
 			finished = err == nil
 			if (finished && report.Older == "") || at > 1000 {
 				t.Fatalf("%d later records: the backup gives %+v, %v", later, report, err)
 			}
 			after := run.CutRandom(random, 0.5).FS()
-			must[BackupReport](t)(backupOn(t.Context(), after, "/s", "/copy", BackupOptions{}))
+			must[BackupReport](t)(backupOn(t.Context(), after, "/s", "/copy", adopting))
 			if !bytes.Equal(recordsIn(t, after, "/copy"), want) || !keptIn(t, after, earlier) {
 				t.Fatalf("%d later records, a cut at operation %d: a history is lost", later, at)
 			}
@@ -95,7 +119,7 @@ func TestBackupKeepsTheHistoryOfARolledBackVolume(t *testing.T) {
 		}
 		_, _, err := s.Append(make([]byte, 4*s.Info().Schema.Width()))
 		noError(t, errors.Join(err, s.Close()))
-		must[BackupReport](t)(backupOn(t.Context(), fsys, "/s", "/copy", BackupOptions{}))
+		refusedUntilAdopted(t, fsys, "/s")
 		if !keptIn(t, fsys, recordsIn(t, d.FS(), "/copy")) {
 			t.Errorf("altered is %v: the earlier history is lost", altered)
 		}
@@ -165,7 +189,7 @@ func TestBackupNoticesARollbackBySessions(t *testing.T) {
 		put(t, s, 8, 8, 8)
 		must[[]retention.Dropped](t)(s.Retain(retention.Policy{BeforeSeq: 24}, false))
 		noError(t, s.Close())
-		must[BackupReport](t)(backupOn(t.Context(), fsys, "/s", "/copy", BackupOptions{}))
+		must[BackupReport](t)(backupOn(t.Context(), fsys, "/s", "/copy", BackupOptions{Adopt: lostWriters > 0}))
 		if kept := keptIn(t, fsys, recordsIn(t, d.FS(), "/copy")); kept != (lostWriters > 0) {
 			t.Errorf("%d lost writers: the history is kept: %v", lostWriters, kept)
 		}
@@ -188,7 +212,7 @@ func TestReplacedMachineIsRefused(t *testing.T) {
 		second := must[*Stream](t)(OpenOn(fsys, "/second", OpenOptions{}))
 		put(t, second, 1)
 		noError(t, second.Close())
-		must[BackupReport](t)(backupOn(t.Context(), fsys, "/second", "/copy", BackupOptions{}))
+		refusedUntilAdopted(t, fsys, "/second")
 		if restarts {
 			noError(t, must[*Stream](t)(OpenOn(fsys, "/s", OpenOptions{})).Close())
 		}

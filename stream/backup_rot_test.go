@@ -93,7 +93,7 @@ func TestBackupOtherHistory(t *testing.T) {
 	defer s.Close()
 	put(t, s, 1, 5) // other batches, up to the same end
 	for range 2 {
-		must[BackupReport](t)(backupOn(t.Context(), cut.FS(), "/s", "/copy", BackupOptions{Quick: true}))
+		must[BackupReport](t)(backupOn(t.Context(), cut.FS(), "/s", "/copy", BackupOptions{Quick: true, Adopt: true}))
 	}
 	r := must[*Reader](t)(OpenReaderOn(cut.FS(), "/copy"))
 	defer r.Close()
@@ -126,7 +126,7 @@ func TestBackupOtherSegments(t *testing.T) {
 	}
 	put(t, s, 15, 3)
 	for range 2 {
-		must[BackupReport](t)(backupOn(t.Context(), cut.FS(), "/s", "/copy", BackupOptions{}))
+		must[BackupReport](t)(backupOn(t.Context(), cut.FS(), "/s", "/copy", adopting))
 		r := must[*Reader](t)(OpenReaderOn(cut.FS(), "/copy"))
 		defer r.Close()
 		got, want := must[*Snapshot](t)(r.Snapshot()), must[*Snapshot](t)(s.Snapshot())
@@ -193,7 +193,7 @@ func TestBackupConsumers(t *testing.T) {
 		t.Fatal(err)
 	}
 	must[BackupReport](t)(Backup(t.Context(), dir, dest))
-	s := must[*Stream](t)(Open(dest, OpenOptions{}))
+	s := must[*Stream](t)(Open(restoredFrom(t, dest), OpenOptions{}))
 	defer s.Close()
 	cs := must[[]ConsumerInfo](t)(s.Consumers())
 	if len(cs) != 2 || cs[0].Name != "ahead" || cs[0].Position.Seq != 18 ||

@@ -2,7 +2,8 @@ package stream
 
 import (
 	"errors"
-	"fmt"
+
+	backupcontents "example.com/ledger/internal/format/contents"
 )
 
 // followSchema gives the backup the snapshot's schema versions, including any added since the backup started. It writes
@@ -30,8 +31,8 @@ func (b *backup) followSchema(n *Snapshot) error {
 
 // checkSchemas refuses a copy that has schema versions that the stream lacks.
 func (b *backup) checkSchemas(copied Info) error {
-	if !b.info.Versions().Extends(copied.Versions()) {
-		return fmt.Errorf("%w: %s has a schema version that the stream does not have", ErrExists, b.dest)
+	if !b.o.Adopt && !b.info.Versions().Extends(copied.Versions()) {
+		return backupcontents.RefuseUntilAdopted(b.dest+" has a schema version that the stream does not have", ErrExists)
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ func TestPassDuringBackup(t *testing.T) {
 	if base := r.compact().Base; base.Horizon < pinned.End() {
 		t.Fatalf("the pass ends at %d", base.Horizon)
 	}
-	_, err = backupReplica(t.Context(), fsys, dir, dir+"-copy", uint64(pinned.End()), nil, nil, pinned)
+	_, err = backupReplica(t.Context(), fsys, dir, dir+"-copy", uint64(pinned.End()), nil, nil, pinned, BackupOptions{})
 	noError(t, err)
 	copied, release, err := internalAPI{}.PinReplica(fsys, dir+"-copy")
 	noError(t, err)

@@ -91,8 +91,8 @@ func (internalAPI) AdoptReplica(fsys disk.FS, dir string) (info Info, first, nex
 }
 
 func (internalAPI) BackupReplica(ctx context.Context, fsys disk.FS, dir, dest string, end uint64, producers []byte,
-	consumers []metafile.Consumer, pinned *Snapshot) (BackupReport, error) {
-	return backupReplica(ctx, fsys, dir, dest, end, producers, consumers, pinned)
+	consumers []metafile.Consumer, pinned *Snapshot, o BackupOptions) (BackupReport, error) {
+	return backupReplica(ctx, fsys, dir, dest, end, producers, consumers, pinned, o)
 }
 
 func (internalAPI) ShowSessions(s *Stream, sessions metafile.Sessions, end uint64) {

@@ -82,7 +82,8 @@ func TestBackup(t *testing.T) {
 	}
 	back(0, 2)
 
-	// A copy that goes its own way is no target any more.
+	// A stream that was written is no target.
+	dest = restoredFrom(t, dest)
 	c := must[*Stream](t)(Open(dest, OpenOptions{}))
 	if err := c.Close(); err != nil {
 		t.Fatal(err)

@@ -180,6 +180,9 @@ func (s *Stream) beginLineage(d *dirState) error {
 	var id [8]byte
 	_, _ = rand.Read(id[:]) // never fails
 	l := metafile.Lineage{ID: binary.LittleEndian.Uint64(id[:]) | 1, From: d.plan.Next, At: s.now().UTC()}
+	if d.session != nil && d.isCopy(s.fsys) { // a restore leaves no cursors page, and begins a lineage of its own
+		l.Cause = metafile.CauseCopy
+	}
 	// Recovery turns some lost records into a gap. A reader that has passed them would never see it.
 	for _, lost := range d.losses() {
 		l.From = min(l.From, lost.From)

@@ -157,7 +157,7 @@ func TestTailRestored(t *testing.T) {
 				}
 				restored = true
 				if err := errors.Join(s.Close(), os.Rename(dir, dir+".old"),
-					os.Rename(backup, dir)); err != nil {
+					os.Rename(restoredFrom(t, backup), dir)); err != nil {
 					t.Skipf("a directory in use can't be renamed here: %v", err)
 				}
 				s = must[*Stream](t)(Open(dir, OpenOptions{}))

@@ -329,7 +329,7 @@ func TestBackupAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	put(t, s, 3)
-	r := must[BackupReport](t)(Backup(context.Background(), dir, copied))
+	r := must[BackupReport](t)(BackupWith(context.Background(), dir, copied, adopting))
 	if r.Kept != 1 || r.Copied < 2 || r.FirstSeq != 0 || r.EndSeq != 13 {
 		t.Errorf("the second run: %+v, want one segment kept", r)
 	}

@@ -191,13 +191,8 @@ func TestReplicaRefused(t *testing.T) {
 	if _, err := plain.Alter(Change{Durability: new(Replicated)}); !errors.Is(err, ErrOption) {
 		t.Errorf("Alter to replicated: %v", err)
 	}
-	if _, err := backupOn(t.Context(), d.FS(), "/s", "/copy", BackupOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	if again, err := openOn(d.FS(), "/copy", OpenOptions{Durability: new(Commit)}); err != nil {
-		t.Errorf("a backup of a replica is no stream of its own: %v", err)
-	} else {
-		_ = again.Close()
+	if _, err := backupOn(t.Context(), d.FS(), "/s", "/copy", BackupOptions{}); !errors.Is(err, ErrOption) {
+		t.Errorf("a backup without the cluster's producers: %v", err)
 	}
 	r, err := openReaderOn(d.FS(), "/s")
 	if err != nil {

@@ -125,7 +125,7 @@ func TestBackupAfterRollback(t *testing.T) {
 		t.Fatal(err)
 	}
 	put(t, s, 8)
-	must[BackupReport](t)(Backup(t.Context(), dir, dest))
+	must[BackupReport](t)(BackupWith(t.Context(), dir, dest, adopting))
 
 	r := must[*Reader](t)(OpenReader(dest))
 	defer func() { _ = r.Close() }()

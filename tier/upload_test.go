@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
@@ -260,7 +262,7 @@ func TestFenced(t *testing.T) {
 	}
 	before := len(m.Objects())
 	dest := filepath.Join(t.TempDir(), "copy")
-	if _, err := stream.Backup(t.Context(), dir, dest); err != nil {
+	if err := stream.RestoreBackupOn(t.Context(), access.Key{}, disk.OS(), dir, dest); err != nil {
 		t.Fatal(err)
 	}
 	s, err := stream.Open(dest, stream.OpenOptions{})

@@ -186,7 +186,7 @@ func (d *drill) restoreFromBucket() {
 	d.goesOn(15, "1")
 	d.first.run(countLast + "3")
 	d.first.run("ledgerctl tier adopt data/slow --yes; ledgerctl dump $NODES/slow --columns qty", "qty\n1\n2\n")
-	d.first.run("ledgerctl migrate data/slow data/wide --change qty:u64", "takes no appends", "cluster backup")
+	d.first.exits(1, "ledgerctl migrate data/slow data/wide --change qty:u64", "lack the producers", "cluster backup")
 	d.first.run("ledgerctl consumers $NODES/fills", "risk,7,")
 	d.first.run("ledgerctl verify data/fills --against friday.checkpoint --pubkey signers.pub")
 }

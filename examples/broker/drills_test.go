@@ -105,12 +105,12 @@ func TestBrokerSurvivesAWipeARollbackAndARestore(t *testing.T) {
 			if kind == "cluster" {
 				must(cluster.Backup(t.Context(), root, backup))
 				d.broker(700)
-				check(os.CopyFS(restored, os.DirFS(backup)))
+				check(local.Restore(t.Context(), backup, restored))
 				d.location = startCluster(t, restored)
 			} else {
 				check(local.Backup(t.Context(), root, backup, local.BackupOptions{}))
 				d.broker(700)
-				check(local.Backup(t.Context(), backup, restored, local.BackupOptions{}))
+				check(local.Restore(t.Context(), backup, restored))
 				d.location = restored
 			}
 			d.broker(800)

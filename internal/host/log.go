@@ -204,6 +204,17 @@ func (l log) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([]ret
 // pruneBackup drops segments without a writer, after which the copy would no longer be a backup.
 func (l log) pruneBackup(ctx context.Context, dir string, p retention.Policy,
 	dryRun bool) ([]retention.Dropped, error) {
+	if !dryRun {
+		note := func(string) {} // a server's client is not told that it waits
+		if h, ok := l.d.Holder.(*held); ok {
+			note = h.backend.Warn
+		}
+		end, err := contents.BeginPruning(ctx, dir, note)
+		if err != nil {
+			return nil, err
+		}
+		defer end()
+	}
 	return contents.Prune(disk.OS(), dir, dryRun, func() ([]retention.Dropped, error) {
 		return read(ctx, l, func(v View) ([]retention.Dropped, error) {
 			if err := errors.Join(p.Validate(), v.Info().Compaction.CheckSettings(p, "")); err != nil {

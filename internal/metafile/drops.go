@@ -106,6 +106,9 @@ type Source struct {
 	End     uint64 `json:"end,string"`
 	Session uint64 `json:"session,string,omitzero"` // the writer of the last record, if that is known
 	Tiered  []Drop `json:"tiered,omitempty"`        // the ranges that the stream had moved to its bucket
+
+	// Owned is false if the backup was written by a release in which backups had no owner.
+	Owned bool `json:"owned,omitempty"`
 }
 
 // Add returns the drops with one more range. Numbers that were given up before

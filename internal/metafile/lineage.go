@@ -3,6 +3,7 @@ package metafile
 import (
 	"encoding/binary"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"time"
 )
@@ -14,6 +15,20 @@ type Lineage struct {
 	ID   uint64    `json:"id,string"` // random, never 0
 	From uint64    `json:"from,string"`
 	At   time.Time `json:"at"`
+
+	// Cause says why the lineage began in another directory than the one before. It is "" in the same directory.
+	Cause string `json:"cause,omitempty"`
+}
+
+// The values of Lineage.Cause.
+const (
+	CauseRestore = "restore"
+	CauseCopy    = "copy" // a writer has opened a copy of the stream's files
+)
+
+// Restored returns the drops of a stream that a restore has built up to end.
+func (d Drops) Restored(end uint64) Drops {
+	return d.Begin(Lineage{ID: rand.Uint64() | 1, From: end, At: time.Now().UTC(), Cause: CauseRestore})
 }
 
 // LineagesMax bounds how many are remembered.

@@ -126,6 +126,13 @@ class ServerTest(unittest.TestCase):
         return done.stdout
 
     @classmethod
+    def copy_as_restored(cls, stream: Path, to: Path) -> None:
+        """Copies a stream as a backup and its restore would. No writer opens the backup itself."""
+        with tempfile.TemporaryDirectory(dir=cls.home) as work:
+            cls.ctl("restore", str(stream), work)
+            shutil.move(Path(work, stream.name), to)
+
+    @classmethod
     def certificate(cls, name: str, alternative: str = "IP:127.0.0.1") -> None:
         """Writes NAME.key and NAME.pem, a certificate that is its own authority."""
         if not shutil.which("openssl"):

@@ -212,7 +212,7 @@ class DatasetTest(ServerTest):
         s, server = self.filled(10), self.servers[0]
         directory, backup = server.dir / s.name, self.home / "backup"
         older = s.dataset().snapshot()
-        self.ctl("backup", str(directory), str(backup))
+        self.copy_as_restored(directory, backup)
         self.extend(s, range(10, 20))
         newer = s.dataset().snapshot()
         server.kill()

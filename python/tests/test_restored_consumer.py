@@ -16,7 +16,7 @@ class RestoredConsumerTest(ServerTest):
             risk = stream.consumer("risk")
             with self.subTest(stops=stops), risk.tail() as tail:
                 risk.commit(next(tail)["seq"] + 1)
-                self.ctl("backup", str(live), str(backup))
+                self.copy_as_restored(live, backup)
                 stream.append([(2, 2)])
                 lost = next(tail)
                 if stops:
@@ -35,7 +35,7 @@ class RestoredConsumerTest(ServerTest):
         stream = self.create("n:u32", "--capacity=64")
         live, backup = server.dir / stream.name, self.home / stream.name
         stream.append([(1, 1)])
-        self.ctl("backup", str(live), str(backup))
+        self.copy_as_restored(live, backup)
         stream.append([(2, 2)])
         stream.consumer("risk").commit(2)
         server.kill()

@@ -28,7 +28,7 @@ class StringsTest(ServerTest):
             writers: list[Callable[..., object]] = [streams[0].append, producer.append, streams[2].append_by_key]
             for stream, write in zip(streams, writers, strict=True):
                 write([(1, "alice")])
-                self.ctl("backup", str(server.dir / stream.name), str(self.home / stream.name))
+                self.copy_as_restored(server.dir / stream.name, self.home / stream.name)
                 (stream.append if stream is streams[1] else write)([(2, "bob")])
             if stops:
                 server.kill()

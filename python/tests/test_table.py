@@ -97,7 +97,7 @@ class TableTest(ServerTest):
             stream = self.create("sym:u16", "--capacity=64", *flags)
             live, backup = self.servers[0].dir / stream.name, self.home / stream.name
             stream.append_table(pyarrow.table({"ts": [1], "sym": ["alice"]}))
-            self.ctl("backup", str(live), str(backup))
+            self.copy_as_restored(live, backup)
 
             def restore(*args: Any, live: Path = live, backup: Path = backup, send: Any = _table._append_slice) -> Any:
                 if backup.exists():

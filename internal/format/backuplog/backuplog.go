@@ -1,6 +1,5 @@
 // Package backuplog remembers where the backups of a stream or a cluster node went. A destination that has lost
-// its copy may be the mount point of a share that is not mounted, or may have been emptied on purpose, so
-// callers warn and continue.
+// its copy may be the mount point of a share that is not mounted, so the next backup is refused.
 package backuplog
 
 import (
@@ -26,27 +25,18 @@ const kept = 32
 func read(folder string) (dests []string) {
 	b, err := streamdir.Read(disk.OS(), filepath.Join(folder, File), streamdir.SmallMax)
 	if err != nil || json.Unmarshal(b, &dests) != nil {
-		return nil // it only feeds a warning
+		return nil // the file is optional
 	}
 	return dests
 }
 
-// Vanished reports whether dest is empty although the File in folder lists it, or whether the directory above is
-// empty although an earlier destination was in it.
-func Vanished(folder, dest string) bool {
-	dest, err := filepath.Abs(dest)
-	if err != nil || !empty(dest) {
-		return false
-	}
-	parent := filepath.Dir(dest)
-	return slices.ContainsFunc(read(folder), func(old string) bool {
-		return old == dest || filepath.Dir(old) == parent && empty(parent)
+// Lists reports whether the File in folder has dir, or a destination below dir.
+func Lists(folder, dir string) bool {
+	dir, err := filepath.Abs(dir)
+	return err == nil && slices.ContainsFunc(read(folder), func(old string) bool {
+		rel, err := filepath.Rel(dir, old)
+		return err == nil && filepath.IsLocal(rel)
 	})
-}
-
-func empty(dir string) bool {
-	entries, _ := os.ReadDir(dir) // the backup reports a directory that it cannot read
-	return len(entries) == 0
 }
 
 // Begin writes the File in folder unless there is one, and does not count as a backup. A failure is no error.

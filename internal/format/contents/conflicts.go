@@ -13,12 +13,8 @@ import (
 	"example.com/ledger/internal/disk"
 )
 
-var (
-	// ErrRefused matches the errors of a backup that name their own remedy.
-	ErrRefused = errors.New("the backup is refused")
-	// ErrContinued matches the refusal of a source whose history the copy has continued in another directory.
-	ErrContinued = errors.New("the copy continues the history of the source")
-)
+// ErrRefused matches the errors about a backup that name their own remedy.
+var ErrRefused = errors.New("the backup is refused")
 
 // Refuse returns an error with that text, which matches ErrRefused and the kinds.
 func Refuse(text string, kinds ...error) error {
@@ -29,7 +25,8 @@ func Refuse(text string, kinds ...error) error {
 func Lock(fsys disk.FS, dir string) (io.Closer, error) {
 	lock, err := disk.LockStream(fsys, dir)
 	if errors.Is(err, disk.ErrLocked) && !Opened(fsys, dir) {
-		return nil, Refuse("another backup to "+dir+" is running; try again when it has ended", err)
+		return nil, Refuse("another backup to "+dir+" is running, or a restore or prune of it; try again when that "+
+			"has ended", err)
 	}
 	return lock, err
 }
@@ -46,32 +43,86 @@ func BeginWriting(ctx context.Context, backup string, note func(string)) (end fu
 	if err := makeDir(disk.OS(), filepath.Join(backup, Turn)); err != nil {
 		return nil, err
 	}
-	return awaitTurn(ctx, backup, disk.OS().Lock, note)
+	return await(ctx, backup, []string{filepath.Join(backup, Turn)}, disk.OS().Lock, note)
 }
 
 // BeginReading is BeginWriting for a restore. Restores do not wait for each other, so a drill delays no real restore.
+// The backup may also be the copy of one stream or set.
 func BeginReading(ctx context.Context, backup string, note func(string)) (end func(), _ error) {
-	return awaitTurn(ctx, backup, disk.LockShared, note)
+	fsys := disk.OS()
+	store, copies := backup, []string{backup}
+	if IsStream(backup) {
+		store = storeOf(fsys, backup)
+	} else {
+		copies = subdirectories(backup)
+	}
+	locks := []string{filepath.Join(store, Turn)}
+	if has(fsys, locks[0]) {
+		return await(ctx, backup, locks, disk.LockShared, note)
+	}
+	for _, dir := range copies { // backups of single streams have only their own locks
+		for _, part := range append(subdirectories(dir), dir) {
+			if IsCopy(fsys, part) {
+				locks = append(locks, part)
+			}
+		}
+	}
+	return await(ctx, backup, locks, disk.LockShared, note)
 }
 
-// awaitTurn continues without the lock if the backup cannot be locked, as on some read-only media.
-func awaitTurn(ctx context.Context, backup string, tryLock func(dir string) (io.Closer, error),
+// BeginPruning is BeginWriting for Prune, of the copy in dir. It creates nothing, because the disk may be full.
+func BeginPruning(ctx context.Context, dir string, note func(string)) (end func(), _ error) {
+	turn := filepath.Join(storeOf(disk.OS(), dir), Turn)
+	return await(ctx, dir, []string{turn, dir}, disk.OS().Lock, note)
+}
+
+func subdirectories(dir string) (paths []string) {
+	entries, _ := disk.OS().ReadDir(dir) // the restore reports the error
+	for _, e := range entries {
+		if e.Dir || e.Link {
+			paths = append(paths, filepath.Join(dir, e.Name))
+		}
+	}
+	return paths
+}
+
+// await locks the directories of a backup in order. It passes over one that cannot be locked, because it does not
+// exist or lies on some read-only medium.
+func await(ctx context.Context, backup string, dirs []string, tryLock func(dir string) (io.Closer, error),
 	note func(string)) (end func(), _ error) {
-	for told := false; ; told = true {
-		lock, err := tryLock(filepath.Join(backup, Turn))
+	var held []io.Closer
+	end = func() {
+		for _, lock := range held {
+			_ = lock.Close() // nothing was written through it
+		}
+	}
+	told := false
+	for len(dirs) > 0 {
+		lock, err := tryLock(dirs[0])
 		if err == nil {
-			return func() { _ = lock.Close() }, nil // nothing was written through it
+			held = append(held, lock)
 		}
 		if !errors.Is(err, disk.ErrLocked) {
-			return func() {}, nil
+			dirs = dirs[1:]
+			continue
 		}
 		if !told {
 			note(fmt.Sprintf("another backup or restore is running in %s: waiting until it has ended", backup))
+			told = true
 		}
 		select {
 		case <-ctx.Done():
+			end()
 			return nil, ctx.Err()
 		case <-time.After(turnPoll):
 		}
 	}
+	return end, nil
+}
+
+// NodeStream returns the refusal to copy the stream of a cluster's node. Its producers are in the cluster's state, so
+// after a restore of the copy, each would store its batches again.
+func NodeStream(dir string, kind error) error {
+	return Refuse(dir+" belongs to a cluster, and a copy of it would lack the producers: use ledgerctl cluster backup",
+		kind)
 }

@@ -160,32 +160,3 @@ func DependsOnBucket(dir string) bool {
 		return e.Dir && e.Name != Older && DependsOnBucket(filepath.Join(dir, e.Name))
 	})
 }
-
-// CheckRestored returns an error if a restore to root is unfinished. A service must not start on a part of its streams.
-func CheckRestored(root string) error {
-	work := filepath.Join(root, Restoring)
-	if has(disk.OS(), work) {
-		return fmt.Errorf("the restore to %s is unfinished: run ledgerctl restore again, or remove %s to do without "+
-			"the remaining streams", root, work)
-	}
-	return nil
-}
-
-// CheckWritable refuses a writer of the stream, set or partition in dir, if the restore of its store is unfinished. It
-// would start on a part of the streams, and keep the restore from replacing the one that it has opened. The restore's
-// own streams lie deeper, and pass.
-func CheckWritable(fsys disk.FS, dir string) error {
-	if !disk.IsOS(fsys) {
-		return nil
-	}
-	return CheckRestored(storeOf(fsys, dir))
-}
-
-// storeOf returns the directory of streams that has the stream, set or partition in dir.
-func storeOf(fsys disk.FS, dir string) string {
-	store := filepath.Join(dir, "..")
-	if has(fsys, filepath.Join(store, metafile.PartitionsFile)) {
-		store = filepath.Join(store, "..")
-	}
-	return store
-}

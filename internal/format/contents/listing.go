@@ -29,6 +29,8 @@ type Listing struct {
 	kept    []Entry  // the copies of removed streams, if the store is itself a backup
 	refused bool     // some streams are not listed, because their names belong to others
 	last    Contents // as Claim has found them
+
+	notOwned map[string]error // by name, as CheckOwner has found them
 }
 
 // List returns the named streams of a directory, and its removals. It leaves out what it cannot read, which copying
@@ -75,6 +77,7 @@ func (l *Listing) Claim(backup string) (replaced []Entry, refused map[string]err
 	fsys := disk.OS()
 	last, _ := Read(backup) // Record reports the error
 	refused = map[string]error{}
+	maps.Copy(refused, l.notOwned)
 	for _, now := range slices.Concat(l.Streams, l.kept) {
 		dir := filepath.Join(backup, now.Name)
 		old, err := Identify(fsys, dir)
@@ -85,6 +88,7 @@ func (l *Listing) Claim(backup string) (replaced []Entry, refused map[string]err
 		_, removedEarlier := last.Removed[old.ID]
 		renamed := slices.ContainsFunc(l.Streams, func(e Entry) bool { return e.ID == old.ID })
 		switch {
+		case refused[now.Name] != nil:
 		case Opened(fsys, dir):
 			refused[now.Name] = fmt.Errorf("%s is another stream, and in use", dir)
 		case removed, removedEarlier, renamed, isMigration(filepath.Join(l.Root, now.Name), old.First):
@@ -149,15 +153,15 @@ func (l *Listing) Record(backup string) error {
 	return c.write(backup)
 }
 
-// isForeign reports whether the backup belongs to another store: it has other streams under all the names, or has
-// continued a stream elsewhere.
+// isForeign reports whether the backup belongs to another store: it has other streams under all the names, or
+// another directory owns one of its copies.
 func (l *Listing) isForeign() bool {
 	for _, err := range l.Failed {
-		if errors.Is(err, ErrContinued) {
+		if errors.Is(err, ErrNotOwner) {
 			return true
 		}
 	}
-	return l.refused && len(l.Streams) == 0
+	return len(l.notOwned) > 0 || (l.refused && len(l.Streams) == 0)
 }
 
 // refusals returns Contents.Refused. Corruption is no refusal: the rest of such a stream is copied.

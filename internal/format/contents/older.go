@@ -81,8 +81,7 @@ func OlderNote(kept string) string {
 	return fmt.Sprintf("%s is a new stream; the copy of the earlier one is kept in %s", filepath.Base(kept), kept)
 }
 
-// Histories describes the copy of a stream in a backup, and then the one in kept, which is below Older. Nothing proves
-// which of them counts: a drill's copy looks like a restored stream.
+// Histories describes the copy of a stream in a backup, and then the one in kept, which is below Older.
 func Histories(kept string) string {
 	backup, name := filepath.Join(kept, "..", "..", ".."), filepath.Base(kept)
 	current := filepath.Join(backup, name)

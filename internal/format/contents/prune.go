@@ -41,15 +41,9 @@ func dropsNeedWriter(fsys disk.FS, dir string, settings metafile.Stream) bool {
 }
 
 // Prune drops the segments of the copy in dir that choose returns, except those that must stay, and returns them.
+// Except for a dry run, the caller has called BeginPruning.
 func Prune(fsys disk.FS, dir string, dryRun bool,
 	choose func() ([]retention.Dropped, error)) ([]retention.Dropped, error) {
-	if !dryRun {
-		lock, err := Lock(fsys, dir)
-		if err != nil {
-			return nil, err
-		}
-		defer func() { _ = lock.Close() }() // nothing was written through it
-	}
 	settings, errSettings := ReadSettings(fsys, dir)
 	drops, errDrops := ReadDrops(fsys, dir)
 	if err := errors.Join(errSettings, errDrops); err != nil {

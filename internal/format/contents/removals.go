@@ -2,6 +2,7 @@ package contents
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -29,6 +30,8 @@ type Removal struct {
 	At time.Time
 	// Name is set unless the stream had a bucket. The next stream of that name then tells its own bucket.
 	Name string
+
+	copied metafile.Lineage // see lastCopied; it tells the removal in a drill from one in production
 }
 
 // Removing records the removal of the stream or set in dir before it begins, so that a kill cannot lose the record.
@@ -46,11 +49,14 @@ func Removing(dir string) (finish func()) {
 	if err != nil || isTemporary || has(fsys, filepath.Join(root, metafile.PartitionsFile)) {
 		return func() {}
 	}
-	path, name := RemovalPath(root, e.ID), e.Name
+	path, text := RemovalPath(root, e.ID), e.Name
 	if inAnyPart(dir, isTiered) {
-		name = ""
+		text = ""
 	}
-	record := func() { _ = disk.Replace(fsys, path, disk.Content([]byte(name))) }
+	if copied := lastCopied(dir); copied.ID != 0 {
+		text += fmt.Sprintf("\n%d %s", copied.ID, copied.Cause)
+	}
+	record := func() { _ = disk.Replace(fsys, path, disk.Content([]byte(text))) }
 	record()
 	return func() {
 		if still, err := Identify(fsys, dir); err == nil && still.ID == e.ID {
@@ -112,8 +118,10 @@ func Removals(root string) (all []Removal) {
 		if info, err := f.Info(); err == nil {
 			r.At = info.ModTime().UTC()
 		}
-		name, _ := streamdir.Read(disk.OS(), RemovalPath(root, id), streamdir.SmallMax) // the record holds without it
-		r.Name = string(name)
+		text, _ := streamdir.Read(disk.OS(), RemovalPath(root, id), streamdir.SmallMax) // the record holds without it
+		name, copied, _ := strings.Cut(string(text), "\n")
+		r.Name = name
+		_, _ = fmt.Sscan(copied, &r.copied.ID, &r.copied.Cause) // that line is optional
 		all = append(all, r)
 	}
 	return all

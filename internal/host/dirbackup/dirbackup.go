@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +19,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/backuplog"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/metafile"
@@ -34,8 +36,10 @@ type Backup struct {
 	Dir, Dest string
 	// First names streams that are copied in this order: each follows from the next ones.
 	First []string
+	// Options are those of each stream.
+	Options stream.BackupOptions
 	// Copy brings the backup of one stream or set up to date. again means that this run has verified it.
-	Copy func(name string, again bool) error
+	Copy func(name string, o stream.BackupOptions, again bool) error
 	// Note receives warnings.
 	Note func(string)
 }
@@ -47,10 +51,20 @@ func Names(ctx context.Context, dir string) ([]string, error) {
 	return names, errors.Join(err, db.Close())
 }
 
-// unlisted returns the streams that a store does not list, because they are damaged, unreadable or badly named.
-// Copying them works or reports why not. It warns of other directories, so that none is left out silently.
-func (b Backup) unlisted(names []string) (streams []string, _ error) {
+// list returns the streams and sets in the directory, and its other subdirectories. The streams include those that a
+// store does not list, because they are damaged, unreadable or badly named. Copying them works or reports why not.
+func (b Backup) list(ctx context.Context) (names, others []string, _ error) {
+	names, err := Names(ctx, b.Dir)
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(names) == 0 && len(contents.Removals(b.Dir)) == 0 { // the last removal must reach the backup too
+		return nil, nil, fmt.Errorf("%w: %s has no streams", stream.ErrNotFound, b.Dir)
+	}
 	entries, err := os.ReadDir(b.Dir)
+	if err != nil {
+		return nil, nil, err
+	}
 	for _, e := range entries {
 		name, dir := e.Name(), filepath.Join(b.Dir, e.Name())
 		has := func(file string) bool {
@@ -60,38 +74,26 @@ func (b Backup) unlisted(names []string) (streams []string, _ error) {
 		switch {
 		case slices.Contains(names, name), e.Type().IsRegular(), strings.HasPrefix(name, "."), name == "lost+found":
 		case has(metafile.StreamFile), has(metafile.PartitionsFile), has(metafile.CursorFile):
-			streams = append(streams, name)
+			names = append(names, name)
 		case (e.IsDir() || e.Type() == fs.ModeSymlink) && dir != filepath.Clean(b.Dest):
-			b.Note(dir + " is not a stream, so the backup has nothing of it")
+			others = append(others, dir)
 		}
 	}
-	return streams, err
+	for _, name := range b.First {
+		if !slices.Contains(names, name) {
+			return nil, nil, fmt.Errorf("%w: %s has no stream %.70q", stream.ErrNotFound, b.Dir, name)
+		}
+	}
+	return names, others, nil
 }
 
 // Run makes or updates the backup. A stream that fails keeps no other from being copied.
 func (b Backup) Run(ctx context.Context) error {
-	names, err := Names(ctx, b.Dir)
-	if err != nil {
+	if err := b.check(ctx); err != nil {
 		return err
-	}
-	if len(names) == 0 && len(contents.Removals(b.Dir)) == 0 { // the last removal must reach the backup too
-		return fmt.Errorf("%w: %s has no streams", stream.ErrNotFound, b.Dir)
-	}
-	unlisted, err := b.unlisted(names)
-	if err != nil {
-		return err
-	}
-	names = append(names, unlisted...)
-	for _, name := range b.First {
-		if !slices.Contains(names, name) {
-			return fmt.Errorf("%w: %s has no stream %.70q", stream.ErrNotFound, b.Dir, name)
-		}
 	}
 	if _, err := os.Stat(filepath.Join(b.Dir, contents.Older)); err == nil {
 		b.Note(filepath.Join(b.Dir, contents.Older) + " has other copies, which the backup leaves out")
-	}
-	if _, err := survey(ctx, b.Dir, names).order(names, b.First, nil); err != nil { // before Dest is created
-		return err
 	}
 	if err := stream.Internal(access.Key{}).MakeDirs(disk.OS(), b.Dest); err != nil {
 		return err
@@ -101,35 +103,51 @@ func (b Backup) Run(ctx context.Context) error {
 		return err
 	}
 	defer end()
-	return b.copyInRounds(ctx, names)
+	b.Options.Anew = true // the share is mounted
+	return b.copyInRounds(ctx)
 }
 
-func (b Backup) copyInRounds(ctx context.Context, names []string) error {
+// check refuses a run before it creates Dest.
+func (b Backup) check(ctx context.Context) error {
+	names, _, err := b.list(ctx)
+	if err != nil {
+		return err
+	}
+	live := survey(ctx, b.Dir, names)
+	if _, err := live.order(names, b.First, nil); err != nil || b.Options.Anew {
+		return err
+	}
+	folders := []string{b.Dir} // all the streams of the last backup may have been removed
+	for _, l := range live {
+		folders = append(folders, filepath.Join(l.dir, metafile.Consumers))
+	}
+	return contents.CheckMounted(b.Dest, folders, stream.ErrNotFound)
+}
+
+// copyInRounds lists the streams in each round, because the backup bears the time of its last one.
+func (b Backup) copyInRounds(ctx context.Context) error {
 	failures := map[string]error{}
 	for round := range roundsMax {
+		names, others, err := b.list(ctx)
+		if err != nil {
+			return err
+		}
+		maps.DeleteFunc(failures, func(name string, _ error) bool { return !slices.Contains(names, name) })
 		live := survey(ctx, b.Dir, names)
 		order, err := live.order(names, b.First, replays.Find(b.Dir, nil).Replays)
 		if err != nil {
 			return err
 		}
 		listing, unread := contents.List(b.Dir, names)
-		refused := b.claimNames(&listing)
-		if round == 0 { // so that a restore names the streams that an interrupted run has missed
-			if err := listing.Record(b.Dest); err != nil {
-				return err
-			}
-		}
-		for _, name := range order {
-			err := refused[name]
-			if err == nil {
-				err = b.Copy(name, round > 0)
-			}
-			failures[name] = cmp.Or(failures[name], err)
+		if err := b.copyAll(order, &listing, failures); err != nil {
+			return err
 		}
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		copied := survey(ctx, b.Dest, names)
+		copied := survey(ctx, b.Dest, slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+			return errors.Is(failures[name], contents.ErrNotOwner)
+		}))
 		if err := copied.lowerHolds(live); err != nil {
 			return err
 		}
@@ -139,12 +157,52 @@ func (b Backup) copyInRounds(ctx context.Context, names []string) error {
 			failed = errors.Join(failed, failures[name])
 		}
 		problem := cmp.Or(copied.check(), b.checkOrder(order))
-		if round > 0 && (problem == nil || failed != nil || round == roundsMax-1) {
+		settled := problem == nil || failed != nil || round == roundsMax-1
+		if round > 0 && settled {
 			live.noteUncovered(b.Note)
-			return errors.Join(failed, problem)
+			backuplog.Add(b.Dir, b.Dest)
+			return errors.Join(failed, problem, b.checkLeftOut(others))
 		}
 	}
 	return nil
+}
+
+// copyAll is one round. failures has an entry for each stream that this run has tried: its first error, or nil.
+func (b Backup) copyAll(order []string, listing *contents.Listing, failures map[string]error) error {
+	if !b.Options.Adopt {
+		if err := listing.CheckOwner(b.Dest, stream.ErrExists); err != nil {
+			return err
+		}
+	}
+	refused := b.claimNames(listing)
+	if len(failures) == 0 { // so that a restore names the streams that an interrupted run has missed
+		if err := listing.Record(b.Dest); err != nil {
+			return err
+		}
+	}
+	for _, name := range order {
+		earlier, again := failures[name]
+		err := refused[name]
+		if err == nil {
+			o := b.Options
+			o.Quick = o.Quick || again
+			err = b.Copy(name, o, again)
+		}
+		failures[name] = cmp.Or(earlier, err)
+	}
+	return nil
+}
+
+// checkLeftOut fails if one of the subdirectories holds a stream, and warns of the others.
+func (b Backup) checkLeftOut(dirs []string) (all error) {
+	for _, dir := range dirs {
+		err := contents.CheckNotNested(dir)
+		if err == nil {
+			b.Note(dir + " is not a stream, so the backup has nothing of it")
+		}
+		all = errors.Join(all, err)
+	}
+	return all
 }
 
 // claimNames moves the copies aside whose names other streams now have. It returns the errors of the streams that must
@@ -196,7 +254,7 @@ func (all logs) order(names, first []string, known []replays.Replay) ([]string, 
 	}
 	for _, l := range all {
 		if l.replica {
-			return nil, fmt.Errorf("%w: %s belongs to a cluster: use ledgerctl cluster backup", stream.ErrOption, l.dir)
+			return nil, contents.NodeStream(l.dir, stream.ErrOption)
 		}
 	}
 	for _, r := range known {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -49,7 +50,7 @@ func consumerAfterLoss(s *suite) {
 	st := s.server()
 	st.add(orders(0, 3)...)
 	backup := filepath.Join(st.TempDir(), "orders")
-	must(stream.Backup(st.Context(), st.ordersDir(), backup))
+	must(restoring.Copy(st.Context(), st.ordersDir(), backup))
 	st.add(orders(3, 6)...)
 	st.withStream("orders", func(ctx context.Context, stored *store.Stream) error {
 		return must(stored.Consumer(ctx, "risk")).Reset(ctx, 6)

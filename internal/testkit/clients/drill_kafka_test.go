@@ -122,8 +122,7 @@ func (p *drillSource) try() {
 }
 
 func (p *drillSource) work() error {
-	movedInSet := p.partitions > 0 && p.has("migrate")
-	mayRepeat := movedInSet || p.has("restore-and-copy")
+	mayRepeat := p.partitions > 0 && p.has("migrate") // the records have moved within the set
 	return persist(func() (bool, error) {
 		r, err := p.call("poll")
 		for _, row := range r.rows {

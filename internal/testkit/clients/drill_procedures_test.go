@@ -3,15 +3,10 @@
 package clients
 
 import (
-	"errors"
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
 
 	"example.com/ledger/store"
-	"example.com/ledger/stream"
 )
 
 // A procedure is something that the manual tells an operator to do, or to sit out.
@@ -93,55 +88,36 @@ func (d *drill) forget() {
 	})
 }
 
-// backUp copies all streams. The result puts the copy in the place of "data", which becomes "old".
-func (d *drill) backUp() (restore func()) {
+// backUp copies all streams. The result puts the copy in the place of "data", which becomes "old". With withOld, the
+// restore also takes what only "old" has.
+func (d *drill) backUp() (restore func(withOld bool)) {
 	backup := d.unused("backup")
 	if d.isCluster() {
 		d.ctl("cluster backup data", backup)
 	} else {
 		d.ctl("backup data", backup)
 	}
-	return func() {
-		d.move("data", d.unused("old"))
-		if d.isCluster() {
-			mustSucceed(exec.Command("cp", "-R", d.path(backup), d.path("data")).Run())
-		} else {
-			d.ctl("backup", backup, "data")
+	return func(withOld bool) {
+		old, sources := d.unused("old"), backup
+		if withOld && d.isCluster() {
+			d.ctl("cluster backup data", backup)
+		} else if withOld {
+			sources += " " + old
 		}
+		d.move("data", old)
+		d.ctl("restore --only-listed " + sources + " data")
 	}
 }
 
-func (d *drill) restoreBackup(copyLater bool) {
+func (d *drill) restoreBackup(withOld bool) {
 	restore := d.backUp()
 	d.workInVain()
 	d.offline(func() {
-		restore()
-		if copyLater {
-			d.eachStream(func(name string) { d.copyLater(d.unused("old"), name) })
-		} else {
+		restore(withOld)
+		if !withOld {
 			d.forget()
 		}
 	})
-}
-
-func (d *drill) copyLater(old, name string) {
-	if strings.HasPrefix(name, "dropcopy") { // the manual has its logs imported instead
-		return
-	}
-	var dumps []string
-	for i := range max(1, d.partitions) {
-		part := name
-		if d.partitions > 0 {
-			part = fmt.Sprintf("%s/%03d", name, i)
-		}
-		reader := must(stream.OpenReader(d.path("data/" + part)))
-		snapshot := must(reader.Snapshot())
-		dumps = append(dumps, d.ctl("dump", old+"/"+part, "--from", fmt.Sprint(snapshot.End())))
-		mustSucceed(errors.Join(snapshot.Close(), reader.Close()))
-	}
-	for _, dump := range dumps {
-		d.pipe(dump, "append data/"+name, d.learnFlag())
-	}
 }
 
 func (d *drill) learnFlag() string {
@@ -206,13 +182,13 @@ func (d *drill) loseBucket() {
 // migrate starts a restarted program on the new name. One that is left running finds the copy under the old name.
 // A cluster's streams are migrated in a backup, from which a new cluster is created.
 func (d *drill) migrate(flags string) {
-	leaveCluster := func() {}
+	leaveCluster := func(bool) {}
 	if d.isCluster() {
 		d.pause()
 		leaveCluster = d.backUp()
 	}
 	d.offline(func() {
-		leaveCluster()
+		leaveCluster(false)
 		d.each(func(c *cell) {
 			for i, name := range c.streams {
 				d.ctl("migrate data/"+name, "data/"+d.unused(name), c.withKey(flags))

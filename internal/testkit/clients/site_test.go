@@ -16,6 +16,7 @@ import (
 	"example.com/ledger/internal/disk/volumetest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/ports"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
@@ -206,7 +207,7 @@ func restore(st *site) func() {
 	return func() {
 		st.restart(func() {
 			st.check(os.RemoveAll(st.ordersDir()))
-			must(stream.Backup(st.Context(), backup, st.ordersDir()))
+			must(restoring.Copy(st.Context(), backup, st.ordersDir()))
 		})
 	}
 }

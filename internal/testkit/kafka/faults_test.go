@@ -70,7 +70,7 @@ func (r *relay) start() {
 	for _, stream := range []string{copied, mirror} {
 		r.ctl("alter %s --add origin:u64 --add kafka_offset:u64", stream)
 	}
-	r.ctl("backup server0/mirror backup")
+	r.ctl("backup server0/mirror backup/mirror")
 	r.configure("source", settings{"connector.class": "com.example.ledger.kafka.LedgerSourceConnector",
 		"exactly.once.support": "required", "ledger.location": r.cluster.URL, "ledger.token": rig.Token,
 		"ledger.stream": "day", "ledger.topic": "day", "ledger.key.field": "order",
@@ -168,10 +168,10 @@ func (r *relay) killLeader() {
 
 // restore takes the mirror back to its last backup, which is empty at first, and makes the next backup.
 func (r *relay) restore() {
-	r.ctl("backup server0/mirror next")
+	r.ctl("backup server0/mirror next/mirror --anew")
 	r.server.Nodes[0].Kill()
 	r.Fail(os.RemoveAll(filepath.Join(r.Dir, "server0", "mirror")))
-	r.ctl("backup backup server0/mirror")
+	r.ctl("restore backup server0")
 	r.server.Nodes[0].Restart()
 	r.server.AwaitNode(0)
 	r.Fail(os.RemoveAll(filepath.Join(r.Dir, "backup")))

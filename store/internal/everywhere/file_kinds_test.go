@@ -20,6 +20,7 @@ import (
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -193,7 +194,7 @@ func checkMovedWriter(t *testing.T, compacted bool) {
 		t.Skip("a directory with open files cannot be moved")
 	}
 	ctx, w := t.Context(), newKindWriter(t, compacted)
-	must(stream.Backup(ctx, w.dir, w.dir+".backup"))
+	must(restoring.Copy(ctx, w.dir, w.dir+".backup"))
 	must(w.fills.Append(ctx, []kindFill{{time.Now(), "late", "BOLT"}}))
 	check(t, errors.Join(os.Rename(w.dir, w.dir+".aside"), os.Rename(w.dir+".backup", w.dir)))
 	before := filesBelow(t, w.dir)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"testing"
 
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
@@ -142,7 +143,7 @@ func TestFollowingCloselyReportsARestore(t *testing.T) {
 	}
 	appendTicks(3)
 	check(t, w.Sync())
-	must(stream.Backup(f.ctx, dir, backup))
+	must(restoring.Copy(f.ctx, dir, backup))
 	var got []uint64
 	var rewinds []stream.RewoundError
 	for step, err := range f.Scan(f.ctx, store.ScanRequest{Follow: true}) {

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -150,7 +151,7 @@ func TestSendDuringOutage(t *testing.T) {
 	producerSites(t, func(s *producerSite) {
 		orders := must(store.Ensure[clientOrder](s.ctx, s.db, "s", store.Config{}))
 		dir, backup := filepath.Join(s.root, "s"), s.TempDir()
-		must(stream.Backup(s.ctx, dir, backup))
+		must(restoring.Copy(s.ctx, dir, backup))
 		p := must(orders.OpenProducer(s.ctx, "east", hourly))
 		must(orders.Append(s.ctx, []clientOrder{{Account: "alice"}, {Account: "bob"}}))
 		want := []string{"bob", "alice", "bob"}

@@ -17,6 +17,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/migrate"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -289,7 +290,7 @@ func TestUniqueInCopiesAfterRetention(t *testing.T) {
 		check(s.T, s.db.Close())
 		dir := filepath.Join(s.root, "s")
 		must(migrate.Run(s.ctx, dir, filepath.Join(s.root, "migrated"), migrate.Options{}))
-		must(stream.Backup(s.ctx, dir, filepath.Join(s.root, "backup")))
+		must(restoring.Copy(s.ctx, dir, filepath.Join(s.root, "backup")))
 		all := migrate.Rule{ID: "all", Of: func([]byte) int { return 0 }}
 		must(migrate.Spread(s.ctx, []string{dir}, []string{filepath.Join(s.root, "spread")}, all, migrate.Options{}))
 		coarse := migrate.Options{Schema: must(orders.Stream().Schema().WithUnit(schema.Microsecond))}

@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/disk/volumetest"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
@@ -105,7 +106,7 @@ func (l *life) restore() {
 
 func (l *life) putBack(c streamCopy) {
 	restored := l.newDir()
-	l.ok(stream.Backup(l.ctx, c.dir, restored))
+	l.ok(restoring.Copy(l.ctx, c.dir, restored))
 	l.check(os.Rename(l.dir(), l.newDir()))
 	l.check(os.Rename(restored, l.dir()))
 	l.goBack(c.state)

@@ -158,7 +158,7 @@ func (s *service) restoreBackup() {
 	}
 	backup, restored, had := s.TempDir(), s.TempDir(), len(s.orders)
 	s.underTraffic(func() error { return local.Backup(s.ctx, s.root, backup, local.BackupOptions{}) })
-	s.check(local.Backup(s.ctx, backup, restored, local.BackupOptions{}))
+	s.check(local.Restore(s.ctx, backup, restored))
 	s.continueFrom(restored, had)
 }
 

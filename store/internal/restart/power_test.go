@@ -344,16 +344,17 @@ func (h *history) replay() {
 	})
 }
 
-// backUp accepts the refusal of a copy that is ahead, and lost records that the copy has kept in a gap.
+// backUp adopts a copy that has lost records, and accepts lost records that the copy has kept in a gap.
 func (h *history) backUp() {
 	for i, now := range h.now {
 		dest := filepath.Join(h.saved, fmt.Sprint("backup", i))
-		_, err := stream.Backup(h.t.Context(), filepath.Join(h.mirror, h.dirs[i]), dest)
-		copied := readContent(h.t, disk.OS(), dest)
-		if errors.Is(err, stream.ErrExists) && copied.end > now.end {
-			continue
+		dir := filepath.Join(h.mirror, h.dirs[i])
+		_, err := stream.Backup(h.t.Context(), dir, dest)
+		if errors.Is(err, stream.ErrExists) {
+			_, err = stream.BackupWith(h.t.Context(), dir, dest, stream.BackupOptions{Adopt: true})
 		}
 		check(h.t, err)
+		copied := readContent(h.t, disk.OS(), dest)
 		maps.DeleteFunc(copied.values, func(seq stream.Seq, _ uint64) bool { return now.hasGapIn(seq, seq+1) })
 		if !maps.Equal(copied.values, now.values) {
 			h.t.Fatalf("%s has\n%v, but the backup has\n%v", h.dirs[i], now.values, copied.values)

@@ -103,11 +103,8 @@ func TestCrashedDirectoryIsCopiedWhole(t *testing.T) {
 	}
 	root := crashed(t, store.Config{Capacity: 64})
 	dir := filepath.Join(root, "orders")
-	backup := must(stream.Backup(t.Context(), dir, filepath.Join(root, "backup")))
-	migration := must(migrate.Run(t.Context(), dir, filepath.Join(root, "migrated"), migrate.Options{}))
-	if backup.Unconfirmed != 0 || migration.Unconfirmed != 0 {
-		t.Errorf("%d and %d records are left out", backup.Unconfirmed, migration.Unconfirmed)
-	}
+	must(stream.Backup(t.Context(), dir, filepath.Join(root, "backup")))
+	must(migrate.Run(t.Context(), dir, filepath.Join(root, "migrated"), migrate.Options{}))
 	for _, name := range []string{"orders", "backup", "migrated"} {
 		if n := countOrders(t, root, name); n != 4 {
 			t.Errorf("%s has %d orders, want 4", name, n)

@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -259,7 +260,7 @@ func TestRestoreLowersVersionStart(t *testing.T) {
 	_, _, err := s.Append(make([]byte, 2*24))
 	succeed(t, err)
 	restored := dir + "-copy"
-	_, err = stream.Backup(context.Background(), dir, restored)
+	_, err = restoring.Copy(context.Background(), dir, restored)
 	succeed(t, err)
 	_, _, err = s.Append(make([]byte, 5*24))
 	succeed(t, err)

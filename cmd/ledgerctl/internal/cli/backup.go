@@ -24,7 +24,8 @@ func newBackup(a *app) *cobra.Command {
 		Use:   "backup DIR DEST [flags]",
 		Short: "Create or update a backup of a stream, or of all in a directory",
 		Long: `Copy the stream in DIR, with its consumers, to the directory DEST and verify the
-copy. The writer can keep running. The backup is an ordinary stream.
+copy. The writer can keep running. The backup is a stream that
+you can read. ledgerctl restore makes one that you can write.
 
 Later runs are incremental. Records that retention has since dropped from the
 stream stay in the backup, until you run ledgerctl retain on DEST. Each run
@@ -42,10 +43,13 @@ is used again. Without a recorded removal, another stream of that name is
 refused. ledgerctl restore rebuilds the directory. Without a terminal, a healthy
 run prints nothing. A second run to DEST waits for the first.
 
-If other records have taken sequence numbers of the backup, as after a restore
-or a power loss, the backup's history is kept in .older beside it. A restored
-stream that is shorter than its backup is refused until a writer has opened it.
-So is, for good, a stream that the backup has continued from another directory.`,
+A backup belongs to the directory that it was made from. A restored or copied
+directory is refused, and so is a stream that lacks the backup's last records,
+as after a rollback. If that directory is the one in service, pass --adopt once.
+Records that only the backup has are then kept in .older beside it.
+
+If an earlier backup is missing from DEST, its share may not be mounted, and the
+run fails. --anew begins a new backup there.`,
 		Example: `  ledgerctl backup data/fills /mnt/backup/fills
   ledgerctl verify /mnt/backup/fills
   ledgerctl backup data /mnt/backup/data`,
@@ -74,8 +78,15 @@ So is, for good, a stream that the backup has continued from another directory.`
 	})
 	cmd.Flags().BoolVar(&o.Quick, "quick", false, "do not verify segments that are already in the backup")
 	cmd.Flags().BoolVar(&o.SelfContained, "self-contained", false, "also copy the records that are only in the bucket")
+	addDestinationFlags(cmd, &o.Adopt, &o.Anew)
 	cmd.Flags().StringSliceVar(&order, "order", nil, "copy this `list` of streams in order, outputs before their inputs")
 	return cmd
+}
+
+// addDestinationFlags adds the flags that overrule the refusal of a backup's destination.
+func addDestinationFlags(cmd *cobra.Command, adopt, anew *bool) {
+	cmd.Flags().BoolVar(adopt, "adopt", false, "become the owner of DEST, after a restore; never in a drill")
+	cmd.Flags().BoolVar(anew, "anew", false, "begin a new backup if an earlier one is missing from DEST")
 }
 
 // holdsStreams reports whether dir is no stream or set itself, and contains some, or has had them.
@@ -97,17 +108,16 @@ func (a *app) backUpAll(ctx context.Context, dir, dest string, o stream.BackupOp
 			a.note(format, args...)
 		}
 	}
-	copyOne := func(name string, again bool) error {
-		from, to, options := filepath.Join(dir, name), filepath.Join(dest, name), o
+	copyOne := func(name string, options stream.BackupOptions, again bool) error {
+		from, to := filepath.Join(dir, name), filepath.Join(dest, name)
 		if !again {
 			return a.runBackup(ctx, from, to, options, summary)
 		}
-		options.Quick = true
 		_, _, err := a.copyWithBucket(ctx, from, to, options)
 		return err
 	}
 	note := func(text string) { a.warnTier("%s", text) }
-	return dirbackup.Backup{Dir: dir, Dest: dest, First: order, Copy: copyOne, Note: note}.Run(ctx)
+	return dirbackup.Backup{Dir: dir, Dest: dest, First: order, Options: o, Copy: copyOne, Note: note}.Run(ctx)
 }
 
 // copyWithBucket is copyLocation with access to the stream's bucket.
@@ -119,30 +129,17 @@ func (a *app) copyWithBucket(ctx context.Context, dir, dest string,
 	return r, holds, cmp.Or(err, remote.Close())
 }
 
-const replicaCopyNote = "the cluster's producer state is not copied, so repeated batches and imports are not " +
-	"recognized; ledgerctl cluster backup keeps it"
-
 // runBackup copies a stream or a set, and reports whether the copy depends on a bucket.
 // note receives what a healthy run has to say.
 func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOptions,
 	note func(format string, args ...any)) error {
 	wasTiered := contents.DependsOnBucket(dest)
 	r, holds, err := a.copyWithBucket(ctx, dir, dest, o)
-	if r.Vanished {
-		a.warnVanished(dest)
-	}
 	if err != nil {
 		return err
 	}
 	note("%s holds %s: %s copied, %d kept, %s written", dest, holds, plural(uint64(r.Copied), "segment"),
 		r.Kept, units.FormatSize(r.Bytes))
-	a.warnUnconfirmed(dir, r.Unconfirmed)
-	if isPartitions(dir) {
-		dir = partition.Dir(dir, 0)
-	}
-	if isReplica(dir) {
-		a.note(replicaCopyNote)
-	}
 	if r.Tiered > 0 && !wasTiered {
 		a.warnTier("%s depends on the bucket for %s; --self-contained copies them too", dest,
 			plural(r.Tiered, "record"))
@@ -150,19 +147,6 @@ func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOp
 		note("%s is self-contained; a tier and its retention policy are not copied", dest)
 	}
 	return nil
-}
-
-// warnUnconfirmed tells of records that a copy lacks, and that recovery may keep.
-func (a *app) warnUnconfirmed(dir string, records uint64) {
-	if records > 0 {
-		a.warnTier("the copy lacks %s of the write-ahead log, not known to be synced; if the writer has crashed, "+
-			"recover the stream with ledgerctl seal %s, and run this command again", plural(records, "record"), dir)
-	}
-}
-
-func (a *app) warnVanished(dest string) {
-	a.warnTier("the earlier backup is missing from %s; unless it was removed on purpose, check that the share is "+
-		"mounted: this backup may lie beneath the mount point", dest)
 }
 
 func (a *app) warnOlder(kept string) {
@@ -186,8 +170,6 @@ func (a *app) copyLocation(ctx context.Context, dir, dest string,
 		sum.Kept += r.Kept
 		sum.Bytes += r.Bytes
 		sum.Tiered += r.Tiered
-		sum.Unconfirmed += r.Unconfirmed
-		sum.Vanished = sum.Vanished || r.Vanished
 	}
 	return sum, plural(uint64(len(reports)), "partition"), err
 }

@@ -59,7 +59,7 @@ ledgerctl serve ROOT --node ADDRESS. Other nodes can then join it.
 
 The cluster adopts the streams and partition sets in ROOT, with their consumers,
 dictionaries, buckets and import history. From then on only the cluster writes
-them; ledgerctl backup creates an unreplicated copy.
+them; ledgerctl cluster backup creates an unreplicated copy.
 
 Streams with tamper evidence need --evidence-key, and the anchors that they had:
 these show whether a restored stream has lost anything that was signed.`,

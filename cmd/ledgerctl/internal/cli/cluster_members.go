@@ -183,8 +183,9 @@ stopped, the backup has everything in its log.
 A stream that fails keeps no other from being copied. The copy of a removed
 stream is kept; it moves to DEST/.older/ID when its name is used again.
 
-The copies are ordinary streams. To restore, run ledgerctl restore, and then
-ledgerctl cluster create.`,
+The copies are read-only. To restore, run ledgerctl restore, and then ledgerctl
+cluster create. The new cluster's first backup to DEST needs --adopt, because a
+backup belongs to one cluster.`,
 		Example: `  ledgerctl cluster backup data /backup/data
   ledgerctl restore /backup/data restored
   ledgerctl cluster create restored --node 127.0.0.1:7482`,
@@ -208,7 +209,7 @@ ledgerctl cluster create.`,
 		if errors.Is(err, cluster.ErrStale) && !o.Stale {
 			return &hintedError{err, "--stale copies the node's last checkpoint, which may lack acknowledged records"}
 		}
-		if errors.Is(err, stream.ErrExists) { // the error has its own remedy
+		if errors.Is(err, stream.ErrExists) && !errors.Is(err, contents.ErrRefused) { // the error has its own remedy
 			return &hintedError{err, "the conflict is in " + args[1]}
 		}
 		if err != nil {
@@ -226,15 +227,13 @@ ledgerctl cluster create.`,
 	})
 	cmd.Flags().Var(wait, "wait", "how long a running node may take to catch up (15s)")
 	cmd.Flags().BoolVar(&o.Stale, "stale", false, "copy the last checkpoint, without asking the node")
+	addDestinationFlags(cmd, &o.Adopt, &o.Anew)
 	cmd.MarkFlagsMutuallyExclusive("wait", "stale")
 	return cmd
 }
 
 // noteDestination says what a backup has found and left in dest, even if it has failed.
 func (a *app) noteDestination(dest string, r cluster.BackupReport, failed bool) {
-	if r.Vanished {
-		a.warnVanished(dest)
-	}
 	for _, kept := range r.Older {
 		a.warnTier("%s", contents.OlderNote(kept))
 	}
@@ -254,8 +253,5 @@ func (a *app) noteGaps(r cluster.BackupReport, o cluster.BackupOptions) {
 	if r.Unconfirmed > 0 {
 		a.note("ledgerctl: the copy includes the log from entry %d on, which may not have been acknowledged",
 			r.Index-r.Unconfirmed+1)
-	}
-	for _, name := range r.Skipped {
-		a.note("ledgerctl: %s is not replicated and was skipped; use ledgerctl backup", name)
 	}
 }

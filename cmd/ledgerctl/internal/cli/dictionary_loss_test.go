@@ -343,10 +343,10 @@ func TestRetentionSummarizesOlderSegments(t *testing.T) {
 func TestRepairReportsConflictWithBackup(t *testing.T) {
 	w := newWorkspace(t)
 	w.run("create s --field sym:u16 --capacity 8")
-	w.run("backup s copy")
+	w.run("restore s copy")
 	w.feed(byAppend, "1Z,A")
-	w.feed("append copy --learn sym", "1Z,B")
-	if _, _, errs := command(t, "repair", "s", "--from", "copy"); !strings.Contains(errs, "mislabeled") {
+	w.feed("append copy/s --learn sym", "1Z,B")
+	if _, _, errs := command(t, "repair", "s", "--from", "copy/s"); !strings.Contains(errs, "mislabeled") {
 		t.Errorf("no warning: %q", errs)
 	}
 }

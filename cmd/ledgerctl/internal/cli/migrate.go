@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/migrate"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
@@ -111,11 +112,8 @@ func (a *app) migrate(ctx context.Context, dir, dest string, f *migrateFlags) er
 	}
 	if inNodeDirectory(dest) {
 		a.note("ledgerctl: warning: %s will not be part of the cluster: only this node lists it, and it takes no appends. "+
-			"To migrate a cluster's stream, stop its clients, run ledgerctl cluster backup, migrate within a copy of "+
-			"that backup, and run ledgerctl cluster create there; see docs/migration.md", dest)
-	}
-	if info.Durability == stream.Replicated && !spread {
-		a.note(replicaCopyNote)
+			"To migrate a cluster's stream, stop its clients, run ledgerctl cluster backup, restore that backup, "+
+			"migrate in the restored directory, and run ledgerctl cluster create there; see docs/migration.md", dest)
 	}
 	if o, err = f.options(info.Schema); err != nil {
 		return err
@@ -177,7 +175,6 @@ func (a *app) copyRecords(ctx context.Context, dir, dest string, o migrate.Optio
 		}
 		a.note("%s holds records %s: %s copied, %d compared; %s", to,
 			seqRange(uint64(r.FirstSeq), uint64(r.EndSeq)), plural(r.Copied, "record"), r.Compared, r.Info.Schema)
-		a.warnUnconfirmed(dir, r.Unconfirmed)
 	}
 	a.notePolicyOfCopy(dest)
 	return nil
@@ -186,6 +183,8 @@ func (a *app) copyRecords(ctx context.Context, dir, dest string, o migrate.Optio
 // migrationHint adds the way forward to an error.
 func migrationHint(err error, dir string) error {
 	switch {
+	case errors.Is(err, contents.ErrRefused): // it has its own remedy
+		return err
 	case errors.Is(err, partition.ErrKey):
 		return &hintedError{err, "choose another partition key with --key FIELD"}
 	case errors.Is(err, migrate.ErrValue):

@@ -29,8 +29,9 @@ func newRestore(a *app) *cobra.Command {
 		Use:   "restore SOURCE... DEST [flags]",
 		Short: "Restore all streams of a store from backups and buckets",
 		Long: `Rebuild the directory DEST, from which a server or a new cluster can start. A
-SOURCE is the backup of a directory or cluster, or the URL of a bucket. The
-buckets that a backup's streams name are read too, except with --only-listed.
+SOURCE is the backup of a directory, a cluster or one stream, or the URL of a
+bucket. The buckets that a backup's streams name are read too, except with
+--only-listed.
 
 Each stream and partition gets its newest records and state, and the older
 records that any source has. Streams are matched by ID. A removed stream is left
@@ -42,7 +43,8 @@ The command prints its plan, and verifies what it restores. Rerun it after an
 interruption. It names whatever it cannot restore, restores the rest, and exits
 with 1, or with 3 after corruption.
 
-A tiered stream uploads nothing until you run ledgerctl tier adopt.`,
+The restored streams do not own their backup until you run ledgerctl backup
+--adopt. A tiered stream uploads nothing until you run ledgerctl tier adopt.`,
 		Example: `  ledgerctl restore /mnt/backup/data data --dry-run
   ledgerctl restore /mnt/backup/data s3://archive/venue data --thin
   ledgerctl restore /mnt/backup/data recovered --stream fills`,
@@ -159,6 +161,9 @@ func (a *app) runRestore(ctx context.Context, plan *restore.Plan, o restore.Opti
 	}
 	if unrestored == nil {
 		a.note("restored and verified %s in %s", plural(uint64(len(result.Restored)), "stream"), o.Dest)
+		if len(o.Backups) > 0 {
+			a.note("unless this is a drill, pass --adopt to the next backup of %s", o.Dest)
+		}
 	}
 	return unrestored
 }

@@ -181,8 +181,8 @@ func TestEvidenceOfAMigration(t *testing.T) {
 		}
 		w.saveCheckpoint("new")
 		w.run("verify new" + againstOld)
-		w.run("backup new copy")
-		w.tierSays(1, "has tamper evidence", "migrate s copy "+c.to)
+		w.run("restore new copy")
+		w.tierSays(1, "has tamper evidence", "migrate s copy/new "+c.to)
 	}
 }
 

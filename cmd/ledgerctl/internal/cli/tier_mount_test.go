@@ -38,7 +38,7 @@ func TestTierCommandsRefuseAMountPoint(t *testing.T) {
 	w.run("tier upload a")
 }
 
-func TestBackupWarnsOfAnEmptyDestination(t *testing.T) {
+func TestBackupRefusesAnEmptyDestination(t *testing.T) {
 	for _, flags := range []string{"", "--partitions 2 --key sym"} {
 		w := newWorkspace(t)
 		w.run("create a --field sym:u32 " + flags)
@@ -46,7 +46,8 @@ func TestBackupWarnsOfAnEmptyDestination(t *testing.T) {
 		w.tierSays(0, "", "backup -q a mnt/monday")
 		w.tierSays(0, "", "backup -q a mnt/tuesday")
 		w.unmount("mnt")
-		w.tierSays(0, "check that the share is mounted", "backup -q a mnt/wednesday")
-		w.tierSays(0, "check that the share is mounted", "backup -q a mnt/monday")
+		w.tierSays(1, "mount its share, or pass --anew", "backup -q a mnt/wednesday")
+		w.tierSays(1, "mount its share, or pass --anew", "backup -q a mnt/monday")
+		w.tierSays(0, "", "backup -q a mnt/monday --anew")
 	}
 }

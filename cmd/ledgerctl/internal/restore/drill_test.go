@@ -219,7 +219,7 @@ func (d *drill) backUp() {
 			m.noteSaved(func(int) bool { return true })
 		}
 	}
-	d.underLoad(func() { d.site.backUp(d.backup) })
+	d.underLoad(func() { d.site.backUp(d.backup, false) })
 }
 
 // upload seals at most one partition, so that the bucket has a part of the set.
@@ -289,7 +289,7 @@ func (d *drill) restoreAndCompare(nodes int) {
 			restored.upload(m.name)
 		}
 	}
-	restored.backUp(d.backup)
+	restored.backUp(d.backup, true)
 	if older != nil {
 		dest = filepath.Join(d.t.TempDir(), "older")
 		d.restore(Options{Dest: dest, Streams: []string{older.id}})

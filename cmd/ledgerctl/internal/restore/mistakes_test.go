@@ -73,6 +73,8 @@ type operator struct {
 	random *rand.Rand
 	all    []*journalled
 	live   map[string]*journalled
+
+	restored bool // or moved, since the last backup
 }
 
 func newOperator(t *testing.T, seed uint64) *operator {
@@ -143,7 +145,9 @@ var remedy = regexp.MustCompile(`create the empty file (\S+-([0-9a-f]{32}))`)
 // backUp follows the remedy for each stream that is refused, which only a stream that was lost may cause.
 func (o *operator) backUp() {
 	o.t.Log("backup")
-	err := local.Backup(o.t.Context(), o.root, o.backup, local.BackupOptions{})
+	options := local.BackupOptions{Adopt: o.restored}
+	o.restored = false
+	err := local.Backup(o.t.Context(), o.root, o.backup, options)
 	for _, found := range remedy.FindAllStringSubmatch(fmt.Sprint(err), -1) {
 		j := o.all[slices.IndexFunc(o.all, func(j *journalled) bool { return j.id == found[2] })]
 		if j.removed || o.live[j.name] == j {
@@ -152,7 +156,7 @@ func (o *operator) backUp() {
 		check(os.WriteFile(found[1], nil, 0o600))
 		j.removed = true
 	}
-	check(local.Backup(o.t.Context(), o.root, o.backup, local.BackupOptions{}))
+	check(local.Backup(o.t.Context(), o.root, o.backup, options))
 	for _, j := range o.all {
 		j.inBackup = j.removed
 		if o.live[j.name] == j {
@@ -177,6 +181,7 @@ func (o *operator) restoreFromBucket() {
 		o.append(j)
 	}
 	o.pick()
+	o.restored = true
 	o.backUp()
 }
 
@@ -237,7 +242,7 @@ func (o *operator) failRemoval() {
 func (o *operator) moveWithCopy() {
 	o.upload(o.pick())
 	old := o.root
-	o.root = o.t.TempDir()
+	o.root, o.restored = o.t.TempDir(), true
 	check(sim.Copy(disk.OS(), o.root, disk.OS(), old))
 	for _, name := range slices.Sorted(maps.Keys(o.live)) {
 		check(o.removeFrom(old, name))

@@ -58,7 +58,7 @@ func (j *job) restorePart(ctx context.Context, x *part, dictionary []byte) (stri
 		return "", err
 	}
 	j.checkEvidence(x, base, dir)
-	var backups []string // the next backup warns if one of these copies has vanished
+	var backups []string // the next backup fails if one of these copies has vanished
 	for _, c := range x.copies {
 		if c.archive == nil && !c.older {
 			backups = append(backups, c.dir)

@@ -37,7 +37,7 @@ func TestNoClockLeavesOutALiveStream(t *testing.T) {
 		o := Options{Backups: []string{s.backup}}
 		switch savedTo {
 		case "the same backup":
-			s.saveAll()
+			s.adopt()
 		case "another backup":
 			s.backup = t.TempDir()
 			s.saveAll()
@@ -46,8 +46,8 @@ func TestNoClockLeavesOutALiveStream(t *testing.T) {
 			check(s.uploadFrom(dir))
 			o.Buckets = []tier.Settings{s.bucket}
 		default:
-			s.saveAll()
-			check(local.Backup(t.Context(), s.backup, second, local.BackupOptions{}))
+			s.adopt()
+			check(local.Backup(t.Context(), s.backup, second, local.BackupOptions{Adopt: true}))
 			o.Backups = []string{second}
 		}
 		got := s.restore(o)

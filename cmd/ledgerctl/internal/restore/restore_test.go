@@ -48,7 +48,7 @@ func TestStreamsThatAnInterruptedBackupMissedAreNamed(t *testing.T) {
 	backup := filepath.Join(t.TempDir(), "backup")
 	ctx, interrupt := context.WithCancel(s.ctx)
 	defer interrupt()
-	copyOne := func(name string, _ bool) error {
+	copyOne := func(name string, _ stream.BackupOptions, _ bool) error {
 		defer interrupt()
 		if ctx.Err() != nil {
 			return ctx.Err()

@@ -184,7 +184,7 @@ func TestRestoreIsNoBackup(t *testing.T) {
 	if last := backuplog.Last(folder); !last.IsZero() {
 		t.Errorf("after the restore, the last backup is from %v", last)
 	}
-	s.saveAll()
+	s.adopt()
 	if backuplog.Last(folder).IsZero() {
 		t.Error("the backup does not count")
 	}
@@ -201,9 +201,9 @@ func TestRestoredStreamMissesOnlyABackupThatItHad(t *testing.T) {
 	s.restore(Options{Backups: []string{s.backup}, Buckets: []tier.Settings{s.bucket}, Dest: dest})
 	check(os.RemoveAll(filepath.Join(s.backup, "orders")))
 	for name, vanished := range map[string]bool{"orders": true, "fills": false} {
-		r := must(stream.Backup(t.Context(), filepath.Join(dest, name), filepath.Join(s.backup, name)))
-		if r.Vanished != vanished {
-			t.Errorf("%s: Vanished is %v", name, r.Vanished)
+		_, err := stream.Backup(t.Context(), filepath.Join(dest, name), filepath.Join(s.backup, name))
+		if errors.Is(err, stream.ErrNotFound) != vanished {
+			t.Errorf("%s: the backup gives %v", name, err)
 		}
 	}
 }

@@ -75,6 +75,11 @@ func (s *scene) saveAll() {
 	check(local.Backup(s.t.Context(), s.root, s.backup, local.BackupOptions{}))
 }
 
+// adopt is the first backup of a restored or moved store.
+func (s *scene) adopt() {
+	check(local.Backup(s.t.Context(), s.root, s.backup, local.BackupOptions{Adopt: true}))
+}
+
 func (s *scene) removeFrom(root, name string) error {
 	d := host.New(root, tiering.Buckets{}, host.Options{OnNote: func(text string) { s.t.Log(text) }})
 	return errors.Join(d.Remove(s.t.Context(), name), d.Close())

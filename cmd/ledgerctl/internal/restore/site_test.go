@@ -80,12 +80,12 @@ func (s *site) stop() {
 	s.registry, s.nodes = nil, nil
 }
 
-func (s *site) backUp(dest string) {
+func (s *site) backUp(dest string, adopt bool) {
 	if s.nodes != nil {
-		must(cluster.BackupWith(s.ctx, s.root, dest, cluster.BackupOptions{Wait: time.Minute}))
+		must(cluster.BackupWith(s.ctx, s.root, dest, cluster.BackupOptions{Wait: time.Minute, Adopt: adopt}))
 		return
 	}
-	check(local.Backup(s.ctx, s.root, dest, local.BackupOptions{}))
+	check(local.Backup(s.ctx, s.root, dest, local.BackupOptions{Adopt: adopt, OnNote: func(string) {}}))
 }
 
 // dirs returns the directory of a stream, or those of a set's partitions.

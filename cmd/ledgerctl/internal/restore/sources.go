@@ -29,6 +29,9 @@ import (
 type backup struct {
 	dir string
 	contents.Contents
+
+	single    bool              // dir is the copy of one stream or set
+	lastNames map[string]string // by ID, of the streams that the store no longer had: see findLastNames
 }
 
 // AwaitBackups waits for the jobs that are writing the sources, and keeps later ones waiting until end is called. A
@@ -51,7 +54,7 @@ func AwaitBackups(ctx context.Context, o Options) (end func(), _ error) {
 	return end, nil
 }
 
-// openBackup refuses what is no backup of a directory.
+// openBackup refuses what is no backup.
 func (p *Plan) openBackup(dir string) (backup, error) {
 	has := func(name string) bool {
 		_, err := p.o.fsys.Stat(filepath.Join(dir, name))
@@ -59,7 +62,10 @@ func (p *Plan) openBackup(dir string) (backup, error) {
 	}
 	switch {
 	case has(metafile.StreamFile), has(metafile.PartitionsFile):
-		return backup{}, fmt.Errorf("%w: %s is one stream: give the directory that contains it", stream.ErrOption, dir)
+		if has(filepath.Join("..", metafile.PartitionsFile)) {
+			return backup{}, fmt.Errorf("%w: %s is one partition: give its set", stream.ErrOption, dir)
+		}
+		return backup{dir: dir, single: true}, nil
 	case has(metafile.NodeDir):
 		return backup{}, fmt.Errorf("%w: %s is a cluster's node: run ledgerctl cluster backup on it first",
 			stream.ErrOption, dir)
@@ -73,11 +79,18 @@ func (p *Plan) openBackup(dir string) (backup, error) {
 	} else if err != nil {
 		return backup{}, err
 	}
-	return backup{dir, c}, nil
+	return backup{dir: dir, Contents: c}, nil
 }
 
 // addBackup takes the streams that a backup lists, and all copies in it. Newer backups come first.
 func (p *Plan) addBackup(b backup) error {
+	if b.single {
+		dir, err := filepath.Abs(b.dir) // the stream gets the directory's name
+		if err != nil {
+			return err
+		}
+		return p.addCopy(b, dir)
+	}
 	for _, name := range slices.Sorted(maps.Keys(b.Streams)) {
 		it := p.itemFor(b.Streams[name], name, b.dir)
 		it.seen, it.currentIn = later(it.seen, b.At), append(it.currentIn, b.dir)
@@ -104,6 +117,7 @@ func (p *Plan) addBackup(b backup) error {
 			dirs = append(dirs, kept...)
 		}
 	}
+	b.lastNames = p.findLastNames(b, dirs)
 	for _, dir := range dirs {
 		if err := p.addCopy(b, dir); err != nil {
 			p.unread = append(p.unread, unread{filepath.Base(dir), fmt.Errorf("%s cannot be read: %w", dir, err)})
@@ -135,8 +149,7 @@ func (p *Plan) addCopy(b backup, dir string) error {
 	}
 	c, err := readCopy(p.o.fsys, b.dir, dir, b.At)
 	if errors.Is(err, stream.ErrNotFound) && p.holdsNoStream(dir) {
-		p.warn("%s is not a stream, so nothing of it is restored", dir)
-		return nil
+		return p.passOver(dir)
 	}
 	if err != nil {
 		return err
@@ -145,6 +158,26 @@ func (p *Plan) addCopy(b backup, dir string) error {
 	c.renamed = renamed
 	b.expect(it, c)
 	it.add(0, c)
+	return nil
+}
+
+// passOver warns of a directory that is no stream, and fails if it holds some.
+func (p *Plan) passOver(dir string) error {
+	nested, err := contents.Nested(dir)
+	if err != nil {
+		return err
+	}
+	for _, stream := range nested {
+		isParent := func(source string) bool { return within(source, filepath.Dir(stream)) && within(stream, source) }
+		if !slices.ContainsFunc(p.o.Backups, isParent) {
+			err := fmt.Errorf("%s is not restored, because it lies in a subdirectory; give %s as a SOURCE", stream,
+				filepath.Dir(stream))
+			p.unread = append(p.unread, unread{filepath.Base(stream), err})
+		}
+	}
+	if len(nested) == 0 {
+		p.warn("%s is not a stream, so nothing of it is restored", dir)
+	}
 	return nil
 }
 
@@ -193,8 +226,11 @@ func (p *Plan) itemOfCopy(b backup, id, dir string) (it *item, renamed bool) {
 			return p.itemFor(id, other, b.dir), true
 		}
 	}
+	if last, known := b.lastNames[id]; known && last != name {
+		return p.itemFor(id, last, b.dir), true
+	}
 	it = p.itemFor(id, name, b.dir)
-	it.unrecorded = it.unrecorded || b.At.IsZero()
+	it.unrecorded = it.unrecorded || (b.At.IsZero() && !b.single)
 	if !within(dir, filepath.Join(b.dir, contents.Older)) {
 		it.currentIn = append(it.currentIn, b.dir)
 	}

@@ -57,12 +57,12 @@ func TestReplacedMachineLeavesTheContents(t *testing.T) {
 	s.appendTo(filepath.Join(s.root, "fills"), 2)
 	check(s.removeFrom(s.root, "scratch"))
 	added := s.createIn(s.root, "new")
-	s.saveAll()
-	if err := local.Backup(t.Context(), first, s.backup, local.BackupOptions{}); !errors.Is(err, contents.ErrContinued) {
+	s.adopt()
+	if err := local.Backup(t.Context(), first, s.backup, local.BackupOptions{}); !errors.Is(err, contents.ErrNotOwner) {
 		t.Fatalf("the replaced machine's backup gives %v", err)
 	}
 	c := must(contents.Read(s.backup))
-	if c.Removed[removed].IsZero() || c.Streams["new"] != added || c.Refused["fills"] == "" {
+	if c.Removed[removed].IsZero() || c.Streams["new"] != added {
 		t.Errorf("the contents are %+v", c)
 	}
 }

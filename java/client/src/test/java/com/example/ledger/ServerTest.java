@@ -492,14 +492,14 @@ class ServerTest {
     void rewindNamesItsRemedy() throws IOException, InterruptedException {
         LedgerStream<Tick> s = stream("rewound", 1);
         assertEquals(0, ledgerctl("seal", location + "/rewound").start().waitFor());
-        assertEquals(0, ledgerctl("backup", "data/rewound", "saved").start().waitFor());
+        assertEquals(0, ledgerctl("restore", "data/rewound", "saved").start().waitFor());
         s.append(ticks(1, 3));
         s.position("risk").reset(3);
         Path live = home.resolve("data/rewound");
-        Path consumers = Files.createDirectories(home.resolve("saved/consumers"));
+        Path consumers = Files.createDirectories(home.resolve("saved/rewound/consumers"));
         Files.copy(live.resolve("consumers/risk.json"), consumers.resolve("risk.json"));
         Files.move(live, home.resolve("lost"));
-        Files.move(home.resolve("saved"), live);
+        Files.move(home.resolve("saved/rewound"), live);
         try (Ledger restarted = Ledger.connect(location, CREDENTIAL)) {
             LedgerStream<Tick> restored = restarted.open("rewound", Tick.class);
             restored.append(ticks(7, 8));

@@ -1,0 +1,128 @@
+package contents
+
+// This file decides which directory may update a backup. A restored stream, a drill and a copy by cp all have the ID
+// of the original. But each begins a lineage that has a cause, and a backup has the lineages of its owner.
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"slices"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+)
+
+// ErrNotOwner matches the refusal of a directory that has to adopt the backup first.
+var ErrNotOwner = errors.New("the backup belongs to another directory")
+
+// RefuseUntilAdopted returns the error of a backup that only an adoption permits.
+func RefuseUntilAdopted(reason string, kinds ...error) error {
+	remedy := "if this directory is the one in service, back it up once with --adopt; back up a drill or a test " +
+		"system to another destination"
+	return Refuse(reason+"; "+remedy, append(kinds, ErrNotOwner)...)
+}
+
+// NotOwner returns the error of a directory that does not own the backup in dest.
+func NotOwner(dest string, kinds ...error) error {
+	return RefuseUntilAdopted("the backup "+dest+" belongs to another directory or cluster: one of the two was "+
+		"restored or copied", kinds...)
+}
+
+// Owns reports whether a stream with the lineages own is the one from which a copy was last updated. A copy of an
+// earlier release also continues from a directory that has moved, as it may have for the upgrade.
+func Owns(own []metafile.Lineage, copied metafile.Drops) bool {
+	onlyOwn, onlyOfCopy := SinceCommon(own, copied.Lineages)
+	hasOwner := copied.Source != nil && copied.Source.Owned
+	isOtherDirectory := slices.ContainsFunc(onlyOwn, func(l metafile.Lineage) bool {
+		return l.Cause == metafile.CauseRestore || (l.Cause != "" && hasOwner)
+	})
+	return len(onlyOfCopy) == 0 && !isOtherDirectory
+}
+
+// CheckOwner refuses a store that owns none of its copies in a backup, and changes nothing there. If the store owns
+// some, as after the restore of one stream, Claim refuses the others.
+func (l *Listing) CheckOwner(backup string, kinds ...error) error {
+	last, _ := Read(backup) // Record reports the error
+	names := map[string]string{}
+	for name, id := range last.Streams {
+		names[id] = name
+	}
+	l.notOwned = map[string]error{}
+	ownsSome := false
+	for _, e := range l.Streams {
+		listedAs := names[e.ID]
+		if last.Streams[e.Name] == e.ID { // the store may have a stream and its copy
+			listedAs = e.Name
+		}
+		copied := l.copyOf(e, backup, listedAs)
+		if copied == "" {
+			continue
+		}
+		own, errOwn := dropsOf(filepath.Join(l.Root, e.Name))
+		ofCopy, errCopy := dropsOf(copied)
+		switch {
+		case errOwn != nil || errCopy != nil: // copying compares the records
+		case Owns(own.Lineages, ofCopy):
+			ownsSome = true
+		default:
+			l.notOwned[e.Name] = NotOwner(copied)
+		}
+	}
+	isOther := len(l.notOwned) > 0 || removedElsewhere(l.Root, backup, names)
+	if isOther && !ownsSome {
+		return NotOwner(backup, kinds...)
+	}
+	return nil
+}
+
+// copyOf returns the directory of the copy that a backup of e would update or supersede, or "". listedAs is the name
+// that e had at the last backup, or "".
+func (l *Listing) copyOf(e Entry, backup, listedAs string) string {
+	if listedAs != "" {
+		return filepath.Join(backup, listedAs)
+	}
+	dir := filepath.Join(backup, e.Name)
+	old, err := Identify(disk.OS(), dir)
+	if err == nil && (old.First == e.First || isMigration(filepath.Join(l.Root, e.Name), old.First)) {
+		return dir
+	}
+	return ""
+}
+
+// removedElsewhere reports whether root has removed its own restored copy of a stream that the backup lists. names has
+// the backup's streams by ID.
+func removedElsewhere(root, backup string, names map[string]string) bool {
+	return slices.ContainsFunc(Removals(root), func(r Removal) bool {
+		if r.copied.ID == 0 || names[r.ID] == "" {
+			return false
+		}
+		ofCopy, err := dropsOf(filepath.Join(backup, names[r.ID]))
+		isKnown := slices.ContainsFunc(ofCopy.Lineages, func(l metafile.Lineage) bool { return l.ID == r.copied.ID })
+		return err == nil && !isKnown && !Owns(append(ofCopy.Lineages, r.copied), ofCopy)
+	})
+}
+
+// lastCopied returns the lineage with which the stream or set in dir was last restored or copied, or the zero value.
+func lastCopied(dir string) (last metafile.Lineage) {
+	drops, _ := dropsOf(dir) // a corrupt stream must remain removable
+	for _, l := range drops.Lineages {
+		if l.Cause != "" {
+			last = l
+		}
+	}
+	return last
+}
+
+// dropsOf returns the drops of the stream in dir, or of its partition 0.
+func dropsOf(dir string) (metafile.Drops, error) {
+	fsys := disk.OS()
+	if has(fsys, filepath.Join(dir, firstPartition)) {
+		dir = filepath.Join(dir, firstPartition)
+	}
+	drops, err := ReadDrops(fsys, dir)
+	if errors.Is(err, fs.ErrNotExist) && IsStream(dir) { // a stream that has lost and dropped nothing
+		return drops, nil
+	}
+	return drops, err
+}

@@ -1,0 +1,149 @@
+package dirbackup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/backuplog"
+	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/partition"
+	"example.com/ledger/stream"
+)
+
+// Restore copies the streams of a backup into dir. It stops at the first error, and leaves
+// dir marked as unfinished.
+func Restore(ctx context.Context, backup, dir string) error {
+	end, err := contents.BeginReading(ctx, backup, func(string) {})
+	if err != nil {
+		return err
+	}
+	defer end()
+	listed, err := contents.Read(backup)
+	if err != nil {
+		return err
+	}
+	names, err := wanted(ctx, listed, backup)
+	if err != nil {
+		return err
+	}
+	if err := checkVacant(dir); err != nil {
+		return err
+	}
+	fsys, mark := disk.OS(), filepath.Join(dir, contents.Restoring)
+	if err := stream.Internal(access.Key{}).MakeDirs(fsys, mark); err != nil {
+		return err
+	}
+	lock, err := fsys.Lock(dir)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = lock.Close() }() // nothing was written through it
+	for _, name := range names {
+		if err := restoreOne(ctx, listed, backup, dir, name); err != nil {
+			return err
+		}
+	}
+	backuplog.Begin(fsys, dir, []string{backup})
+	if err := disk.RemoveAll(fsys, mark); err != nil {
+		return err
+	}
+	return fsys.SyncDir(dir)
+}
+
+// wanted returns the streams that a backup lists, and its other copies, unless their stream was removed or renamed.
+func wanted(ctx context.Context, listed contents.Contents, backup string) ([]string, error) {
+	copies, err := Names(ctx, backup)
+	if err != nil {
+		return nil, err
+	}
+	names, ids := slices.Sorted(maps.Keys(listed.Streams)), slices.Collect(maps.Values(listed.Streams))
+	for _, name := range copies {
+		e, err := contents.Identify(disk.OS(), filepath.Join(backup, name))
+		if err != nil {
+			return nil, err
+		}
+		_, removed := listed.Removed[e.ID]
+		if !removed && !slices.Contains(ids, e.ID) {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 && listed.At.IsZero() {
+		return nil, fmt.Errorf("%w: %s has no streams; check that its share is mounted", stream.ErrNotFound, backup)
+	}
+	for _, name := range names {
+		if err := metafile.CheckName(name); err != nil {
+			return nil, fmt.Errorf("%s: %w; use ledgerctl restore", backup, err)
+		}
+	}
+	return names, nil
+}
+
+// checkVacant refuses a directory that has anything but an unfinished call of Restore. An unfinished run of ledgerctl
+// restore may lie beside streams that are in service.
+func checkVacant(dir string) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	isEmpty := !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" })
+	isUnfinished := contents.CheckRestored(dir) != nil && !contents.Opened(disk.OS(), dir)
+	if isEmpty || isUnfinished {
+		return nil
+	}
+	return fmt.Errorf("%w: %s is not empty: restore to a new directory", stream.ErrExists, dir)
+}
+
+// restoreOne restores a stream or a set.
+func restoreOne(ctx context.Context, listed contents.Contents, backup, dir, name string) error {
+	fsys, from := disk.OS(), filepath.Join(backup, name)
+	layout, err := os.ReadFile(filepath.Join(from, partition.SettingsFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return restorePart(ctx, from, filepath.Join(dir, name), listed.Ends[name])
+	}
+	if err != nil {
+		return err
+	}
+	parts, err := partition.Dirs(from)
+	if err != nil {
+		return err
+	}
+	for _, part := range parts {
+		index := filepath.Base(part)
+		if err := restorePart(ctx, part, filepath.Join(dir, name, index), listed.Ends[name+"/"+index]); err != nil {
+			return err
+		}
+	}
+	return disk.Replace(fsys, filepath.Join(dir, name, partition.SettingsFile), disk.Content(layout))
+}
+
+// restorePart restores a stream or partition whose copy ended at end. Nothing else shows that a last segment is lost.
+func restorePart(ctx context.Context, from, to string, end uint64) error {
+	if err := stream.RestoreBackupOn(ctx, access.Key{}, disk.OS(), from, to); err != nil {
+		return err
+	}
+	r, err := stream.OpenReader(to)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = r.Close() }() // it was only read
+	snap, err := r.Snapshot()
+	if err != nil {
+		return err
+	}
+	defer func() { _ = snap.Close() }() // likewise
+	if got := uint64(snap.End()); got < end {
+		return fmt.Errorf("%w: %s has lost the records [%d, %d); ledgerctl restore returns the rest", stream.ErrCorrupt,
+			from, got, end)
+	}
+	backuplog.Begin(disk.OS(), filepath.Join(to, metafile.Consumers), []string{from})
+	return nil
+}
