@@ -70,6 +70,9 @@ func (m AmendmentMode) check(q *Query) error {
 // A bust does not refer to a fill of an earlier day that it contradicts in both price and quantity.
 // A correction also keeps the fill's IDs and day. If it has no account, side or value of a further ID, it keeps that of
 // the previous correction or the fill. It changes sym only if it names another complete instrument.
+//
+// In a stream of order states that have their last fill, a repeated report counts once, and a negative quantity with a
+// lower total busts a fill. OnAmendment is not called for those.
 type AmendmentOptions struct {
 	Mode AmendmentMode
 	// OnAmendment, if not nil, is called for each amendment that the query examines.
@@ -159,19 +162,20 @@ func (a *amender) run(ctx context.Context, o *AmendmentOptions, fields []string)
 	a.o = *cmp.Or(o, q.pending, new(AmendmentOptions))
 	out := *q
 	out.pending = nil
-	if err := q.checkAmendments(a.o.Mode); err != nil {
+	netsReports := q.netsReports(a.o.Mode)
+	if err := q.checkAmendments(a.o.Mode); err != nil && !netsReports {
 		return nil, err
 	}
 	find := a.amendTrades
 	if q.holdsExecutions() && a.o.Mode != IgnoreAmendments {
 		find = a.amendExecutions
-	} else if q.reports != nil {
+	} else if netsReports {
 		find = a.amendReports
 	} else if !q.applies(a.o.Mode) {
 		return &out, nil
 	}
 	a.own = len(q.snapshots())
-	if len(q.others) > 0 {
+	if len(q.others) > 0 && !netsReports {
 		a.includeOthers()
 	}
 	a.edits = make([]editList, len(a.q.snapshots()))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/stream"
 )
 
@@ -12,6 +13,7 @@ import (
 type reportEdits struct {
 	omitted []recordPlace // repeated reports, and busts
 	busts   []reportedBust
+	doubted map[string]bool // the IDs of the orders whose fills still disagree with their totals
 }
 
 // A reportedBust is what a bust has done to one fill.
@@ -21,20 +23,36 @@ type reportedBust struct {
 	rec        []byte // the fill's record, with that quantity unless it is 0
 }
 
-// amendReports records the edits of the query's reportEdits.
-func (a *amender) amendReports(context.Context, []string) error {
+// netsReports reports whether a mode makes the query count a program's reports by their totals.
+func (q *Query) netsReports(m AmendmentMode) bool {
+	return m != IgnoreAmendments && !q.holdsExecutions() && !q.applies(m) && q.holdsLastFills()
+}
+
+// holdsLastFills reports whether each record is the state of an order, with the fill that caused it.
+func (q *Query) holdsLastFills() bool {
+	return q.resolver().Holds().HasLastFill && !q.role(roles.Quantity).Kind.IsID()
+}
+
+// amendReports records the edits for a stream of a program's reports.
+func (a *amender) amendReports(ctx context.Context, _ []string) error {
 	p, err := a.q.recordPlan()
 	if err != nil {
 		return err
 	}
+	reports := a.q.reports
+	if reports == nil {
+		if reports, err = a.q.findReportEdits(ctx); err != nil {
+			return err
+		}
+	}
 	filter := &Filter{s: a.q.s, t: p.where}
 	_, a.to = p.seqs()
 	edited := map[recordPlace][]byte{}
-	for _, at := range a.q.reports.omitted {
+	for _, at := range reports.omitted {
 		edited[at] = nil
 	}
 	isOpened := func(at recordPlace) bool { return at.seq < a.opening.end(at.stream) }
-	for _, b := range a.q.reports.busts {
+	for _, b := range reports.busts {
 		if b.bust.seq >= stream.Seq(a.end(b.bust.stream)) || !filter.selects(b.rec) {
 			continue
 		}

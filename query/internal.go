@@ -58,6 +58,9 @@ func (internalAPI) Pin(q *Query, ends []stream.Seq) {
 // WatchLostFees makes Positions call visit for each memo whose fee belongs to no fill.
 func (internalAPI) WatchLostFees(q *Query, visit func(stream.Seq)) { q.onLostFee = visit }
 
+// BookUnpriced makes Positions book a fill whose price is null at 0. The caller must withhold the money.
+func (internalAPI) BookUnpriced(q *Query) { q.booksUnpriced = true }
+
 // UseFileEnds tells Positions where imported files end, if it asks. The times across such an end show no direction.
 func (internalAPI) UseFileEnds(q *Query, ends func(snapshot int) []stream.Seq) { q.fileEnds = ends }
 
@@ -123,6 +126,44 @@ func (internalAPI) Split(f *Filter, fields ...string) (named, others Pred, exact
 	}
 	exact = !slices.ContainsFunc(f.t.columns(nil), func(id int) bool { return !slices.Contains(cols, id) })
 	return f.t.on(cols).pred(), f.t.on(rest).pred(), exact
+}
+
+// CutStart removes from a condition the lower bounds that it demands of some numeric fields, such as ts. earlier holds
+// for the records below any of those. A 0 stands for no value in a stored field, and stays excluded.
+func (internalAPI) CutStart(f *Filter, fields ...string) (widened, earlier Pred, found bool) {
+	where := f.t
+	var below []*tree
+	for _, name := range fields {
+		c, err := lookup(f.s, name, 0)
+		if err != nil {
+			continue
+		}
+		least := domain(c.kind).lo
+		if c.id >= 0 {
+			least = order(1, c.kind.Signed())
+		}
+		allowed, isBounded := where.conjunct(c.id)
+		if !isBounded || allowed.hull().lo <= least {
+			continue
+		}
+		before := set{{least, allowed.hull().lo - 1}}
+		below = append(below, leaf(c.id, c.kind, before))
+		where = combine(opAnd, []*tree{where.without(c.id), leaf(c.id, c.kind, allowed.or(before))})
+	}
+	return where.pred(), combine(opOr, below).pred(), below != nil
+}
+
+// BoundsAny reports whether some part of a condition compares one of some fields with constants.
+func (internalAPI) BoundsAny(f *Filter, fields ...string) bool {
+	var bounds func(t *tree) bool
+	bounds = func(t *tree) bool {
+		isField := func(name string) bool {
+			c, err := lookup(f.s, name, 0)
+			return err == nil && c.id == t.col
+		}
+		return (t.op == opIn && slices.ContainsFunc(fields, isField)) || slices.ContainsFunc(t.kids, bounds)
+	}
+	return bounds(f.t)
 }
 
 // FirstTime returns a ts before which f holds for no record.

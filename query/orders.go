@@ -89,6 +89,9 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 	if err == nil {
 		err = r.bindSelection(ctx)
 	}
+	if err == nil {
+		err = r.findSuspects(ctx)
+	}
 	if err == nil && o.Open {
 		err = r.learnLastTime(ctx)
 	}
@@ -156,6 +159,10 @@ type orderRun struct {
 	lastTime     int64 // the time of the last record; set only with OrderOptions.Open
 	isUnordered  bool  // a pass has failed with errReportsUnordered, so later passes sort the records by time
 
+	// These two fields select the orders of a list of doubts. nil selects all.
+	concerns  *tree                // holds for some record of each such order
+	concerned map[recordPlace]bool // those records, among the records of the pass
+
 	periods    int64 // the number of time ranges scanned at once, which share the memory budget; 0 means 1
 	prepared   *orderRun
 	waiting    []orderEvent // fills that have been read but not yet applied
@@ -192,6 +199,9 @@ func (r *orderRun) take(ctx context.Context, e *orderEvent) error {
 		r.fillCounts.matched++
 	}
 	isMatch := r.matches == nil || r.isAmong(r.matches, e)
+	if r.concerned != nil {
+		isMatch = r.concerned[e.recordPlace]
+	}
 	for i, records := range r.alternatives {
 		if r.isAmong(records, e) {
 			r.rare(s).matched |= 1 << i

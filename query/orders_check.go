@@ -1,98 +1,273 @@
 package query
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"maps"
+	"math"
 	"slices"
 
 	"example.com/ledger/internal/roles"
+	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
-// This file reuses the replay of Orders to find repeated and busted fills for other queries, such as positions.
+// This file compares the fills of each order with the totals that its reports state, for the queries that add up
+// fills. A screen finds the suspects, and the replay of Orders examines those in batches that fit in memory.
 
-// A reportCheck is the result of CheckReports.
-type reportCheck struct {
-	// Each list holds the IDs of the selected orders that have one problem. Lacking: the fills add up to less than the
-	// reported total. Exceeding: they add up to more. Unmatched: a bust matched no fill. Reused: a fill was skipped as
-	// a duplicate, but may belong to another order with the same ID.
-	Lacking, Exceeding, Unmatched, Reused []string
-	edits                                 *reportEdits
+// suspectBytes is the memory that a batch allows for the replay of one suspect.
+const suspectBytes = 8192
+
+// A FillDoubt is an order whose stored fills are not known to be those that have happened.
+type FillDoubt struct {
+	Order   string      `json:"order"`
+	Reason  string      `json:"reason"` // such as the note of the order
+	Account uint64      `json:"account"`
+	Symbol  uint64      `json:"symbol"`
+	Side    shapes.Side `json:"side"`
+	// From and To are the times of the order's first and last record. From is math.MinInt64 if the start is missing.
+	From int64 `json:"from,string"`
+	To   int64 `json:"to,string"`
+	// Lacking is the quantity of the missing fills. It is null if the fills have another fault, or if the query's
+	// condition may exclude the missing ones.
+	Lacking Value `json:"-"`
+	// MayPrecede means that the missing fills may be older than the stream.
+	MayPrecede bool `json:"-"`
 }
 
-// Apply makes q count duplicate reports once and apply busts. q must read the snapshots that were checked.
-func (c *reportCheck) Apply(q *Query) { q.reports = c.edits }
+// Note describes the doubt.
+func (d FillDoubt) Note() string { return d.Reason + " in order " + d.Order }
 
-// CheckReports checks that each order's fills add up to its reported total, in a stream of order states. The filter of
-// q selects orders as in Orders. Dropped records are skipped, because the caller's own query reports them.
-func (internalAPI) CheckReports(ctx context.Context, q *Query, to stream.Seq) (*reportCheck, error) {
-	if !q.resolver().HoldsStates() { // check only the filled totals, and ignore the status and kind fields
-		q.stated = maps.Clone(q.stated)
-		q.stated[roles.Status], q.stated[roles.Kind] = "", ""
+// NetReports returns a function that makes a query of the same snapshots count a repeated report once, and apply
+// busts. Such a query would otherwise search for them itself. Its condition must not be wider than that of q.
+func (internalAPI) NetReports(ctx context.Context, q *Query) (func(*Query), error) {
+	edits, err := q.oneBudget().findReportEdits(ctx)
+	return func(other *Query) { other.reports = edits }, err
+}
+
+// newCheck prepares a run on all records of q's snapshots, and returns the condition of q too. Of that condition, only
+// an upper bound on seq hides records from the run. Dropped records are skipped: the caller's own query reports them.
+func (q *Query) newCheck(ctx context.Context) (*orderRun, *tree, error) {
+	p, err := q.recordPlan()
+	if err != nil {
+		return nil, nil, err
 	}
-	o := &OrderOptions{OrderDictionary: q.names, OnMissing: func(*stream.DroppedError) {}}
-	if q.several == nil {
-		o.To = &to
+	all := From(q.snapshots()...).Workers(q.workers).Within(q.budget)
+	all.surroundings = surroundings{names: q.names, stated: q.stated, others: q.others}
+	if !all.holdsExecutions() && !all.resolver().HoldsStates() { // the totals are enough, whatever the statuses mean
+		all.stated = roles.Stated{}
+		maps.Copy(all.stated, q.stated)
+		all.stated[roles.Status], all.stated[roles.Kind] = "", ""
 	}
-	r := newOrderRun(q.oneBudget(), o)
-	c := &reportCheck{edits: new(reportEdits)}
-	r.edits = c.edits
-	if err := r.openSources(ctx, nil); err != nil {
-		return nil, err
+	o := &OrderOptions{OrderDictionary: q.names, OnMissing: func(*stream.DroppedError) {},
+		Amendments: &AmendmentOptions{Mode: IgnoreAmendments}} // each batch finds the amendments of its own orders
+	if _, to := p.seqs(); to < math.MaxUint64 && q.several == nil {
+		o.To = new(stream.Seq(to))
 	}
-	if err := r.bindSelection(ctx); err != nil {
-		return nil, err
-	}
-	r, err := r.pass(ctx, func(*orderRun) error { return nil })
+	r := newOrderRun(all, o)
+	r.isCheck = true
+	return r, p.where, r.openSources(ctx, nil)
+}
+
+// findReportEdits finds the repeats and busts in a stream of states with fills.
+func (q *Query) findReportEdits(ctx context.Context) (*reportEdits, error) {
+	r, where, err := q.newCheck(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.finish(); err != nil {
+	all := &reportEdits{doubted: map[string]bool{}}
+	examine := func(f *orderRun, _ func(*orderState) bool) error {
+		for s := range f.all {
+			if reason, _ := f.settleChecked(s); reason != "" {
+				all.doubted[f.ids.keyOf(s.order)] = true
+			}
+		}
+		all.omitted, all.busts = append(all.omitted, f.edits.omitted...), append(all.busts, f.edits.busts...)
+		return nil
+	}
+	if err := r.examineSuspects(ctx, where.on(r.columnsOf(r.scope)).pred(), examine); err != nil {
 		return nil, err
 	}
-	r.listDisagreements(c)
-	return c, r.readBustedFills(ctx)
+	return all, r.readBustedFills(ctx, all.busts)
 }
 
-func (r *orderRun) listDisagreements(c *reportCheck) {
-	hasDropped := slices.ContainsFunc(r.q.snapshots(), func(v *stream.Snapshot) bool { return len(v.Dropped()) > 0 })
+// FillDoubts returns the orders whose fills disagree with their totals, among those with a record that q may select.
+// Only executions and states with fills have such totals.
+func (internalAPI) FillDoubts(ctx context.Context, q *Query) (doubts []FillDoubt, err error) {
+	q = q.oneBudget()
+	defer q.budget.Reset()
+	if !q.hasRole(roles.Order) || !q.hasRole(roles.Quantity) {
+		return nil, nil
+	}
+	edits := q.reports
+	if edits == nil && q.holdsLastFills() {
+		if edits, err = q.findReportEdits(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if !q.holdsExecutions() && (edits == nil || len(edits.doubted) == 0) {
+		return nil, nil
+	}
+	r, where, err := q.newCheck(ctx)
+	if err != nil {
+		return nil, err
+	}
+	list := r.newDoubtList(where)
+	if r.isReports {
+		err = r.examineSuspects(ctx, And(r.concerns.pred(), Ge("ts", list.since)), list.add)
+		if err == nil && len(list.found) > 0 {
+			err = r.confirm(ctx, list)
+		}
+	} else {
+		err = r.examine(ctx, slices.Collect(maps.Keys(edits.doubted)), list.add)
+	}
+	return slices.SortedFunc(maps.Values(list.found), func(a, b FillDoubt) int {
+		return cmp.Or(cmp.Compare(a.To, b.To), cmp.Compare(a.Order, b.Order), cmp.Compare(a.Account, b.Account))
+	}), err
+}
+
+// An examiner gets the replay of some suspects, whose orders are not settled yet. isSought tells the suspects from
+// other orders, of which the replay may have only some records.
+type examiner func(replay *orderRun, isSought func(*orderState) bool) error
+
+// examineSuspects replays the suspects among the records for which where holds.
+func (r *orderRun) examineSuspects(ctx context.Context, where Pred, visit examiner) error {
+	var batch []string
+	size := int(max(1, r.mem.Limit()/suspectBytes))
+	err := r.screen(ctx, where, func(id []uint64) error {
+		batch = append(batch, keyOfWords(id))
+		if len(batch) < size {
+			return nil
+		}
+		full := batch
+		batch = nil
+		return r.examine(ctx, full, visit)
+	})
+	if err != nil {
+		return err
+	}
+	return r.examine(ctx, batch, visit)
+}
+
+// examine replays the orders with some IDs, in several passes if they do not fit in memory.
+func (r *orderRun) examine(ctx context.Context, ids []string, visit examiner) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	err := r.examineAtOnce(ctx, ids, visit)
+	if !errors.Is(err, ErrMemory) || len(ids) == 1 {
+		return err
+	}
+	if err := r.examine(ctx, ids[:len(ids)/2], visit); err != nil {
+		return err
+	}
+	return r.examine(ctx, ids[len(ids)/2:], visit)
+}
+
+// examineAtOnce repeats the replay for as long as it reveals further IDs of the suspects, as a replacement does.
+func (r *orderRun) examineAtOnce(ctx context.Context, ids []string, visit examiner) error {
+	c := newCandidates()
+	for _, id := range ids {
+		c.names[ofIDs][id] = true
+	}
+	suspects := maps.Clone(c.names[ofIDs])
+	for search := 1; ; search++ {
+		f, err := r.pass(ctx, func(f *orderRun) error { return f.limitTo(ctx, c) })
+		isComplete := false
+		if err == nil {
+			isSought := f.ordersWith(suspects)
+			leavesRest := r.isReports && search == searchesMax // to orderRun.confirm
+			isComplete = leavesRest || !f.addFurtherIDs(c, isSought)
+			if isComplete {
+				err = visit(f, isSought)
+			}
+		}
+		f.mem.Reset()
+		if isComplete || err != nil {
+			return err
+		}
+	}
+}
+
+// limitTo prepares a pass for the records with the IDs of c.
+func (r *orderRun) limitTo(ctx context.Context, c *candidates) error {
+	r.keepsHistory, r.edits = true, new(reportEdits)
+	if err := r.mem.Reserve(int64(len(c.names[ofIDs])+len(c.names[ofClients])) * soughtBytes); err != nil {
+		return err
+	}
+	named := r.own.naming(c)
+	if err := r.findConcerned(ctx, named); err != nil {
+		return err
+	}
+	r.own.q.Within(r.mem).Where(named)
+	return r.own.findAmendments(ctx, nil)
+}
+
+// ordersWith returns a test for the orders that have one of some OrderIDs, or have had one. States are linked only by
+// such IDs, so every order of their replay passes.
+func (r *orderRun) ordersWith(ids map[string]bool) func(*orderState) bool {
+	hasID := make([]bool, r.count+1)
+	r.eachOwnedName(func(table int, id nameID, s *orderState) {
+		hasID[s.number] = hasID[s.number] || (table == ofIDs && ids[r.ids.keyOf(id)])
+	})
+	return func(s *orderState) bool {
+		return r.holdsStates || hasID[s.number] || (s.order != 0 && ids[r.ids.keyOf(s.order)])
+	}
+}
+
+// addFurtherIDs adds the IDs under which the sought orders may have further records, and reports whether any is new.
+func (r *orderRun) addFurtherIDs(c *candidates, isSought func(*orderState) bool) bool {
+	if r.holdsStates {
+		before := len(c.names[ofIDs])
+		for id := range nameID(r.ids.Len()) {
+			isEmpty := !slices.ContainsFunc(r.ids.wordsOf(id+1), func(word uint64) bool { return word != 0 })
+			if !isEmpty { // as the prior ID is in most records
+				c.names[ofIDs][r.ids.keyOf(id+1)] = true
+			}
+		}
+		return len(c.names[ofIDs]) > before
+	}
+	disagrees := make([]bool, r.count+1)
 	for s := range r.all {
-		mayBeInOpening := hasDropped && !s.hasStart
-		var list *[]string
-		switch {
-		case s.more.fills.hasStrayBust:
-			list = &c.Unmatched
-		case s.notes&noteSurplus != 0:
-			list = &c.Exceeding
-		case s.notes&noteUnstored != 0 && !mayBeInOpening:
-			list = &c.Lacking
-		case s.more.fills.hasUnsureRepeat:
-			list = &c.Reused
-		}
-		if list != nil && s.order != 0 && r.selects(s) {
-			*list = append(*list, r.nameOfOrder(s))
-		}
+		reason, _ := r.settleChecked(r.copyOf(s))
+		disagrees[s.number] = reason != "" && isSought(s)
 	}
+	return c.addNames(&r.orderTable, func(s *orderState) bool { return disagrees[s.number] })
 }
 
-func (r *orderRun) nameOfOrder(s *orderState) string {
-	number, text := r.ids.describe(s.order, nil)
-	if r.ids.field.Kind.IsID() {
-		return string(text)
+// settleChecked settles an order. It returns why its fills are in doubt, or "", and the quantity that they lack.
+func (r *orderRun) settleChecked(s *orderState) (reason string, lacking int64) {
+	stored := s.filled
+	if s.more != nil {
+		stored += max(s.more.captured.filled, s.more.copied.filled)
 	}
-	if hasStrings(r.o.OrderDictionary, r.ids.field.Name) {
-		if name, found := r.o.OrderDictionary.Text(r.ids.field.Name, r.ids.wordsOf(s.order)[0]); found {
-			return name
-		}
+	r.settle(s, math.MaxUint32)
+	switch {
+	case r.holdsStates && s.more.fills.hasStrayBust:
+		return "bust without its fill", 0
+	case s.notes&noteSurplus != 0 && s.filled < stored:
+		return noteSurplus.text(), 0
+	case r.isReports && s.continuesUnnamedOrder(s.filled-stored):
+	case s.notes&noteUnstored != 0 && s.filled > stored:
+		return noteUnstored.text(), s.filled - stored
+	case r.holdsStates && s.more.fills.hasUnsureRepeat:
+		return "repeat or reused ID", 0
 	}
-	return number.String()
+	return "", 0
 }
 
-// readBustedFills loads the record of the fill that each bust in r.edits refers to.
-func (r *orderRun) readBustedFills(ctx context.Context) error {
+// continuesUnnamedOrder reports whether an order began as the replacement of one that its report does not name, and had
+// the lacking quantity then. Those fills are stored under the earlier ID.
+func (s *orderState) continuesUnnamedOrder(lacking int64) bool {
+	return !s.hasStart && s.more != nil && s.more.skipped == 0 && lacking > 0 && lacking <= s.more.replacedAfter
+}
+
+// readBustedFills loads the record of the fill that each bust refers to.
+func (r *orderRun) readBustedFills(ctx context.Context, busts []reportedBust) error {
 	qty := r.q.role(roles.Quantity)
-	for i := range r.edits.busts {
-		b := &r.edits.busts[i]
+	for i := range busts {
+		b := &busts[i]
 		fill := From(r.q.snapshots()[b.fill.stream]).Seqs(b.fill.seq, b.fill.seq+1)
 		for rows, err := range fill.storedRows(ctx, "ts") {
 			if err == nil {

@@ -1,7 +1,6 @@
 package query
 
 import (
-	"encoding/binary"
 	"slices"
 
 	"example.com/ledger/internal/keytable"
@@ -16,13 +15,7 @@ const (
 func (t *orderTable) nameTables() [2]*nameTable { return [2]*nameTable{t.ids, t.clients} }
 
 // keyOf returns the bytes of an ID as a map key, without the scope columns (such as the session) that qualify the ID.
-func (t *nameTable) keyOf(id nameID) string {
-	var key []byte
-	for _, word := range t.wordsOf(id) {
-		key = binary.LittleEndian.AppendUint64(key, word)
-	}
-	return string(key)
-}
+func (t *nameTable) keyOf(id nameID) string { return keyOfWords(t.wordsOf(id)) }
 
 // eachOwnedName calls visit for each ID that belongs to an order, passing the last order that had the ID.
 func (t *orderTable) eachOwnedName(visit func(table int, id nameID, s *orderState)) {

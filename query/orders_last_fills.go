@@ -1,6 +1,7 @@
 package query
 
 import (
+	"iter"
 	"math"
 	"slices"
 
@@ -11,8 +12,13 @@ import (
 // the order's filled total, so two records with the same fill and the same total are duplicates, and count once. The
 // file also matches busts to their fills. Orders and positions both use it.
 
-// searchedFillsMax limits how many of an order's latest fills are searched to match a duplicate report or a bust.
-const searchedFillsMax = 4096
+const (
+	// unindexedFillsMax is the number of fills up to which an order is searched without an index.
+	unindexedFillsMax = 32
+	// searchedFillsMax limits how many of an order's latest fills a bust can reduce if none has its price and quantity.
+	searchedFillsMax = 4096
+	indexedFillBytes = 96 // for each fill in a fillIndex
+)
 
 // A lastFill is the LastPx and LastQty of an order state record. qty keeps its stored sign, and is 0 without a fill.
 type lastFill struct{ px, qty int64 }
@@ -38,15 +44,83 @@ func (f *heldFill) isOfSameBook(e *orderEvent) bool { return f.account == e.acco
 
 type heldFills struct {
 	list            []heldFill
-	greatest        int64 // the greatest filled total in list
-	bustedAt        int64 // the time at which the last bust took effect; valid if hasBust
+	index           *fillIndex // nil while the list is short
+	isRegular       bool       // a screen has shown that the order has no repeat and no bust, so the list stays empty
+	greatest        int64      // the greatest filled total in list
+	bustedAt        int64      // the time at which the last bust took effect; valid if hasBust
 	hasBust         bool
 	hasStrayBust    bool // a bust matched no fill
 	hasUnsureRepeat bool // a fill that was skipped as a duplicate may belong to another order with the same ID
 	isSigned        bool // the order is a sale whose fills have negative quantities
 }
 
-func (h *heldFills) searched() []heldFill { return h.list[max(0, len(h.list)-searchedFillsMax):] }
+// A fillIndex has the places in heldFills.list, in ascending order.
+type fillIndex struct {
+	byTotal map[int64][]int32
+	live    map[lastFill][]int32 // by the price and the quantity that is left; it may have places that no longer fit
+}
+
+func (x *fillIndex) add(held *heldFill, place int) {
+	x.byTotal[held.total] = append(x.byTotal[held.total], int32(place))
+	x.addLive(held, place)
+}
+
+func (x *fillIndex) addLive(held *heldFill, place int) {
+	if x == nil || held.left == 0 {
+		return
+	}
+	key := lastFill{held.px, held.left}
+	at, _ := slices.BinarySearch(x.live[key], int32(place))
+	x.live[key] = slices.Insert(x.live[key], at, int32(place))
+}
+
+// withTotal yields the entries that have a filled total, newest first.
+func (h *heldFills) withTotal(total int64) iter.Seq[*heldFill] {
+	return func(yield func(*heldFill) bool) {
+		if h.index != nil {
+			for _, place := range slices.Backward(h.index.byTotal[total]) {
+				if !yield(&h.list[place]) {
+					return
+				}
+			}
+			return
+		}
+		for place := len(h.list) - 1; place >= 0; place-- {
+			if h.list[place].total == total && !yield(&h.list[place]) {
+				return
+			}
+		}
+	}
+}
+
+// lastLive returns the place of the latest unbusted fill with the price and the size of e's fill, or -1.
+func (h *heldFills) lastLive(e *orderEvent) int {
+	key := lastFill{e.report.lastFill.px, e.report.lastFill.size()}
+	isLive := func(place int) bool { return h.list[place].px == key.px && h.list[place].left == key.qty }
+	if h.index == nil {
+		for place := len(h.list) - 1; place >= 0; place-- {
+			if isLive(place) && h.list[place].mayBeBustedBy(e) {
+				return place
+			}
+		}
+		return -1
+	}
+	places := h.index.live[key]
+	for len(places) > 0 && !isLive(int(places[len(places)-1])) {
+		places = places[:len(places)-1]
+		h.index.live[key] = places
+	}
+	for _, place := range slices.Backward(places) {
+		if isLive(int(place)) && h.list[place].mayBeBustedBy(e) {
+			return int(place)
+		}
+	}
+	return -1
+}
+
+func (f *heldFill) mayBeBustedBy(e *orderEvent) bool {
+	return !differ(f.account, e.account) && !differ(f.sym, e.sym)
+}
 
 // A fillMeaning classifies the last fill of a report: no fill, a new fill, a repeat or a bust.
 type fillMeaning uint8
@@ -68,7 +142,7 @@ func (t *orderTable) meaningOf(s *orderState, e *orderEvent) fillMeaning {
 	case s.repeatsFill(e):
 		return meansRepeat
 	case e.isOppositeTo(s): // some programs record a bust as a trade on the other side
-		if isLower && !e.terms().differFrom(s.terms()) && fills.hasLive(fill) {
+		if isLower && !e.terms().differFrom(s.terms()) && fills.lastLive(e) >= 0 {
 			return meansBust
 		}
 	case fills.isSigned:
@@ -88,13 +162,6 @@ func (e *orderEvent) isOppositeTo(s *orderState) bool {
 	return e.side <= shapes.Sell && e.side == s.side.Opposite()
 }
 
-// hasLive reports whether the order has an unbusted fill with the given price and size.
-func (h *heldFills) hasLive(fill lastFill) bool {
-	return slices.ContainsFunc(h.searched(), func(held heldFill) bool {
-		return held.left == fill.size() && held.px == fill.px
-	})
-}
-
 // currentBase returns the quantity that was filled before a replacement restarted the order's filled total at 0. It
 // includes restarts that are only suspected.
 func (more *rareOrderState) currentBase() int64 {
@@ -110,18 +177,23 @@ func (s *orderState) repeatsFill(e *orderEvent) bool {
 	if r.filled > more.fills.greatest {
 		return false
 	}
-	total, size := more.report.filled, r.lastFill.size()
 	omitsTotal := r.hasEnded() && r.filled == 0 // a final report with total 0 may repeat the previous report's fill
-	for _, held := range slices.Backward(more.fills.searched()) {
-		hasSameTotal := held.total == r.filled || (omitsTotal && held.total == total)
-		if held.lastFill != r.lastFill || held.side != e.side || !hasSameTotal || !held.isOfSameBook(e) {
+	return s.repeatsFillAt(e, r.filled) || (omitsTotal && s.repeatsFillAt(e, more.report.filled))
+}
+
+// repeatsFillAt is repeatsFill for the fills and busts that had one filled total.
+func (s *orderState) repeatsFillAt(e *orderEvent, at int64) bool {
+	more, r := s.more, e.report
+	total, size := more.report.filled, r.lastFill.size()
+	for held := range more.fills.withTotal(at) {
+		if held.lastFill != r.lastFill || held.side != e.side || !held.isOfSameBook(e) {
 			continue
 		}
 		// After a bust, the same fill can happen again. An identical record then counts as new if it has a later
 		// timestamp and changes the filled total by its own quantity.
 		isNextFill := total+size == r.filled
 		if held.isVoid || (more.fills.hasBust && isNextFill) {
-			isNextBust := total-size == r.filled && more.fills.hasLive(r.lastFill)
+			isNextBust := total-size == r.filled && more.fills.lastLive(e) >= 0
 			return e.ts <= held.ts || (!isNextFill && !isNextBust)
 		}
 		isCounted := held.total >= size // false if the source does not maintain a running filled total
@@ -171,15 +243,26 @@ func (t *orderTable) mayBeOtherOrder(s *orderState, e *orderEvent) bool {
 
 func (t *orderTable) hold(s *orderState, held heldFill) {
 	fills := &s.more.fills
+	if fills.isRegular {
+		return
+	}
 	before := cap(fills.list)
 	fills.list, fills.greatest = append(fills.list, held), max(fills.greatest, held.total)
 	t.charge(s, int64(cap(fills.list)-before)*footprint[heldFill]())
+	unindexed := len(fills.list) - 1
+	if fills.index == nil && len(fills.list) > unindexedFillsMax {
+		fills.index, unindexed = &fillIndex{byTotal: map[int64][]int32{}, live: map[lastFill][]int32{}}, 0
+	}
+	for place := unindexed; fills.index != nil && place < len(fills.list); place++ {
+		fills.index.add(&fills.list[place], place)
+		t.charge(s, indexedFillBytes)
+	}
 }
 
 // inheritFills copies the fills of an earlier order with the same ID to the new order s. If the two are really one
 // order, s can then recognize duplicates of those fills. The copies do not count towards the quantity of s.
 func (t *orderTable) inheritFills(s, earlier *orderState) {
-	for _, held := range earlier.more.fills.searched() {
+	for _, held := range earlier.more.fills.list {
 		if held.left > 0 {
 			held.base, held.left = -1, 0
 			t.hold(s, held)
@@ -187,7 +270,7 @@ func (t *orderTable) inheritFills(s, earlier *orderState) {
 	}
 }
 
-// omit adds e to the records that queries must not count as trades. It does nothing outside CheckReports.
+// omit adds e to the records that queries must not count as trades. It does nothing outside a check.
 func (t *orderTable) omit(e *orderEvent) {
 	if t.edits != nil {
 		t.edits.omitted = append(t.edits.omitted, e.recordPlace)
@@ -203,32 +286,45 @@ func (t *orderTable) voidFills(s *orderState, e *orderEvent) {
 	if !isBookedBack {
 		t.omit(e)
 	}
-	rest, searched := bust.size(), more.fills.searched()
+	rest, fills := bust.size(), &more.fills
+	reduce := func(place int) {
+		held := &fills.list[place]
+		taken := min(rest, held.left)
+		rest, held.left, held.isVoid = rest-taken, held.left-taken, true
+		fills.index.addLive(held, place)
+		more.captured.filled -= taken
+		more.captured.value.addMul(uint64(held.px), uint64(-taken), true, true)
+		if t.edits != nil && !isBookedBack {
+			t.edits.busts = append(t.edits.busts, reportedBust{bust: e.recordPlace, fill: held.recordPlace,
+				left: held.left * (held.qty / held.size())})
+		}
+	}
 	lacksFills := more.captured.filled < more.base+e.report.filled+rest
-	for _, needs := range [...]struct{ px, qty bool }{{true, true}, {true, false}, {false, true}, {false, false}} {
+	if place := fills.lastLive(e); place >= 0 {
+		reduce(place)
+	}
+	for _, needs := range [...]struct{ px, qty bool }{{true, false}, {false, true}, {false, false}} {
 		if lacksFills && !needs.px { // the bust could be for a fill that is not stored, so require an equal price
 			break
 		}
-		for i := len(searched) - 1; i >= 0 && rest > 0; i-- {
-			held := &searched[i]
-			isOfOther := differ(held.account, e.account) || differ(held.sym, e.sym)
+		for i := len(fills.list) - 1; i >= max(0, len(fills.list)-searchedFillsMax) && rest > 0; i-- {
+			held := &fills.list[i]
 			isUnlike := (needs.px && held.px != bust.px) || (needs.qty && held.left != rest)
-			if held.left == 0 || isOfOther || isUnlike {
-				continue
-			}
-			taken := min(rest, held.left)
-			rest, held.left, held.isVoid = rest-taken, held.left-taken, true
-			more.captured.filled -= taken
-			more.captured.value.addMul(uint64(held.px), uint64(-taken), true, true)
-			if t.edits != nil && !isBookedBack {
-				t.edits.busts = append(t.edits.busts, reportedBust{bust: e.recordPlace, fill: held.recordPlace,
-					left: held.left * (held.qty / held.size())})
+			if held.left > 0 && held.mayBeBustedBy(e) && !isUnlike {
+				reduce(i)
 			}
 		}
 	}
-	more.fills.hasStrayBust = more.fills.hasStrayBust || rest > 0
+	fills.hasStrayBust = fills.hasStrayBust || rest > 0
+}
+
+// findFirstFill corrects the time of the order's first fill, which a bust may have voided.
+func (s *orderState) findFirstFill() {
+	if !slices.ContainsFunc(s.more.fills.list, func(held heldFill) bool { return held.isVoid }) {
+		return
+	}
 	s.firstFill = math.MaxInt64
-	for _, held := range more.fills.list {
+	for _, held := range s.more.fills.list {
 		if held.left > 0 {
 			s.firstFill = min(s.firstFill, held.ts)
 		}

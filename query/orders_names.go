@@ -221,12 +221,19 @@ func (s *orderSource) recoded(rows *Rows, column int, to schema.Member) []uint64
 
 // id returns the number of the ID in a row, or 0 if the field is empty.
 func (n *nameColumn) id(rows *Rows, i int) nameID {
-	for _, word := range rows.vals[n.at : n.at+n.words] {
-		if word[i] != 0 {
-			return nameID(n.ids[i] + 1)
-		}
+	if n.isSet(rows, i) {
+		return nameID(n.ids[i] + 1)
 	}
 	return 0
+}
+
+func (n *nameColumn) isSet(rows *Rows, i int) bool {
+	for _, word := range rows.vals[n.at : n.at+n.words] {
+		if word[i] != 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // mayBePlaceholder is a quick test on an ID's first 8 bytes: placeholder IDs are short, and start with 0, N or U.

@@ -29,7 +29,8 @@ type forgetting struct {
 	isMarked   bool   // orderRun.markIdle has already run in preparation for the next eviction
 	checkAt    uint32 // once this many orders are idle but look open, check whether they are really open
 	forgotten  int
-	candidates *candidates // the orders that the second pass replays; nil in the first pass
+	kept       map[string]bool // the OrderIDs of the orders that stay although they are closed
+	candidates *candidates     // the orders that the second pass replays; nil in the first pass
 }
 
 // candidates are the orders that may be open after the first pass. The second pass replays their records.
@@ -184,8 +185,12 @@ func (r *orderRun) forgetClosed(ctx context.Context) error {
 	f, idle := r.forgetting, uint32(0)
 	r.fillCounts.strays += len(r.strays)
 	r.strays = r.strays[:0]
+	isKept := func(*orderState) bool { return false }
+	if f.kept != nil {
+		isKept = r.ordersWith(f.kept)
+	}
 	err := r.forget(func(s *orderState) bool {
-		if s.notes&markIdle == 0 {
+		if s.notes&markIdle == 0 || isKept(s) {
 			return true
 		}
 		if r.isClosed(s) {
@@ -278,12 +283,18 @@ func (r *orderRun) isClosed(s *orderState) bool {
 
 // settled returns a copy of s in its final state, as if the records ended here. The next call overwrites the copy.
 func (r *orderRun) settled(s *orderState) *orderState {
+	settled := r.copyOf(s)
+	r.settle(settled, r.today)
+	return settled
+}
+
+// copyOf returns a copy of s that may be settled. The next call overwrites the copy.
+func (r *orderRun) copyOf(s *orderState) *orderState {
 	r.preview.state = *s
 	if s.more != nil {
 		r.preview.more = *s.more
 		r.preview.state.more = &r.preview.more
 	}
-	r.settle(&r.preview.state, r.today)
 	return &r.preview.state
 }
 

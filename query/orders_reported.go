@@ -63,7 +63,7 @@ type stateSource struct {
 type amountColumn struct {
 	at        int   // the index in orderSource.fields; 0 if the stream lacks the field
 	factor    int64 // the multiplier that converts an amount to the result's decimal scale
-	dropsSign bool  // use the absolute value; set in CheckReports, where a negative amount may mean a sale
+	dropsSign bool  // use the absolute value; set in a check, where a negative amount may mean a sale
 }
 
 func (s *orderSource) bindStates(q *Query) error {
@@ -104,7 +104,7 @@ func (s *orderSource) addAmount(m schema.Member) amountColumn {
 	}
 	s.fields = append(s.fields, m.Name)
 	factor, _ := powersOfTen[s.run.qtyScale-m.Scale].int64()
-	return amountColumn{at: len(s.fields) - 1, factor: factor, dropsSign: s.run.edits != nil}
+	return amountColumn{at: len(s.fields) - 1, factor: factor, dropsSign: s.run.isCheck}
 }
 
 // columns returns the indexes of the status, filled and leaves columns, whose nulls must stay distinct from 0.
@@ -377,6 +377,7 @@ func (t *orderTable) isOutdated(s *orderState, e *orderEvent, meaning fillMeanin
 func (t *orderTable) settleState(s *orderState) {
 	r := &s.more.report
 	s.left = r.leaves
+	s.findFirstFill()
 	hasItsFills := t.hasLastFills && s.more.captured.filled == s.more.base+r.filled
 	if s.mayHaveRestarted() && !hasItsFills {
 		s.notes |= noteOverruled

@@ -276,13 +276,8 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 			events = events[:len(events)-1]
 			continue
 		}
-		if s.run.edits != nil { // CheckReports needs only the size, and a negative quantity may mean a sale
-			e.qty = max(e.qty, -e.qty)
-		}
-		if e.qty < 0 || s.qtyFactor > 1 {
-			if err := rescale(&e.qty, s.qtyFactor, e.seq); err != nil && !s.run.isSearch {
-				return nil, err
-			}
+		if err := s.scaleQuantity(e); err != nil && !s.run.isSearch {
+			return nil, err
 		}
 		if len(s.amended) > 0 && e.isTrade() {
 			e.net = s.amended[e.recordPlace]
@@ -303,6 +298,17 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 		}
 	}
 	return events, nil
+}
+
+// scaleQuantity converts the quantity of e to the decimals of the result.
+func (s *orderSource) scaleQuantity(e *orderEvent) error {
+	if e.qty >= 0 && s.qtyFactor == 1 {
+		return nil
+	}
+	if s.run.isCheck { // a check needs only the size, and a negative quantity may mean a sale
+		e.qty = max(e.qty, -e.qty)
+	}
+	return rescale(&e.qty, s.qtyFactor, e.seq)
 }
 
 // readNumbers returns the values of each column in s.members, and assigns numbers to the IDs in rows.

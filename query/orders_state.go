@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"math/bits"
 
 	"example.com/ledger/shapes"
 )
@@ -58,6 +59,9 @@ var orderNoteTexts = [...]string{"start missing", "fills missing", "records drop
 	"copied fills", "same ID as another order", "post-only", "done for the day", "some fills missing",
 	"CumQty not amended", "more fills than reported", "LeavesQty differs", "day has passed", "later report overruled",
 	"may have lapsed", "only fills"}
+
+// text returns the text of a single note.
+func (n orderNotes) text() string { return orderNoteTexts[bits.TrailingZeros32(uint32(n))] }
 
 func (n orderNotes) all(yield func(string) bool) {
 	n &= notesPrinted

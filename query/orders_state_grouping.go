@@ -34,6 +34,7 @@ func (t *orderTable) orderOfState(e *orderEvent) *orderState {
 	if s == nil {
 		s = t.add(e)
 		t.rare(s).stateHistory = new(stateHistory)
+		s.more.fills.isRegular = e.order != 0 && !t.suspects.mayHave(t.ids.wordsOf(e.order))
 		t.charge(s, footprint[stateHistory]())
 	}
 	if mayBeLate {
@@ -93,7 +94,8 @@ func (t *orderTable) hasOtherSizeOrSide(s *orderState, e *orderEvent) bool {
 		return true
 	}
 	hasLess := r.filled != unreported && r.filled < more.report.filled
-	if !hasLess || !differ(e.qty, s.qty) || r.isRequest {
+	isLackingFill := r.lastFill.qty > 0 && more.captured.filled+r.lastFill.qty <= more.base+more.report.filled
+	if !hasLess || !differ(e.qty, s.qty) || r.isRequest || isLackingFill {
 		return false
 	}
 	if f := more.fall; f != nil && f.resemblesBust && !f.report.hasEnded() { // a bust reopened s, and e resizes it

@@ -74,7 +74,9 @@ type orderRules struct {
 	hasImportKinds bool  // the stream is an imported feed, which may use KindLeft and KindFilled
 	hasNullPrices  bool  // the stream with the fills declares a null price, which becomes 0 in an event
 
-	edits    *reportEdits                        // collects duplicate and busted fills in CheckReports; otherwise nil
+	isCheck  bool                                // the run compares fills with totals for another query: see orders_check.go
+	edits    *reportEdits                        // collects duplicate and busted fills in a check; otherwise nil
+	suspects suspectSet                          // the orders that must remember their single fills
 	days     map[int64]sessionDays               // the last active days of each session, for execution reports
 	areApart func(*orderState, *orderEvent) bool // reports whether Lifecycle put an event in another order; may be nil
 }

@@ -82,7 +82,8 @@ type Position struct {
 
 // Positions returns each account's position and realised P&L in each instrument,
 // by account and instrument. It goes through the records by number, or ByTime. Account 0
-// means one that isn't known, and has no position except in executions; records whose side is
+// has the fills that name no account, except in a venue's order events;
+// records whose side is
 // neither buy nor sell, or whose price or quantity is null, are left out. A price or a quantity of 2^63 and more, a
 // negative quantity outside a sale, and a string for a side that is neither stated nor a plain word, is ErrInvalid.
 //
@@ -112,7 +113,10 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if o.Taker == "" && !q.resolver().IsOneAccount() && (q.holdsExecutions() || onlyAccount) {
 		o.Taker = cmp.Or(q.role("account").Name, "account")
 	}
-	fills := q.trades().valued(defaultTo(o.Price, q.field(roles.Price)), defaultTo(o.Quantity, q.field(roles.Quantity)))
+	fills := q.trades().valued(defaultTo(o.Quantity, q.field(roles.Quantity)))
+	if !q.booksUnpriced {
+		fills = fills.valued(defaultTo(o.Price, q.field(roles.Price)))
+	}
 	p, err := fills.oneBudget().newPositionRun(o)
 	if err != nil {
 		return nil, err
@@ -204,7 +208,8 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 	}
 	a.instrument = q.optional(&p.fields, o.Instrument, "sym")
 	a.maker = q.optional(&p.fields, o.Maker, "maker_acct")
-	a.legs.own = a.maker < 0 && (q.holdsExecutions() || a.takerMask == 0)
+	isOfVenue := a.maker >= 0 || hasField(q.s, "venue_seq")
+	a.isFeed = isOfVenue && a.takerMask != 0 && !q.holdsExecutions() && q.holdsOrderEvents()
 	if o.ByTime {
 		a.time, p.fields = len(p.fields), append(p.fields, "ts")
 	}
@@ -286,6 +291,7 @@ type accounts struct {
 	side       codeColumn
 	takerMask  int64 // 0 if the stream is one account, and another column stands in for the taker's
 	bySign     bool  // there is no field for the side
+	isFeed     bool  // the stream has a venue's order events, whose fills without an account are those of others
 	px, qty    uint8 // decimals
 	mem        *Budget
 	keys       *keytable.Table // numbers the pairs of account and instrument
@@ -305,7 +311,6 @@ const legsMax = 512
 
 // A legBatch holds trades from the view of one party each.
 type legBatch struct {
-	own                 bool // all trades are ours, so account 0 has a position too
 	n                   int
 	account, instrument [legsMax]uint64
 	px, qty             [legsMax]int64 // qty is negative for a sale
@@ -319,6 +324,7 @@ func (a *accounts) add(r *Rows) error {
 	if err != nil {
 		return err
 	}
+	r.zeroNulls(0)
 	a.fees.zeroNulls(r)
 	if err := a.fees.check(r); err != nil {
 		return err
@@ -328,15 +334,18 @@ func (a *accounts) add(r *Rows) error {
 		if qty[i] <= 0 || px[i] < 0 || uint64(side[i]) > 1 || a.bySign {
 			if signed, err = a.signedQuantity(r, i, side[i]); err != nil {
 				return err
-			} else if signed == 0 {
+			} else if signed == 0 && !a.isOnlyFee(r, i) {
 				continue
 			}
 		}
 		if a.instrument >= 0 {
 			instrument = r.vals[a.instrument][i]
 		}
-		b.add(r.vals[3][i]&a.takerMask, instrument, px[i], signed, a.fees.of(r, i))
-		if makers != nil {
+		taker, hasMaker := r.vals[3][i]&a.takerMask, makers != nil && makers[i] != 0
+		if taker != 0 || (!hasMaker && !a.isFeed) {
+			b.add(taker, instrument, px[i], signed, a.fees.of(r, i))
+		}
+		if hasMaker && signed != 0 {
 			b.add(makers[i], instrument, px[i], -signed, 0)
 		}
 		if b.n >= legsMax-1 {
@@ -347,6 +356,9 @@ func (a *accounts) add(r *Rows) error {
 	}
 	return nil
 }
+
+// isOnlyFee reports whether a record has a fee and no quantity.
+func (a *accounts) isOnlyFee(r *Rows, i int) bool { return r.vals[1][i] == 0 && a.fees.of(r, i) != 0 }
 
 // signedQuantity returns what the taker buys, which is negative for a sale and 0 without a side.
 func (a *accounts) signedQuantity(r *Rows, i int, side int64) (int64, error) {
@@ -367,11 +379,22 @@ func (a *accounts) signedQuantity(r *Rows, i int, side int64) (int64, error) {
 }
 
 func (b *legBatch) add(account, instrument, px, qty, fee int64) {
-	if n := b.n; account != 0 || b.own {
-		b.account[n], b.instrument[n], b.px[n], b.qty[n] = uint64(account), uint64(instrument), px, qty
-		b.fee[n] = fee
-		b.n++
+	n := b.n
+	b.account[n], b.instrument[n], b.px[n], b.qty[n] = uint64(account), uint64(instrument), px, qty
+	b.fee[n] = fee
+	b.n++
+}
+
+// removeFees removes the legs without a quantity, once their holdings are found and their fees are booked.
+func (b *legBatch) removeFees() {
+	kept := 0
+	for i := range b.n {
+		if b.qty[i] != 0 {
+			b.px[kept], b.qty[kept], b.ids[kept] = b.px[i], b.qty[i], b.ids[i]
+			kept++
+		}
 	}
+	b.n = kept
 }
 
 // find returns the indexes of at most legsMax holdings, and creates those that are new.
@@ -412,6 +435,9 @@ func (a *accounts) flush() error {
 		if err := a.fees.book(ids[i], b.px[i], b.qty[i], b.fee[i]); err != nil {
 			return err
 		}
+	}
+	if a.fees != nil {
+		b.removeFees()
 	}
 	buffers := len(a.shards) * (1 + a.helpers)
 	for i := b.scatter(a.shards, 0); i < b.n; i = b.scatter(a.shards, i) {

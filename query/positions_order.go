@@ -84,6 +84,8 @@ type reordering struct {
 	holdings  []holdingTimes
 	unsorted  int
 	tolerance uint64 // in the stream's unit
+	newest    int64  // the latest time that check has seen
+	delay     uint64 // the most by which a fill is older than one that is stored before it
 
 	// Buffers of holding, which would otherwise allocate them for each leg.
 	key [3][2]uint64
@@ -94,7 +96,8 @@ type reordering struct {
 func (p *positionRun) inTimeOrder(ctx context.Context, a *accounts, times selectedTimes) (*accounts, error) {
 	mode := cmp.Or(p.o.Amendments, p.q.pending, new(AmendmentOptions)).Mode
 	amends := mode != IgnoreAmendments && (p.q.holdsExecutions() || p.q.applies(mode))
-	r := &reordering{positionRun: p, times: times, line: p.q.newTimeline(amends), keys: keytable.New(3, nil, a.mem)}
+	r := &reordering{positionRun: p, times: times, line: p.q.newTimeline(amends), keys: keytable.New(3, nil, a.mem),
+		newest: math.MinInt64}
 	r.tolerance = uint64(max(p.o.Tolerance, 0) / (time.Second / time.Duration(p.q.s.Unit().PerSecond())))
 	if a.instrument >= 0 {
 		r.line.symbol = p.fields[a.instrument]
@@ -235,6 +238,8 @@ func (r *reordering) check(seq stream.Seq, l timedLeg) error {
 	}
 	stored := l.ts
 	l.ts = own.advance(l, r.tolerance)
+	r.newest = max(r.newest, l.ts)
+	r.delay = max(r.delay, uint64(r.newest-l.ts))
 	h.tolerated = h.tolerated || l.ts != stored
 	precedesOwn := own.inOpening && l.compare(own.opened) < 0
 	precedesOthers := h.hasOpened && l.ts < h.lastOpened
@@ -253,7 +258,7 @@ func (r *reordering) check(seq stream.Seq, l timedLeg) error {
 	return nil
 }
 
-// book replays the fills again, and holds back those of unsorted holdings until the end.
+// book replays the fills again, and holds back those of unsorted holdings until no earlier one can follow.
 func (r *reordering) book(ctx context.Context) (*accounts, error) {
 	a, err := r.newAccounts()
 	if err != nil {
@@ -262,7 +267,21 @@ func (r *reordering) book(ctx context.Context) (*accounts, error) {
 	for i := range r.holdings {
 		r.holdings[i].seen = false
 	}
+	const heldMin = 1 << 12
 	var held []timedLeg
+	newest, bookAt := int64(math.MinInt64), heldMin
+	bookBefore := func(end int64) error {
+		slices.SortStableFunc(held, func(x, y timedLeg) int { return x.compare(y.legOrder) })
+		n := 0
+		for ; n < len(held) && (held[n].ts < end || end == math.MaxInt64); n++ {
+			if err := a.addLeg(held[n]); err != nil {
+				return err
+			}
+		}
+		held = slices.Delete(held, 0, n)
+		bookAt = max(heldMin, 2*len(held))
+		return nil
+	}
 	err = r.eachLeg(ctx, a, func(_ stream.Seq, l timedLeg) error {
 		h, own, err := r.holding(l)
 		if err != nil {
@@ -272,16 +291,20 @@ func (r *reordering) book(ctx context.Context) (*accounts, error) {
 			return a.addLeg(l)
 		}
 		l.ts = own.advance(l, r.tolerance)
-		if held, err = budget.Grow(a.mem, held, 1); err == nil {
-			held = append(held, l)
+		if held, err = budget.Grow(a.mem, held, 1); err != nil {
+			return err
 		}
-		return err
+		held, newest = append(held, l), max(newest, l.ts)
+		end := newest - int64(r.delay)
+		if len(held) < bookAt || end > newest { // the second case is an overflow
+			return nil
+		}
+		return bookBefore(end)
 	})
-	slices.SortStableFunc(held, func(x, y timedLeg) int { return x.compare(y.legOrder) })
-	for i := 0; i < len(held) && err == nil; i++ {
-		err = a.addLeg(held[i])
+	if err != nil {
+		return nil, err
 	}
-	return a, err
+	return a, bookBefore(math.MaxInt64)
 }
 
 // eachLeg reads the fills again. The first pass has reported what is missing.
@@ -298,6 +321,7 @@ func (r *reordering) timedLegs(a *accounts, run *Rows, snapshotOf func(i int) in
 	visit func(stream.Seq, timedLeg) error) error {
 	makers, err := a.makersOf(run)
 	sides := a.side.read(run)
+	run.zeroNulls(0)
 	a.fees.zeroNulls(run)
 	for i := 0; i < run.Len() && err == nil; i++ {
 		l := timedLeg{account: run.vals[3][i] & a.takerMask, px: run.vals[0][i], fee: a.fees.of(run, i)}
@@ -306,13 +330,15 @@ func (r *reordering) timedLegs(a *accounts, run *Rows, snapshotOf func(i int) in
 		if a.instrument >= 0 {
 			l.instrument = run.vals[a.instrument][i]
 		}
-		if l.qty, err = a.signedQuantity(run, i, sides[i]); l.qty == 0 {
+		l.qty, err = a.signedQuantity(run, i, sides[i])
+		if err != nil || (l.qty == 0 && !a.isOnlyFee(run, i)) {
 			continue
 		}
-		if l.account != 0 || a.legs.own {
+		hasMaker := makers != nil && makers[i] != 0
+		if l.account != 0 || (!hasMaker && !a.isFeed) {
 			err = visit(run.Seq(i), l)
 		}
-		if err == nil && makers != nil && makers[i] != 0 {
+		if err == nil && hasMaker && l.qty != 0 {
 			l.account, l.qty, l.fee = makers[i], -l.qty, 0
 			err = visit(run.Seq(i), l)
 		}

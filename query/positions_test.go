@@ -62,7 +62,8 @@ func TestPositionsAgainstUnits(t *testing.T) {
 				continue
 			}
 			for k, account := range []int64{x.taker, x.maker} {
-				if account == 0 {
+				isOwnerless := k == 0 && x.maker == 0
+				if account == 0 && !isOwnerless {
 					continue
 				}
 				key := [2]int64{account, x.sym}

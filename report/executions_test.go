@@ -167,7 +167,7 @@ func TestWarningsAndRefusalsOfExecutions(t *testing.T) {
 		{"busted", "levels", nil, 1, "1 applied to the likeliest"},
 		{"busted", "levels", nil, 1, "1 left out"},
 		{"legs", "lifecycle", Args{"order": "A"}, 2, "several symbols"},
-		{"legs", "positions", nil, 1, "neither buy nor sell"},
+		{"legs", "positions", nil, 2, "neither buy nor sell"},
 		{"legs", "positions", Args{"where": "sym == 0"}, 1, "!neither"},
 		{"legs", "positions", Args{"maker": "other"}, 0, "--maker names another field"},
 		{"trades", "positions", nil, 0, "--role price=FIELD"},

@@ -30,8 +30,10 @@ func (x *execution) takeFills(ctx context.Context) error {
 	switch {
 	case x.holdsExecutions():
 		return nil
+	case h.FillKinds != nil && x.isOfPositions():
+		return x.checkMeanings(ctx, query.Pred{}, roles.Kind)
 	case h.FillKinds != nil:
-		return x.checkCodes(ctx, query.Pred{}, roles.Kind)
+		return x.checkCodes(ctx, x.sized(), roles.Kind)
 	case h.IsStated && h.What == schema.HoldsFills:
 		return nil
 	case h.What != schema.HoldsOrders:
@@ -40,8 +42,7 @@ func (x *execution) takeFills(ctx context.Context) error {
 		return nil
 	case h.HasLastFill:
 		x.takesLastFills = true
-		x.checkLastFills(ctx)
-		return nil
+		return x.readFills(ctx)
 	}
 	return x.checkStates(ctx, h)
 }
@@ -64,10 +65,13 @@ func (x *execution) guarded(ctx context.Context) guardedSelection {
 	if err != nil {
 		return guardedSelection{}
 	}
-	if x.args.flag("carry") { // the records before the period count too
+	hasStart := c.Since != nil || mentions(x.args["where"], x.periodFields()...)
+	if x.carries() && hasStart { // the records before the period count too
 		var fields []string
 		for _, m := range x.schema.Members() {
-			fields = append(fields, m.Name)
+			if !slices.Contains(x.periodFields(), m.Name) {
+				fields = append(fields, m.Name)
+			}
 		}
 		records = ofFields(filter, fields...)
 	}

@@ -3,6 +3,7 @@ package report
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 
 	"example.com/ledger/dictionary"
@@ -111,30 +112,39 @@ func (x *execution) noteAssumedSides(ctx context.Context) bool {
 	return x.notedSides
 }
 
-// checkCodes refuses sides or kinds in strings whose meaning is unknown, and warns of values that a statement omits.
-// Only the records for which concerned holds matter. Call it after selection.
-func (x *execution) checkCodes(ctx context.Context, concerned query.Pred, coded ...string) error {
-	if x.notedUnlisted == nil {
-		x.notedUnlisted = map[string]bool{}
+// checkStatedSides refuses to read the integers of a side as Ledger's codes if nothing has stated that.
+func (x *execution) checkStatedSides(ctx context.Context) error {
+	if sideWarning(ctx, x.source, x.roles()) == "" {
+		return nil
 	}
-	for _, role := range coded {
-		c := x.roles().Codes(role)
-		if err := c.Check(); err != nil {
-			return asInvalid(err)
-		}
-		seq, value, found := x.findUnlisted(ctx, c, concerned)
-		switch {
-		case !found, x.notedUnlisted[role]:
-		case c.IsStated:
-			x.note("record %d has the %s %.40q, which the stream does not list, so such records are left out; %s",
-				seq, roles.Word(role), value, x.remedy(ctx, c))
-			x.notedUnlisted[role] = true
-		default:
-			return invalid("record %d has %.40q in %s (%v), which is no known %s; %s", seq, value, c.Field.Name,
-				c.Field.Kind, roles.Word(role), x.remedy(ctx, c))
-		}
+	example := "0=buy,1=sell"
+	if held := x.heldValues(ctx, x.roles().Codes(roles.Side)); len(held) > 0 {
+		example = strings.Join(held, "=WORD,") + "=WORD"
+	}
+	return invalid("the stream does not state which values of %s mean buy and sell; state that: "+
+		"ledgerctl alter DIR --values '%[1]s:{%s}', or in Go with a tag such as buy=1,sell=0", x.side, example)
+}
+
+// checkCodes refuses sides or kinds whose meaning is unknown, and values that a statement omits. Only the records for
+// which concerned holds matter. Call it after selection.
+func (x *execution) checkCodes(ctx context.Context, concerned query.Pred, role string) error {
+	c := x.roles().Codes(role)
+	if err := c.Check(); err != nil {
+		return asInvalid(err)
+	}
+	if seq, value, found := x.findUnlisted(ctx, c, concerned); found {
+		return invalid("record %d has %.40q in %s (%v), which is no known %s; %s", seq, value, c.Field.Name,
+			c.Field.Kind, roles.Word(role), x.remedy(ctx, c))
 	}
 	return nil
+}
+
+// checkMeanings is checkCodes for a query whose rows show which of them depend on a value that a statement omits.
+func (x *execution) checkMeanings(ctx context.Context, concerned query.Pred, role string) error {
+	if c := x.roles().Codes(role); c.IsStated && c.Check() == nil {
+		return nil
+	}
+	return x.checkCodes(ctx, concerned, role)
 }
 
 // findUnlisted returns the last selected record whose value has no word.

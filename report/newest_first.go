@@ -31,19 +31,11 @@ func (x *execution) noteNewestFirst() {
 	}
 }
 
-// noteFillOrder reports the positions whose result depends on --order, unless that was given.
+// noteFillOrder tells that the order of the file has decided that of fills with equal times.
 func (x *execution) noteFillOrder(o query.FillOrder) {
-	if o.Reordered > 0 && !x.args.has("order") {
-		x.note("the fills of %s are not stored in time order, and count by ts; --order seq takes them as stored",
-			units.Plural(uint64(o.Reordered), "position"))
-	}
 	if o.Reversed > 0 {
-		x.note("in %s, fills with equal times count in reverse, because they seem to be stored newest first; "+
+		x.note("in %s, fills with equal times count in reverse, because they are stored newest first; "+
 			"--order seq takes them as stored", units.Plural(uint64(o.Reversed), "position"))
-	}
-	if o.Tolerated > 0 {
-		x.note("the fills of %s are up to a minute out of time order, and count as stored; --order time sorts them",
-			units.Plural(uint64(o.Tolerated), "position"))
 	}
 }
 

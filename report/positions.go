@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"math/big"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
@@ -32,8 +32,7 @@ without an account in the shape execution.
   average   it closes at the average cost
 
 The fills of a position count in the order of ts, even if the newest are stored
-first. One that is at most a minute late keeps its place, unless --order time is
-given. --order seq takes all as they are stored. Without a field side, a
+first. --order seq takes them as they are stored. Without a field side, a
 negative quantity is a sale.
 
 ` + amendmentsHelp + `
@@ -51,11 +50,12 @@ the result of --lots, or a custodian's CSV with the columns account, symbol,
 quantity and cost, which is the total. That holds at the start of the period,
 or with --day at the end of the date in its column as_of.
 
-With --since, positions start flat. --carry carries the earlier positions in.
+With --since, --from or a time in --where, the earlier positions are carried in,
+and the profit and the trades are those of the period. --flat starts from none.
 
 Cost and profit are price times quantity. --instruments turns them into money,
 from a CSV with the columns symbol, multiplier, price_factor and currency. A
-root, such as MES, stands for all its contracts.
+root, such as MES, stands for all its contracts, and * for all other symbols.
 
 --fees adds the columns fees, open_fees and net_realised. A fee stays with the
 lot that its fill opens, and reduces the profit when that lot is closed.`,
@@ -66,14 +66,15 @@ lot that its fill opens, and reduces the profit when that lot is closed.`,
   ledgerctl positions fills --day 2026-10-13 --opening mon.json --save tue.json`,
 	Params: slices.Concat([]Param{
 		choice("method", "the cost `method`, fifo or average (fifo)", "fifo", "average"),
-		choice("order", "time or seq: the `order` in which fills count (time, within a minute)", "time", "seq"),
+		choice("order", "time or seq: the `order` in which fills count (time)", "time", "seq"),
 		{Name: "taker", Type: Field, Default: "taker_acct", Help: "the `field` with the taker's account"},
 		{Name: "maker", Type: Field, Help: "the `field` with the maker's account (maker_acct if there is one)"},
 		{Name: "day", check: checkDay, Help: "show the trading day of this `date`, with the earlier positions"},
 		{Name: "opening", Type: Input, Help: "begin with the positions in this `file`: from --save, or CSV"},
 		{Name: "opening_account", Flag: "opening-account", Help: "the `account` of an --opening CSV that names none"},
 		{Name: "map", Type: Fields, Help: "`COLUMN=HEADER` names a column of an --opening CSV, as in cost=Book"},
-		{Name: "carry", Type: Bool, Help: "with --since: carry the earlier positions in, and show the period's profit"},
+		{Name: "carry", Type: Bool, Help: "add the fills before --since to an --opening CSV, which is older than they are"},
+		{Name: "flat", Type: Bool, Help: "start the period without the earlier positions"},
 		{Name: "instruments", Type: Input, Help: "a CSV `file` with each symbol's multiplier, price factor and currency"},
 		{Name: "fees", Type: Field, Help: "show the profit net of the fees in this `field`, or in a sum such as fee-rebate"},
 		{Name: "marks", Type: Input, Help: "add the unrealised profit at the prices in this `file` of symbol and price"},
@@ -89,8 +90,10 @@ lot that its fill opens, and reduces the profit when that lot is closed.`,
 
 func checkPositionArgs(a Args) error {
 	namesSeparator := a.has("decimal") || a.has("thousands")
-	startsFlat := a.has("since") && !a.flag("carry") && !a.isStatement()
+	hasStart := a.has("since") || a.has("from") || a.has("where")
 	switch {
+	case a.flag("flat") && (!hasStart || a.flag("carry") || a.has("day") || a.has("opening")):
+		return invalid("--flat needs --since, --from or --where, and excludes --carry, --day and --opening")
 	case a.flag("carry") && !a.has("since") && !a.has("day") && !a.has("where"):
 		return invalid(carryNeedsPeriod)
 	case a.has("day") && (a.has("since") || a.has("until") || a.has("from")):
@@ -119,8 +122,8 @@ func checkPositionArgs(a Args) error {
 		return invalid("--decimal and --thousands must be different single characters, and no part of a number")
 	case a.flag("save") && a.has("until"):
 		return invalid("--save keeps the positions before a record: choose it by --to, not by time")
-	case a.flag("save") && startsFlat:
-		return invalid("--save needs the positions before --since: add --carry, or a CSV as --opening")
+	case a.flag("save") && a.has("since") && a.flag("flat"):
+		return invalid("--save needs the positions before --since: leave out --flat")
 	}
 	return nil
 }
@@ -130,8 +133,9 @@ func checkPositionArgs(a Args) error {
 type positionsRun struct {
 	*execution
 	names       *draftNames
-	instruments instruments // may be nil
-	since       *int64      // the start of the period, if earlier positions are carried in
+	instruments instruments  // may be nil
+	since       *int64       // the start of the period, if earlier positions are carried in
+	carried     []query.Pred // one of these holds for each fill that is carried into the period
 	options     query.PositionOptions
 	amendments  *amendmentLog
 	state       savedPositions // to be saved, without its positions
@@ -143,10 +147,10 @@ type positionsRun struct {
 	// statementEnd is the time before which a statement stands for the fills, also through saved positions.
 	statementEnd *int64
 
-	where      query.Pred // the argument where
-	start, end cut        // of the period
-	chain      []opening  // the first statement, and then any printed lots that the positions go back to
-	rolled     bool
+	where      query.Pred   // the argument where, for fills
+	selected   query.Pred   // the argument where for any record, without the start of a period
+	start, end cut          // of the period
+	chain      []opening    // the first statement, and then any printed lots that the positions go back to
 	feeScale   uint8        // of the fields of the argument fees
 	markCells  [2]string    // the columns day and end
 	lostFees   []stream.Seq // the memos whose fee counts for no fill
@@ -155,6 +159,10 @@ type positionsRun struct {
 	prices           *marketPrices // may be nil
 	revised, skipped map[positionKey]change
 	changed          map[positionKey]query.Position // those of both
+
+	doubted      map[positionKey][]positionDoubt
+	missingFills map[positionKey][2]*big.Rat // the quantity by side, where only the totals of orders show it
+	hasNotes     bool                        // the result has the column note
 }
 
 func positions(ctx context.Context, x *execution) error {
@@ -184,7 +192,7 @@ func positions(ctx context.Context, x *execution) error {
 	if err := r.readPeriod(); err != nil {
 		return err
 	}
-	if r.since, err = x.takePeriodStart(); err != nil {
+	if err := r.takePeriodStart(); err != nil {
 		return err
 	}
 	if r.instruments, err = x.readInstruments(names); err != nil {
@@ -205,18 +213,28 @@ func (r *positionsRun) run(ctx context.Context) error {
 	if err := r.readPrices(ctx); err != nil {
 		return err
 	}
-	columns, keys, err := r.positionColumns()
-	if err != nil {
+	if _, _, err := r.positionColumns(); err != nil { // a mistake need not wait for the scan
 		return err
 	}
 	list, err := r.compute(ctx)
 	if err != nil {
-		return explainOpening(err)
+		return r.explainOpening(err)
 	}
-	if r.args.flag("changes") {
+	if r.hasChangedProfit() && r.args.flag("raw") {
+		return invalid("the profit since --opening has changed by an amount that needs the columns of --changes: " +
+			"leave out --raw-values")
+	}
+	if r.hasChangedProfit() || r.args.flag("changes") { // no other day's result has that profit
+		r.args["changes"] = "true"
 		list = r.withChanged(list)
 	}
+	list = r.withDoubted(list)
 	if err := r.review(ctx, list); err != nil {
+		return err
+	}
+	r.hasNotes = r.hasDoubts(list)
+	columns, keys, err := r.positionColumns()
+	if err != nil {
 		return err
 	}
 	p, err := r.begin(columns, keys)
@@ -237,9 +255,6 @@ func (r *positionsRun) describeRules() {
 	if r.hasField(r.side) {
 		o.Side = r.side
 	}
-	if !r.args.has("order") {
-		o.Tolerance = time.Minute // the clocks of a feed's sources differ
-	}
 	if r.args["method"] == "average" {
 		o.Method, o.Lots = query.AverageCost, false
 	}
@@ -248,7 +263,7 @@ func (r *positionsRun) describeRules() {
 	*s = savedPositions{Version: plainVersion, Stream: hex.EncodeToString(r.view.ID[:]),
 		Method: cmp.Or(r.args["method"], "fifo"), Where: r.args["where"],
 		Accounts: []string{r.names.taker, r.names.maker}, Fields: r.roleChanges(),
-		ByTime: o.ByTime, Tolerance: int64(o.Tolerance), Amended: r.amends(r.amendments.Mode, first)}
+		ByTime: o.ByTime, Amended: r.amends(r.amendments.Mode, first)}
 	// The first names let the file outlive a new name of a field.
 	s.Fees = fieldName.ReplaceAllStringFunc(o.Fee, first.Versions().Original)
 	_, to := r.bounds()
@@ -303,7 +318,7 @@ func (r *positionsRun) useSaved(ctx context.Context, q *query.Query) {
 	if others := r.around[streamOf(r.view)].others; others != nil {
 		queries.AmendAcross(q, others.Snapshots, r.saved.Others)
 	}
-	r.noteFillsOfStatement(ctx)
+	r.doubtFillsOfStatement(ctx)
 }
 
 // bindOpening sets the opening positions that the condition selects.
@@ -317,15 +332,22 @@ func (r *positionsRun) bindOpening(ctx context.Context) (err error) {
 		return err
 	}
 	selected, err := r.filter(r.holds)
-	if err == nil && r.statement != nil {
-		r.dateStatement(ctx)
-		r.options.Opening, err = r.statement.opening(selected)
+	if err != nil || r.statement == nil {
+		return err
+	}
+	if err := r.dateStatement(ctx); err != nil {
+		return err
+	}
+	r.options.Opening, err = r.statement.opening(selected)
+	for _, d := range r.statement.doubts {
+		r.withhold(d)
 	}
 	return err
 }
 
 func (r *positionsRun) informQuery(ctx context.Context, q *query.Query) {
 	r.useFileEnds(ctx, q)
+	queries.BookUnpriced(q)
 	queries.WatchLostFees(q, func(seq stream.Seq) { r.lostFees = append(r.lostFees, seq) })
 }
 
@@ -343,10 +365,10 @@ func (r *positionsRun) inOneRun(ctx context.Context, q *query.Query) (whole, lis
 	if whole, err = q.PositionsSeq(ctx, r.options); err != nil {
 		return nil, nil, err
 	}
-	if err := gapFailure(); err != nil || r.since == nil {
+	if err := gapFailure(); err != nil || r.carried == nil {
 		return whole, whole, err
 	}
-	list, err = inPeriod(ctx, *q, r.options, *r.since, whole)
+	list, err = r.inPeriod(ctx, *q, whole)
 	return whole, list, err
 }
 
@@ -356,7 +378,7 @@ func (r *positionsRun) computeEither(ctx context.Context,
 	r.beginChain()
 	if !r.rolls() {
 		whole, list, err = r.inOneRun(ctx, q)
-		if !isOutdated(err) || r.saved == nil || r.args.has("since") {
+		if !isOutdated(err) || r.saved == nil {
 			return whole, list, err
 		}
 		r.resetAmendments()
@@ -364,12 +386,10 @@ func (r *positionsRun) computeEither(ctx context.Context,
 	s, err := r.roll(ctx)
 	isRefused := isOutdated(err) || errors.Is(err, ErrState) || errors.Is(err, query.ErrIncomplete)
 	if isRefused && r.statement != nil && r.args.has("since") {
-		r.note("--opening cannot be continued from its end, so it counts as a custodian's statement: %s", bare(err))
-		r.resetAmendments()
-		r.beginChain()
-		return r.inOneRun(ctx, q)
+		return nil, nil, invalid("--opening cannot be continued from its end: %s; remove its columns day and end if "+
+			"it is to count as a custodian's statement", bare(err))
 	}
-	r.rolled, r.holds = true, query.And(r.holds, r.before(r.end))
+	r.holds = query.And(r.holds, r.before(r.end))
 	whole = slices.Values(s.end)
 	if r.start == (cut{}) {
 		return whole, whole, err
@@ -380,9 +400,9 @@ func (r *positionsRun) computeEither(ctx context.Context,
 
 func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], error) {
 	r.options.Dictionary = r.names.accountNames
-	q, err := r.history(ctx)
+	q, err := r.selectPositions(ctx)
 	if err == nil {
-		err = r.checkSides(ctx)
+		err = cmp.Or(r.checkSideMeanings(ctx), r.checkFeeSigns(ctx))
 	}
 	if err != nil {
 		return nil, err
@@ -398,7 +418,15 @@ func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], e
 		return nil, err
 	}
 	r.noteCutDay(ctx, r.start.Until)
-	r.noteStoredDays(ctx)
+	if err := r.checkStoredDays(ctx); err != nil {
+		return nil, err
+	}
+	if err := r.doubtOrders(ctx); err != nil {
+		return nil, err
+	}
+	r.doubtOddFills(ctx)
+	r.doubtMissingFees(ctx, whole)
+	r.keepSavedDoubts()
 	r.noteFillOrder(*r.options.Order)
 	r.noteUnnamedMakers(ctx, r.names.accountNames, r.options.Opening)
 	r.amendments.note(ctx, q)
@@ -411,11 +439,13 @@ func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], e
 }
 
 // explainOpening adds the remedy to the errors of package query about saved positions.
-func explainOpening(err error) error {
+func (r *positionsRun) explainOpening(err error) error {
 	switch {
 	case errors.Is(err, query.ErrOpeningAmended):
 		return fmt.Errorf("%w is out of date%s; use an earlier --opening, or --partial if the "+
 			"trade was dropped", ErrState, strings.TrimPrefix(err.Error(), query.ErrOpeningAmended.Error()))
+	case errors.Is(err, query.ErrIncomplete) && r.carried != nil && !r.args.has("opening"):
+		return fmt.Errorf("%w; --opening gives the earlier positions, and --flat starts without them", err)
 	case errors.Is(err, errIncludesPeriod):
 		return fmt.Errorf("%w; use an earlier --opening", err)
 	case errors.Is(err, query.ErrOpeningLate):
@@ -425,38 +455,28 @@ func explainOpening(err error) error {
 	return err
 }
 
-// review warns of all that the positions leave out or assume.
+// review adds the doubts and the notes that depend on the symbols and accounts of the result.
 func (r *positionsRun) review(ctx context.Context, list iter.Seq[query.Position]) error {
 	names, empty := r.names.accountNames, true
 	for range list {
 		empty = false
 		break
 	}
-	if !r.rolled {
-		r.noteFlatStart(ctx, names, list)
-	}
-	r.noteMissingFees(ctx, list)
-	r.noteSidelessFills(ctx)
-	r.noteUnvaluedFills(ctx)
 	r.noteUnnamedSymbol(ctx, names)
-	r.noteMixedPrices(names, list)
-	r.noteUnpriced(ctx, r.px, unpricedAsZero)
+	r.doubtMixedPrices(names, list)
 	r.noteSimilarAccounts(names, list)
 	r.noteSecondCurrency(names, list)
-	r.noteFees(ctx, names)
-	if r.prices != nil {
-		r.noteMarks(ctx, list)
+	if r.args.has("fees") && r.hasField(names.maker) {
+		r.note("the fees in %s are the taker's, and the maker has none", r.args["fees"])
 	}
-	switch {
-	case !empty:
-		r.noteOwnerlessFills(ctx, names)
-	case r.holdsExecutions(), names.taker == "":
+	if r.prices != nil {
+		r.reviewMarks(ctx, list)
+	}
+	if empty {
 		r.note("no fill is selected")
-	default:
-		r.note("no fill names an account in %s; --taker and --maker name other fields", r.args["taker"])
 	}
 	if r.instruments == nil {
 		return nil
 	}
-	return r.checkListed(r.instruments, names, list)
+	return r.checkListed(list)
 }

@@ -22,6 +22,8 @@ type positionsBasis struct {
 	Since *int64 `json:"since,omitempty"`
 	// Chain is positionsRun.chain. It counts only where it gives the saved positions.
 	Chain []opening `json:"chain,omitempty"`
+	// Doubts is nil in older files, whose records nobody has checked.
+	Doubts []positionDoubt `json:"doubts"`
 }
 
 // A savedLineage is text, because programs that edit JSON round large numbers.
@@ -30,7 +32,8 @@ type savedLineage struct {
 }
 
 func (r *positionsRun) basisOf(list iter.Seq[query.Position]) *positionsBasis {
-	basis := &positionsBasis{Names: r.names.checksum(list), Since: r.statementEnd, Chain: r.chain}
+	basis := &positionsBasis{Names: r.names.checksum(list), Since: r.statementEnd, Chain: r.chain,
+		Doubts: r.doubtsToSave(list)}
 	for _, snap := range r.view.Snapshots {
 		basis.Lineages = append(basis.Lineages, savedLineage{snap.Position(0).Lineage})
 	}
@@ -52,7 +55,7 @@ func (n accountNames) checksum(list iter.Seq[query.Position]) (sum uint32) {
 }
 
 // checkBasis looks for a restore to before the end of the saved positions. The same files may have been imported again
-// since, so that alone is only a doubt. If they came in another order, the codes stand for other names.
+// since, which only the user can confirm. If they came in another order, the codes stand for other names.
 func (r *positionsRun) checkBasis() error {
 	basis := r.saved.Basis
 	if basis == nil {
@@ -72,15 +75,22 @@ func (r *positionsRun) checkBasis() error {
 			return fmt.Errorf("%w cannot be used: the stream was rewound to record %d, and its accounts or symbols "+
 				"have changed; use an earlier --opening or none", ErrState, rewound.To)
 		}
-		r.note("the stream was rewound to record %d after --opening was saved; unless the same records were "+
-			"stored again, use an earlier --opening or none", rewound.To)
-		return nil
+		return r.unlessPartial(fmt.Errorf("%w cannot be used: the stream was rewound to record %d since; use an earlier "+
+			"--opening or none, or --partial if the same records were stored again", ErrState, rewound.To))
 	}
 	// A volume that is rolled back begins no lineage. But numbers may also have been named since, so this is no proof.
 	isEdited := r.saved.Checksum == nil
 	if hasOtherNames && !isEdited {
-		r.note("accounts or symbols have other names than when --opening was saved; if the stream was rolled " +
-			"back, use an earlier --opening or none")
+		return r.unlessPartial(fmt.Errorf("%w has other names for its accounts or symbols than the stream; use an "+
+			"earlier --opening or none, or --partial if the stream was not rolled back", ErrState))
 	}
 	return nil
+}
+
+// unlessPartial returns a refusal that the argument partial overrides.
+func (x *execution) unlessPartial(refusal error) error {
+	if x.args.flag("partial") {
+		return nil
+	}
+	return refusal
 }

@@ -89,18 +89,21 @@ func (r *positionsRun) readCalendar() error {
 	return err
 }
 
-// noteStoredDays warns if the field day overrules the calendar.
-func (r *positionsRun) noteStoredDays(ctx context.Context) {
-	if r.end.Day == 0 || r.calendar == (calendar{}) || r.dayField() == "" {
-		return
+// checkStoredDays refuses the arguments tz and offset if the field day overrules them.
+func (r *positionsRun) checkStoredDays(ctx context.Context) error {
+	isGiven := r.args.has("tz") || r.args.has("offset")
+	if r.end.Day == 0 || r.calendar == (calendar{}) || r.dayField() == "" || !isGiven {
+		return nil
 	}
 	byTime := query.Between("ts", r.midnight(r.end, 0), r.midnight(r.end, 1)-1)
 	byField := query.Eq(r.dayField(), r.end.Day)
 	differs := query.Or(query.And(byTime, query.Not(byField)), query.And(byField, query.Not(byTime)))
 	if seq, found := r.findFill(ctx, query.And(r.where, r.hasDay(), differs), nil); found {
-		r.note("fills such as record %d count by their field %s, not by --tz and --offset; "+
-			"a FIX import sets it by the rule day-starts", seq, r.dayField())
+		return invalid("fills such as record %d have another day in their field %s than by --tz and --offset; leave "+
+			"those out, or select by time with --since and --until; a FIX import sets the day by the rule day-starts",
+			seq, r.dayField())
 	}
+	return nil
 }
 
 // date returns the day that all rows have in a column, or 0. Of several readings it takes the nearest to a day.
@@ -136,11 +139,11 @@ func (r *positionsRun) isLastClose(ctx context.Context, date, weekday cut) bool 
 	return !hasTraded
 }
 
-// dateStatement finds the day with which a custodian's statement ends, and reports the fills between it and the period.
-func (r *positionsRun) dateStatement(ctx context.Context) {
+// dateStatement finds the day with which a custodian's statement ends, and refuses to guess it where that matters.
+func (r *positionsRun) dateStatement(ctx context.Context) error {
 	s, previous := r.statement, r.start
 	if s.mark != nil || r.start == (cut{}) || r.since != nil {
-		return
+		return nil
 	}
 	if r.start.Until != nil {
 		previous = r.dayAt(*r.start.Until - 1)
@@ -151,8 +154,8 @@ func (r *positionsRun) dateStatement(ctx context.Context) {
 		end.Day = s.date("lotdate", previous.Day)
 	}
 	if stated > previous.Day || (stated == 0 && s.has("asof") && len(s.lots) > 0) {
-		r.note("--opening has no single date before the period, but counts as the positions at its start")
-		return
+		return invalid("--opening has no single date before the period; if it has the positions at the start of the " +
+			"period, remove the column with its date")
 	}
 	sinceFriday := map[time.Weekday]int{time.Saturday: 1, time.Sunday: 2}[dateOf(previous.Day).Weekday()]
 	weekday := cut{Day: dayOf(dateOf(previous.Day).AddDate(0, 0, -sinceFriday)), calendar: r.calendar}
@@ -167,10 +170,11 @@ func (r *positionsRun) dateStatement(ctx context.Context) {
 	seq, found := r.findFill(ctx, query.And(r.where, r.after(end), r.before(r.start)), nil)
 	switch date := dateOf(end.Day).Format(time.DateOnly); {
 	case found && s.day == 0:
-		r.note("if --opening ends with %s, fills such as record %d are missing; --day and a column as_of with its "+
-			"date add them", date, seq)
+		return invalid("if --opening ends with %s, fills such as record %d lie between it and the period; give it a "+
+			"column as_of with its last day, and use --day, which adds such fills", date, seq)
 	case found && stated == 0:
-		r.note("--opening counts as the statement of %s, so later fills are added; if that is only the date of its "+
-			"lots, give --map lot_date=date", date)
+		return invalid("the column date of --opening has %s, and later fills precede the period; give --map as_of=date "+
+			"if that is the statement's date, or --map lot_date=date if it is that of the lots", date)
 	}
+	return nil
 }

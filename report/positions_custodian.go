@@ -29,6 +29,7 @@ type statement struct {
 	px, qty     uint8       // decimals
 	printed     bool        // Ledger has written it, so its signs mean what they say
 	lots        []statementLot
+	doubts      []positionDoubt
 	mark        *printedMark // nil unless the argument lots has printed it
 	day         int64        // with which it ends; 0 if it holds at the start of the period
 }
@@ -93,7 +94,10 @@ func (x *execution) readStatement(names *draftNames, all instruments) (*statemen
 		return nil, err
 	}
 	s.settleSigns()
-	s.noteSeveralDates()
+	s.doubtLots()
+	if err := s.checkSeveralDates(); err != nil {
+		return nil, err
+	}
 	if len(t.rows) == 0 {
 		x.note("--opening has no rows, so positions start flat")
 	}
@@ -120,14 +124,23 @@ func (s *statement) checkColumns() error {
 	if s.printed && !s.has("currency") {
 		s.instruments = nil
 	}
-	if s.printed && !s.has("lot") && args["method"] != "average" {
-		s.x.note("--opening was printed without --lots, so each position is one lot at its average price, " +
-			"and the profit can differ from that of a single run")
-	}
-	if args.has("fees") && !s.has("openfees") {
-		s.x.note("--opening has no column open_fees, so its lots have no fees")
-	}
 	return nil
+}
+
+// doubtLots adds the doubts about what the columns do not tell of the lots.
+func (s *statement) doubtLots() {
+	lacksLots := s.printed && !s.has("lot") && s.x.args["method"] != "average"
+	lacksFees := s.x.args.has("fees") && !s.has("openfees")
+	for _, l := range s.lots {
+		if lacksLots {
+			s.withhold(l, positionDoubt{Cells: moneyCells, IfClosed: true,
+				Reason: "--opening was printed without --lots, so the prices of its lots are unknown"})
+		}
+		if lacksFees {
+			s.withhold(l, positionDoubt{Cells: lotFeeCells,
+				Reason: "--opening has no column open_fees; add it, with 0 where the cost includes the fees"})
+		}
+	}
 }
 
 // hasPlainDate reports whether a column is named only "date". It may be the date of the statement, or of a lot.
@@ -137,16 +150,17 @@ func (s *statement) hasPlainDate() bool {
 	return ok && !isMapped && plainName(s.header[place]) == "date"
 }
 
-func (s *statement) noteSeveralDates() {
+func (s *statement) checkSeveralDates() error {
 	if !s.hasPlainDate() {
-		return
+		return nil
 	}
 	place := s.places["lotdate"]
 	differs := func(l statementLot) bool { return l.row.cells[place] != s.lots[0].row.cells[place] }
 	if slices.ContainsFunc(s.lots, differs) {
-		s.x.note("--opening: the column date counts as the date of a lot, so the rows of all dates are added up; " +
-			"if the file has the statements of several days, keep only one")
+		return invalid("--opening has several values in the column date; if those are the dates of lots, give " +
+			"--map lot_date=date; if the file has the statements of several days, keep only one")
 	}
+	return nil
 }
 
 var (
@@ -260,23 +274,23 @@ func (s *statement) settleSigns() {
 	isSigned := slices.ContainsFunc(s.lots, func(l statementLot) bool {
 		return l.quantity.Sign() < 0 && l.cost.Sign() < 0
 	})
-	var unsigned, belowZero []int
+	isCost := slices.ContainsFunc(s.lots, func(l statementLot) bool { // and no cash flow, which has the other sign
+		return l.cost.Sign() == l.quantity.Sign()
+	})
+	var unsigned []int
 	for _, l := range s.lots {
 		switch {
 		case s.printed || l.cost.Sign() != -l.quantity.Sign():
 		case l.quantity.Sign() < 0 && !isSigned:
 			l.cost.Neg(l.cost)
 			unsigned = append(unsigned, l.row.line)
-		default:
-			belowZero = append(belowZero, l.row.line)
+		case !isCost:
+			s.withhold(l, positionDoubt{Cells: moneyCells,
+				Reason: doubtf("the cost on line %d of --opening has the opposite sign of its quantity", l.row.line)})
 		}
 	}
 	if len(unsigned) > 0 {
 		s.x.note("--opening: the positive cost of a short position counts as its proceeds, as on line %d", unsigned[0])
-	}
-	if len(belowZero) > 0 {
-		s.x.note("--opening: a cost with the opposite sign of its quantity counts as traded below the price 0, "+
-			"as on line %d", belowZero[0])
 	}
 }
 

@@ -1,14 +1,13 @@
 package report
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
-	"maps"
 	"math/big"
 	"net/url"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -64,7 +63,6 @@ func (x *execution) readInstruments(names accountNames) (instruments, error) {
 
 // findPence sets inPence, by the Currency (15) that FIX imports have remembered for each symbol.
 func (x *execution) findPence(all instruments, names accountNames) {
-	example := ""
 	for code := range uint64(names.Len("session")) {
 		entry, _ := names.Text("session", code+1)
 		match := currencyEntry.FindStringSubmatch(entry)
@@ -75,11 +73,8 @@ func (x *execution) findPence(all instruments, names accountNames) {
 		held := all.of(symbol)
 		if held.inPercent || held.worth.Cmp(big.NewRat(1, 100)) == 0 {
 			held.inPence = true
-			all[symbol], example = held, symbol
+			all[symbol] = held
 		}
-	}
-	if example != "" {
-		x.note("symbols such as %.60q have prices and fees in pence or cents, so their fees are divided by 100", example)
 	}
 }
 
@@ -171,9 +166,9 @@ func (n accountNames) mayHaveDividedPrices() bool {
 	return entries > searchedMax
 }
 
-// noteMixedPrices warns of a symbol whose prices may be in two units. The import has said so too, perhaps long ago.
-func (x *execution) noteMixedPrices(names accountNames, list iter.Seq[query.Position]) {
-	if !x.holdsExecutions() || !names.Has("session") || !names.mayHaveDividedPrices() {
+// doubtMixedPrices doubts the money of the symbols whose prices may be in two units.
+func (r *positionsRun) doubtMixedPrices(names accountNames, list iter.Seq[query.Position]) {
+	if !r.holdsExecutions() || !names.Has("session") || !names.mayHaveDividedPrices() {
 		return
 	}
 	seen := map[uint64]bool{}
@@ -185,8 +180,8 @@ func (x *execution) noteMixedPrices(names accountNames, list iter.Seq[query.Posi
 		symbol := names.symbol(p)
 		undivided := names.hasPrices(symbol, percentPrice) || names.hasPrices(symbol, unstatedPrice)
 		if undivided && names.hasPrices(symbol, dividedPrice) {
-			x.note("only some prices of %.60q were divided by 100, so its cost and profit are wrong if all are quoted "+
-				"in percent; in that case, let ledgerctl import the logs into a new stream with --map px=31", symbol)
+			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: moneyCells,
+				Reason: "only some prices were divided by 100; import the logs into a new stream with --map px=31"})
 		}
 	}
 }
@@ -243,9 +238,12 @@ func (all instruments) lineOf(symbol string) string {
 	return match[1]
 }
 
-// of returns a symbol's instrument. One that is not listed is worth its price.
+// otherSymbols is the name of the line that stands for all symbols without a line of their own or of their root.
+const otherSymbols = "*"
+
+// of returns a symbol's instrument. One that is not listed is worth its price, and checkListed doubts its money.
 func (all instruments) of(symbol string) instrument {
-	if i, ok := all[all.lineOf(symbol)]; ok {
+	if i, ok := all[cmp.Or(all.lineOf(symbol), otherSymbols)]; ok {
 		return i
 	}
 	return instrument{worth: big.NewRat(1, 1)}
@@ -265,32 +263,23 @@ func (n accountNames) symbol(p query.Position) string {
 	return strconv.FormatUint(p.Instrument, 10)
 }
 
-// checkListed warns of the symbols that the argument instruments lacks, or has only the root of.
-func (x *execution) checkListed(all instruments, names accountNames, list iter.Seq[query.Position]) error {
-	const examples = 5
-	symbols := map[string]bool{}
+// checkListed doubts the money of the symbols that the argument instruments lacks.
+func (r *positionsRun) checkListed(list iter.Seq[query.Position]) error {
+	seen := map[uint64]bool{}
 	for p := range list {
-		symbols[names.symbol(p)] = true
-	}
-	var unlisted, rooted []string
-	for _, symbol := range slices.Sorted(maps.Keys(symbols)) {
-		line := all.lineOf(symbol)
-		if line == "" {
-			unlisted = append(unlisted, symbol)
-		} else if line != symbol {
-			rooted = append(rooted, symbol)
+		if seen[p.Instrument] {
+			continue
 		}
-		if err := all[line].checkFactor(symbol, names); err != nil {
+		seen[p.Instrument] = true
+		symbol := r.names.symbol(p)
+		listed, isListed := r.instruments[cmp.Or(r.instruments.lineOf(symbol), otherSymbols)]
+		if !isListed {
+			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: moneyCells,
+				Reason: doubtf("--instruments lacks %s; add its line, or one for %s", symbol, otherSymbols)})
+		}
+		if err := listed.checkFactor(symbol, r.names.accountNames); err != nil {
 			return invalid("--instruments: %v", err)
 		}
-	}
-	if len(unlisted) > 0 {
-		x.note("symbols that --instruments lacks have the multiplier 1: %d, such as %.60q",
-			len(unlisted), unlisted[:min(examples, len(unlisted))])
-	}
-	if len(rooted) > 0 {
-		x.note("contracts that take the line of their root: %d, such as %.60q",
-			len(rooted), rooted[:min(examples, len(rooted))])
 	}
 	return nil
 }

@@ -9,18 +9,17 @@ import (
 )
 
 // A statement stands for the fills before a period, but nothing shows which records its author had seen. This file
-// warns of those that may have come too late for it. For Tuesday, with Monday's statement:
+// finds those that may have come too late for it. For Tuesday, with Monday's statement:
 //
-//	stored records                      warning
+//	stored records                      doubt
 //	Mon, bust of Mon, Mon, Tue          none: the statement is younger than the bust
 //	Mon, bust of Mon, Tue               the bust may have come overnight
 //	Mon, Tue, bust of Mon               the bust is not applied
 //	Mon, Tue, Mon                       the last fill is left out
 
-const lateFillsNote = "fills from before the period were stored after its start, such as record %d; " +
-	"they are left out, so correct the statement unless it includes them"
+const lateFillReason = "record %d is from before the period but was stored in it, so the statement may lack it"
 
-// watchLateRecords warns of late fills, and makes q count the late amendments.
+// watchLateRecords doubts the positions with late fills, and makes q count the late amendments.
 func (r *positionsRun) watchLateRecords(ctx context.Context, q *query.Query) error {
 	parts, err := r.split(r.holds, r.names.accountNames)
 	isWhole := parts.allFills && r.args.number("from") == 0
@@ -31,9 +30,7 @@ func (r *positionsRun) watchLateRecords(ctx context.Context, q *query.Query) err
 	if err != nil {
 		return err
 	}
-	if seq, found := r.findLateFill(ctx, parts.positions, start); found {
-		r.note(lateFillsNote, seq)
-	}
+	r.doubtLateFills(ctx, parts.positions, start, lateFillReason)
 	if !r.state.Amended {
 		return nil
 	}
@@ -102,22 +99,32 @@ func firstValue(ctx context.Context, snap *stream.Snapshot, p query.Pred, field 
 	return 0, 0, false
 }
 
-// noteFillsOfStatement warns of new fills that may be in the statement which the saved positions began with.
-func (r *positionsRun) noteFillsOfStatement(ctx context.Context) {
+// doubtFillsOfStatement doubts the positions whose new fills may be in the statement which the saved ones began with.
+func (r *positionsRun) doubtFillsOfStatement(ctx context.Context) {
 	if r.statementEnd == nil {
 		return
 	}
 	start := periodStart{seqs: make([]stream.Seq, len(r.view.Snapshots)), time: *r.statementEnd}
 	copy(start.seqs, ends(&r.saved.Opening))
-	if seq, found := r.findLateFill(ctx, r.holds, start); found {
-		r.note("new fills are older than the statement that --opening began with, such as record %d; "+
-			"they count twice if the statement includes them", seq)
-	}
+	r.doubtLateFills(ctx, r.holds, start, "record %d is older than the first statement, which may include it")
 }
 
-// findLateFill returns a fill for which p holds, and which is stored after a start but has an earlier time.
-func (r *positionsRun) findLateFill(ctx context.Context, p query.Pred, start periodStart) (stream.Seq, bool) {
-	return r.findFill(ctx, query.And(p, query.Lt("ts", start.time)), start.seqs)
+// doubtLateFills doubts the positions with a fill for which p holds, and which is stored after a start but has an
+// earlier time.
+func (r *positionsRun) doubtLateFills(ctx context.Context, p query.Pred, start periodStart, reason doubt) {
+	_, to := r.bounds()
+	late := query.And(p, r.isFill(), query.Lt("ts", start.time), query.Lt("seq", to))
+	for i, snap := range r.view.Snapshots {
+		wanted := query.And(late, query.Ge("seq", seqAt(start.seqs, i)))
+		if _, found := r.lastOriginal(ctx, snap, wanted); !found {
+			continue
+		}
+		q := r.from(&View{Snapshots: []*stream.Snapshot{snap}}).Where(wanted)
+		if r.state.Amended {
+			q.Amend(query.AmendmentOptions{Mode: r.amendments.Mode})
+		}
+		r.withholdWhere(ctx, q, positionDoubt{Cells: allCells, Reason: reason, IsLasting: true})
+	}
 }
 
 // lastOriginal returns the last record for which p holds and which is no amendment. As findLast does, it passes over

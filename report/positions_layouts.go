@@ -1,6 +1,7 @@
 package report
 
 import (
+	"errors"
 	"fmt"
 	"math/big"
 	"regexp"
@@ -90,9 +91,8 @@ func (s *statement) withoutSummary(lots []statementLot) ([]statementLot, error) 
 			s.skipped = append(s.skipped, summary.row.line)
 			return rest, nil
 		case addsUp && lacksDate(summary):
-			s.x.note("--opening: line %d counts as a lot, but equals the other lots of its position together; "+
-				"remove it if it is their summary", summary.row.line)
-			return lots, nil
+			return nil, s.errorAt(summary.row.line, errors.New("this row equals the other lots of its position "+
+				"together; remove it if it is their summary, and otherwise give each lot its date in a column lot_date"))
 		}
 	}
 	return lots, nil

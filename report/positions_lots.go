@@ -56,7 +56,7 @@ var commaBeforeTime = regexp.MustCompile(`[,;] ?(\d\d?:)`)
 type lotKeys map[int]int64
 
 // sortLots puts the lots of each position in the order of their dates, or of their printed numbers. Where those do not
-// show the order, the lots stay as they are in a statement without that column, with a warning.
+// show the order, the profit of closing a lot is in doubt.
 func (s *statement) sortLots(positions [][]statementLot) {
 	column := "lotdate"
 	var readings []lotKeys
@@ -73,16 +73,18 @@ func (s *statement) sortLots(positions [][]statementLot) {
 	}
 	most := len(slices.MaxFunc(readings, func(a, b lotKeys) int { return len(a) - len(b) }))
 	readings = slices.DeleteFunc(readings, func(keys lotKeys) bool { return len(keys) < most })
-	var doubts []error
 	for _, lots := range positions {
 		if err := sortByAll(lots, readings, column); err != nil {
-			doubts = append(doubts, err)
+			s.withhold(lots[0], positionDoubt{Cells: moneyCells, IfClosed: true,
+				Reason: doubtf("the order of the lots is unknown: %v; write the dates as in 2026-10-12", err)})
 		}
 	}
-	if len(doubts) > 0 {
-		s.x.note("--opening: positions whose lots count in the order of the file, as if the oldest were first: %d; "+
-			"%v; write the dates as in 2026-10-12", len(doubts), doubts[0])
-	}
+}
+
+// withhold keeps a doubt about the position of a lot.
+func (s *statement) withhold(l statementLot, d positionDoubt) {
+	d.Account, d.Symbol, d.IsLasting = l.account, l.symbol, true
+	s.doubts = append(s.doubts, d)
 }
 
 // readDates returns a column in milliseconds, by each of lotDateFormats.

@@ -208,10 +208,8 @@ func (s *statement) readMark() (err error) {
 			}
 		}
 		if row.text("day") != day || row.text("end") != text || !s.has("day") {
-			s.x.note("--opening has no single day and end, as line %d shows, so it counts as a custodian's statement",
-				row.line)
-			s.mark = nil
-			break
+			return s.errorAt(row.line, errors.New("the rows have no single day and end; remove these two columns if "+
+				"the file is to count as a custodian's statement"))
 		}
 	}
 	return nil

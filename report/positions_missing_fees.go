@@ -13,33 +13,32 @@ import (
 	"example.com/ledger/stream"
 )
 
-// noteMissingFees warns of the fees that FIX reports have stated, and that no fill has.
-func (r *positionsRun) noteMissingFees(ctx context.Context, list iter.Seq[query.Position]) {
+// doubtMissingFees doubts the fees of the positions for which FIX reports have stated one that no fill has.
+func (r *positionsRun) doubtMissingFees(ctx context.Context, list iter.Seq[query.Position]) {
 	if !r.args.has("fees") || !r.holdsExecutions() {
 		return
 	}
-	slices.Sort(r.lostFees)
-	if lost := slices.Compact(r.lostFees); len(lost) > 0 {
-		r.note("copies or multileg summaries whose fee is left out, because their fills have another or are missing: %d, "+
-			"such as record %d; if it is right, book the difference separately", len(lost), lost[len(lost)-1])
+	if len(r.lostFees) > 0 { // the summary of a multileg trade has another symbol than its fills
+		stated, _, _ := queries.FeeFields(r.schema, r.args["fees"])
+		lost := query.And(query.In("seq", r.lostFees...), stated, query.Not(r.isFill()))
+		r.withholdWhere(ctx, r.from(r.view).Where(lost), positionDoubt{Symbol: anyCode, Cells: feeCells,
+			Reason: "record %d has a fee, and its fills have another or are missing"})
 	}
 	for _, field := range fieldName.FindAllString(r.args["fees"], -1) {
-		r.noteOrderFees(ctx, field)
+		r.doubtOrderFees(ctx, field)
 	}
-	seen := map[string]bool{}
 	for p := range list {
-		symbol := r.names.symbol(p)
-		entry := "(fix) unconverted|" + escapeEntry.Replace(symbol) + "|" + dayText(r.end.Day)
-		if _, found := r.names.Number("session", entry); found && !seen[symbol] {
-			seen[symbol] = true
-			r.note("the fees of %.60q lack some that the import could not convert; book those separately", symbol)
+		entry := "(fix) unconverted|" + escapeEntry.Replace(r.names.symbol(p)) + "|" + dayText(r.end.Day)
+		if _, found := r.names.Number("session", entry); found {
+			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: feeCells,
+				Reason: "the import could not convert the currency of some fees"})
 		}
 	}
 }
 
-// noteOrderFees warns of an order whose event states a higher fee than its fills. Most senders only repeat the total of
-// the fills there, so it cannot simply be added.
-func (r *positionsRun) noteOrderFees(ctx context.Context, field string) {
+// doubtOrderFees finds the orders whose event states a higher fee than their fills. Most senders only repeat the total
+// of the fills there, so it cannot simply be added.
+func (r *positionsRun) doubtOrderFees(ctx context.Context, field string) {
 	isEvent := hasCode(r.roles(), roles.Kind, shapes.Memo, shapes.Cancel, shapes.Expire)
 	lacking := map[string]int64{}
 	for f := range r.orderFees(ctx, field, query.And(r.holds, isEvent, query.Ne(field, 0))) {
@@ -66,8 +65,9 @@ func (r *positionsRun) noteOrderFees(ctx context.Context, field string) {
 		}
 	}
 	if len(filled) > 0 {
-		r.note("orders with a report that has more in %s than their fills: %d, such as %.60q; only the fees of fills "+
-			"count, so book the rest separately", field, len(filled), slices.Min(slices.Collect(maps.Keys(filled))))
+		ofOrders := query.In(r.roles().Field(roles.Order), slices.Collect(maps.Keys(filled))...)
+		r.withholdWhere(ctx, r.countedFills(ofOrders), positionDoubt{Cells: feeCells,
+			Reason: "the order of record %d has reported a higher fee than its fills"})
 	}
 }
 

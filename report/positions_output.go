@@ -57,6 +57,9 @@ func (r *positionsRun) positionColumns() ([]printing.ResultColumn, []printing.Co
 	if r.prices != nil && r.prices.showsTimes { // last, so that the released columns keep their places
 		columns = append(columns, printing.ResultColumn{Column: query.Column{Name: "mark_ts", Kind: schema.I64, Time: true}})
 	}
+	if r.hasNotes {
+		columns = append(columns, noteColumn())
+	}
 	return columns, keys, nil
 }
 
@@ -131,18 +134,21 @@ func (r *positionsRun) write(p *printing.Results, list iter.Seq[query.Position])
 func (r *positionsRun) writeEach(p *printing.Results, positions []query.Position, w printing.RowWriter) error {
 	withLots, withChanges := r.args.flag("lots"), r.args.flag("changes")
 	for k := range positions {
-		rows := positions[k : k+1]
-		if withLots {
+		rows, v := positions[k:k+1], r.judge(positions[k])
+		if v.bought != nil || v.sold != nil {
+			rows = []query.Position{v.withMissingFills(positions[k])}
+		}
+		if withLots && v.empty&(quantityCells|costCells) == 0 { // otherwise the lots are unknown too
 			rows = byLot(positions[k])
 		}
 		for i := range rows {
-			decimals := r.addCells(p, rows[i])
+			decimals := r.addCells(p, rows[i], v.empty)
 			var more []string
 			if r.prices != nil {
-				more = r.priceCells(rows[i], decimals)
+				more = r.priceCells(rows[i], decimals, v.empty)
 			}
 			if withChanges {
-				more = append(more, r.changeCells(rows[i], i, decimals)...)
+				more = append(more, r.changeCells(rows[i], i, decimals, v.empty)...)
 			}
 			for _, cell := range more {
 				p.Row.Text(cell)
@@ -155,6 +161,9 @@ func (r *positionsRun) writeEach(p *printing.Results, positions []query.Position
 			if r.prices != nil && r.prices.showsTimes {
 				r.addPriceTime(p, rows[i])
 			}
+			if r.hasNotes {
+				p.Row.Text(r.doubts.cell(v.reasons...))
+			}
 			if err := p.End(w.Write); err != nil {
 				return err
 			}
@@ -165,7 +174,7 @@ func (r *positionsRun) writeEach(p *printing.Results, positions []query.Position
 
 // addCells has cost and profit in money if there are instruments. It leaves out a profit that is no amount of money.
 // It returns the least decimals of the row's amounts.
-func (r *positionsRun) addCells(p *printing.Results, position query.Position) uint8 {
+func (r *positionsRun) addCells(p *printing.Results, position query.Position, empty cellSet) uint8 {
 	sym := printing.Whole(position.Instrument)
 	p.Begin(func(int) query.Value { return sym })
 	if name, ok := r.names.makerOnly(position.Account); ok && !r.args.flag("raw") {
@@ -176,7 +185,16 @@ func (r *positionsRun) addCells(p *printing.Results, position query.Position) ui
 	if r.hasField(r.sym) {
 		p.Cell(sym)
 	}
-	p.Cell(position.Quantity)
+	// decided reports whether the next cell, which belongs to a set, has a value. If not, decided prints it empty.
+	decided := func(cells cellSet) bool {
+		if empty&cells != 0 {
+			p.Row.Empty()
+		}
+		return empty&cells == 0
+	}
+	if decided(quantityCells) {
+		p.Cell(position.Quantity)
+	}
 	var held instrument
 	decimals := p.Decimals(p.Row.Len(), position.Cost.Scale())
 	if r.instruments != nil || position.Fees != nil {
@@ -186,29 +204,40 @@ func (r *positionsRun) addCells(p *printing.Results, position query.Position) ui
 	if r.instruments != nil {
 		writeAmount = func(amount query.Value) { p.Row.Text(exactly(held.money(amount), decimals)) }
 	}
-	writeAmount(position.Cost)
-	lacksProfit := position.SecondCurrency && position.Realised.Rat().Sign() != 0
-	if lacksProfit {
-		p.Row.Empty()
-	} else {
+	if position.SecondCurrency && position.Realised.Rat().Sign() != 0 {
+		empty |= profitCells
+	}
+	if decided(costCells) {
+		writeAmount(position.Cost)
+	}
+	if decided(profitCells) {
 		writeAmount(position.Realised)
 	}
-	p.Cells(position.Bought, position.Sold)
-	p.Row.Int(position.Trades)
+	if decided(quantityCells) {
+		p.Cell(position.Bought)
+	}
+	if decided(quantityCells) {
+		p.Cell(position.Sold)
+	}
+	if decided(tradesCell) {
+		p.Row.Int(position.Trades)
+	}
 	if r.instruments != nil {
 		p.Row.Text(held.currency)
 	}
 	if position.Fees == nil {
 		return decimals
 	}
-	p.Row.Text(exactly(held.fee(position.Fees.Paid), r.feeScale))
-	p.Row.Text(exactly(held.fee(position.Fees.Open), r.feeScale))
-	if lacksProfit {
-		p.Row.Empty()
-		return decimals
+	if decided(paidFeesCell) {
+		p.Row.Text(exactly(held.fee(position.Fees.Paid), r.feeScale))
 	}
-	net := held.money(position.Realised)
-	p.Row.Text(exactly(net.Sub(net, held.fee(position.Fees.Realised)), max(decimals, r.feeScale)))
+	if decided(lotFeeCells) {
+		p.Row.Text(exactly(held.fee(position.Fees.Open), r.feeScale))
+	}
+	if decided(lotFeeCells | profitCells) {
+		net := held.money(position.Realised)
+		p.Row.Text(exactly(net.Sub(net, held.fee(position.Fees.Realised)), max(decimals, r.feeScale)))
+	}
 	return decimals
 }
 

@@ -6,35 +6,116 @@ import (
 	"iter"
 	"math"
 	"slices"
+	"strconv"
+	"strings"
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
-	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
 // A period's profit is the difference between two runs from the first fill on: to its end, and to its start. The
 // profits of consecutive periods therefore add up to that of the whole.
 
-// takePeriodStart returns the argument since if positions are carried in, and removes it from the selection.
-func (x *execution) takePeriodStart() (*int64, error) {
-	if !x.args.flag("carry") {
-		return nil, nil
-	}
-	since, err := x.args.time("since", x.schema.Unit())
-	delete(x.args, "since")
-	return since, err
+// carries reports whether the positions before a period are carried into it. A statement stands for those, unless the
+// argument carry says that it is older.
+func (x *execution) carries() bool {
+	return x.isOfPositions() && !x.args.flag("flat") && (x.args.flag("carry") || !x.args.isStatement())
 }
 
-// inPeriod reduces the totals of the positions of q, which are in list, to those since a time. It leaves out the
+func (x *execution) isOfPositions() bool {
+	_, hasParam := x.args["flat"]
+	return hasParam
+}
+
+// takePeriodStart removes the start of the period from the arguments since and from, if positions are carried in.
+func (r *positionsRun) takePeriodStart() (err error) {
+	if !r.carries() {
+		return nil
+	}
+	if r.since, err = r.args.time("since", r.schema.Unit()); err != nil {
+		return err
+	}
+	delete(r.args, "since")
+	if r.since != nil {
+		r.carried = append(r.carried, query.Lt("ts", *r.since))
+	}
+	if from, to := r.bounds(); from > 0 && !r.args.has("opening") {
+		r.carried = append(r.carried, query.Lt("seq", from))
+		if r.args.has("to") {
+			r.args["to"] = strconv.FormatUint(uint64(to), 10)
+		}
+		r.args["from"] = "0"
+	}
+	return nil
+}
+
+// periodFields returns the fields by which a condition selects a period, and not some positions or some orders.
+func (x *execution) periodFields() []string {
+	fields := []string{"ts", "seq"}
+	for _, m := range x.schema.Members() {
+		name := roles.Fold(m.Name)
+		if m.IsTime() || m.Name == x.dayField() || strings.HasSuffix(name, "date") {
+			fields = append(fields, m.Name)
+		}
+	}
+	return fields
+}
+
+// selectPositions sets r.holds and r.selected, and returns the query of the fills. If the argument where has the start
+// of a period, the query has the earlier fills too.
+func (r *positionsRun) selectPositions(ctx context.Context) (*query.Query, error) {
+	q, err := r.history(ctx)
+	if err != nil {
+		return nil, err
+	}
+	scope, codes := r.scope(ctx)
+	codes.allowUnknown, codes.onUnknown = true, nil // the selection has reported those
+	if r.selected, err = (Condition{Where: r.args["where"]}).bind(scope, codes); err != nil {
+		return nil, err
+	}
+	isPlain := !r.args.has("opening") && !r.args.has("day")
+	if !r.carries() || !isPlain || !mentions(r.args["where"], r.periodFields()...) {
+		return q, nil
+	}
+	where, err := r.filter(r.selected)
+	if err != nil {
+		return nil, err
+	}
+	numbers := slices.DeleteFunc(r.periodFields(), r.names.Has)
+	widened, earlier, hasStart := queries.CutStart(where, numbers...)
+	if hasStart && r.args.flag("save") {
+		return nil, invalid("--save cannot keep the period of --where: give --since or --day, or start --flat")
+	}
+	if hasStart {
+		r.selected, r.carried = widened, append(r.carried, earlier)
+		r.holds = query.And(r.onlyFills(widened), r.before(r.end))
+		q = r.from(r.view).Seqs(r.bounds()).Where(r.holds)
+		if r.args.flag("partial") {
+			q.OnMissing(r.missing)
+		}
+	} else if r.omitsEarlierFills(ctx) {
+		return nil, invalid("--where leaves out earlier fills, so a sale of an earlier purchase would look like a " +
+			"short position; give the start as --since or --day, or confirm that with --flat")
+	}
+	return q, nil
+}
+
+// hasPeriod reports whether the totals of a position are those of only some of its fills.
+func (r *positionsRun) hasPeriod() bool {
+	return r.carried != nil || r.start != (cut{}) || r.args.has("opening")
+}
+
+// inPeriod reduces the totals of the positions of q, which are in list, to those of the period. It leaves out the
 // positions that were flat throughout.
-func inPeriod(ctx context.Context, q query.Query, o query.PositionOptions, since int64,
+func (r *positionsRun) inPeriod(ctx context.Context, q query.Query,
 	list iter.Seq[query.Position]) (iter.Seq[query.Position], error) {
 	queries.WatchUnselected(&q, nil, nil)
+	o := r.options
 	o.Lots = false
 	o.Order, o.Amendments = nil, &query.AmendmentOptions{Mode: o.Amendments.Mode}
-	earlier, err := q.Where(query.Lt("ts", since)).Positions(ctx, o)
+	earlier, err := q.Where(query.Or(r.carried...)).Positions(ctx, o)
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +139,9 @@ func withoutEarlier(list iter.Seq[query.Position], earlier []query.Position) ite
 				}
 				rest = rest[1:]
 			}
-			if (p.Trades > 0 || p.Quantity.Rat().Sign() != 0) && !yield(p) {
+			hasFees := p.Fees != nil && p.Fees.Paid.Rat().Sign() != 0
+			isFlatThroughout := p.Trades == 0 && p.Quantity.Rat().Sign() == 0 && !hasFees
+			if !isFlatThroughout && !yield(p) {
 				return
 			}
 		}
@@ -69,28 +152,6 @@ func difference(a, b query.Value) query.Value {
 	n := a.Rat()
 	v, _ := valueOf(n.Sub(n, b.Rat()), a.Scale()) // sums of 64-bit products are far from its limit
 	return v
-}
-
-// noteFlatStart warns if positions leave out earlier records, and nothing stands for those.
-func (r *positionsRun) noteFlatStart(ctx context.Context, names accountNames, list iter.Seq[query.Position]) {
-	const advice = "positions start flat, so a sale of an earlier purchase looks like a short position; "
-	since, _ := r.args.time("since", r.schema.Unit()) // the selection has checked it
-	switch {
-	case r.args.isStatement() && r.args.flag("carry"):
-		r.note("--carry adds the fills before --since to the positions of --opening; " +
-			"leave it out if the file includes them")
-	case r.args.isStatement():
-	case r.args.has("opening") && since != nil:
-		if r.mayHaveFills(ctx, names, query.And(query.Ge("seq", r.saved.Seq), query.Lt("ts", *since))) {
-			r.note("fills between --opening and --since are left out; --carry includes them")
-		}
-	case r.args.number("from") > 0 && r.mayHaveFills(ctx, names, query.Lt("seq", r.args.number("from"))):
-		r.note("with --from, " + advice + "--opening gives the earlier positions")
-	case since != nil && r.mayHaveFills(ctx, names, query.Lt("ts", *since)):
-		r.note("with --since, " + advice + "--carry carries the earlier positions in")
-	case r.whereOmitsEarlierFills(ctx, names, list):
-		r.note("--where leaves out earlier fills, and " + advice + "give --day, or --since and --carry")
-	}
 }
 
 // A selectionParts is a condition in two parts, each of which holds wherever the condition does.
@@ -135,36 +196,20 @@ func (x *execution) findStart(ctx context.Context, period query.Pred) (periodSta
 	return start, nil
 }
 
-// whereOmitsEarlierFills reports whether the condition selects a period, by whatever field. Its errors are those that
-// the query has already passed or reported.
-func (x *execution) whereOmitsEarlierFills(ctx context.Context, names accountNames,
-	list iter.Seq[query.Position]) bool {
-	where, err := x.parseWhere(ctx)
-	if err != nil {
+// omitsEarlierFills reports whether the argument where leaves out earlier fills by a field of the period. Its
+// errors are those that the query will report.
+func (r *positionsRun) omitsEarlierFills(ctx context.Context) bool {
+	f, err := r.filter(r.selected)
+	if err != nil || !queries.BoundsAny(f, r.periodFields()...) {
 		return false
 	}
-	parts, err := x.split(where, names)
-	if err != nil || parts.allFills {
+	_, others, _ := queries.Split(f, r.periodFields()...)
+	start, err := r.findStart(ctx, query.And(r.selected, r.isFill()))
+	if err != nil || start.time == math.MaxInt64 {
 		return false
 	}
-	start, err := x.findStart(ctx, parts.period)
-	if err != nil {
-		return false
-	}
-	omitted := query.And(parts.positions, x.isFill(), query.Not(where), query.Le("ts", start.time))
-	filled, hasFilled := x.schema.Member(x.roles().Field(roles.Filled))
-	if hasFilled && !filled.Kind.IsID() && x.roles().Holds().What == schema.HoldsOrders { // an entry is no fill
-		omitted = query.And(omitted, query.Ne(filled.Name, 0))
-	}
-	// A period lacks whole positions too. A condition such as one on an order is about those in the result.
-	if x.hasField(x.sym) && !mentions(x.args["where"], "ts", "seq", x.dayField()) {
-		var symbols []uint64
-		for p := range list {
-			symbols = append(symbols, p.Instrument)
-		}
-		omitted = query.And(omitted, query.In(x.sym, symbols...))
-	}
-	_, _, found := x.findLast(ctx, omitted, "ts")
+	omitted := query.And(others, r.isFill(), query.Lt("ts", start.time))
+	_, _, found := r.findLast(ctx, omitted, "ts")
 	return found
 }
 
@@ -212,20 +257,4 @@ func (x *execution) passGaps(q *query.Query, isReplaced func(int, stream.Dropped
 		}
 	})
 	return func() error { return other }
-}
-
-// mayHaveFills reports whether the selected positions may have fills for which earlier holds. It does not ask a bucket.
-func (x *execution) mayHaveFills(ctx context.Context, names accountNames, earlier query.Pred) bool {
-	for i, snap := range x.view.Snapshots {
-		if x.view.Start(i) > 0 || len(snap.Tiered()) > 0 {
-			return true
-		}
-	}
-	parts, err := x.split(x.holds, names)
-	if err != nil {
-		return true
-	}
-	_, to := x.bounds()
-	_, _, found := x.findAnywhere(ctx, query.And(parts.positions, x.isFill(), earlier, query.Lt("seq", to)), "ts")
-	return found
 }

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"math/big"
 	"slices"
+	"time"
 
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
@@ -23,6 +24,7 @@ type marketPrices struct {
 
 	times      map[string]priceTime // of those that have one
 	showsTimes bool
+	goneUntil  time.Time // the latest time that a dropped price may have had
 }
 
 var priceColumns = []inputColumn{
@@ -100,7 +102,6 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 	if err := other.checkCodes(ctx, query.Pred{}, roles.Kind); err != nil {
 		return invalid("--marks: %v", err)
 	}
-	r.events = append(r.events, other.events...)
 	until, err := r.args.time("until", other.schema.Unit())
 	if err != nil {
 		return err
@@ -112,7 +113,15 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 			q.Where(query.Or(other.hasDay(), query.Lt("ts", stamp(next, other.schema.Unit()))))
 		}
 	}
-	q.OnMissing(func(gap *stream.DroppedError) { r.note("--marks may be out of date: %v", gap) })
+	q.OnMissing(func(*stream.DroppedError) {})
+	for i, snap := range v.Snapshots {
+		for _, gap := range snap.Dropped() {
+			gone := instant(other.goneUntil(i, gap), other.schema.Unit())
+			if r.prices.goneUntil.Before(gone) {
+				r.prices.goneUntil = gone
+			}
+		}
+	}
 	if r.amends(r.amendments.Mode, snap) {
 		q.Amend(query.AmendmentOptions{Mode: r.amendments.Mode})
 	}
@@ -182,17 +191,21 @@ func (r *positionsRun) takeLastPrices(ctx context.Context, q *query.Query, other
 	return nil
 }
 
-// noteMarks names the open positions without a price, and those whose price may be in other units.
-func (r *positionsRun) noteMarks(ctx context.Context, list iter.Seq[query.Position]) {
+// reviewMarks names the open positions without a price, and doubts the prices that may be old or in other units.
+func (r *positionsRun) reviewMarks(ctx context.Context, list iter.Seq[query.Position]) {
 	const examples = 20
-	lacking, divided := map[string]bool{}, ""
+	lacking := map[string]bool{}
 	for p := range list {
 		switch symbol := r.names.symbol(p); {
 		case p.Quantity.Rat().Sign() == 0:
 		case r.prices.bySymbol[symbol] == nil:
 			lacking[symbol] = true
-		case r.args.has("marks") && r.names.hasPrices(symbol, dividedPrice):
-			divided = symbol
+		case r.args.has("marks") && r.names.hasPrices(symbol, dividedPrice) && isInPercent(r.prices.bySymbol[symbol], p):
+			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: markCells,
+				Reason: "the prices of this bond are stored per unit, so --marks needs 0.985 for 98.5"})
+		case r.prices.times[symbol].at.Before(r.prices.goneUntil):
+			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: markCells,
+				Reason: "the stream of --marks has dropped records that may have a later price"})
 		}
 	}
 	if names := slices.Sorted(maps.Keys(lacking)); len(names) > 0 {
@@ -200,13 +213,16 @@ func (r *positionsRun) noteMarks(ctx context.Context, list iter.Seq[query.Positi
 			names[:min(examples, len(names))])
 	}
 	r.noteOldMarks(ctx, list)
-	if divided != "" {
-		r.note("the prices of bonds such as %.60q are stored per unit, so --marks needs 0.985 for 98.5", divided)
-	}
+}
+
+// isInPercent reports whether a mark is nearer to 100 times the average price of an open position than to that price.
+func isInPercent(mark *big.Rat, p query.Position) bool {
+	average := new(big.Rat).Quo(p.Cost.Rat(), p.Quantity.Rat())
+	return mark.Cmp(average.Mul(average, big.NewRat(10, 1))) > 0
 }
 
 // priceCells returns avg_px, mark and unrealised.
-func (r *positionsRun) priceCells(p query.Position, decimals uint8) []string {
+func (r *positionsRun) priceCells(p query.Position, decimals uint8, empty cellSet) []string {
 	var average, mark, unrealised string
 	symbol, quantity := r.names.symbol(p), p.Quantity.Rat()
 	if px, _ := r.schema.Member(r.px); quantity.Sign() != 0 {
@@ -222,6 +238,12 @@ func (r *positionsRun) priceCells(p query.Position, decimals uint8) []string {
 		profit := new(big.Rat).Mul(quantity, price)
 		profit.Sub(profit, p.Cost.Rat())
 		unrealised = exactly(profit.Mul(profit, r.instruments.of(symbol).worth), decimals)
+	}
+	if empty&costCells != 0 {
+		average, unrealised = "", ""
+	}
+	if empty&markCells != 0 {
+		mark, unrealised = "", ""
 	}
 	return []string{average, mark, unrealised}
 }

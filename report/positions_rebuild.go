@@ -58,8 +58,10 @@ func differences(a, b []query.Position, same func(a, b query.Position) bool) map
 
 func identical(a, b query.Position) bool { return reflect.DeepEqual(a, b) }
 
-func comparePositions(a, b query.Position) int {
-	return cmp.Or(cmp.Compare(a.Account, b.Account), cmp.Compare(a.Instrument, b.Instrument))
+func comparePositions(a, b query.Position) int { return compareKeys(keyOf(a), keyOf(b)) }
+
+func compareKeys(a, b positionKey) int {
+	return cmp.Or(cmp.Compare(a.account, b.account), cmp.Compare(a.instrument, b.instrument))
 }
 
 // take replaces the positions of s by those of other, except for some.
@@ -163,13 +165,19 @@ func (r *positionsRun) rebuild(ctx context.Context, o opening, held []query.Posi
 // restoreOrder makes the fills on both sides of an opening's cut count in the order of a single run.
 func (r *positionsRun) restoreOrder(ctx context.Context, o opening, s stages) (stages, error) {
 	mixed, err := r.interleaves(ctx, o.cut)
-	if err != nil || !mixed {
+	if err != nil || len(mixed) == 0 {
 		return s, err
 	}
 	replays, err := r.replayChain(ctx, o, &s)
-	if !slices.ContainsFunc(replays, func(p replay) bool { return len(p.unproven) == 0 }) {
-		r.note("fills of the period may precede some of --opening, and count after them; an earlier --opening " +
-			"can give another profit")
+	for _, p := range s.end {
+		proves := func(replayed replay) bool {
+			_, isUnproven := replayed.unproven[keyOf(p)]
+			return !isUnproven
+		}
+		if mixed[p.Instrument] && !slices.ContainsFunc(replays, proves) {
+			r.withhold(positionDoubt{Account: p.Account, Symbol: p.Instrument, Cells: moneyCells, IsLasting: true,
+				IfClosed: true, Reason: "fills of the period may precede some of --opening; use an earlier one"})
+		}
 	}
 	return s, err
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"time"
 
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -211,11 +210,11 @@ func (r *positionsRun) checkPrecedes(ctx context.Context, o opening) error {
 	return err
 }
 
-// interleaves reports whether a symbol has a fill after a cut that may count before one ahead of the cut.
-func (r *positionsRun) interleaves(ctx context.Context, c cut) (bool, error) {
-	field, tolerance := "seq", int64(0)
+// interleaves returns the symbols that have a fill after a cut that may count before one ahead of the cut.
+func (r *positionsRun) interleaves(ctx context.Context, c cut) (map[uint64]bool, error) {
+	field := "seq"
 	if r.options.ByTime {
-		field, tolerance = "ts", int64(r.options.Tolerance/time.Second)*r.schema.Unit().PerSecond()
+		field = "ts"
 	}
 	each := func(p query.Pred, visit func(symbol, at int64)) error {
 		fields := []string{field}
@@ -237,18 +236,18 @@ func (r *positionsRun) interleaves(ctx context.Context, c cut) (bool, error) {
 		}
 		return nil
 	}
-	firsts, earliest, found := map[int64]int64{}, int64(math.MaxInt64), false
+	firsts, earliest, found := map[int64]int64{}, int64(math.MaxInt64), map[uint64]bool{}
 	err := each(r.after(c), func(symbol, at int64) {
 		if first, ok := firsts[symbol]; !ok || at < first {
 			firsts[symbol], earliest = at, min(earliest, at)
 		}
 	})
 	if err != nil || len(firsts) == 0 {
-		return false, err
+		return nil, err
 	}
-	err = each(query.And(r.before(c), query.Ge(field, earliest-tolerance)), func(symbol, at int64) {
-		if first, ok := firsts[symbol]; ok && at >= first-tolerance {
-			found = true
+	err = each(query.And(r.before(c), query.Ge(field, earliest)), func(symbol, at int64) {
+		if first, ok := firsts[symbol]; ok && at >= first {
+			found[uint64(symbol)] = true
 		}
 	})
 	return found, err
@@ -288,7 +287,7 @@ func (r *positionsRun) roll(ctx context.Context) (s stages, _ error) {
 	return s, r.reviewStatement(ctx, o)
 }
 
-// reviewStatement warns of what the chain's first statement may lack, among the records that are new to an opening.
+// reviewStatement finds what the chain's first statement may lack, among the records that are new to an opening.
 func (r *positionsRun) reviewStatement(ctx context.Context, o opening) error {
 	c := r.chain[0].cut
 	if c == beforeAll {
@@ -300,12 +299,12 @@ func (r *positionsRun) reviewStatement(ctx context.Context, o opening) error {
 		if start, err = r.findStart(ctx, query.And(r.isFill(), r.after(c))); err != nil {
 			return err
 		}
-		r.noteDroppedEvening(ctx, c, start)
+		if err := r.checkDroppedEvening(ctx, c, start); err != nil {
+			return err
+		}
 	}
 	replaced := query.And(r.where, r.before(c))
-	if seq, found := r.findLateFill(ctx, replaced, start); found {
-		r.note(lateFillsNote, seq)
-	}
+	r.doubtLateFills(ctx, replaced, start, lateFillReason)
 	f, err := r.filter(replaced)
 	if err != nil || !r.state.Amended {
 		return err
@@ -328,11 +327,12 @@ func (r *positionsRun) reviewStatement(ctx context.Context, o opening) error {
 	return nil
 }
 
-// noteDroppedEvening warns of dropped records that a statement replaces by their time, because their day is unknown.
-func (r *positionsRun) noteDroppedEvening(ctx context.Context, c cut, start periodStart) {
+// checkDroppedEvening refuses dropped records that a statement replaces by their time, if they may be of the next
+// trading day.
+func (r *positionsRun) checkDroppedEvening(ctx context.Context, c cut, start periodStart) error {
 	const weekend = 3
-	if r.dayField() == "" || c.Until != nil {
-		return
+	if r.dayField() == "" || c.Until != nil || r.args.flag("partial") {
+		return nil
 	}
 	for i, snap := range r.view.Snapshots {
 		for _, gap := range snap.Dropped() {
@@ -341,11 +341,12 @@ func (r *positionsRun) noteDroppedEvening(ctx context.Context, c cut, start peri
 				continue
 			}
 			_, dayWentOn := r.findFill(ctx, query.And(r.before(c), query.Gt("ts", latest)), nil)
-			if !dayWentOn || latest >= start.time {
-				r.note("records up to %d are dropped; if the trading day had begun by then, its first fills are missing",
-					gap.To-1)
-				return
+			_, beginsInEvening := r.eveningBefore(ctx, dayOf(dateOf(c.Day).AddDate(0, 0, 1)))
+			if (beginsInEvening && !dayWentOn) || latest >= start.time {
+				return fmt.Errorf("%w: %w; the trading day may have begun by then; if it has not, add --partial",
+					query.ErrIncomplete, r.view.Locate(i, gap))
 			}
 		}
 	}
+	return nil
 }

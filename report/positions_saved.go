@@ -182,6 +182,8 @@ func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.P
 		problem = "counts fills in another order; change --order, or"
 		if !s.ByTime {
 			problem = "counts fills in another order, as they are stored; give --order seq, or"
+		} else if s.Tolerance > 0 {
+			problem = "has fills that were up to a minute late in their stored order;"
 		}
 	}
 	byCode := s.Accounts == nil && slices.ContainsFunc(s.Positions, n.conflict)
@@ -199,7 +201,7 @@ func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.P
 		if !differ && s.Amended != x.amends(o.Amendments.Mode, x.view.Snapshots[0]) {
 			differ, err = q.HasAmendments(ctx)
 		}
-		if differ || err == nil && o.ByTime && otherOrder && unsorted(snap) {
+		if differ || (err == nil && otherOrder && unsorted(snap)) {
 			differ, err = positionsDiffer(ctx, q, was, o)
 		}
 		switch mem.Reset(); {

@@ -82,121 +82,111 @@ func (x *execution) findAnywhere(ctx context.Context, p query.Pred, field string
 	return 0, query.Value{}, false
 }
 
-// checkOrderCodes is checkSides for a query that also depends on the kinds.
+// checkOrderCodes is checkSideMeanings for a query that also depends on the kinds. An order with a value that the
+// stream does not list has a row that says so.
 func (x *execution) checkOrderCodes(ctx context.Context) error {
-	if err := x.checkSides(ctx); err != nil {
+	if err := x.checkSideMeanings(ctx); err != nil {
 		return err
 	}
 	if x.roles().HoldsStates() {
 		return nil
 	}
-	return x.checkCodes(ctx, query.Pred{}, roles.Kind)
+	return x.checkMeanings(ctx, query.Pred{}, roles.Kind)
 }
 
-// checkSides is for a query whose result depends on the sides. Call it after selection.
+// sized holds for the records with a quantity. The others say nothing about sides: a halt has no side, and a program
+// may leave that of a cancel unset.
+func (x *execution) sized() query.Pred {
+	if x.hasField(x.qty) {
+		return query.Ne(x.qty, 0)
+	}
+	return query.And()
+}
+
+// checkSides is for a query whose result depends on the side of each fill. Call it after selection.
 func (x *execution) checkSides(ctx context.Context) error {
+	if err := x.checkSideMeanings(ctx); err != nil || !x.hasField(x.side) {
+		return err
+	}
+	return x.checkCodes(ctx, query.And(x.sized(), x.isFill()), roles.Side)
+}
+
+// checkSideMeanings refuses sides whose meaning is unknown. Call it after selection.
+func (x *execution) checkSideMeanings(ctx context.Context) error {
 	if !x.hasField(x.side) {
 		return nil
 	}
-	var sized query.Pred
-	if x.hasField(x.qty) {
-		sized = query.Ne(x.qty, 0)
-	}
 	if sides := x.roles().Codes(roles.Side); !sides.IsStandard || sides.AreStrings {
-		return x.checkCodes(ctx, query.And(sized, x.isFill()), roles.Side)
+		return x.checkMeanings(ctx, query.And(x.sized(), x.isFill()), roles.Side)
 	}
-	return x.checkSideNumbers(ctx, sized)
+	return x.checkSideNumbers(ctx)
 }
 
-// checkSideNumbers refuses records whose sides follow another convention, such as 1 and 2 in FIX, or 1 and -1. They
-// look like a stream that has sales and unknown sides, but no purchase. Records without a quantity say nothing:
-// a halt has no side, and a program may leave that of a cancel unset.
-func (x *execution) checkSideNumbers(ctx context.Context, sized query.Pred) error {
+// checkSideNumbers refuses integers that nothing has stated, and those of a shape that follow another convention, such
+// as 1 and 2 in FIX, or 1 and -1. They look like a stream that has sales and unknown sides, but no purchase.
+func (x *execution) checkSideNumbers(ctx context.Context) error {
 	if x.holdsExecutions() { // a sender may well report only sales and crosses
 		return nil
 	}
-	isAssumed := x.noteAssumedSides(ctx)
-	if _, _, buys := x.findAnywhere(ctx, query.And(sized, query.Eq(x.side, int(shapes.Buy))), x.side); buys {
+	if err := x.checkStatedSides(ctx); err != nil {
+		return err
+	}
+	if _, _, buys := x.findAnywhere(ctx, query.And(x.sized(), query.Eq(x.side, int(shapes.Buy))), x.side); buys {
 		return nil
 	}
-	seq, side, unknown := x.findLast(ctx, query.And(x.holds, sized, query.Ne(x.side, int(shapes.Sell))), x.side)
+	seq, side, unknown := x.findLast(ctx, query.And(x.holds, x.sized(), query.Ne(x.side, int(shapes.Sell))), x.side)
 	_, _, sells := x.findLast(ctx, query.Eq(x.side, int(shapes.Sell)), x.side)
-	switch {
-	case unknown && sells:
-		example := fmt.Sprintf("1=buy,%v=sell", side)
-		if held := x.heldValues(ctx, x.roles().Codes(roles.Side)); len(held) > 2 {
-			example = strings.Join(held, "=WORD,") + "=WORD"
+	if !unknown || !sells {
+		return nil
+	}
+	example := fmt.Sprintf("1=buy,%v=sell", side)
+	if held := x.heldValues(ctx, x.roles().Codes(roles.Side)); len(held) > 2 {
+		example = strings.Join(held, "=WORD,") + "=WORD"
+	}
+	return invalid("record %d has side %v and none has 0, so 1 may not mean sell; state the sides, as in "+
+		"ledgerctl alter DIR --values '%s:{%s}', or confirm them with --where '%[3]s in [0, 1]'",
+		seq, side, x.side, example)
+}
+
+// doubtOddFills doubts the positions with a fill that lacks a known side, kind, quantity or price.
+func (r *positionsRun) doubtOddFills(ctx context.Context) {
+	withhold := func(odd query.Pred, cells cellSet, reason doubt) {
+		if _, _, found := r.findLast(ctx, query.And(r.counted(), odd), "ts"); found { // cheaper than a net query
+			r.withholdWhere(ctx, r.countedFills(odd), positionDoubt{Cells: cells, Reason: reason})
 		}
-		return invalid("record %d has side %v and none has 0, so 1 may not mean sell; state the sides, as in "+
-			"ledgerctl alter DIR --values '%s:{%s}', or confirm them with --where '%[3]s in [0, 1]'",
-			seq, side, x.side, example)
-	case unknown:
-		x.note("no record has side 0 (buy) or 1 (sell); record %d has %v", seq, side)
-	case sells && !isAssumed && !strings.Contains(x.args["where"], x.side):
-		x.note("no record has side 0 (buy), so all with side 1 count as sales")
 	}
-	return nil
-}
-
-// noteSidelessFills warns of the selected fills that change no position.
-func (x *execution) noteSidelessFills(ctx context.Context) {
-	if x.notedUnlisted[roles.Side] || !x.hasField(x.side) {
-		return
+	isNull := func(field string) query.Pred { return query.Not(r.known(field, query.And())) }
+	isFill := query.And(r.isFill(), query.Not(r.known(r.qty, query.Eq(r.qty, 0))))
+	if r.hasField(r.side) {
+		hasSide := r.known(r.side, hasCode(r.roles(), roles.Side, shapes.Buy, shapes.Sell))
+		withhold(query.And(isFill, query.Not(hasSide)), allCells, "the side of record %d is neither buy nor sell")
 	}
-	standard := x.known(x.side, hasCode(x.roles(), roles.Side, shapes.Buy, shapes.Sell))
-	sideless := query.And(x.holds, query.Not(standard), query.Gt(x.qty, 0)) // a bust has no quantity
-	if x.holdsExecutions() {
-		sideless = query.And(sideless, x.isFill())
-	} else if x.args.has("taker") {
-		sideless = query.And(sideless, query.Ne(x.args["taker"], 0))
+	withhold(query.And(isFill, isNull(r.qty)), allCells, "record %d has no quantity")
+	lacksPrice := isNull(r.px)
+	if unpriced, ok := r.unpriced(r.view.Snapshots[0]); ok {
+		lacksPrice = query.Or(lacksPrice, unpriced)
 	}
-	if seq, _, found := x.findLast(ctx, sideless, x.side); found {
-		x.note("fills that are neither buy nor sell are left out, such as record %d", seq)
+	withhold(query.And(isFill, lacksPrice), moneyCells, "record %d has no price")
+	if kinds := r.roles().Codes(roles.Kind); r.roles().Holds().FillKinds != nil && !kinds.IsStandard {
+		q := r.from(r.view).Seqs(r.bounds()).Where(query.And(r.counted(), r.sized(), lacksWord(kinds)))
+		r.withholdWhere(ctx, q, positionDoubt{Cells: allCells, Reason: "the stream does not list the kind of record %d"})
 	}
 }
 
-// noteOwnerlessFills warns of the selected fills that are left out because they have no account.
-func (x *execution) noteOwnerlessFills(ctx context.Context, names accountNames) {
-	if x.holdsExecutions() || names.taker == "" {
-		return
-	}
-	isAmendment := query.Or()
-	if x.amends(amendmentModes[x.args["amendments"]], x.view.Snapshots[0]) {
-		isAmendment = query.Between("flags", shapes.FlagCorrect, 2*shapes.FlagBust-1)
-	}
-	ownerless := query.And(x.holds, query.Eq(names.taker, 0), query.Ne(x.qty, 0), query.Not(isAmendment))
-	if x.hasField(names.maker) {
-		ownerless = query.And(ownerless, query.Eq(names.maker, 0))
-	}
-	if seq, _, found := x.findLast(ctx, ownerless, x.qty); found {
-		x.note("fills without an account are left out, such as record %d", seq)
-	}
-}
-
-// noteFees warns of fees that may not count as the user expects.
-func (x *execution) noteFees(ctx context.Context, names accountNames) {
+// checkFeeSigns refuses to guess whether fees that are all negative are rebates or charges.
+func (x *execution) checkFeeSigns(ctx context.Context) error {
 	field := x.args["fees"]
-	if field == "" {
-		return
+	if !x.hasField(field) { // the argument states the signs
+		return nil
 	}
-	if x.hasField(names.maker) {
-		x.note("the fees in %s are the taker's, and the maker has none", field)
+	if _, _, found := x.findLast(ctx, query.And(x.holds, x.isFill(), query.Lt(field, 0)), field); !found {
+		return nil
 	}
-	fills := x.holds
-	if x.holdsExecutions() {
-		fills = query.And(fills, x.isFill())
+	if _, _, isCharged := x.findAnywhere(ctx, query.And(x.isFill(), query.Gt(field, 0)), field); isCharged {
+		return nil
 	}
-	stated, _, _ := queries.FeeFields(x.schema, field) // the query has checked it
-	if seq, _, found := x.findLast(ctx, query.And(fills, stated, query.Eq(x.qty, 0)), x.qty); found {
-		x.note("the fees of records without a quantity are left out, such as that of record %d", seq)
-	}
-	if _, _, charged := x.findLast(ctx, query.And(fills, query.Gt(field, 0)), field); charged {
-		return
-	}
-	if _, _, found := x.findLast(ctx, query.And(fills, query.Lt(field, 0)), field); found {
-		x.note("no fee in %s is positive; negative ones count as rebates, and raise the net profit; "+
-			"if they are charges, give --fees=-%[1]s", field)
-	}
+	return invalid("no fee in %s is positive; give --fees=-%[1]s if the negative ones are charges, or --fees=+%[1]s "+
+		"if they are rebates", field)
 }
 
 // checkSigns lets the sign of qty stand for a missing side only if some quantity is negative. Otherwise
@@ -220,7 +210,6 @@ func (x *execution) checkSigns(ctx context.Context) error {
 			"name the field with --role side=FIELD, or " +
 			"let ledgerctl import the file with --map side=COLUMN:side or with --signed-qty if they are")
 	}
-	x.note("there is no field side: a positive quantity is a purchase, and a negative one a sale")
 	return nil
 }
 
@@ -240,18 +229,4 @@ func (x *execution) checkVolume(ctx context.Context, quantity string) error {
 			"append the records with --signed-qty, or leave them out with --where 'qty >= 0'", seq, qty)
 	}
 	return nil
-}
-
-// noteUnvaluedFills warns of the selected fills that positions leave out for a null.
-func (x *execution) noteUnvaluedFills(ctx context.Context) {
-	for _, field := range []string{x.px, x.qty} {
-		if _, hasNull := x.roles().DeclaredNulls()[field]; !hasNull {
-			continue
-		}
-		isNull := query.Not(x.known(field, query.And()))
-		sized := query.Not(x.known(x.qty, query.Eq(x.qty, 0)))
-		if seq, _, found := x.findLast(ctx, query.And(x.holds, x.isFill(), isNull, sized), "ts"); found {
-			x.note("fills without a value in %s are left out, such as record %d", field, seq)
-		}
-	}
 }

@@ -2,7 +2,6 @@ package report
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"testing"
 )
@@ -25,16 +24,9 @@ func TestOwnSideCodesAreRefused(t *testing.T) {
 	wantCells(t, j.run(t, "positions", Args{"where": "side in [0, 1]"}, Options{}), 1, 2, "[[-100]]")
 }
 
-func TestDoubtfulSidesAreReported(t *testing.T) {
-	for want, rows := range map[string][]string{
-		"count as sales":       {"7 10 100 1"},
-		"neither buy nor sell": {"7 10 100 1", "7 10 30 2", "7 10 5 0"},
-	} {
-		table := newNamedJournal(t, "taker_acct px qty side", rows...).run(t, "positions", nil, Options{})
-		if !strings.Contains(fmt.Sprint(table.Notes), want) {
-			t.Errorf("%v: notes %q", rows, table.Notes)
-		}
-	}
+func TestUnknownSideEmptiesItsPosition(t *testing.T) {
+	j := newNamedJournal(t, "taker_acct px qty side", "7 10 100 1", "7 10 30 2", "8 10 5 0")
+	wantCells(t, j.run(t, "positions", Args{"partial": "true"}, Options{}), 0, 2, "[[7 ] [8 5]]")
 }
 
 func TestFillsNameOrdersByIDOrSequenceNumber(t *testing.T) {

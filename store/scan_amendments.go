@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
@@ -96,7 +97,9 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	s.noteOtherPartitions(ctx, v)
 	q := query.From(v.Snapshots...).Workers(s.workers).Within(s.memory)
 	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments, OnAmendment: s.noteDoubtful()})
-	if query.HoldsExecutions(v.Snapshots[0].Versions(), v.Snapshots[0].Schema()) {
+	first := v.Snapshots[0]
+	hasLastFills := roles.Resolve(first.Versions(), first.Schema(), nil, nil).Holds().HasLastFill
+	if hasLastFills || query.HoldsExecutions(first.Versions(), first.Schema()) {
 		// The dictionary is optional for a scan, so ignore a failure to load it.
 		if d, err := s.loader()(ctx); err == nil {
 			queries.UseNames(q, d)

@@ -2,7 +2,7 @@
 
 import contextlib
 import warnings
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
 import pyarrow
 
@@ -23,13 +23,11 @@ class WarningsTest(ServerTest):
     def test_notes_of_queries(self) -> None:
         s = self.create("sym:u16 px:i64 qty:i64 side:u8 taker_acct:u32", "--values=side:{0=buy,1=sell}")
         s.append([(NOW, "ESH7", 5, 1, "buy", 1)])
-        with self.assertWarnsRegex(LedgerWarning, "symbols that instruments lacks.*ESH7") as caught:
-            s.query("positions", instruments="symbol,multiplier\nESZ6,50\n")
+        with self.assertWarnsRegex(LedgerWarning, "symbols that marks lacks.*ESH7") as caught:
+            s.query("positions", marks="symbol,price\nESZ6,50\n")
         self.assertEqual(caught.filename, __file__)
         with self.assertWarnsRegex(LedgerWarning, ": tz has no effect without every"):
             s.query(select="count()", tz="UTC")
-        with self.assertWarnsRegex(LedgerWarning, "with since, positions start flat"):
-            s.query("positions", since="2099-01-01")
         with no_warning():
             s.query("positions")
         statement = "account;symbol;quantity;cost\n1;Ü;2;1.200 €\n".encode("cp1252")
@@ -57,18 +55,3 @@ class WarningsTest(ServerTest):
             self.assertEqual(s.read(nulls={"venue_ts": 0}).to_arrow()["venue_ts"].null_count, 1)
             self.assertEqual(s.query("latest", by="n").to_arrow()["venue_ts"].null_count, 1)
             s.read(end=1).to_arrow()
-
-    def test_field_of_a_later_schema(self) -> None:
-        name = self.create("qty:u32").name
-        self.ctl("alter", self.url(name), "--add=fee:i64:2", "--rename=qty=size")
-        s = self.connect().stream(name)
-        newest = "ns size:u32 fee:i64:2"
-        reads: list[Callable[[], object]] = [s.read, s.tail, s.dataset, s.consumer("c").tail]
-        reads += [lambda: s.find("qty", 1), lambda: s.query("latest", by="qty")]
-        for read in reads:
-            self.assertWarnsRegex(LedgerWarning, f"lack fee, which.*schema='{newest}'", read)
-        self.assertRaisesRegex(ValueError, f"schema='{newest}'", s.append, [{"ts": NOW, "qty": 1, "fee": 1}])
-        with no_warning():
-            s.append([(NOW, 1)])
-            for schema in ("ns qty:u32", newest):
-                self.assertEqual(len(list(self.connect().stream(name, schema=schema).read())), 1)

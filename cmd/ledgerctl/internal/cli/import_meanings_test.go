@@ -39,7 +39,7 @@ func TestMeaningsComeBackFromExports(t *testing.T) {
 			succeeds(t, fmt.Sprintf("export %s -o %s.%s", source, name, format))
 			succeeds(t, fmt.Sprintf("import %s %[1]s.%s --durability os", name, []string{"parquet", "arrows"}[j%2]))
 			prints(t, "query "+name+" --select count(),avg(paid),sum(qty) --where "+side+"==buy", "2,10.000000,105")
-			for _, line := range []string{"positions %s", "dump %s --raw-values"} {
+			for _, line := range []string{"positions %s --partial", "dump %s --raw-values"} {
 				want, _ := succeeds(t, fmt.Sprintf(line, source))
 				if got, _ := succeeds(t, fmt.Sprintf(line, name)); got != want {
 					t.Errorf(line+":\n%s\nwant\n%s", name, got, want)

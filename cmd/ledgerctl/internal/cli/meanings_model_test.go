@@ -133,7 +133,7 @@ func (e ownEncoding) ask(t *testing.T, line string, more ...string) (rows []stri
 			cells[i] = strings.TrimSuffix(cells[i], ".00") // only px has decimals by symbol
 			isOwnSide := name == e.spell("$side") && !strings.HasPrefix(lines[0], "order,")
 			switch {
-			case strings.HasSuffix(name, "seq"):
+			case strings.HasSuffix(name, "seq"), strings.HasPrefix(cells[i], "record "):
 				cells[i] = ""
 			case isOwnSide && slices.Contains(e.values["buy"], cells[i]):
 				cells[i] = "buy"
@@ -156,7 +156,7 @@ var questions = map[string][]string{
 		"--every 1d --by $sym --price $px,fee --quantity $qty"},
 	"bars":      {"--ticks 3 --by $side --price $px --quantity $qty"},
 	"levels":    {"--sides --by $sym"},
-	"positions": {"--fees fee"},
+	"positions": {"--fees fee --partial"},
 	"book":      {"--records events", "--records requests"},
 	"orders":    {"", "--open"},
 	"lifecycle": {"ORDER"},

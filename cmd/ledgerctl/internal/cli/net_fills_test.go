@@ -88,8 +88,7 @@ func TestPositionsForABackOffice(t *testing.T) {
 	longtest.Slow(t)
 	backOffice(t)
 	const tuesday = "positions s --since 2026-10-13"
-	notesThat(t, tuesday, "--carry")
-	prints(t, tuesday+" --carry", "A,ES,6,30000,8,0,4,1")
+	prints(t, tuesday, "A,ES,6,30000,8,0,4,1")
 	for _, text := range []string{
 		"symbol,multiplier,price_factor,currency\nES,50,,USD\n",
 		"symbol,multiplier,price_factor,currency\nES,5\u00a0000,0.01,USD\nES,5'000.0,0.01,USD\n",
@@ -103,8 +102,8 @@ func TestPositionsForABackOffice(t *testing.T) {
 	writeInput(t, "o.csv", header+"A,ES,3,\"749,950.00\"\nA,ES,7,1750000\nB,NEW,(2),30\n")
 	const opened = tuesday + " --opening o.csv --instruments i.csv"
 	prints(t, opened+` --where sym=="ES"`, "A,ES,6,1500000,450,0,4,1,USD")
-	notesThat(t, opened, `"NEW"`)
-	notesThat(t, opened+" --carry", "if the file includes them")
+	withholds(t, opened, "--instruments lacks NEW")
+	hasRows(t, opened+` --carry --where sym=="ES"`, "quantity", "16")
 	for row, reason := range map[string]string{
 		"A,ES,x,1": "not a number", `A,ES,"1,000",1`: "decimals or thousands", "A,,1,1": "symbol", "A,ES,1,": "empty",
 		"A,ES,-1,1": "opposite", "A,ES,1": "cells",
@@ -131,15 +130,15 @@ func TestInstrumentsThatAnImportPrints(t *testing.T) {
 	failsWith(t, "positions divided --instruments i.csv", "by 100 already")
 }
 
-func TestPositionsWarnOfPricesInTwoUnits(t *testing.T) {
+func TestPositionsDoubtPricesInTwoUnits(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const fill = "8=FIX.4.4|9=0|35=8|49=V|56=D|52=20261012-14:30:00|150=F|54=1|1=A|55=T4%|32=2|31=99|"
 	for i, tags := range []string{"34=1|17=E1|37=O1|", "34=2|17=E2|37=O2|423=1|"} {
 		writeInput(t, "a.log", fill+tags+"10=000|\n")
 		succeeds(t, "import s a.log -p fix --skip-checks")
-		_, notes := succeeds(t, "positions s")
-		if warned := strings.Contains(notes, "only some prices"); warned != (i == 1) {
-			t.Errorf("after import %d: %q", i+1, notes)
+		if i == 0 {
+			wantNote(t, "positions s", "")
 		}
 	}
+	withholds(t, "positions s", "only some prices")
 }

@@ -139,7 +139,7 @@ func TestNullsAreNeverPrinted(t *testing.T) {
 	}
 	fillStream(t, "a", "order,account,side,px,qty,kind", "1,0,buy,,5,replace")
 	prints(t, "book a", "1,1,5,10.00,,,")
-	if out, _ := succeeds(t, "positions b --marks-stream b"); !strings.Contains(out, "2026-10-12T10:02:00") {
+	if out, _ := succeeds(t, "positions b --marks-stream b --partial"); !strings.Contains(out, "2026-10-12T10:02:00") {
 		t.Errorf("the mark has the time of a record without a price: %s", out)
 	}
 }

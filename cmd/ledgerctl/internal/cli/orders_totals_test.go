@@ -109,15 +109,11 @@ func TestPositionsNameTheOrdersThatDisagree(t *testing.T) {
 	succeeds(t, createReports+withLastFills)
 	storeReports(t, "9,A,buy,NEW,10,100,0,0,0 9,A,buy,FILLED,10,100,100,10,40 9,B,buy,FILLED,10,5,5,10,5 "+
 		"9,B,buy,FILLED,10,5,5,11,5 9,C,buy,NEW,10,7,0,10,-7 9,D,sell,FILLED,10,3,3,10,-3")
-	hasRows(t, "positions s", "quantity", "47")
-	hasRows(t, "orders s", "note", "some fills missing", "more fills than reported", "-", "-")
-	_, notes := succeeds(t, "positions s")
-	for _, want := range []string{`stored fills; see the order "A"`, `the total; see the order "B"`,
-		`not stored; see the order "C"`} {
-		if !strings.Contains(notes, want) {
-			t.Errorf("%q lacks %q", notes, want)
-		}
-	}
+	hasRows(t, "positions s --partial", "quantity", "-")
+	hasRows(t, "orders s --partial", "note", "some fills missing", "more fills than reported", "-", "-")
+	withholds(t, "positions s", "some fills missing in order A; more fills than reported in order B; "+
+		"bust without its fill in order C")
+	hasRows(t, `positions s --partial --where order_id=="A"`, "quantity", "-")
 	wantNote(t, "positions s --where side==sell", "")
 }
 
@@ -127,24 +123,23 @@ func TestEqualFillsOfTwoSymbolsAreNoRepeat(t *testing.T) {
 		"--field order_qty:i64 --field cum_qty:i64 --holds orders"+withLastFills)
 	const header = "order_id,sym,side,order_qty,cum_qty,last_px,last_qty "
 	appendInTurn(t, "s", header+"A,1,0,9,5,10,5 A,2,0,9,5,10,5 B,0,0,7,0,0,0")
-	hasRows(t, "positions s", "sym quantity", "1 5", "2 5")
+	hasRows(t, "positions s --partial", "sym quantity", "1 -", "2 5") // B makes the symbol no part of an ID
 	appendInTurn(t, "s", header+"A,1,0,9,0,10,-5")
-	hasRows(t, "positions s", "sym quantity", "2 5")
+	hasRows(t, "positions s --partial --where sym==2", "sym quantity", "2 5")
 }
 
-func TestRepeatThatMayBeAnotherOrderIsWarnedOf(t *testing.T) {
+func TestRepeatThatMayBeAnotherOrderIsInDoubt(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds(t, createReports+withLastFills)
 	storeReports(t, "9,A,buy,FILLED,10,5,5,10,5 10,A,buy,FILLED,10,5,5,10,5")
 	wantNote(t, "positions s", "")
 	storeReports(t, "33,A,buy,FILLED,10,5,5,10,5")
-	hasRows(t, "positions s", "quantity", "5")
-	wantNote(t, "positions s", `two orders with the same ID; see the order "A"`)
+	withholds(t, "positions s", "repeat or reused ID in order A")
 
 	t.Chdir(t.TempDir())
 	succeeds(t, strings.Replace(createReports, "char8", "u64", 1)+withLastFills)
 	storeReports(t, "9,0,buy,FILLED,10,5,5,10,5 9,0,buy,FILLED,10,5,5,10,5")
-	wantNote(t, "positions s", `two orders with the same ID; see the order "0"`)
+	withholds(t, "positions s", "repeat or reused ID in order 0")
 }
 
 func TestNegativeOrderQuantitiesKeepTheCheckOfFills(t *testing.T) {
@@ -165,18 +160,6 @@ func TestCandlesAndBarsWarnOfNegativeFills(t *testing.T) {
 	storeReports(t, "9,B,sell,FILLED,10,3,3,10,-3")
 	wantNote(t, "bars s --ticks 1", "negative last_qty are left out")
 	wantNote(t, "candles s --every 1d --where side==sell", "negative last_qty are left out")
-}
-
-func TestUncheckedFillsAboveTheirTotalAreWarnedOf(t *testing.T) {
-	t.Chdir(t.TempDir())
-	succeeds(t, createReports+withLastFills)
-	var reports strings.Builder
-	for i := range 10_000 {
-		fmt.Fprintf(&reports, "9,O%d,buy,NEW,10,5,0,0,0 ", i)
-	}
-	storeReports(t, reports.String()+"9,A,buy,FILLED,10,5,5,10,5 9,A,buy,FILLED,10,5,5,10,5")
-	notesThat(t, "positions s --memory 4MiB", "count as they are stored")
-	notesThat(t, "positions s --memory 4MiB", "a repeated report counts twice")
 }
 
 func TestBustInReportsVoidsItsFill(t *testing.T) {

@@ -67,7 +67,7 @@ func TestRenamedFieldsGiveEqualResults(t *testing.T) {
 		asStandard := strings.NewReplacer(append(standard, "@", "a")...).Replace
 		asOwn := strings.NewReplacer(append(own, "@", "b")...).Replace
 		for _, as := range []func(string) string{asStandard, asOwn} {
-			w.load(as("@"), as(fields), as("--strings SYM,ACCOUNT"), rows...)
+			w.load(as("@"), as(fields), as("--strings SYM,ACCOUNT --values SIDE:{0=buy,1=sell}"), rows...)
 		}
 		for _, line := range lines {
 			line += " --amendments apply"
@@ -105,9 +105,10 @@ func TestOneAccountRolls(t *testing.T) {
 	const tuesday = "\n0,A,3,30,6,0,2,1\n0,B,-1,-99,0,0,1,1\n"
 	w.save("lots.csv", "positions s --day 2026-10-12 --lots --save day.json")
 	w.write("held.csv", []byte("symbol,quantity,cost\nA,5,50\n"))
-	for _, opening := range []string{"lots.csv", "day.json", "held.csv"} {
+	for _, opening := range []string{"lots.csv", "day.json"} {
 		w.exits(0, tuesday, "positions s --day 2026-10-13 --opening "+opening)
 	}
+	w.exits(exitIncomplete, "record 1 is from before the period", "positions s --day 2026-10-13 --opening held.csv")
 	w.run("positions s --role symbol= --save netted.json") // as release 7 has saved it
 	w.exits(0, "--opening has no symbols", "positions s --opening netted.json")
 	w.exits(1, "fills count differently", "positions s --opening netted.json --role symbol=symbol")

@@ -91,20 +91,24 @@ func TestFillsAfterAStatement(t *testing.T) {
 	newExecutions(t, "")(on(9, "E1,,0,O1,A,X,buy,5,10,0"), on(11, "E2,,0,O2,A,X,sell,15,5,0"),
 		on(12, "E3,,0,O3,A,X,sell,7,4,0"))
 	const line = "positions s --day 2026-10-12 --opening o.csv "
-	for _, c := range []struct{ column, date, flags, want, note string }{
-		{"date", "2026-10-09", "", "1 8 50", "statement of 2026-10-09"},
-		{"As of", "09/10/2026", "", "1 8 50", "realised by 50"},
-		{"date", "2026-10-09", "--map lot_date=date", "6 8 0", "record 1 are missing"},
-		{"date", "2026-10-08", "", "6 8 0", "ends with 2026-10-08"},
-		{"date", "2026-10-08", "--map as_of=date", "11 8 50", "realised by 50"},
-		{"date", "2026-01-09", "", "6 8 0", "are missing"},
-		{"as_of", "2026-10-12", "", "6 8 0", "no single date before"},
+	for _, c := range []struct{ column, date, flags, want, refusal string }{
+		{"date", "2026-10-09", "", "", "--map as_of=date"},
+		{"date", "2026-10-09", "--map lot_date=date", "", "record 1 lie between"},
+		{"date", "2026-10-08", "", "", "ends with 2026-10-08"},
+		{"as_of", "2026-10-12", "", "", "no single date before"},
+		{"as_of", "2026-10-11", "", "6 8 0", ""},
+		{"date", "2026-10-08", "--map as_of=date", "11 8 50", ""},
+		{"As of", "09/10/2026", "", "1 8 50", ""},
 	} {
 		writeInput(t, "o.csv", c.column+",account,symbol,quantity,cost\n"+c.date+",A,X,10,50\n")
+		if c.refusal != "" {
+			failsWith(t, line+c.flags, c.refusal)
+			continue
+		}
 		hasRows(t, line+"--changes "+c.flags, "quantity realised skipped", c.want)
-		notesThat(t, line+c.flags, c.note)
 	}
-	notesThat(t, "positions s --day 2026-10-12 --tz Pacific/Auckland", "count by their field day")
+	hasRows(t, line, "skipped", "50") // a change brings its columns
+	failsWith(t, "positions s --day 2026-10-12 --tz Pacific/Auckland", "another day in their field day")
 	failsWith(t, line+"--offset 25h", "--offset")
 	if out, _ := succeeds(t, line+"--lots --format table"); strings.Contains(out, "stream=") {
 		t.Error(out)

@@ -37,10 +37,9 @@ func TestPositionsOfATradingDay(t *testing.T) {
 
 	const next = "positions s --day 2026-10-14 --opening "
 	add(on(14, "E4,E3,256,O3,A,X,sell,8,4,0"))
-	prints(t, next+"split.json", "A,X,21,70,0,0,0,0")
-	notesThat(t, next+"split.json", "realised by 4")
+	prints(t, next+"split.json", "A,X,21,70,0,0,0,0,4,0")
 	add(on(14, "E5,E1,256,O1,A,X,buy,4,10,0"))
-	prints(t, next+"lots.csv", "A,X,11,54,0,0,0,0")
+	prints(t, next+"lots.csv", "A,X,11,54,0,0,0,0,0,16")
 	for _, file := range []string{"split.csv", "split.json"} {
 		failsWith(t, next+file, "do not follow from the stream")
 	}
@@ -139,7 +138,7 @@ func TestFIXFeesAreMoney(t *testing.T) {
 	)
 	for _, c := range []struct{ log, want, note string }{
 		{fill + "55=BTC-USD|12=1|136=1|137=0.01|138=BTC", "A BTC-USD:3/1", ""},
-		{fill + "55=BTCUSDT|136=3|137=0.01|138=BTC|137=1|138=USDT|137=7|138=BNB", "A BTCUSDT:3/1", "left out"},
+		{fill + "55=BTCUSDT|136=3|137=0.01|138=BTC|137=1|138=USDT|137=7|138=BNB", "", "left out"},
 		{fill + "55=X|15=USD|12=1|479=EUR", "", "left out"},
 		{fill + "55=X|12=1|13=6", "", "left out"},
 		{fill + "55=ESZ6|12=0.01|13=2", "", "left out"},
@@ -162,9 +161,12 @@ func TestFIXFeesAreMoney(t *testing.T) {
 				t.Errorf("notes %q, want %q", notes, c.note)
 			}
 			importReports(t, "--again", strings.Fields(c.log)...)
-			hasTotals(t, "positions s --fees fee", "fees", c.want)
-			if c.note == "left out" {
-				notesThat(t, "positions s --fees fee --day 2026-10-12", "could not convert")
+			if c.note != "left out" {
+				hasTotals(t, "positions s --fees fee", "fees", c.want)
+				return
+			}
+			for _, period := range []string{"", " --day 2026-10-12"} {
+				withholds(t, "positions s --fees fee"+period, "could not convert")
 			}
 		})
 	}
@@ -191,15 +193,17 @@ func TestFeeOfAnOrderEventIsNamed(t *testing.T) {
 			importReports(t, "--map fee=12+137", c.first)
 			importReports(t, "", c.second)
 			for _, period := range []string{"", "--day 2026-10-12"} {
-				if _, notes := succeeds(t, "positions s --fees fee "+period); strings.Contains(notes, "separately") != c.named {
-					t.Errorf("%v %s %s: notes %q", c, flags, period, notes)
+				if c.named {
+					withholds(t, "positions s --fees fee "+period, "fee")
+				} else {
+					wantNote(t, "positions s --fees fee "+period+" -q", "")
 				}
 			}
 		}
 	}
 }
 
-// Of two reports of a trade, the first with a fee counts. A note appears exactly if they contradict each other.
+// Of two reports of a trade, the first with a fee counts. The fees are in doubt exactly if they contradict each other.
 func TestFIXFeesThatDisagreeAreNamed(t *testing.T) {
 	const (
 		fill    = "150=F|17=E|32=10|31=2|55=X"
@@ -222,9 +226,10 @@ func TestFIXFeesThatDisagreeAreNamed(t *testing.T) {
 				for _, flags := range []string{"--map fee=12", "--again"} {
 					imported := importReports(t, flags, strings.Fields(fmt.Sprintf(log, fees[0], fees[1]))...)
 					const daily = "positions s --fees fee --day 2026-10-12"
-					hasTotals(t, daily, "fees", "A X:3/1")
-					if _, notes := succeeds(t, daily); strings.Contains(imported+notes, "separately") != disagree {
-						t.Errorf("%s: notes %q", flags, imported+notes)
+					if disagree && !strings.Contains(imported, "separately") {
+						withholds(t, daily, "its fills have another")
+					} else if !disagree {
+						hasTotals(t, daily, "fees", "A X:3/1")
 					}
 				}
 			})
@@ -274,12 +279,12 @@ func TestFIXLegPriceNeedsARule(t *testing.T) {
 
 // A resend may have the order's present CumQty. That is why shared-ids cannot be the default.
 func TestFIXSharedIDsDoublesARebuiltResend(t *testing.T) {
-	for rule, want := range map[string]string{"": "A X:20/1", "shared-ids": "A X:30/1"} {
+	for rule, want := range map[string]string{"": "20", "shared-ids": "-"} {
 		newExecutions(t, "")
 		writeInput(t, "rules", rule)
 		const fill = "150=F|32=10|31=2|55=X|"
 		importReports(t, "--rules rules", fill+"17=E|14=10", fill+"17=F|14=20", fill+"17=E|14=20|97=Y")
-		hasTotals(t, "positions s", "quantity", want)
+		hasRows(t, "positions s --partial", "quantity", want)
 	}
 }
 

@@ -78,7 +78,7 @@ func TestSavedPositionsRememberTheirStatement(t *testing.T) {
 		t.Error(notes)
 	}
 	add(on(12, "E3,,0,O3,A,Y,buy,10,7,0"))
-	notesThat(t, "positions s --opening p.json", "such as record 2; they count twice")
+	withholds(t, "positions s --opening p.json", "record 2 is older than the first statement")
 }
 
 func TestSavedPositionsAfterARestore(t *testing.T) {
@@ -88,21 +88,21 @@ func TestSavedPositionsAfterARestore(t *testing.T) {
 	last := on(12, "E4,,0,O4,alice,X,buy,10,1,0")
 	add(on(12, "E1,,0,O1,alice,X,buy,10,1,0"))
 	succeeds(t, "positions s --save before.json")
-	succeeds(t, "backup s copy")
+	succeeds(t, "backup s copy/s")
 	add(bob, carol, last)
 	want, _ := succeeds(t, "positions s --save after.json")
 	restore := func() {
 		if err := os.RemoveAll("s"); err != nil {
 			t.Fatal(err)
 		}
-		succeeds(t, "backup copy s")
+		succeeds(t, "restore copy .")
 	}
 
 	restore()
 	add(bob, carol, last)
-	for file, warns := range map[string]bool{"before.json": false, "after.json": true} {
-		got, notes := succeeds(t, "positions s --opening "+file)
-		if got != want || strings.Contains(notes, "rewound to record 1") != warns {
+	failsWith(t, "positions s --opening after.json", "rewound to record 1")
+	for _, file := range []string{"before.json", "after.json --partial"} {
+		if got, notes := succeeds(t, "positions s --opening "+file); got != want {
 			t.Errorf("%s: got %s%s\nwant %s", file, got, notes, want)
 		}
 	}
@@ -115,5 +115,5 @@ func TestSavedPositionsAfterARestore(t *testing.T) {
 	if err := os.Remove(filepath.Join("s", "drops.json")); err != nil {
 		t.Fatal(err)
 	}
-	notesThat(t, "positions s --opening after.json", "have other names")
+	failsWith(t, "positions s --opening after.json", "has other names")
 }

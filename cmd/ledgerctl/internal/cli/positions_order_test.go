@@ -28,8 +28,8 @@ func TestPositionsTellLateFromNewestFirst(t *testing.T) {
 	for i, c := range []struct{ name, create, fills, flags, realised string }{
 		{"a late fill of another account", "", "5:1:a 5:1:b 5:1:c 4:2:a", "", "200"},
 		{"three late fills", "", forward + "10:2:a 9:3:a 8:4:a 7:5:a 11:1:a 11:1:b 11:1:c", "", "200"},
-		{"clocks that differ", "", forward + "9:1:a 8:1:b 10:1:c", "", "200"},
-		{"the same by time", "", forward + "9:1:a 8:1:b 10:1:c", " --order time", "100"},
+		{"clocks that differ", "", forward + "9:1:a 8:1:b 10:1:c", "", "100"},
+		{"the same as stored", "", forward + "9:1:a 8:1:b 10:1:c", " --order seq", "200"},
 		{"a fill that is an hour late", "", forward + "3609:1:b 9:1:a 3610:1:c", "", "200"},
 		{"newest first", "", "6:1:c 5:1:b 5:1:a", "", "200"},
 		{"a day's trades in a statement", "", "86400:1:c 86400:1:b 86400:1:a 0:2:a", "", "200"},
@@ -45,15 +45,14 @@ func TestPositionsTellLateFromNewestFirst(t *testing.T) {
 			t.Errorf("%s: %s, want %s realised", c.name, got, c.realised)
 		}
 	}
-	w.wantPiped("", "positions s2", "--order time sorts them")
-
 	w.run("positions s2 --order seq --save seq.json")
-	w.run("positions s2 --save default.json")
+	w.run("positions s2 --save time.json")
 	w.wantPiped(fillsAt("7:1:a 11:1:c"), "append s2", "")
-	for _, file := range []string{"seq.json", "default.json"} {
-		if got, want := w.run("positions s2 --opening "+file), w.run("positions s2 --order seq"); got != want {
-			t.Errorf("%s: %s, want %s", file, got, want)
+	for order, other := range map[string]string{"seq": "time", "time": "seq"} {
+		line := "positions s2 --order " + order
+		if got, want := w.run(line+" --opening "+order+".json"), w.run(line); got != want {
+			t.Errorf("by %s: %s, want %s", order, got, want)
 		}
-		w.wantPiped("", "positions s2 --order time --opening "+file, "!another order")
+		w.wantPiped("", line+" --opening "+other+".json", "!another order")
 	}
 }

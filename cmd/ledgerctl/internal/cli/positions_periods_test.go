@@ -62,8 +62,9 @@ func TestRollingForwardEqualsOneRun(t *testing.T) {
 	for seed := range longtest.Short[uint64](2, 8) {
 		r := rand.New(rand.NewPCG(seed, 86))
 		add := newExecutions(t, "")
-		writeInput(t, "i.csv", "symbol,multiplier\nS0,50\n")
-		const first = "account,symbol,quantity,cost\nA,S0,10,5000\nA,S0,5,-250\nZ,DORMANT,-5,-50\nB,S3,3,10\n"
+		writeInput(t, "i.csv", "symbol,multiplier\nS0,50\n*,1\n")
+		const first = "account,symbol,quantity,cost,open_fees\nA,S0,10,5000,0\nA,S0,5,-250,0\nZ,DORMANT,-5,-50,0\n" +
+			"B,S3,3,10,0\n"
 		writeInput(t, "first.csv", first)
 		writeInput(t, "printed.csv", first)
 		run := func(flags string) string {
@@ -109,9 +110,6 @@ func TestPeriodsSayWhatTheyLeaveOut(t *testing.T) {
 	add(on(12, "E1,,0,O1,A,X,buy,10,100,1"), on(12, "E2,,0,O2,A,X,buy,10,50,1"), on(12, "E3,,0,O3,B,X,buy,10,5,1"))
 	succeeds(t, "seal s")
 	add(on(13, "E4,,0,O4,A,X,sell,12,40,2"))
-	for _, period := range []string{"--where day==20261013", "--where seq>2", `--where ts>="2026-10-13"`, "--from 3"} {
-		notesThat(t, "positions s "+period, "start flat")
-	}
 	writeInput(t, "o.csv", "account,symbol,quantity,cost\nA,X,150,1500\nA,DORMANT,1,5\n")
 	const tuesday = "positions s --since 2026-10-13 --opening o.csv"
 	prints(t, tuesday+` --where sym=="DORMANT"`, "A,DORMANT,1,5,0,0,0,0")
@@ -148,10 +146,7 @@ func TestStatementsAsCustodiansWriteThem(t *testing.T) {
 		{header + ",Long/Short,Desk\nA,X,10,100,Long,7\nA,X,1490,29800,L,7", "", `not used: ["Desk"]`},
 		{header + ",Open Date\nA,X,1490,29800,2/12/26\nA,X,10,100,1/25/26", "", ""},
 		{header + ",Open Date\nA,X,1490,29800,15-JAN-02\nA,X,10,100,30-DEC-99", "", ""},
-		{header + ",Open Date\nA,X,10,100,Various\nA,X,1490,29800,2026-01-05", "", `"Various" on line 2`},
-		{header + ",Open Date\nA,X,10,100,46027\nA,X,1490,29800,46065", "", "in the order of the file"},
-		{header + ",date\nA,X,10,100,01/02/2026\nA,X,1490,29800,02/01/2026", "", "the day or the month"},
-		{header + ",Date\nA,X,10,100,2026-10-09\nA,X,1490,29800,2026-10-12", "", "the statements of several days"},
+		{header + ",Date\nA,X,10,100,2026-10-09\nA,X,1490,29800,2026-10-12", "--map lot_date=Date", ""},
 		{header + "\nA,X,10,100\nA,X,1490,29800\nA,TOTAL,1500,29900.01", "", "[4]"},
 		{header + ",Position Type\nA,X,10,100,Equity\nA,X,1490,29800,Equity", "", `not used: ["Position Type"]`},
 		{header + ",Position Type\nA,X,10,100,Long\nA,X,1490,29800,Margin", "", ""},
@@ -163,16 +158,25 @@ func TestStatementsAsCustodiansWriteThem(t *testing.T) {
 		prints(t, "positions s --opening o.csv "+c.flags, want)
 		notesThat(t, "positions s --opening o.csv "+c.flags, c.said)
 	}
+	for rows, note := range map[string]string{
+		",Open Date\nA,X,10,100,Various\nA,X,1490,29800,2026-01-05":    "on line 2 is not understood",
+		",Open Date\nA,X,10,100,01/02/2026\nA,X,1490,29800,02/01/2026": "the day or the month",
+		"\nA,X,10,-100": "the opposite sign",
+	} {
+		writeInput(t, "o.csv", header+rows)
+		withholds(t, "positions s --opening o.csv", note)
+	}
 	for _, rows := range []string{",side\nA,X,5,100,short", "\nA,X,5-,100-", "\nA,X,(5),($100)"} {
 		writeInput(t, "o.csv", header+rows)
 		prints(t, "positions s --opening o.csv", "A,X,-15,-350,0,0,10,1")
 	}
 	for text, reason := range map[string]string{
-		header + ",direction\nA,X,-1,1,long":       "negative",
-		header + ",side\nA,X,1,1,B\nA,X,1,1,hedge": "neither long nor short",
-		header + "\nA,X,1,1.23457E+15":             "spreadsheet",
-		header + "\nA,X,1,1\nA;X;2;2":              "cells",
-		"symbol,quantity,cost\nX,1,1":              "--opening-account",
+		header + ",Date\nA,X,1,1,2026-10-09\nA,X,2,3,2026-10-12": "--map lot_date=date",
+		header + ",direction\nA,X,-1,1,long":                     "negative",
+		header + ",side\nA,X,1,1,B\nA,X,1,1,hedge":               "neither long nor short",
+		header + "\nA,X,1,1.23457E+15":                           "spreadsheet",
+		header + "\nA,X,1,1\nA;X;2;2":                            "cells",
+		"symbol,quantity,cost\nX,1,1":                            "--opening-account",
 	} {
 		writeInput(t, "o.csv", text)
 		failsWith(t, "positions s --opening o.csv", reason)

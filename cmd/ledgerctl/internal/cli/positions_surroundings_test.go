@@ -58,7 +58,7 @@ func TestPositionsOfImportedFiles(t *testing.T) {
 	succeeds(t, load)
 	writeInput(t, "in.csv", header+"2026-10-12,ALICE,ESZ6,buy,5,1,0\n")
 	notesThat(t, load, "only in letter case")
-	writeInput(t, "i.csv", "symbol,multiplier\nMES,5\n")
+	writeInput(t, "i.csv", "symbol,multiplier\nMES,5\n*,1\n")
 	const line = "positions s --fees fee --instruments i.csv"
 	prints(t, line, "alice,MESZ6,5,300,175,20,15,3,,4.50,1.50,172.00 ALICE,ESZ6,1,5,0,1,0,1,,0.00,0.00,0.00")
 	notesThat(t, line, "only in letter case")

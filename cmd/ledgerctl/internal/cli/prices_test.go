@@ -9,7 +9,7 @@ func TestMarks(t *testing.T) {
 	newExecutions(t, "")(on(12, "E1,,0,O1,A,X,buy,5,1,0"), on(12, "E2,,0,O2,A,X,buy,7,3,0"),
 		on(12, "E3,,0,O3,A,Y,sell,9,2,0"))
 	writeInput(t, "m.csv", "symbol,close\nX,8.5\nY,\n")
-	writeInput(t, "i.csv", "symbol,multiplier\nX,50\n")
+	writeInput(t, "i.csv", "symbol,multiplier\nX,50\nY,1\n")
 	const columns = "avg_px mark unrealised"
 	hasRows(t, "positions s --marks m.csv --instruments i.csv", columns, "6.5 8.5 400", "9 - -")
 	hasRows(t, "positions s --marks m.csv --lots", columns, "5 8.5 3.5", "7 8.5 4.5", "9 - -")

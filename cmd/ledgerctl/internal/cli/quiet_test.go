@@ -62,7 +62,7 @@ func TestRightAnswersAreQuiet(t *testing.T) {
 
 func TestWrongAnswersKeepTheirNotes(t *testing.T) {
 	correctedStream(t)
-	const stored, events, flat = "busts or corrections", "order events", "start flat"
+	const stored, events = "busts or corrections", "order events"
 	for line, want := range map[string]string{
 		`dump s`:                                              stored,
 		`dump s --limit 2`:                                    stored,
@@ -78,10 +78,6 @@ func TestWrongAnswersKeepTheirNotes(t *testing.T) {
 		`query s -s sum(qty) --where account=="south"`:        events,
 		`query s -s sum(if(kind=="execute",qty,0))/sum(qty)`:  events,
 		`query s -s count() --by sym --having vwap(px,qty)>1`: events,
-		`positions s --where order=="O3"`:                     flat,
-		`positions s --where day==20261013`:                   flat,
-		`positions s --where sym=="BOLT" --since 2026-10-13`:  flat,
-		`positions s --where account=="south" --from 4`:       flat,
 		`positions s --stats`:                                 ": 1 applied",
 		`positions s --stats --where account=="south"`:        ": 0 applied",
 		`orders s --stats --where account=="north"`:           ": 1 applied",
@@ -131,14 +127,13 @@ func TestLatestNeedsNoDroppedField(t *testing.T) {
 	}
 }
 
-func TestOpeningIsQuietIfNoFillIsLeftOut(t *testing.T) {
+func TestFillsAfterAnOpeningAreCarriedIn(t *testing.T) {
 	correctedStream(t)
 	succeeds(t, `positions s --where sym=="BOLT" --to 2 --save early.json`)
 	succeeds(t, `positions s --where sym=="BOLT" --to 6 --save late.json`)
 	const period = `positions s --where sym=="BOLT" --since 2026-10-13 --opening `
-	notesThat(t, period+"early.json", "fills between")
-	if _, notes := succeeds(t, period+"late.json"); notes != "" {
-		t.Error(notes)
+	for _, opening := range []string{"early.json", "late.json"} {
+		hasRows(t, period+opening, "quantity realised", "30 20")
 	}
 }
 

@@ -51,7 +51,7 @@ func TestWayOut(t *testing.T) {
 	}{
 		{[]string{"query", "s", "--select", "mode(px)"}, "ledger-sql"},
 		{[]string{"query", "s", "--select", "count()", "--by", "hour(ts)"}, "ledger-sql"},
-		{[]string{"positions", "s"}, "no fill names an account in taker_acct"},
+		{[]string{"positions", "s"}, "neither buy nor sell"},
 	} {
 		if _, _, errs := command(t, c.args...); !strings.Contains(errs, c.want) {
 			t.Errorf("%q: %s, want %s", c.args, errs, c.want)

@@ -1,0 +1,135 @@
+package query
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"math"
+	"slices"
+
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/stream"
+)
+
+// A doubtList collects the doubts that concern the condition of a query. A missing fill has no record to test, so the
+// condition is applied to the other records of its order, without the parts that concern one fill's own values.
+type doubtList struct {
+	since, until int64 // the first and the last time that the condition allows
+	isOfOrders   bool  // the condition selects all fills of an order or none, apart from their times
+	hasDropped   bool
+	ids          map[string]bool           // the OrderIDs of those found
+	found        map[recordPlace]FillDoubt // by the order's first record
+}
+
+// newDoubtList also sets r.concerns.
+func (r *orderRun) newDoubtList(where *tree) *doubtList {
+	l := &doubtList{found: map[recordPlace]FillDoubt{}, ids: map[string]bool{}}
+	l.since, l.until = where.times()
+	if _, hasPeriod := where.conjunct(colTime); hasPeriod {
+		where = where.without(colTime)
+	}
+	if seqs, isBounded := where.conjunct(colSeq); isBounded && len(seqs) == 1 && seqs[0].lo == 0 {
+		where = where.without(colSeq) // the run ends there too
+	}
+	columnsOf := func(names ...string) (ids []int) {
+		for _, name := range names {
+			ids = append(ids, r.q.columnsOf(r.q.role(name))...)
+		}
+		return ids
+	}
+	ofFill := columnsOf(roles.Price, roles.Quantity, roles.Kind, "flags")
+	r.concerns = where.relaxed(func(t *tree) bool {
+		return !slices.ContainsFunc(t.columns(nil), func(id int) bool { return slices.Contains(ofFill, id) })
+	})
+	ofOrder := columnsOf(roles.Account, roles.Symbol, roles.Side, "session")
+	l.isOfOrders = !slices.ContainsFunc(where.columns(nil), func(id int) bool { return !slices.Contains(ofOrder, id) })
+	l.hasDropped = slices.ContainsFunc(r.q.snapshots(), func(v *stream.Snapshot) bool { return len(v.Dropped()) > 0 })
+	return l
+}
+
+// findConcerned finds the records for which both r.concerns and named hold.
+func (r *orderRun) findConcerned(ctx context.Context, named Pred) error {
+	const placeBytes = 48
+	if r.concerns == nil || r.concerns == always {
+		return nil
+	}
+	r.concerned = map[recordPlace]bool{}
+	return r.upToEnd(r.q).Where(And(named, r.concerns.pred())).eachRows(ctx, []string{"seq"}, func(rows *Rows) error {
+		for i := range rows.Len() {
+			r.concerned[recordPlace{rows.Stream(i), rows.Seq(i)}] = true
+		}
+		return r.mem.Reserve(int64(rows.Len()) * placeBytes)
+	})
+}
+
+// add is an examiner.
+func (l *doubtList) add(f *orderRun, isSought func(*orderState) bool) error {
+	for s := range f.all {
+		reason, lacking := f.settleChecked(s)
+		if reason == "" || s.order == 0 || !s.isSelected || !isSought(s) {
+			continue
+		}
+		d := FillDoubt{Order: f.nameOfOrder(s), Reason: reason, Side: s.side, From: s.entry, To: s.lastEvent,
+			Account: f.storedKey(ofAccount, s.account), Symbol: f.storedKey(ofSymbol, s.sym)}
+		if lacking > 0 && !s.hasStart {
+			d.From, d.MayPrecede = math.MinInt64, true
+		}
+		mayBeDropped := d.MayPrecede && l.hasDropped // the query refuses such a gap, or has an opening for it
+		if mayBeDropped || d.To < l.since || d.From > l.until {
+			continue
+		}
+		isWhole := s.hasStart && s.notes&noteNamesake == 0 && l.since <= d.From && d.To <= l.until
+		if lacking > 0 && l.isOfOrders && isWhole {
+			d.Lacking = intValue(int192Of(lacking), f.qtyScale)
+		}
+		l.found[f.firsts[s.number]], l.ids[f.ids.keyOf(s.order)] = d, true
+	}
+	return nil
+}
+
+// confirm finds the doubts of a list again in a replay of all execution reports. Where a sender uses its IDs again,
+// only that replay gives each report to its order. It forgets the closed orders, except those with the list's IDs.
+func (r *orderRun) confirm(ctx context.Context, l *doubtList) error {
+	c := newCandidates()
+	c.names[ofIDs] = l.ids
+	f, err := r.pass(ctx, func(f *orderRun) error {
+		f.keepsHistory = true
+		f.forgetting = &forgetting{roomUntil: f.generation(), checkAt: math.MaxUint32, kept: l.ids}
+		if err := f.findConcerned(ctx, f.own.naming(c)); err != nil {
+			return err
+		}
+		f.own.q.Within(f.mem)
+		return f.own.findAmendments(ctx, nil)
+	})
+	defer f.mem.Reset()
+	if errors.Is(err, ErrMemory) { // the doubts stay, and no quantity rests on them
+		for first, d := range l.found {
+			d.Lacking = Value{}
+			l.found[first] = d
+		}
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	clear(l.found)
+	return l.add(f, f.ordersWith(maps.Clone(l.ids)))
+}
+
+// storedKey returns an order's account or symbol as the records have it.
+func (r *orderRun) storedKey(column int, value int64) uint64 {
+	return uint64(exchanged(value, r.own.q.nulls[r.own.members[column].Name]))
+}
+
+func (r *orderRun) nameOfOrder(s *orderState) string {
+	number, text := r.ids.describe(s.order, nil)
+	if r.ids.field.Kind.IsID() {
+		return string(text)
+	}
+	if hasStrings(r.o.OrderDictionary, r.ids.field.Name) {
+		if name, found := r.o.OrderDictionary.Text(r.ids.field.Name, r.ids.wordsOf(s.order)[0]); found {
+			return name
+		}
+	}
+	return number.String()
+}

@@ -1,0 +1,284 @@
+package query
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"slices"
+
+	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/format/fixrecord"
+	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/shapes"
+)
+
+// In most orders, each fill raises the reported total by its own quantity, and no other record changes the total. Such
+// an order has no repeat, no bust and no missing fill. A screen keeps one total for each ID to find the other orders,
+// the suspects. Only a replay can tell what has happened to a suspect, which may also be nothing.
+
+// A screenedOrder is the value of an ID in the screen's table. The indexes below name its words.
+type screenedOrder []uint64
+
+const (
+	screenedTotal = iota // the sum of the fills
+	screenedOwner        // what the records of one order have in common, above the two flags; 0 before the first record
+	screenedWords
+)
+
+// The flags in screenedOwner.
+const (
+	isSuspect = 1 << iota
+	hasZeroEnd
+	screenedFlags = iota
+)
+
+// A shard is the set of the IDs whose hashes have certain bits.
+type shard struct{ mask, bits uint64 }
+
+// shardMaskMax ends the splitting of shards, because each costs a scan.
+const shardMaskMax = 1<<10 - 1
+
+var errShardTooLarge = errors.New("query: the totals of a shard do not fit in memory")
+
+// screen calls visit with the ID of each suspect among the records for which where holds. An ID may come twice. If the
+// totals do not fit in half of the memory, screen reads the records several times, for one shard each.
+func (r *orderRun) screen(ctx context.Context, where Pred, visit func(id []uint64) error) error {
+	for todo := []shard{{}}; len(todo) > 0; {
+		next := todo[0]
+		todo = todo[1:]
+		err := r.screenShard(ctx, where, next, visit)
+		if !errors.Is(err, errShardTooLarge) {
+			if err != nil {
+				return err
+			}
+			continue
+		}
+		for part := range uint64(4) {
+			todo = append(todo, shard{mask: next.mask<<2 | 3, bits: next.bits + part*(next.mask+1)})
+		}
+	}
+	return nil
+}
+
+func (r *orderRun) screenShard(ctx context.Context, where Pred, part shard, visit func(id []uint64) error) error {
+	mem := budget.New(r.q.budget, r.q.budget.Limit()/2)
+	defer mem.Reset()
+	x := r.newScreen(part, mem)
+	x.source.q.Where(where)
+	for rows, err := range x.source.rows(ctx, x.source.fields...) {
+		if err == nil {
+			err = x.take(rows, visit)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// A totalsScreen is one scan for suspects.
+type totalsScreen struct {
+	shard
+	source       *orderSource
+	order, prior nameColumn
+	totals       *keytable.Table // by the hash of an ID and its scope
+
+	// These have an element for each row of the batch that is in the shard.
+	hashes []uint64
+	places []int
+	ids    [rowsWindow]uint32
+}
+
+func (r *orderRun) newScreen(part shard, mem *Budget) *totalsScreen {
+	s := r.own.fork(r)
+	x := &totalsScreen{shard: part, source: s, order: s.names[0], prior: s.names[2]}
+	x.totals = keytable.New(1, make([]uint64, screenedWords), mem)
+	unused := []nameColumn{s.names[1]}
+	if r.isReports {
+		unused, x.prior = s.names[1:], nameColumn{}
+	}
+	s.fields, s.names, s.onMissing = slices.Clone(s.fields), nil, nil
+	for _, column := range unused { // seq keeps the places of the other columns, and is not read from a file
+		for word := range column.words {
+			s.fields[column.at+word] = "seq"
+		}
+	}
+	return x
+}
+
+func (x *totalsScreen) take(rows *Rows, visit func(id []uint64) error) error {
+	s := x.source
+	numbers, err := s.readNumbers(rows)
+	if err != nil {
+		return err
+	}
+	if err := x.findTotals(rows, &numbers); err != nil {
+		return err
+	}
+	s.states.begin(rows)
+	var e orderEvent
+	var suspects [][]uint64
+	for k, i := range x.places {
+		order := screenedOrder(x.totals.Value(x.ids[k]))
+		if order[screenedOwner]&isSuspect != 0 {
+			continue
+		}
+		isRegular, err := x.follow(order, &e, rows, &numbers, i)
+		if err != nil {
+			return err
+		}
+		if isRegular {
+			continue
+		}
+		order[screenedOwner] |= isSuspect
+		id := make([]uint64, s.run.ids.words)
+		for word := range x.order.words {
+			id[word] = uint64(rows.vals[x.order.at+word][i])
+		}
+		suspects = append(suspects, id)
+	}
+	for _, id := range suspects { // only now, because visit may start a replay, which uses the buffers of the source
+		if err := visit(id); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// findTotals selects the rows of the shard, and finds their orders in the table.
+func (x *totalsScreen) findTotals(rows *Rows, numbers *[orderNumbers][]int64) error {
+	hashes := sized(&x.hashes, rows.n)
+	clear(hashes)
+	mix := func(column []int64) {
+		for i, word := range column[:rows.n] {
+			hashes[i] = keytable.Hash(hashes[i] ^ uint64(word))
+		}
+	}
+	for _, column := range x.source.run.ids.scope {
+		mix(numbers[column])
+	}
+	for word := range x.order.words {
+		mix(rows.vals[x.order.at+word])
+	}
+	x.places = x.places[:0]
+	for i, hash := range hashes {
+		if hash>>32&x.mask == x.bits {
+			hashes[len(x.places)] = hash
+			x.places = append(x.places, i)
+		}
+	}
+	n := len(x.places)
+	err := x.totals.Insert([][]uint64{hashes[:n]}, x.ids[:n])
+	if errors.Is(err, ErrMemory) && x.mask < shardMaskMax {
+		return errShardTooLarge
+	}
+	return err
+}
+
+// follow adds row i to its order, and reports whether the order is still regular. e is scratch space.
+func (x *totalsScreen) follow(order screenedOrder, e *orderEvent, rows *Rows, v *[orderNumbers][]int64, i int) (bool, error) {
+	s := x.source
+	e.seq, e.qty, e.flags, e.Totals = rows.Seq(i), v[ofQuantity][i], uint32(v[ofFlags][i]), fixrecord.Totals{}
+	e.kind = shapes.Kind(v[ofKind][i])
+	if err := s.scaleQuantity(e); err != nil {
+		return false, err
+	}
+	if s.ref.words > 0 && rows.vals[s.ref.at][i] != 0 {
+		s.readTotals(e, rows, i)
+	}
+	if s.states != nil {
+		if err := s.states.read(e, rows, i, &s.run.orderRules); err != nil {
+			return false, err
+		}
+	}
+	if s.run.isReports {
+		return order.followExecution(e, uint64(v[ofDay][i])), nil
+	}
+	owner := fold(fold(keytable.Hash(uint64(v[ofAccount][i])), uint64(v[ofSymbol][i])), uint64(v[ofSide][i]))
+	replacesOther := x.prior.words > 0 && x.prior.isSet(rows, i)
+	return !replacesOther && order.followState(e, keytable.Hash(owner)|1), nil
+}
+
+// followState adds a state with its fill. owner is a hash of the account, the symbol and the side.
+func (o screenedOrder) followState(e *orderEvent, owner uint64) bool {
+	r, total, before := e.report, int64(o[screenedTotal]), o[screenedOwner]
+	o[screenedOwner] = owner << screenedFlags
+	if before != 0 && before != o[screenedOwner] { // the owner has changed, or a record follows an end with 0
+		return false
+	}
+	mayOmitTotal := r.status == roles.StatusCancelled && r.filled == 0 && r.lastFill.qty == 0
+	if mayOmitTotal && total > 0 {
+		o[screenedOwner] |= hasZeroEnd
+		return total < e.qty // the cancellation of a filled order can be a bust
+	}
+	o[screenedTotal] = uint64(r.filled)
+	return r.lastFill.qty >= 0 && r.filled == total+r.lastFill.qty && r.filled != unreported
+}
+
+// followExecution adds an execution report of a trading day.
+func (o screenedOrder) followExecution(e *orderEvent, day uint64) bool {
+	isOtherDay := o[screenedOwner] != day<<screenedFlags
+	o[screenedOwner] = day << screenedFlags
+	isEntry := e.kind == shapes.New || e.kind == shapes.Pending
+	if isOtherDay && isEntry && e.CumQty == 0 { // many venues use the IDs again each day
+		o[screenedTotal] = 0
+	}
+	if e.kind == shapes.Execute && e.flags&amendmentBits == 0 {
+		o[screenedTotal] += uint64(e.qty)
+	}
+	total := int64(o[screenedTotal])
+	if e.CumQty > 0 {
+		return e.CumQty == total
+	}
+	saysFilled := e.kind != shapes.Execute && e.flags&fixrecord.Filled != 0
+	return !saysFilled || total == e.qty
+}
+
+// keyOfWords is nameTable.keyOf for the words of an ID.
+func keyOfWords(id []uint64) string {
+	var key []byte
+	for _, word := range id {
+		key = binary.LittleEndian.AppendUint64(key, word)
+	}
+	return string(key)
+}
+
+// A suspectSet has a bit for the ID of each suspect. Other IDs may share such a bit.
+type suspectSet []uint64
+
+func (set suspectSet) bitOf(id []uint64) (word *uint64, mask uint64) {
+	var hash uint64
+	for _, w := range id {
+		hash = keytable.Hash(hash ^ w)
+	}
+	return &set[hash>>6%uint64(len(set))], 1 << (hash % 64)
+}
+
+// mayHave reports whether an ID may be that of a suspect. Without a screen, the set is nil, and any ID may.
+func (set suspectSet) mayHave(id []uint64) bool {
+	if set == nil {
+		return true
+	}
+	word, mask := set.bitOf(id)
+	return *word&mask != 0
+}
+
+// findSuspects lets a replay of states forget the single fills of all orders but the suspects.
+func (r *orderRun) findSuspects(ctx context.Context) error {
+	const wordsMax = 1 << 16
+	changesIDs := r.own.names[2].words > 0 // an order can then become a suspect under a later ID
+	if !r.hasLastFills || r.fillsApart || r.o.Events != nil || changesIDs {
+		return nil
+	}
+	set, err := budget.Make[uint64](r.mem, int(max(1, min(r.mem.Limit()/256, wordsMax))))
+	if err != nil {
+		return err
+	}
+	r.suspects = set
+	return r.screen(ctx, Pred{}, func(id []uint64) error {
+		word, mask := r.suspects.bitOf(id)
+		*word |= mask
+		return nil
+	})
+}
