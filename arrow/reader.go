@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -86,7 +87,7 @@ func NewReader(v *stream.Snapshot, o Options) (*Reader, error) {
 	if o.BatchRecords < 0 {
 		return nil, fmt.Errorf("%w: batches of %d records", stream.ErrOption, o.BatchRecords)
 	}
-	o.From = max(o.From, v.Oldest())
+	o.From = max(o.From, stream.Internal(access.Key{}).Start(v))
 	if o.To == 0 || o.To > v.End() {
 		o.To = v.End()
 	}

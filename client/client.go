@@ -52,7 +52,7 @@ type Options struct {
 	// Cluster, if not empty, is the ID of the cluster to connect to. Without it the first node
 	// that responds decides. The Client never sends requests to any other: see ErrOtherCluster.
 	Cluster string
-	// OnNote, if not nil, receives warnings of the Store, such as that a query downloads its records.
+	// OnNote receives warnings, such as that a query downloads its records. If it is nil, they go to Logger, or to slog.
 	// Why the Client cannot connect otherwise goes to Logger, or to the default logger.
 	OnNote func(string)
 }

@@ -34,6 +34,10 @@ func (s source) scanHere(ctx context.Context, r store.ScanRequest, emit stepFunc
 	if err := f.bind(ctx); err != nil {
 		return err
 	}
+	// With the condition's first time, the server tells whether the scan reaches back to dropped records.
+	if first := query.Internal(access.Key{}).FirstTime(f.filter); first > math.MinInt64 {
+		r.Since = &first
+	}
 	if r.Last != nil {
 		cursor, err := f.seekLast(ctx, r, emit)
 		if err != nil {

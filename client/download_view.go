@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"example.com/ledger/client/internal/streamcopy"
 	"example.com/ledger/internal/text/units"
@@ -132,24 +133,33 @@ func (s source) queryHere(ctx context.Context, r report.Request, w report.Writer
 	return err
 }
 
+// startOf returns where the server begins a scan of the request's times.
+func (s source) startOf(ctx context.Context, r store.ScanRequest) (start stream.Seq, _ error) {
+	probe := store.ScanRequest{Since: r.Since, Until: r.Until, To: new(stream.Seq), Checkpoints: true}
+	err := s.fetch(ctx, probe, func(step store.Records, problem error) error {
+		if problem == nil {
+			start = step.Cursor[0].Next.Seq
+		}
+		return problem
+	})
+	return start, err
+}
+
 // narrow returns the part of the stream that a query needs. If that skips old records, it sets
 // the argument from, so that they are not reported as a gap.
 func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) (download, error) {
 	d := download{source: s}
-	definition, invalid := r.Definition()
+	_, invalid := r.Definition()
 	scan, err := store.ScanRequestOf(r.Args, s.d.schema.Unit())
 	if err = errors.Join(invalid, err); err != nil || s.set {
 		return d, err
 	}
 	d.to = scan.To
 	scan.Amendments = "" // the copy has the records as stored
-	takes := func(name string) bool {
-		return slices.ContainsFunc(definition.Params, func(p report.Param) bool { return p.Name == name })
-	}
-	if takes("partial") {
+	if !slices.Contains([]string{"query", "candles", "bars", "levels", "gaps"}, r.Name) {
 		return d, nil // the result depends on all earlier records
 	}
-	amends := takes("amendments") && (r.Name != "query" || r.Args["amendments"] == "apply")
+	amends := r.Name != "gaps" && (r.Name != "query" || r.Args["amendments"] == "apply")
 	if amends && query.HoldsExecutions(s.d.history, s.d.schema) {
 		return d, nil // an amendment can be stored anywhere, also before its fill
 	}
@@ -162,8 +172,16 @@ func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) 
 	if err != nil {
 		return d, err
 	}
+	// The copy lacks the times of dropped records, so the server decides whether the range reaches back to those.
+	knowsStart := scan.From == nil && (scan.Since != nil || scan.Until != nil) && !strings.Contains(scan.Where, "ts")
+	if scan.From == nil {
+		if span.Next.Seq, err = s.startOf(ctx, scan); err != nil {
+			return d, err
+		}
+	}
 	from, to, err := h.withinTimes(ctx, span, scan)
-	if err == nil && scan.From == nil && from > span.Next.Seq { // the argument from hides the dropped prefix
+	setsFrom := knowsStart || from > span.Next.Seq
+	if err == nil && scan.From == nil && setsFrom { // the argument from hides the dropped prefix
 		err = s.fetch(ctx, store.ScanRequest{From: new(stream.Seq), To: new(min(span.Next.Seq, to))},
 			func(_ store.Records, problem error) error {
 				if gap, ok := errors.AsType[*stream.DroppedError](problem); ok {
@@ -177,7 +195,7 @@ func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) 
 	if !d.amended && !warns { // otherwise a later record can bust or correct a trade within the times
 		d.to = &to
 	}
-	if scan.From != nil || from > span.Next.Seq {
+	if scan.From != nil || setsFrom {
 		d.from, r.Args = min(from, to), maps.Clone(r.Args)
 		r.Args["from"] = strconv.FormatUint(uint64(from), 10)
 	}

@@ -87,7 +87,7 @@ func (c *Client) explain(err error) error {
 	return outageError{fmt.Errorf("%w: %s", err, reasons)}
 }
 
-// warn reports what is too important to depend on OnNote or Logger being set.
+// warn is the one path of the client's warnings.
 func (c *Client) warn(text string) {
 	switch {
 	case c.o.OnNote != nil:

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"slices"
 	"sync"
+	"time"
 
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
@@ -75,7 +76,7 @@ func (s *Stream) Resume(ctx context.Context, p stream.Position) iter.Seq2[Batch,
 func (s *Stream) read(ctx context.Context, m wire.Read) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
 		m, said := m, 0 // each loop over the sequence advances its own copy
-		via := &readHandle{of: s}
+		via := &readHandle{of: s, fresh: s.linearizable && !m.Follow}
 		defer via.release()
 		var tail *tailRetry
 		if m.Follow {
@@ -156,8 +157,11 @@ func staleIfDiverged(err error) error {
 // Range doesn't fetch the others then. An until of math.MaxInt64 means no end.
 func (s *Stream) Span(ctx context.Context, from, to stream.Seq, since, until int64) (first, end stream.Seq, err error) {
 	var m wire.Span
-	err = s.call(ctx, &m, func(handle uint32) wire.Message {
-		return &wire.Span{Handle: handle, Since: since, Until: until, From: uint64(from), To: uint64(to)}
+	via := &readHandle{of: s, fresh: s.linearizable}
+	defer via.release()
+	err = s.client.call(ctx, &m, func(l *link) (wire.Message, error) {
+		handle, err := via.on(ctx, l)
+		return &wire.Span{Handle: handle, Since: since, Until: until, From: uint64(from), To: uint64(to)}, err
 	})
 	return stream.Seq(m.From), stream.Seq(m.To), err
 }
@@ -314,15 +318,16 @@ func (l *link) records(ctx context.Context, s *Stream, m *wire.Read,
 // the stream again with its producer needs a leader, and a reader must not. If the stream has no handle
 // on the link yet, the reader therefore opens one without a producer.
 type readHandle struct {
-	of  *Stream
-	own *Stream // nil until it is needed
+	of    *Stream
+	own   *Stream // nil until it is needed
+	fresh bool    // the read has the staleness bound 0, which the stream's own handle lacks
 }
 
 // on returns a handle on the link.
 func (r *readHandle) on(ctx context.Context, l *link) (uint32, error) {
 	s := r.of
 	l.mu.Lock()
-	open := l.handles[s] > 0
+	open := l.handles[s] > 0 && !r.fresh
 	l.mu.Unlock()
 	if open || s.client.o.Cluster == "" || s.ctx.Err() != nil {
 		return s.handle(ctx, l)
@@ -330,6 +335,9 @@ func (r *readHandle) on(ctx context.Context, l *link) (uint32, error) {
 	if r.own == nil {
 		r.own = &Stream{client: s.client, name: s.name, id: s.opened.ID, schema: s.schema, stale: s.stale,
 			wanted: s.wanted, opening: make(chan struct{}, 1)}
+		if r.fresh {
+			r.own.stale = new(time.Duration)
+		}
 		r.own.ctx, r.own.cancel = context.WithCancel(s.ctx)
 	}
 	return r.own.handle(ctx, l)

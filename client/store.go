@@ -38,11 +38,7 @@ type backend struct {
 	unsynced sync.Map // the open producers of Sealed and Os streams, as *pipeline keys
 }
 
-func (b *backend) note(format string, args ...any) {
-	if f := b.client.o.OnNote; f != nil {
-		f(fmt.Sprintf(format, args...))
-	}
-}
+func (b *backend) note(format string, args ...any) { b.client.warn(fmt.Sprintf(format, args...)) }
 
 // Location returns the argument by which ledgerctl finds a stream.
 func (b *backend) Location(name string) string {
@@ -56,7 +52,10 @@ func (b *backend) Location(name string) string {
 }
 
 // Warn passes on a warning of package store.
-func (b *backend) Warn(text string) { b.note("%s", text) }
+func (b *backend) Warn(text string) { b.client.warn(text) }
+
+// WarnsCaller marks a backend whose Warn reaches the program that appends, which a server's does not.
+func (b *backend) WarnsCaller() {}
 
 var errChangeUnknown = disk.Sentinel("outcome unknown: an interrupted attempt may have made the change", ErrFateUnknown)
 

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -172,6 +173,7 @@ func (s source) Send(ctx context.Context, r wirecall.Request, t wirecall.Traits,
 
 // openHandle opens a plain stream or one partition for reading. The caller releases it.
 func (s source) openHandle(ctx context.Context) (*Stream, error) {
-	o := StreamOptions{ID: s.id, MaxStaleness: wait.Staleness(ctx, s.d.stale), Schema: s.d.schema}
+	bound := cmp.Or(wait.Staleness(ctx, s.d.stale), new(store.AnyStaleness))
+	o := StreamOptions{ID: s.id, MaxStaleness: bound, Schema: s.d.schema}
 	return s.d.client.open(ctx, s.name, o, false)
 }

@@ -108,18 +108,24 @@ func TestDownloadEqualsServer(t *testing.T) {
 			if i&8 != 0 {
 				r.Since, r.Until = new(random.Int64N(250)), new(200+random.Int64N(150))
 			}
+			if i&8 != 0 && strings.HasSuffix(t.Name(), "legacy") { // such a server knows no times of dropped records
+				r.Since, r.Until = nil, nil
+			}
 			if i&16 != 0 && f.Partitions() == 0 {
 				r.From, r.To = new(stream.Seq(random.IntN(300))), new(stream.Seq(200+random.IntN(300)))
 			}
 			f.compareScans(t, r)
 		}
 		for _, args := range []report.Args{{}, {"since": "250ns"}, {"since": "120ns", "until": "150ns"}} {
-			args["select"], args["where"] = "count,sum(qty)", "qty > 2"
+			args["select"], args["where"], args["partial"] = "count,sum(qty)", "qty > 2", "true"
 			want := must(f.direct.Query(f.ctx, "query", args))
 			args["where"] += tooLong
-			if got := must(f.Query(f.ctx, "query", args)); !reflect.DeepEqual(got, want) {
+			if got := must(f.Query(f.ctx, "query", args)); !reflect.DeepEqual(got.Rows, want.Rows) {
 				t.Errorf("since %q: got %+v, want %+v", args["since"], got, want)
 			}
+		}
+		if _, err := f.Query(f.ctx, "query", report.Args{"where": "qty > 2" + tooLong}); !errors.Is(err, stream.ErrDropped) {
+			t.Errorf("a count over the hole: %v", err)
 		}
 		if len(f.notes) == 0 {
 			t.Error("no note about the downloads")
@@ -205,7 +211,7 @@ func TestErrorsKeepTheirIdentity(t *testing.T) {
 	}
 	wantError(t, failure(f.Query(f.ctx, "positions", report.Args{"taker": "taker", "opening": "{}"})), report.ErrState)
 	wantError(t, os.WriteFile(filepath.Join(f.host.root, "s", "dictionary.json"), []byte("?"), 0o600), nil)
-	_, err = f.Query(f.ctx, "query", nil)
+	_, err = f.Query(f.ctx, "query", report.Args{"partial": "true"})
 	wantError(t, err, report.ErrDictionary)
 	if !errors.As(err, new(*stream.CorruptError)) || strings.Contains(err.Error(), f.host.root) {
 		t.Errorf("got %#v", err)

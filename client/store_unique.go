@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math"
 	"slices"
 	"time"
@@ -101,11 +100,7 @@ func (s *Stream) warnOfUnsaved(ctx context.Context, l *link) {
 		return
 	}
 	*g.unsaved = math.MaxInt64
-	if note := s.client.o.OnNote; note != nil {
-		note(s.name + ": " + unique.UnsavedWarning)
-	} else {
-		slog.Warn("ledger: "+unique.UnsavedWarning, "stream", s.name)
-	}
+	s.client.warn(s.name + ": " + unique.UnsavedWarning)
 }
 
 // noteStored extends what the producer knows by a batch of its own. appends.mu must be held.
@@ -125,9 +120,6 @@ func (p *batch) keyRefusal(err error) error {
 	later := slices.DeleteFunc(r.Later, isOutside)
 	return &unique.Refusal{Err: r.Err, Record: r.Record, Later: later, Rows: slices.Clone(p.rows)}
 }
-
-// HasOnNote reports whether Warn reaches the user.
-func (b *backend) HasOnNote() bool { return b.client.o.OnNote != nil }
 
 // SurveyKeys is unique.NewSurvey at the server.
 func (p *part) SurveyKeys(ctx context.Context, fields []string, after int64) (unique.Survey, error) {

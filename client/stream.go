@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -40,7 +41,9 @@ type Stream struct {
 	repeat   bool
 	shared   bool           // other clients may send batches of the producer too: see wire.Open
 	sole     bool           // the producer is a store.Producer, whose numbers no other client may use
-	stale    *time.Duration // as in StreamOptions
+	stale    *time.Duration // as in StreamOptions, but nil for no bound
+
+	linearizable bool // the options have no MaxStaleness
 
 	pipelined bool // it is a store.Pipeline, whose caller does not wait
 
@@ -84,10 +87,11 @@ type StreamOptions struct {
 	// program sends that first, as it was. Append returns where it is or, for other records,
 	// stream.ErrProducer. So a program that doesn't know what it had sent can find out.
 	Repeat bool
-	// MaxStaleness, if not nil, bounds how old what is read may be: a cluster's node that lacks, or
+	// MaxStaleness bounds how old what is read may be: a cluster's node that lacks, or
 	// may lack, what was acknowledged longer ago is left for another one, and the error is
 	// wire.ErrStale if all do. With 0 each read sees all that was acknowledged before, which costs the
-	// node a question to a majority. The bound holds for all of a Tail. Without it nodes read what they have.
+	// node a question to a majority. The bound holds for all of a Tail. If it is nil, Range and Span have the
+	// bound 0, and other reads have none. With store.AnyStaleness nodes read what they have.
 	MaxStaleness *time.Duration
 	// Schema, if not nil, is the schema that the program was written for. Unless a version of the stream's
 	// schema has the same time unit, field names, kinds and scales, the error is stream.ErrSchemaMismatch. Set it
@@ -130,6 +134,10 @@ func (c *Client) open(ctx context.Context, name string, o StreamOptions, fresh b
 		stale: o.MaxStaleness, id: o.ID, producer: o.Producer, takeover: o.Takeover, fresh: fresh,
 		declared: o.NewProducer, ordered: o.StopOnError, wanted: o.Schema, shared: o.shared,
 		numbers: strings.Join(codeguard.Numbers(ctx), ","),
+	}
+	s.linearizable = o.MaxStaleness == nil
+	if !s.linearizable && *o.MaxStaleness == store.AnyStaleness {
+		s.stale = nil
 	}
 	if s.numbers == "" && o.watch != nil {
 		s.numbers, s.watch = o.watch.fields, o.watch

@@ -64,10 +64,7 @@ func (t *tailRetry) warn(err error) {
 		return
 	}
 	t.noted = time.Now()
-	t.client.log.Warn("waiting for a node that has a quorum", "err", err)
-	if note := t.client.o.OnNote; note != nil {
-		note(fmt.Sprintf("waiting for a node that has a quorum: %v", err))
-	}
+	t.client.warn(fmt.Sprintf("waiting for a node that has a quorum: %v", err))
 }
 
 // live is c.live. A node that cannot be reached breaks a tail's bound, too.

@@ -126,8 +126,8 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 	if x.args.has("tolerance") {
 		j.Tolerance = new(parsed(x.args["tolerance"], parseSpan))
 	}
-	if x.args.flag("asof_partial") {
-		j.Right.OnMissing(x.missing)
+	if err := x.checkJoinedGaps(j, view); err != nil {
+		return err
 	}
 	var ourKeys, theirKeys []string
 	for _, pair := range x.args.fieldPairs("on") {
@@ -144,6 +144,28 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 		j.trimmed = j.trimmed || view.Start(i) > 0
 	}
 	x.joined = j
+	return nil
+}
+
+// checkJoinedGaps refuses a joined stream that has lost its first records. The join itself finds the later gaps.
+func (x *execution) checkJoinedGaps(j *joined, view *View) error {
+	isAccepted := x.args.flag("asof_partial") || x.args.flag("partial")
+	if isAccepted {
+		j.Right.OnMissing(x.missing)
+	}
+	for i, snap := range view.Snapshots {
+		for _, d := range snap.Dropped() {
+			if d.To <= view.Start(i) || d.To > snap.Oldest() {
+				continue
+			}
+			gap := view.Locate(i, d)
+			gap.Reason += ", in the joined stream"
+			if !isAccepted {
+				return incomplete(gap)
+			}
+			x.missing(gap)
+		}
+	}
 	return nil
 }
 

@@ -61,13 +61,22 @@ func (internalAPI) SideDoubts(ctx context.Context, c Condition, source Source, v
 	return notes
 }
 
+// timesIn parses a condition if it may name a time. The read itself reports a mistake.
+func timesIn(ctx context.Context, text string, v *View, load loader) query.Pred {
+	if !strings.Contains(text, "ts") {
+		return query.Pred{}
+	}
+	codes := &lazyDictionary{ctx: ctx, load: load, allowUnknown: true,
+		meanings: roles.Resolve(v.Snapshots[0].Versions(), v.Snapshots[0].Schema(), nil, nil)}
+	where, _ := query.ParseWhereTexts(v.Snapshots[0].Schema(), text, codes)
+	return where
+}
+
 func rangeDoubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View, load loader,
 	examined uint64) []string {
 	var where query.Pred
-	if len(c.Where) < longCondition && strings.Contains(c.Where, "ts") { // a longer one was not typed
-		codes := &lazyDictionary{ctx: ctx, load: load, allowUnknown: true,
-			meanings: roles.Resolve(v.Snapshots[0].Versions(), v.Snapshots[0].Schema(), nil, nil)}
-		where, _ = query.ParseWhereTexts(v.Snapshots[0].Schema(), c.Where, codes) // the query reports an error
+	if len(c.Where) < longCondition { // a longer one was not typed
+		where = timesIn(ctx, c.Where, v, load)
 	}
 	selected := query.From(v.Snapshots...).Where(query.And(c.inTimes(where), lastRecords(v, examined)))
 	if from != nil {
@@ -77,9 +86,6 @@ func rangeDoubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View
 		selected.Where(query.Lt("seq", *to))
 	}
 	notes := timeDoubts(ctx, c.inTimes(where), v.Snapshots, hasRecord(ctx, selected))
-	if from == nil { // otherwise the dropped records are gaps of the result
-		notes = append(notes, droppedNotes(c.inTimes(where), v.Snapshots)...)
-	}
 	switch {
 	case c.Since == nil || c.Until == nil:
 	case *c.Since == *c.Until:
@@ -123,26 +129,6 @@ func hasRecord(ctx context.Context, q *query.Query) func(query.Pred) bool {
 		}
 		return false
 	}
-}
-
-// droppedNotes warns if a condition has a time range that reaches back to the records before the oldest.
-func droppedNotes(where query.Pred, snapshots []*stream.Snapshot) []string {
-	s := snapshots[0].Schema()
-	since, isRange := where.FirstTime(s)
-	if !isRange {
-		return nil
-	}
-	var times []int64
-	for _, snap := range snapshots {
-		if latest, dropped := snap.DroppedSince(since); dropped {
-			times = append(times, latest)
-		}
-	}
-	if times == nil {
-		return nil
-	}
-	latest := units.AppendTime(nil, slices.Max(times), s.Unit())
-	return []string{fmt.Sprintf("the time range is incomplete: records up to %s were dropped", latest)}
 }
 
 // noteDoubts gives those warnings for a query. Call it before the query changes its arguments.

@@ -70,7 +70,7 @@ func (f *candleFollower) amended(a query.Amendment) {
 // the next round will complete more, even without new records.
 func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
 	for i, from := range f.needed {
-		f.knownGaps(i, from, math.MaxUint64, true)
+		f.lacksDropped(i, from, math.MaxUint64)
 	}
 	f.watched = f.ends
 	q, list, err := f.compute(ctx)

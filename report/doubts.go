@@ -61,20 +61,21 @@ func joinDoubts(doubts []doubt) string {
 
 // conclude ends a query that has written all its rows. It is the only place where a doubt becomes a failure.
 func (x *execution) conclude() error {
-	if x.doubts.rows == 0 || x.args.flag(partialParam.Name) {
+	if x.doubts.rows == 0 {
 		return nil
 	}
-	return &undecidedError{rows: x.doubts.rows, reasons: x.doubts.reasons}
+	summary := fmt.Sprintf("the result is incomplete in %s: %s", units.Plural(x.doubts.rows, "row"),
+		joinDoubts(x.doubts.reasons))
+	if x.args.flag(partialParam.Name) {
+		return x.w.Event(Event{Note: summary, Kind: NoteIncomplete})
+	}
+	return undecidedError(summary)
 }
 
-type undecidedError struct {
-	rows    uint64
-	reasons []doubt
+type undecidedError string
+
+func (e undecidedError) Error() string {
+	return string(e) + "; the column note has each row's cause, and --partial accepts the empty cells"
 }
 
-func (e *undecidedError) Error() string {
-	return fmt.Sprintf("the result is incomplete in %s: %s; the column note has each row's cause, "+
-		"and --partial accepts the empty cells", units.Plural(e.rows, "row"), joinDoubts(e.reasons))
-}
-
-func (e *undecidedError) Unwrap() []error { return []error{ErrUndecided, query.ErrIncomplete} }
+func (undecidedError) Unwrap() []error { return []error{ErrUndecided, query.ErrIncomplete} }

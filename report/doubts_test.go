@@ -9,7 +9,7 @@ import (
 )
 
 func TestDoubtsFailAQueryUnlessItIsPartial(t *testing.T) {
-	x := &execution{args: Args{}}
+	x := &execution{args: Args{}, w: new(Table)}
 	if note := x.doubts.cell(); note != "" || x.conclude() != nil {
 		t.Fatalf("a row without doubts has the note %q, and the error %v", note, x.conclude())
 	}

@@ -75,7 +75,7 @@ func sequenceGaps(ctx context.Context, x *execution) error {
 	if err != nil {
 		return inParam("by", err)
 	}
-	q, err := x.available(ctx)
+	q, err := x.retained(ctx)
 	if err != nil {
 		return err
 	}

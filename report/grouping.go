@@ -22,8 +22,8 @@ const symbolHelp = `If a row belongs to one symbol, through --by sym or a condit
 sym == "BTC-USD", px and qty have that symbol's decimals, as in dump. Averages
 and rows that mix symbols have the field's decimals.`
 
-const gapHelp = `It takes no lock and works alongside a writer. Records that were dropped or lost
-are skipped and reported on standard error.`
+const gapHelp = `It takes no lock and works alongside a writer. It begins where retention has
+left the stream. If its range lacks records, it fails without --partial.`
 
 const partialHelp = `If records that it needs were dropped or lost, it fails and reports them. With
 --partial it skips them, and their effect is missing from the result.`
@@ -76,7 +76,7 @@ func (x *execution) keys() ([]printing.Column, error) {
 
 // grouped returns the query that groupParams describe.
 func (x *execution) grouped(ctx context.Context, keys []printing.Column) (*query.Query, error) {
-	q, err := x.available(ctx)
+	q, err := x.retained(ctx)
 	if err != nil {
 		return nil, err
 	}

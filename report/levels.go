@@ -65,7 +65,7 @@ func levels(ctx context.Context, x *execution) error {
 		return err
 	}
 	x.noteCodesAsNumbers(o.Price, o.Quantity)
-	q, err := x.available(ctx)
+	q, err := x.retained(ctx)
 	if err == nil {
 		err = x.checkLevels(ctx, o)
 	}

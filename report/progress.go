@@ -5,9 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/reading/follow"
-	"example.com/ledger/stream"
 )
 
 const progressPeriod = 100 * time.Millisecond
@@ -21,7 +19,7 @@ func (x *execution) watchProgress() {
 	from, to := x.bounds()
 	var parts, records int64
 	for i, snap := range x.view.Snapshots {
-		for p := range stream.Internal(access.Key{}).Outline(snap, max(from, x.view.Start(i)), to) {
+		for p := range streams.Outline(snap, max(from, x.view.Start(i)), to) {
 			parts, records = parts+1, records+int64(p.Len())
 		}
 	}

@@ -27,7 +27,7 @@ func quotes(ctx context.Context, x *execution, o query.BookOptions) error {
 	}
 	if _, to := x.bounds(); x.args.flag("partial") && o.From == nil {
 		for i := range x.view.Snapshots {
-			x.knownGaps(i, 0, to, true)
+			x.lacksDropped(i, 0, to)
 		}
 	}
 	x.newAmendmentLog().noteUnapplied(ctx, x.view.Snapshots[0], q)

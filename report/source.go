@@ -36,21 +36,9 @@ func (v *View) Close() {
 	}
 }
 
-// Start returns a partition's first sequence number after its dropped prefix. Unlike
-// Snapshot.First, it does not hide records that are missing without a reason or in another tier.
-func (v *View) Start(partition int) stream.Seq {
-	snap := v.Snapshots[partition]
-	start, limit := stream.Seq(0), snap.End()
-	for _, d := range snap.Dropped() {
-		if d.From <= start {
-			start = max(start, d.To)
-		}
-	}
-	if tiered := snap.Tiered(); len(tiered) > 0 {
-		limit = min(limit, tiered[0].From)
-	}
-	return min(start, limit)
-}
+// Start returns where retention has left a partition. Unlike Snapshot.First, it does not hide records that were lost,
+// are missing without a reason, or are in another tier.
+func (v *View) Start(partition int) stream.Seq { return streams.Start(v.Snapshots[partition]) }
 
 // Ends returns the next sequence number of each partition.
 func (v *View) Ends() []stream.Seq {

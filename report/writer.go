@@ -61,6 +61,7 @@ const (
 	NoteSummary       NoteKind = "summary"        // counts what a query was asked to do
 	NoteAmendments    NoteKind = "amendments"     // busts or corrections were not applied, or not with certainty
 	NoteTombstones    NoteKind = "tombstones"     // the reader may miss deletions
+	NoteIncomplete    NoteKind = "incomplete"     // the argument partial has accepted empty cells
 	NoteUnknownString NoteKind = "unknown_string" // see AllowUnknown
 )
 
@@ -72,7 +73,7 @@ func (k NoteKind) Severity() string {
 	return "warning"
 }
 
-// A Gap is a range of dropped records that a result lacks.
+// A Gap is a range of dropped records. Unless it is a Prefix, only a query with the argument partial has one.
 type Gap struct {
 	stream.DroppedError
 	// Prefix means that the range precedes the oldest record and the request did not ask for it.

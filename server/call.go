@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -83,10 +84,10 @@ func (x *call) onStore(ctx context.Context) (any, error) {
 	case wirecall.OpRemove:
 		return nil, registry.Store(who).Remove(ctx, x.Name)
 	}
-	o := store.OpenOptions{Write: x.Write, MaxStaleness: x.MaxStaleness}
+	o := store.OpenOptions{Write: x.Write, MaxStaleness: cmp.Or(x.MaxStaleness, new(store.AnyStaleness))}
 	s, err := x.open(ctx, o)
 	if x.readsDictionary() && errors.Is(err, wire.ErrStale) { // an election must not end a tail
-		s, err = x.open(ctx, store.OpenOptions{})
+		s, err = x.open(ctx, store.OpenOptions{MaxStaleness: new(store.AnyStaleness)})
 	}
 	if err == nil && x.Op == wirecall.OpOpen.Name && !x.IDFields {
 		err = checkOlderClient(x.Name, s.Versions())

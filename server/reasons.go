@@ -43,6 +43,7 @@ var classes = []struct {
 	{stream.ErrConsumerRemoved, http.StatusConflict, "consumer_removed"}, // before ErrNotFound, which it is, too
 	{stream.ErrConsumerMoved, http.StatusConflict, "consumer_moved"},
 	{stream.ErrNotFound, http.StatusNotFound, "not_found"},
+	{report.ErrUndecided, http.StatusUnprocessableEntity, "undecided"},
 	{query.ErrIncomplete, http.StatusGone, "incomplete"},
 	{stream.ErrDropped, http.StatusGone, "dropped"},
 	{stream.ErrCompacted, http.StatusGone, "compacted"},

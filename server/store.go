@@ -141,5 +141,5 @@ func (r *Registry) OpenID(ctx context.Context, who *Principal, name string, id [
 }
 
 func (h *Handle) asStore(ctx context.Context, who *Principal) (*store.Stream, error) {
-	return h.registry.OpenID(ctx, who, h.Name(), h.entry.id, store.OpenOptions{Schema: h.Schema()})
+	return h.registry.OpenID(ctx, who, h.Name(), h.entry.id, store.OpenOptions{Schema: h.Schema(), MaxStaleness: new(store.AnyStaleness)})
 }

@@ -97,6 +97,11 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 	if err = cmp.Or(context.Cause(ctx), err); err != nil {
 		return err
 	}
+	if bound := wait.Staleness(ctx, nil); bound != nil { // of a caller in this process
+		if err := s.d.r.mode.fresh(ctx, *bound); err != nil {
+			return err
+		}
+	}
 	others := &otherStreams{Writer: w, d: s.d}
 	o := report.Options{Open: others.open, Books: &s.d.r.books,
 		Admit:     s.d.r.scans.admission(s.d.who.Name(), r.Follows()),

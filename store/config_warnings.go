@@ -87,7 +87,7 @@ func (s *Stream) warnOfAgeLimit(c Config) {
 // endOf1970 returns the timestamp of the end of 1970, in the stream's unit. An appended ts below it probably has the
 // wrong unit, and can cause a warning. In a server, which cannot warn its clients, it returns 0 to disable the check.
 func (s *Stream) endOf1970() uint64 {
-	if _, ofProgram := s.store.backend.(interface{ HasOnNote() bool }); !ofProgram {
+	if _, ofProgram := s.store.backend.(interface{ WarnsCaller() }); !ofProgram {
 		return 0
 	}
 	return 365 * 24 * 60 * 60 * uint64(s.Schema().Unit().PerSecond())

@@ -16,7 +16,8 @@ import (
 )
 
 // A Start selects where a reader begins in each partition. The zero value selects the oldest record, even if that
-// record is only in the bucket.
+// record is only in the bucket. If records were lost there, or Since reaches back to dropped ones, the reader begins with
+// that gap.
 type Start struct {
 	End   bool   // start after the newest record
 	Since *int64 // start at the first record with at least this ts, or at the end if there is none
@@ -73,23 +74,34 @@ func (s *Stream) locate(ctx context.Context, start Start) (seq, horizon stream.S
 	if start.End {
 		r.Last = new(uint64)
 	}
-	stepStart := stream.Seq(math.MaxUint64) // the scan's position before the current iteration, once known
+	stepStart := stream.Seq(math.MaxUint64)       // the scan's position before the current iteration, once known
+	var lacked stream.DroppedError                // the last gaps that have no record between them
+	withGaps := func(seq stream.Seq) stream.Seq { // so that the reader is told of them
+		if lacked.To == seq {
+			return lacked.From
+		}
+		return seq
+	}
 	for records, err := range s.Scan(ctx, r) {
+		gap, isGap := errors.AsType[*stream.DroppedError](err)
+		if isGap {
+			lacked.From, lacked.To = withGaps(gap.From), gap.To
+		}
 		switch {
-		case err != nil && !errors.Is(err, stream.ErrDropped):
+		case err != nil && !isGap:
 			return 0, 0, err
 		case start == Start{} && records.Cursor[0].Horizon != 0:
 			// The stream is compacted, so start where the compacted range starts. That is normally the cursor's
 			// position. If the first compaction finished during this scan, the cursor is past it, so use stepStart.
 			return min(stepStart, records.Cursor[0].Next.Seq), 0, nil
 		case records.Len() > 0:
-			return stream.Seq(records.Segment.SeqAt(int(records.At[0]))), records.Cursor[0].Horizon, nil
+			return withGaps(stream.Seq(records.Segment.SeqAt(int(records.At[0])))), records.Cursor[0].Horizon, nil
 		case records.Cursor != nil:
 			stepStart = records.Cursor[0].Next.Seq
 			seq = records.Cursor[0].End
 		}
 	}
-	return seq, 0, nil
+	return withGaps(seq), 0, nil
 }
 
 // Consumer returns a named consumer of a plain stream or one partition.

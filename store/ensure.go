@@ -124,7 +124,7 @@ func (s *Stream) declareStrings(ctx context.Context, fields []string) {
 	for _, field := range fields {
 		if !d.Has(field) && s.endsBy(ctx, addedAt(s.Versions(), field)) {
 			if _, err := s.Intern(ctx, field); errors.Is(err, errors.ErrUnsupported) {
-				s.noteOnce(fmt.Sprintf("%s takes numbers until its first string: %v", field, err))
+				s.warn(fmt.Sprintf("%s takes numbers until its first string: %v", field, err))
 			}
 		}
 	}

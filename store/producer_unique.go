@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math"
 	"slices"
 	"strings"
@@ -121,15 +120,6 @@ func newUniqueKeys(p *sender) (*uniqueKeys, error) {
 		return nil, fmt.Errorf("%s: %w", s.Name(), err)
 	}
 	return &uniqueKeys{sender: p, rule: r, key: key, table: unique.NewTable(r.Window), unsaved: unique.Never}, nil
-}
-
-// warn passes a warning to OnNote, or logs it with slog if OnNote is not set. Each text is reported only once.
-func (s *Stream) warn(text string) {
-	if b, ok := s.store.backend.(interface{ HasOnNote() bool }); ok && b.HasOnNote() {
-		s.noteOnce(text)
-	} else if _, given := s.noted.LoadOrStore(text, true); !given {
-		slog.Warn("ledger: "+text, "stream", s.name)
-	}
 }
 
 // open starts the duplicate check, and loads the keys of existing records. The producer checks each batch against those

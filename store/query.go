@@ -28,6 +28,8 @@ type QueryOptions struct {
 //	table, err := fills.Query(ctx, "query", report.Args{"select": "vwap(px,qty)", "by": "sym"})
 //
 // If the records do not decide some cells, it returns the table and query.ErrIncomplete: see report.ErrUndecided.
+// If the range lacks records, that error is also a *stream.DroppedError, and there is no table. The argument partial
+// accepts both.
 func (s *Stream) Query(ctx context.Context, name string, args report.Args) (*report.Table, error) {
 	r, table := report.Request{Name: name, Args: args}, new(report.Table)
 	if r.Follows() {
@@ -56,8 +58,7 @@ func (s *Stream) Query(ctx context.Context, name string, args report.Args) (*rep
 // A string or a type with UnmarshalText takes any column. An integer takes a number only if it fits exactly at the
 // tag's scale, and a float64 takes the nearest value. A null needs a pointer, except for text and times.
 //
-// If records in the range were dropped, Query returns the rows and a *stream.DroppedError. There is no error if args
-// has "partial", or if only the oldest records were dropped. Warnings go to the store's OnNote.
+// As with Stream.Query, rows with undecided cells come with query.ErrIncomplete. Notes go to the store's OnNote.
 func Query[T any](ctx context.Context, s *Stream, name string, args report.Args) ([]T, error) {
 	fields, err := structs.Of(reflect.TypeFor[T]())
 	if err != nil {
@@ -86,12 +87,6 @@ func Query[T any](ctx context.Context, s *Stream, name string, args report.Args)
 			w.Warn(s.Name() + ": " + note)
 		}
 	}
-	partial, _ := strconv.ParseBool(args["partial"])
-	for _, gap := range table.Gaps {
-		if !gap.Prefix && !partial {
-			return rows, &gap.DroppedError
-		}
-	}
 	return rows, incomplete
 }
 
@@ -104,6 +99,7 @@ func (s *Stream) QueryWith(ctx context.Context, r report.Request, w report.Write
 }
 
 func (s *Stream) query(ctx context.Context, r report.Request, w report.Writer, o QueryOptions) error {
+	ctx = s.readContext(ctx, r.Follows())
 	r, err := r.Resolve(s.Schema().Unit())
 	if err = cmp.Or(s.usable(ctx), err); err != nil {
 		return err

@@ -28,8 +28,8 @@ const (
 
 func noNotes(string) {}
 
-// noteOnce passes a warning to the store's user only once, so that a service that repeats a scan does not fill its log.
-func (s *Stream) noteOnce(text string) {
+// warn passes a warning to the store's user only once, so that a service that repeats a call does not fill its log.
+func (s *Stream) warn(text string) {
 	if w, ok := s.store.backend.(warner); ok {
 		if _, given := s.noted.LoadOrStore(text, true); !given {
 			w.Warn(s.name + ": " + s.store.reword(text, scanNames))
@@ -45,7 +45,7 @@ func (s *Stream) noteEvent(e report.Event) {
 			s.noted.Delete(last)
 		}
 	}
-	s.noteOnce(e.Note)
+	s.warn(e.Note)
 }
 
 // noteOnly returns a callback that passes warnings of one kind to noteEvent, and drops the others.

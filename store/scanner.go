@@ -50,6 +50,10 @@ type scanner struct {
 	// held back briefly, so that records with an earlier ts can still arrive in other partitions and be merged first.
 	due []stream.Seq
 
+	since       int64        // the earliest ts that the request selects: see bindTimes
+	isTimeRange bool         // the request limits ts at either end
+	starts      []stream.Seq // by partition, if the request has no range: where the records may begin
+
 	examined, total int64
 	workers         int // how many goroutines may read in parallel now
 	wanted          int // how many records per iteration a server has asked for, or 0: see WithFormatter
@@ -182,10 +186,10 @@ func (s *scanner) copyCursor() Cursor {
 // resolve sets s.cursor to the range of sequence numbers that the request selects in each partition.
 func (s *scanner) resolve(ctx context.Context, v *report.View) error {
 	r := s.request
-	if s.cursor = slices.Clone(r.Resume); len(s.cursor) == 0 {
-		for i, snap := range v.Snapshots {
-			s.cursor = append(s.cursor, Span{Next: snap.Position(v.Start(i)), End: snap.End()})
-		}
+	s.cursor = slices.Clone(r.Resume)
+	s.bindTimes(ctx, v)
+	if len(s.cursor) == 0 {
+		s.beginAtStart(v)
 	}
 	if r.From != nil || r.To != nil {
 		if err := v.CheckSequenceRange(); err != nil {

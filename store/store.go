@@ -39,6 +39,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/compaction"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -73,14 +74,17 @@ type OpenOptions struct {
 	// Write makes Open fail if the stream cannot be appended to. In a directory, Open then takes the writer's lock and
 	// runs recovery. Without Write, both happen at the first Append or Intern.
 	Write bool
-	// MaxStaleness, if not nil, limits how stale a read from a cluster's follower may be. With 0, a read sees every
-	// record acknowledged before the read began, as is always true outside clusters. The limit also holds throughout a
-	// scan or query with Follow: see client.Stream.Tail.
+	// MaxStaleness limits how far a cluster's node may lag. If it is nil, scans and queries see every record that was
+	// acknowledged before they began, as is always true outside clusters, but Follow and Describe need no quorum. A
+	// limit holds for those too: see client.Stream.Tail. With AnyStaleness, a node answers with what it has.
 	MaxStaleness *time.Duration
 	// KeyFunc chooses each appended record's partition, for a set that was created with a key function. The records
 	// have the schema version that OpenOptions.Schema selects, so set that option too if there are several versions.
 	KeyFunc partition.KeyFunc
 }
+
+// AnyStaleness is the OpenOptions.MaxStaleness of a reader that accepts a lagging node, or one without a quorum.
+const AnyStaleness = units.AnyStaleness
 
 // List returns the names of the streams and the sets of partitions, sorted.
 func (s *Store) List(ctx context.Context) ([]string, error) { return s.backend.List(ctx) }
@@ -108,12 +112,16 @@ func (s *Store) Create(ctx context.Context, name string, c Config) error {
 // Open opens a stream, a set of partitions, or one partition such as "fills@3".
 func (s *Store) Open(ctx context.Context, name string, o OpenOptions) (*Stream, error) {
 	set, index, member := s.backend.Split(name)
+	isLinearizable := o.MaxStaleness == nil
+	if !isLinearizable && *o.MaxStaleness == AnyStaleness {
+		o.MaxStaleness = nil // a backend has no default
+	}
 	d, err := s.backend.Open(ctx, set, o)
 	if err != nil {
 		return nil, err
 	}
 	st := &Stream{store: s, name: set, driver: d, keyFunc: o.KeyFunc, member: whole, closed: new(atomic.Bool)}
-	st.warned = new(atomic.Bool)
+	st.warned, st.linearizable = new(atomic.Bool), isLinearizable
 	st.early, st.sawEarly = st.endOf1970(), new(atomic.Bool)
 	st.noted, st.untilAppend = new(sync.Map), new(atomic.Pointer[string])
 	st.plain = d.Layout().Partitions == 0

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
@@ -36,12 +37,22 @@ type Stream struct {
 	assumed bool // the stream had several schema versions at Open, and the caller chose none
 	chosen  bool // the caller chose the schema version
 
+	linearizable bool // the caller chose no OpenOptions.MaxStaleness: see readContext
+
 	fields   *structs.Struct // the struct type given to Ensure, BindByName or BindPartial, or nil
 	early    uint64          // a ts below this value causes a warning about its unit: see endOf1970
 	sawEarly *atomic.Bool
 	times    numberTimes // checks the unit of the times that the caller's struct holds as numbers
 
 	untilAppend *atomic.Pointer[string] // a warning that waits for the first append, or nil
+}
+
+// readContext returns the context of a scan or query. By default, a read that ends sees all that was acknowledged.
+func (s *Stream) readContext(ctx context.Context, follows bool) context.Context {
+	if s.linearizable && !follows {
+		return wait.Linearizable(ctx)
+	}
+	return ctx
 }
 
 // Name returns the stream's name in its store.

@@ -31,7 +31,7 @@ const (
 	startTime
 )
 
-// FromOldest begins with the first record that is there.
+// FromOldest begins where retention has left the stream. Records that were lost from there on are a gap.
 func FromOldest() Start { return Start{} }
 
 // FromEnd begins with the next record that is appended.
@@ -41,7 +41,7 @@ func FromEnd() Start { return Start{kind: startEnd} }
 func FromSeq(seq Seq) Start { return Start{kind: startSeq, seq: seq} }
 
 // FromTime begins with the first record, by number, whose time is at least ts, in the
-// stream's unit; at the end if there is none.
+// stream's unit; at the end if there is none. Dropped records that may have such a time are a gap.
 func FromTime(ts int64) Start { return Start{kind: startTime, time: ts} }
 
 // In returns the number that a start means in a snapshot. If that may be a tiered record that
@@ -55,16 +55,19 @@ func (s Start) In(n *Snapshot) (Seq, error) {
 	case startTime:
 		for b, err := range n.TimeRange(s.time, math.MaxInt64) {
 			gap, ok := errors.AsType[*DroppedError](err)
+			if !ok && err != nil {
+				return 0, err
+			}
 			if !ok {
-				return b.First(), err
+				return n.withGapsBefore(b.First(), &s.time), nil
 			}
 			if gap.Is(ErrTiered) {
 				return gap.From, nil
 			}
 		}
-		return n.End(), nil
+		return n.withGapsBefore(n.End(), &s.time), nil
 	}
-	return n.oldestKept(), nil
+	return n.withGapsBefore(n.oldestKept(), nil), nil
 }
 
 // position is In as a position. Only FromSeq continues an earlier read. Any other start is that of a reader

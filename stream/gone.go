@@ -5,7 +5,6 @@ import (
 	"errors"
 	"iter"
 	"math"
-	"slices"
 
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
@@ -19,32 +18,6 @@ func (internalAPI) GoneUntil(snap *Snapshot, from Seq) int64 {
 		latest = max(latest, snap.latestIn(gap))
 	}
 	return latest
-}
-
-// DroppedSince reports whether records with ts >= since were dropped from the start of the stream. If so, a read of
-// that time range is incomplete but reports no gap. DroppedSince contacts the bucket only if such a read would.
-//
-// The first result is the highest ts of the dropped records, or an estimate if the drop did not record that ts.
-func (snap *Snapshot) DroppedSince(since int64) (latest int64, dropped bool) {
-	latest = math.MinInt64
-	mayReach := func(d metafile.Drop) bool {
-		if d.Reason == metafile.ReasonBefore || d.From >= uint64(snap.First()) {
-			return false
-		}
-		return cmp.Or(d.MaxTime, timeIn(d.At, snap.s.Unit())) >= since
-	}
-	if !slices.ContainsFunc(snap.v.drops, mayReach) {
-		return latest, false
-	}
-	for gap := range snap.goneFrom(0) {
-		if gap.From >= snap.Oldest() {
-			break
-		}
-		if ts := snap.latestIn(gap); ts >= since {
-			latest, dropped = max(latest, ts), true
-		}
-	}
-	return latest, dropped
 }
 
 // goneFrom yields the ranges of deleted or lost records with seq >= from. Tiered and compacted ranges are left out.

@@ -142,7 +142,7 @@ func TestServeCopies(t *testing.T) {
 		}
 		want = append(want, a)
 	}
-	if failures != 1 { // positions of all records
+	if failures != 6 { // those that reach the dropped records, without --partial
 		t.Errorf("%d verbs fail in the directory", failures)
 	}
 	s := startServe(t, root)

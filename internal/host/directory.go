@@ -31,7 +31,7 @@ type Options struct {
 	Evidence evidence.Options
 	// OnRecovery, if not nil, is called whenever a partition has been opened for writing.
 	OnRecovery func(stream.OpenReport)
-	// OnNote, if not nil, receives warnings.
+	// OnNote receives warnings. If it is nil, they go to slog's default logger.
 	OnNote func(string)
 }
 
@@ -267,14 +267,16 @@ func (b *Directory) Close() error {
 // Location returns the argument by which ledgerctl finds a stream.
 func (b *Directory) Location(name string) string { return filepath.Join(b.root, name) }
 
-// HasOnNote reports whether Warn reaches the user.
-func (b *Directory) HasOnNote() bool { return b.o.OnNote != nil }
+// WarnsCaller marks a backend whose Warn reaches the program that appends, which a server's does not.
+func (b *Directory) WarnsCaller() {}
 
 // Warn passes on a warning of package store.
 func (b *Directory) Warn(text string) {
-	if b.o.OnNote != nil {
-		b.o.OnNote(text)
+	if b.o.OnNote == nil {
+		slog.Warn("ledger: " + text)
+		return
 	}
+	b.o.OnNote(text)
 }
 
 // LoggingDrops returns a hook that logs each drop, and passes all events on to next unless that is nil.

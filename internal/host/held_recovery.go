@@ -2,7 +2,6 @@ package host
 
 import (
 	"fmt"
-	"log/slog"
 
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -43,11 +42,7 @@ func (d *held) warnOfUnread() {
 		text := fmt.Sprintf("%s has kept the records [%d, %d) of an earlier writer, which this program has not read; "+
 			"read them now, or open the stream with OpenOptions.Write before reading it",
 			l.info.Dir, unread.From, unread.To)
-		if d.backend.HasOnNote() {
-			d.backend.Warn(text)
-		} else {
-			slog.Warn("ledger: " + text)
-		}
+		d.backend.Warn(text)
 	}
 }
 

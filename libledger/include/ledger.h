@@ -25,7 +25,7 @@ extern "C" {
 #endif
 
 /* It grows with each release that adds to this file. */
-#define LEDGER_ABI_VERSION 2
+#define LEDGER_ABI_VERSION 3
 
 /* A store, stream, producer, reader or result. A number is never used twice, and at most 65,536 are open. */
 typedef int64_t ledger_handle;
@@ -58,7 +58,8 @@ enum ledger_code {
     LEDGER_CORRUPT = -24,          /* a file is damaged or cannot be read */
     LEDGER_NO_SPACE = -25,
     LEDGER_POISONED = -26,         /* a write or sync has failed; close the stream and open it again */
-    LEDGER_BUG = -27               /* a panic in the library */
+    LEDGER_BUG = -27,              /* a panic in the library */
+    LEDGER_INCOMPLETE = -28        /* the records do not decide some cells of a query */
 };
 
 /* What became of the batch of a call that failed. */
@@ -310,7 +311,8 @@ int64_t ledger_finish(ledger_handle reader, ledger_error *error);
 
 /* Runs a query such as "query" or "candles" where the data is. The arguments are those of docs/queries.md, such as
  * "select=sum(qty)", and a parameter for each ? in where. If records in the range are gone, the error is LEDGER_GAP;
- * with partial=true it is a warning. rows and columns receive the size of the result, which must be closed. */
+ * if the records do not decide some cells, it is LEDGER_INCOMPLETE. With partial=true both are warnings, such cells are
+ * empty, and the column note says why. rows and columns receive the size of the result, which must be closed. */
 ledger_handle ledger_query(ledger_handle stream, const char *name, const char *const *arguments, size_t *rows,
                            size_t *columns, ledger_error *error);
 

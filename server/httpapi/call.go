@@ -34,7 +34,7 @@ type call struct {
 	begun bool         // part of the answer was sent
 	live  bool         // each part is to reach the client at once
 
-	held   *spool // not nil while an HTTP/1.0 response is held back
+	held   *spool // not nil while a response is held back: see hold
 	resets bool   // closing the connection resets it
 }
 
@@ -101,9 +101,12 @@ func (c *call) open() error {
 	if err != nil {
 		return err
 	}
-	var o store.OpenOptions
+	o := store.OpenOptions{MaxStaleness: new(store.AnyStaleness)}
+	if follows, _ := c.bool("follow"); c.route.answersRows && !follows { // the route reports a bad value
+		o.MaxStaleness = new(time.Duration)
+	}
 	if text := c.params.Get(paramStaleness.name); text != "" {
-		most, err := units.ParseDuration(text)
+		most, err := units.ParseStaleness(text)
 		if err != nil {
 			return inParam(paramStaleness.name, err)
 		}

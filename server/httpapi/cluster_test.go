@@ -66,7 +66,8 @@ func TestStaleness(t *testing.T) {
 	}
 	a.refused(http.StatusBadRequest, "invalid", http.MethodGet, path+"?max_staleness=soon", "")
 	reader := serveRoot(t, root, server.RegistryOptions{ReadOnly: true}, Options{Access: server.TokenAccess(token)})
-	reader.get(path)
+	reader.get(path + "?max_staleness=any")
+	reader.refused(http.StatusServiceUnavailable, "stale", http.MethodGet, path, "")
 	reader.refused(http.StatusServiceUnavailable, "stale", http.MethodGet, path+"?max_staleness=1h", "")
 }
 

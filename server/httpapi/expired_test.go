@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"errors"
-	"fmt"
 	"math"
 	"net/http"
 	"path/filepath"
@@ -34,11 +33,11 @@ func TestExpiredPrefixIsNoError(t *testing.T) {
 	check(nil, errors.Join(err, s.Close()))
 
 	a := serveRoot(t, root, server.RegistryOptions{ReadOnly: true}, Options{Access: server.TokenAccess(token)})
-	for _, route := range []string{"/records?limit=1&format=csv", "/query?format=jsonl"} {
-		res := a.do(http.MethodGet, tradesPath+route, "")
-		if gaps := res.Header.Get(headerGaps); res.StatusCode != http.StatusOK || gaps != fmt.Sprint("0-", capacity) {
-			t.Errorf("%s: %s with gaps %q", route, res.Status, gaps)
+	for route, code := range map[string]string{"/records?limit=1&format=csv": "dropped", "/query?": "incomplete"} {
+		if res := a.do(http.MethodGet, tradesPath+route, ""); res.StatusCode != http.StatusOK {
+			t.Errorf("%s: %s", route, res.Status)
 		}
-		a.refused(http.StatusGone, "dropped", http.MethodGet, tradesPath+route+"&from=0", "")
+		a.refused(http.StatusGone, code, http.MethodGet, tradesPath+route+"&from=0", "")
+		a.refused(http.StatusGone, code, http.MethodGet, tradesPath+route+"&since=0ns", "")
 	}
 }

@@ -254,7 +254,7 @@ func sumFacts(name string, layout partition.Layout, all []*facts) *facts {
 // segments answers with the stream's segments, and what its standing retention
 // would drop now.
 func (c *call) segments() error {
-	gone, err := c.knownGaps(nil)
+	gone, err := c.knownGaps(nil, nil)
 	if err != nil {
 		return err
 	}

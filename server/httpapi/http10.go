@@ -47,7 +47,8 @@ func ConnContext(ctx context.Context, c net.Conn) context.Context {
 // hold keeps the response so far, and reports whether it did. If not, the response is streamed from now on.
 func (c *call) hold() (bool, error) {
 	local, _ := c.r.Context().Value(http.LocalAddrContextKey).(net.Addr)
-	unix := local != nil && local.Network() == "unix" // it has no reset
+	isChunked := c.r.ProtoAtLeast(1, 1)                             // a query holds its result back, too
+	unix := !isChunked && local != nil && local.Network() == "unix" // it has no reset
 	switch {
 	case c.live:
 	case !c.full(), (unix || time.Now().Before(c.held.until)) && c.spill():
@@ -55,7 +56,9 @@ func (c *call) hold() (bool, error) {
 	case unix:
 		return false, errNoRoom
 	}
-	c.resetOnClose(true)
+	if !isChunked {
+		c.resetOnClose(true)
+	}
 	return false, c.sendSpool()
 }
 

@@ -182,8 +182,8 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, rt route) {
 		name: r.PathValue("stream")}
 	if !r.ProtoAtLeast(1, 1) {
 		c.held = &spool{until: time.Now().Add(h.spoolTime)}
-		defer func() { h.dropSpool(c.held) }()
 	}
+	defer func() { h.dropSpool(c.held) }()
 	err := c.run()
 	if err != nil && r.Context().Err() == nil && ctx.Err() != nil {
 		err = context.Cause(ctx)

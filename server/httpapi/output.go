@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/metafile"
-	"example.com/ledger/report"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -31,7 +31,7 @@ type output struct {
 	done   func()
 	format string
 	follow bool
-	strict bool // a gap is an error, because the format has no place for it
+	strict bool // a gap is an error
 	gaps   []stream.DroppedError
 	listed int // gaps that the header has
 
@@ -55,23 +55,32 @@ func (c *call) newOutput() (o *output, err error) {
 	if err != nil {
 		return nil, err
 	}
-	o.strict = o.format != typeJSON && how == "" && !partial
+	o.strict = how == "" && !partial
 	if o.follow, err = c.follows(o.format); o.follow {
 		o.ctx, o.done, err = c.endless()
 	}
 	return o, err
 }
 
-func (o *output) gap(g report.Gap) error {
-	// Records that expired in the bucket are a dropped prefix too, but only reading finds that out.
-	expired := strings.HasPrefix(g.Reason, metafile.ReasonExpired) && o.params.Get("from")+o.params.Get("next") == ""
-	if o.strict && !g.Prefix && (!expired || o.begun) {
-		return &g.DroppedError
+// gap takes a gap of a scan, which is an error unless the request accepts it.
+func (o *output) gap(d *stream.DroppedError) error {
+	if o.refuses(d) {
+		return lacking(d)
 	}
-	if !o.follow || len(o.gaps) <= headerGapsMax {
-		o.gaps = append(o.gaps, g.DroppedError)
-	}
+	o.listGap(*d)
 	return nil
+}
+
+func (o *output) refuses(d *stream.DroppedError) bool {
+	return o.strict && metafile.KindOf(d.Reason) != metafile.DropBefore // those numbers never had records
+}
+
+func lacking(d *stream.DroppedError) error { return fmt.Errorf("%w; --partial leaves them out", d) }
+
+func (o *output) listGap(d stream.DroppedError) {
+	if !o.follow || len(o.gaps) <= headerGapsMax {
+		o.gaps = append(o.gaps, d)
+	}
 }
 
 // listGaps sets a header such as "0-800, 1024-2048". It ends in "..." if there are too many.
@@ -194,8 +203,9 @@ func (c *call) eachHandle(f func(index int, h *server.Handle) error) error {
 	return err
 }
 
-// knownGaps returns the dropped ranges within a cursor, or all of them for nil.
-func (c *call) knownGaps(within store.Cursor) (gaps []stream.DroppedError, err error) {
+// knownGaps returns the dropped ranges within a cursor, or all of them for nil. It leaves out those whose records are
+// older than since, which may be nil.
+func (c *call) knownGaps(within store.Cursor, since *int64) (gaps []stream.DroppedError, err error) {
 	v, err := c.stream.Source().View(c.r.Context())
 	if err != nil {
 		return nil, err
@@ -203,6 +213,9 @@ func (c *call) knownGaps(within store.Cursor) (gaps []stream.DroppedError, err e
 	defer v.Close()
 	for i, snap := range v.Snapshots {
 		for _, d := range snap.Dropped() {
+			if since != nil && stream.Internal(access.Key{}).GoneBefore(snap, &d, *since) {
+				continue
+			}
 			if i < len(within) {
 				d.From, d.To = max(d.From, within[i].Next.Seq), min(d.To, within[i].End)
 			}

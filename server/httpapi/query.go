@@ -3,10 +3,13 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/reading/follow"
@@ -19,7 +22,7 @@ import (
 func queryRoutes() (routes []route) {
 	for _, d := range report.Definitions() {
 		r := route{path: cmp.Or(d.Path, "/"+d.Name), summary: d.Summary, produces: rowTypes, answer: "Rows",
-			serve: func(c *call) error { return c.query(d) }}
+			answersRows: true, serve: func(c *call) error { return c.query(d) }}
 		for _, p := range d.Params {
 			// A table of instruments or positions fits a URL. The state of a book does not.
 			isState := p.Type == report.Output || p.Type == report.Input && d.Name != "positions"
@@ -86,6 +89,10 @@ func (c *call) query(d report.Definition) error {
 	}
 	defer func() { out.done() }()
 	w := &resultWriter{output: out}
+	w.acceptsEmpty, _ = c.bool("partial") // newDownload has checked it
+	if !out.strict {
+		r.Args["partial"] = "true"
+	}
 	if err := w.run(r); err != nil {
 		return err
 	}
@@ -98,6 +105,8 @@ func (c *call) query(d report.Definition) error {
 // A resultWriter writes a query's result into the response.
 type resultWriter struct {
 	*output
+	acceptsEmpty bool // cells that the records do not decide; gaps=skip alone accepts only gaps
+
 	rows listing.Writer
 	mu   sync.Mutex // between the query and its keep-alive
 }
@@ -126,6 +135,10 @@ func (w *resultWriter) run(r report.Request) error {
 func (w *resultWriter) Begin(columns []report.Column) (err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	mayFailAtEnd := len(columns) > 0 && columns[len(columns)-1].Name == "note" && !w.acceptsEmpty
+	if mayFailAtEnd && w.held == nil && !w.follow { // keep the status open
+		w.held = &spool{until: time.Now().Add(w.h.spoolTime)}
+	}
 	w.rows, err = w.listing(w.format, columns)
 	return err
 }
@@ -162,7 +175,10 @@ func (w *resultWriter) Event(e report.Event) error {
 	defer w.mu.Unlock()
 	switch {
 	case e.Gap != nil:
-		return w.gap(*e.Gap)
+		w.listGap(e.Gap.DroppedError)
+	case e.Kind == report.NoteIncomplete && !w.acceptsEmpty:
+		return &statusError{http.StatusUnprocessableEntity, "undecided",
+			fmt.Errorf("%s; --partial accepts the empty cells", e.Note)}
 	case e.Note != "":
 		w.note(e.Note)
 	case e.Stats != nil:

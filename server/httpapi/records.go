@@ -128,13 +128,19 @@ func (p *page) start(cursor store.Cursor) error {
 		return badRequest("next belongs to a request with another condition")
 	}
 	p.hash = hash
-	gaps, err := p.knownGaps(cursor)
+	gaps, err := p.knownGaps(cursor, p.request.Since)
 	if err != nil {
 		return err
 	}
 	named := len(cursor) == 1 && !p.request.Reverse && (p.request.From != nil || p.request.Resume != nil)
-	if len(gaps) > 0 && (p.strict || named && gaps[0].From == cursor[0].Next.Seq) {
+	if named && len(gaps) > 0 && gaps[0].From == cursor[0].Next.Seq && p.params.Get("partial") == "" {
 		return &gaps[0]
+	}
+	fitsOnePart := p.request.Limit > 0 && p.request.Limit <= limitJSON // it may end before the gap
+	for i := range gaps {
+		if p.refuses(&gaps[i]) && !fitsOnePart {
+			return lacking(&gaps[i])
+		}
 	}
 	if p.request.Limit == 0 {
 		p.listGaps(headerGaps, gaps)
@@ -157,7 +163,7 @@ func (p *page) take(step store.Records, err error) error {
 	started := p.sink != nil
 	switch gap, dropped := errors.AsType[*stream.DroppedError](err); {
 	case dropped:
-		return p.gap(report.Gap{DroppedError: *gap})
+		return p.gap(gap)
 	case err != nil:
 		return p.staleIfBehind(err)
 	case step.Len() > 0:

@@ -24,6 +24,7 @@ type route struct {
 	probe        bool        // its status, 200 or 503, is the result
 	role         server.Role // that the caller needs on the stream
 	opens        bool        // the stream is opened for it
+	answersRows  bool        // from the stream's records, so that a node that lags must refuse
 	params       []param
 	consumes     []string // types of the body
 	headers      []param  // that the request may have
@@ -60,12 +61,14 @@ var (
 
 	paramColumns = param{"columns", "string",
 		"these columns, as in ts,px,qty; without it seq, ts and all fields"}
-	paramGaps   = param{"gaps", "string", "skip: leave out dropped records, and list them in the header Ledger-Gaps"}
-	paramFormat = param{"format", "string",
+	paramGaps    = param{"gaps", "string", "skip: leave out dropped records, and list them in the header Ledger-Gaps"}
+	paramPartial = param{"partial", "boolean", "1: the same as gaps=skip"}
+	paramFormat  = param{"format", "string",
 		"json, csv, jsonl or arrow, as far as there is one; overrides Accept"}
 	paramRaw       = param{"raw", "boolean", "1: times, decimals and texts as the integers that are stored"}
 	paramStaleness = param{"max_staleness", "string",
-		"of a cluster's node: lack nothing that was acknowledged longer ago, as in 500ms; 0 for nothing at all"}
+		"of a cluster's node: lack nothing that was acknowledged longer ago, as in 500ms, or any; " +
+			"records and queries have 0 unless they follow"}
 	paramNum      = param{"num", "boolean", "1: exact numbers as JSON numbers, for clients that take the loss"}
 	paramNoEscape = param{"no_escape", "boolean", "1: in CSV, no apostrophe protects strings such as =1+1"}
 )
@@ -120,10 +123,10 @@ func ofStream(list ...route) []route {
 // recordRoutes read and append records.
 func recordRoutes() []route {
 	return ofStream(route{
-		path: "/records", summary: "Records, by number",
+		path: "/records", summary: "Records, by number", answersRows: true,
 		params: append(scanParams(),
 			param{"next", "string", "go on after an answer that was not complete, with the same condition"},
-			paramGaps, paramColumns, paramFormat, paramRaw, paramNum, paramNoEscape),
+			paramGaps, paramPartial, paramColumns, paramFormat, paramRaw, paramNum, paramNoEscape),
 		produces: []string{typeJSON, typeCSV, typeLines, typeArrow}, answer: "Rows", serve: (*call).records,
 	}, route{
 		method: http.MethodPost, role: server.RoleAppend,

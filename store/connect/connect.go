@@ -39,7 +39,7 @@ type Options struct {
 	Evidence evidence.Options
 	// OnRecovery, if not nil, receives the crash recovery report whenever a local partition is opened for writing.
 	OnRecovery func(stream.OpenReport)
-	// OnNote, if not nil, receives warnings, such as that a query had to download its records.
+	// OnNote receives warnings, such as that a query had to download its records. If it is nil, they go to slog.
 	OnNote func(string)
 }
 

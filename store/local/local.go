@@ -23,7 +23,7 @@ type Options struct {
 	Stream stream.OpenOptions
 	// OnRecovery, if not nil, receives the crash recovery report whenever a partition is opened for writing.
 	OnRecovery func(stream.OpenReport)
-	// OnNote, if not nil, receives warnings.
+	// OnNote receives warnings. If it is nil, they go to slog's default logger.
 	OnNote func(string)
 }
 

@@ -25,6 +25,17 @@ var durationUnits = []struct {
 	{"ns", time.Nanosecond},
 }
 
+// AnyStaleness is the staleness bound that every node meets.
+const AnyStaleness time.Duration = math.MaxInt64
+
+// ParseStaleness reads how far a cluster's node may lag: a duration, or "any".
+func ParseStaleness(s string) (time.Duration, error) {
+	if s == "any" {
+		return AnyStaleness, nil
+	}
+	return ParseDuration(s)
+}
+
 // ParseDuration reads a duration of at least 0: 7d, 12h30m, 1.5s, 250ms, with the
 // units w, d, h, m, s, ms, us and ns. Only 0 needs no unit.
 func ParseDuration(s string) (time.Duration, error) {

@@ -52,6 +52,7 @@ var codes = []struct {
 	{-16, "DUPLICATE", []error{store.ErrDuplicate}},
 	{-17, "KEYS_GONE", []error{store.ErrKeysGone}},
 	{-19, "GAP", []error{stream.ErrDropped}},
+	{-28, "INCOMPLETE", []error{query.ErrIncomplete}},
 	{-20, "REWOUND", []error{stream.ErrRewound}},
 	{-18, "PRODUCER_UNKNOWN", []error{stream.ErrProducerUnknown}},
 	{-11, "NOT_FOUND", []error{stream.ErrNotFound}},

@@ -1,9 +1,7 @@
 package abi
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"example.com/ledger/report"
@@ -39,20 +37,6 @@ func queryArguments(s *openStream, list []string) (report.Args, error) {
 	return args, s.refuseSymbols(args["where"], args["select"], args["having"])
 }
 
-// takePartial reads the argument partial. Queries that lack it always report gaps beside their result, so it is removed
-// for them.
-func takePartial(name string, args report.Args) (bool, error) {
-	partial, err := flag(cmp.Or(args["partial"], "false"))
-	if err != nil {
-		return false, fmt.Errorf("%w: partial: %v", ErrArgument, err)
-	}
-	definition, _ := report.Request{Name: name}.Definition() // the query reports an unknown name
-	if !slices.ContainsFunc(definition.Params, func(p report.Param) bool { return p.Name == "partial" }) {
-		delete(args, "partial")
-	}
-	return partial, nil
-}
-
 // Query implements ledger_query.
 func Query(h Handle, name string, list []string) (_ Handle, rows, columns int, _ error) {
 	s, err := lookup[*openStream](h)
@@ -63,10 +47,6 @@ func Query(h Handle, name string, list []string) (_ Handle, rows, columns int, _
 	if err != nil {
 		return 0, 0, 0, err
 	}
-	partial, err := takePartial(name, args)
-	if err != nil {
-		return 0, 0, 0, err
-	}
 	ctx, cancel := s.call()
 	defer cancel()
 	table, err := s.stream.Query(ctx, name, args)
@@ -74,9 +54,6 @@ func Query(h Handle, name string, list []string) (_ Handle, rows, columns int, _
 		return 0, 0, 0, err
 	}
 	for _, gap := range table.Gaps {
-		if !gap.Prefix && !partial {
-			return 0, 0, 0, fmt.Errorf("%w; partial=true gives the result without them", &gap.DroppedError)
-		}
 		table.Notes = append(table.Notes, "the result lacks records: "+gap.Error())
 		table.NoteKinds = append(table.NoteKinds, report.NoteResult)
 	}

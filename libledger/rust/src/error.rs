@@ -63,6 +63,8 @@ impl Code {
     pub const POISONED: Code = Code(-26);
     /// A panic in the library.
     pub const BUG: Code = Code(-27);
+    /// The records do not decide some cells of a query; `partial=true` gives its rows.
+    pub const INCOMPLETE: Code = Code(-28);
 }
 
 /// What became of the batch of a call that failed.

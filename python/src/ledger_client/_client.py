@@ -56,21 +56,24 @@ class Client:
             target = with_meanings(nodes, target, nodes.max_staleness)
         return Stream(nodes, target, learn)
 
-    def sql(self, statement: str, params: Sequence[object] | Mapping[str, object] | None = None) -> SQLResult:
+    def sql(
+        self, statement: str, params: Sequence[object] | Mapping[str, object] | None = None, *, partial: bool = False
+    ) -> SQLResult:
         """Runs one select in DuckDB. params has a value for each ?, or for each name such as $symbol.
 
         Each stream is a table of the records that exist at the call, in its newest schema. net_fills.STREAM has its
         fills after busts and corrections. orders.STREAM and positions.STREAM have the results of those queries.
         A mistake in the statement raises DuckDB's own error. See docs/sql.md.
+        A table that lacks records raises GapError, and one with undecided cells IncompleteError, unless partial is set.
         """
-        with self._execute(statement, params) as executed:
+        with self._execute(statement, params, partial) as executed:
             return SQLResult(executed)
 
-    def _execute(self, statement: str, params: object) -> AbstractContextManager[Any]:
+    def _execute(self, statement: str, params: object, partial: bool) -> AbstractContextManager[Any]:
         load_duckdb()
         from ._sql import execute  # which imports DuckDB
 
-        return execute(self.streams(), self.stream, statement, params)
+        return execute(self.streams(), self.stream, statement, params, partial)
 
     def create(
         self,

@@ -9,7 +9,7 @@ import warnings
 from typing import Any
 
 from . import _listing
-from ._errors import LedgerError, LedgerWarning
+from ._errors import GapError, IncompleteError, LedgerError, LedgerWarning
 from ._location import open_location
 from ._sql_result import distinct_names, load_duckdb
 
@@ -32,6 +32,7 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("statement")
     parser.add_argument("-f", "--format", choices=_listing.FORMATS, help="the default is table on a terminal, else csv")
     parser.add_argument("--no-escape", action="store_true", help="in CSV, do not escape formulas such as =1+1")
+    parser.add_argument("--partial", action="store_true", help="accept tables that lack records or have empty cells")
     args = parser.parse_args()
     args.format = args.format or ("table" if sys.stdout.isatty() else "csv")
     if args.no_escape and args.format != "csv":
@@ -44,7 +45,7 @@ def _say(message: object, *_: Any, **__: Any) -> None:
 
 
 def _run(args: argparse.Namespace) -> None:
-    with open_location(args.location) as client, client._execute(args.statement, None) as executed:
+    with open_location(args.location) as client, client._execute(args.statement, None, args.partial) as executed:
         batches = executed.to_arrow_reader(_BATCH_ROWS)
         for line in _listing.lines(args.format, distinct_names(batches.schema.names), batches, not args.no_escape):
             print(_listing.printable_lines(line) if sys.stdout.isatty() else line)
@@ -52,7 +53,7 @@ def _run(args: argparse.Namespace) -> None:
 
 
 def main() -> int:
-    """Exits as ledgerctl does: with 1 for a failure, and with 2 for a mistake in the command."""
+    """Exits as ledgerctl does: with 1 for a failure, 2 for a mistake in the command, and 5 for an incomplete table."""
     args = _arguments()
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(encoding="utf-8", newline="\n")
@@ -72,6 +73,9 @@ def main() -> int:
     except (ValueError, duckdb.ProgrammingError) as e:
         _say(e)
         return 2
+    except (GapError, IncompleteError) as e:
+        _say(f"{e}; ledger-sql --partial gives the result all the same")
+        return 5
     except (LedgerError, OSError, duckdb.Error) as e:
         _say(e)
         return 1

@@ -38,10 +38,12 @@ class Source:
         options: dict[str, Any],
         engine: str | None,
         first: Snapshot | None = None,
+        partial: bool = False,
     ) -> None:
         if target.parts and "partition" in target.schema.names:
             target.require_single("reading a field named partition")
         self.name, self._nodes, self._target, self._dictionary = target.name, nodes, target, Dictionary()
+        self._partial = partial
         self.options = options  # of each scan request
         self.columns = Columns(target, (first or self.now()).dictionary, nulls, engine)
         self.fields_read: set[str] = set()  # by any scan so far
@@ -49,15 +51,15 @@ class Source:
         self.failure: LedgerError | None = None  # the last one, of which an engine passes on only the text
 
     def now(self) -> Snapshot:
-        snapshot = Snapshot(self._nodes, self._target, self._dictionary)
+        snapshot = Snapshot(self._nodes, self._target, self._dictionary, partial=self._partial)
         self._dictionary = snapshot.dictionary  # so that an unchanged one is not sent again
         return snapshot
 
 
 def open_dataset(
-    nodes: Nodes, target: Target, nulls: dict[str, int], options: dict[str, Any], decimals: str | None
+    nodes: Nodes, target: Target, nulls: dict[str, int], options: dict[str, Any], decimals: str | None, partial: bool
 ) -> "Dataset":
-    return Dataset(Source(nodes, target, nulls, options, decimals), None, None)
+    return Dataset(Source(nodes, target, nulls, options, decimals, partial=partial), None, None)
 
 
 class Dataset(pyarrow.dataset.UnionDataset):  # type: ignore[misc, unused-ignore]

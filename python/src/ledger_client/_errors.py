@@ -143,6 +143,12 @@ class GapError(ServerError):
         return f"records [{self.a}, {self.b}) are missing: {self.text}"
 
 
+class IncompleteError(ServerError):
+    """The records do not decide some cells of a query. result has all rows, and their column note says why."""
+
+    result: Any = None  # a QueryResult
+
+
 class RewoundError(ServerError):
     """After a restore or a power loss, sequence numbers that were read now belong to other records."""
 
@@ -185,6 +191,8 @@ def from_failure(failure: dict[str, Any], op: str = "scan") -> ServerError:
     text = e["Text"] if code in (Code.NOT_LEADER, Code.DROPPED) else worded(failure["message"], parts, op)
     kinds = failure.get("kinds", ())
     error = CompactedError if "compacted" in kinds else _CLASSES.get(code, ServerError)
+    if "undecided" in kinds:
+        error = IncompleteError
     result = error(code, text, a=e["A"], b=e["B"], retry=e["Retry"], unknown=e["Unknown"], kinds=kinds)
     result.params = tuple(part["param"] for part in parts if "param" in part)
     return result

@@ -14,7 +14,7 @@ from uuid import UUID
 from . import _arrow, _call
 from ._call import Item
 from ._connection import Connection
-from ._errors import GapError, ProtocolError
+from ._errors import GapError, IncompleteError, ProtocolError
 from ._meanings import Codes
 from ._notes import Note
 from ._portable import portable_table
@@ -31,7 +31,7 @@ _KINDS: dict[int, type] = {0: str, 1: int, 2: Decimal, 3: Timestamp, 4: bool}  #
 
 
 class QueryResult(ToFrames):
-    """The complete result of a query. Iterating yields each row as a dict."""
+    """The result of a query. Iterating yields each row as a dict."""
 
     def __init__(self, schema: Schema) -> None:
         self.columns: list[str] = []
@@ -42,6 +42,7 @@ class QueryResult(ToFrames):
         self._schema = schema
         self._notes: list[Note] = []
         self._raw = False
+        self._undecided: IncompleteError | None = None  # until Stream.query raises it
         self._codes: Callable[[], dict[str, Codes]] = dict  # by column; it asks the server
         self._printed: list[tuple[dict[str, Any], Sequence[str]]] = []  # the head and the cells of each column
 
@@ -126,14 +127,17 @@ def run(c: Connection, call: dict[str, Any], schema: Schema, raw: bool) -> Query
     result = QueryResult(schema)
     head: list[dict[str, Any]] = []
     rows: list[list[str]] = []
-    with contextlib.closing(_call.items(c, call)) as items:
-        for kind, content in items:
-            if kind == Item.COLUMNS:
-                head = json.loads(content)
-            elif kind == Item.ROW:
-                rows.append(_cells(content))
-            elif kind == Item.EVENT:
-                _add_event(result, json.loads(content))
+    try:
+        with contextlib.closing(_call.items(c, call)) as items:
+            for kind, content in items:
+                if kind == Item.COLUMNS:
+                    head = json.loads(content)
+                elif kind == Item.ROW:
+                    rows.append(_cells(content))
+                elif kind == Item.EVENT:
+                    _add_event(result, json.loads(content))
+    except IncompleteError as e:  # which follows the last row
+        result._undecided = e
     if any(len(row) != len(head) for row in rows):
         raise ProtocolError(f"{c.address}: a row does not have {len(head)} cells")
     result.columns, result._raw = [column["Name"] for column in head], raw

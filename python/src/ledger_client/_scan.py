@@ -133,7 +133,7 @@ class Scan:
         if "reverse" in self.filters and self.filters.get("amendments") == "apply":  # the cursor's ends will move
             self.filters.setdefault("amendments_to", [span.end for span in step.cursor])
 
-    def _note(self, note: _notes.Note) -> None:
+    def note(self, note: _notes.Note) -> None:
         if self.on_note:
             self.on_note(note)
         else:
@@ -164,7 +164,7 @@ class Scan:
                 elif kind == Item.SESSIONS:
                     sessions = struct.unpack_from(f"<{len(content) // 8}Q", content)
                 elif kind == Item.EVENT:
-                    self._note(_notes.Note.of(json.loads(content), "scan"))
+                    self.note(_notes.Note.of(json.loads(content), "scan"))
                 elif kind == Item.ARROW:
                     arrow = content
                 elif kind == Item.STEP:

@@ -15,7 +15,7 @@ from . import _arrow, _call, _query
 from ._columns import PARTITION
 from ._cursor import Span
 from ._dictionary import Dictionary
-from ._errors import CompactedError, LedgerError, ProtocolError, UnsupportedError
+from ._errors import CompactedError, GapError, LedgerError, ProtocolError, UnsupportedError
 from ._notes import Note
 from ._pruning import Ranges
 from ._scan import Scan, Step
@@ -24,7 +24,6 @@ from ._target import Target, describe
 from ._wire import ANY, Code
 
 _BATCH_RECORDS = 1 << 17  # pages are joined up to about this size, because each batch has a fixed cost in Python
-_DROPPED_TIMES = "the time range is incomplete"
 
 
 class Batch(NamedTuple):
@@ -42,9 +41,14 @@ class Snapshot:
     """Is immutable. Unless it is pinned, a partition starts at whatever is oldest when it is read."""
 
     def __init__(
-        self, nodes: Nodes, target: Target, known: Dictionary, on_note: Callable[[Note], None] | None = None
+        self,
+        nodes: Nodes,
+        target: Target,
+        known: Dictionary,
+        on_note: Callable[[Note], None] | None = None,
+        partial: bool = False,
     ) -> None:
-        self._nodes, self._on_note = nodes, on_note
+        self._nodes, self._on_note, self._partial = nodes, on_note, partial
         if not nodes.run(lambda c, _: _call.has_calls(c)):
             raise UnsupportedError(f"the server of {target.name} is too old for a dataset: upgrade the server")
         scan = Scan(target, follow=False, last=0, with_dictionary=True, dictionary=known)
@@ -75,13 +79,11 @@ class Snapshot:
         """Yields at least the records within the ranges. options are further members of each scan request."""
         if options.get("amendments") == "apply":  # the same ones, whatever the range and however late the request
             options = {**options, "amendments_to": [span.end for span in self._ends]}
-        if not ranges.is_empty:
-            self._note_dropped_times(ranges.filters())
         for index in range(len(self._ends)):
             if ranges.is_empty or (self._is_set and index not in ranges.of(PARTITION)):
                 continue
             self._check_pin(index)
-            scan = self._scan(index, fields, ranges)
+            scan = self._scan(index, fields, ranges, options.get("where"))
             bounds = scan.filters.get("where")
             scan.filters |= options
             if bounds and "where" in options:
@@ -103,28 +105,14 @@ class Snapshot:
             return True
         return bool(notes)
 
-    def _note_dropped_times(self, filters: dict[str, Any]) -> None:
-        """Asks whether a time range lacks dropped records. The server does not tell a scan that has a cursor."""
-        times = {name: filters[name] for name in ("since", "until") if filters.get(name) is not None}
-        if not times:
-            return
-        notes: list[Note] = []
-        options = {**times, "amendments": "ignore"}
-        self._resolve(Scan(self._target, follow=False, last=0, filters=options, on_note=notes.append))
-        for note in notes:
-            if not note.text.startswith(_DROPPED_TIMES):  # the others doubt a typed range, and an engine derives some
-                continue
-            if self._on_note:
-                self._on_note(note)
-            else:
-                note.give(self._target.name)
-
-    def _scan(self, index: int, fields: list[str], ranges: Ranges) -> Scan:
+    def _scan(self, index: int, fields: list[str], ranges: Ranges, where: str | None) -> Scan:
         part, end = self._parts[index], self._ends[index]
         if self._pins:
             start, compacted = self._pins[index].start, self._pins[index].records is not None
         else:
             start, compacted = self._oldest(index)
+        if start:
+            start = min(start, self._dropped_in_range(index, {**ranges.filters(), "where": where}))
         seqs = ranges.of(part.schema.columns[0])
         stop = min(end.end, seqs.stop)
         first = min(max(start, seqs.start), stop)
@@ -153,7 +141,9 @@ class Snapshot:
             for step in steps:
                 if not isinstance(step, Step):
                     continue
-                if step.problem:
+                if isinstance(step.problem, GapError) and self._partial:
+                    scan.note(Note(str(step.problem), "result", "warning"))
+                elif step.problem:
                     raise step.problem
                 if step.arrow:
                     pages.append(pyarrow.ipc.open_stream(step.arrow).read_all())
@@ -183,11 +173,21 @@ class Snapshot:
         (span,) = self._resolve(Scan(self._parts[index], follow=False, end=0))
         return span.next, span.horizon == ANY
 
+    def _dropped_in_range(self, index: int, filters: dict[str, Any]) -> int:
+        """Returns the first dropped record that a range of time reaches, or ANY. A scan from there reports the gap."""
+        if all(value is None for value in filters.values()):
+            return ANY
+        filters = {name: value for name, value in filters.items() if value is not None}
+        oldest, _ = self._oldest(index)
+        probe = Scan(self._parts[index], follow=False, end=0, filters=filters, on_note=lambda _: None)
+        (span,) = self._resolve(probe)
+        return span.next if span.next < oldest else ANY
+
     def _count(self, index: int) -> int:
         part, end = self._parts[index], self._ends[index].end
         if not end:
             return 0
-        query = {"name": "query", "args": {"select": "count()", "to": str(end)}}
+        query = {"name": "query", "args": {"select": "count()", "to": str(end), "amendments": "ignore"}}
         call = part.call("query", self._nodes.max_staleness, query=query)
         return int(self._nodes.run(lambda c, _: _query.run(c, call, part.schema, True)).rows[0][0])
 

@@ -40,7 +40,7 @@ _SETTINGS = (
 
 @contextlib.contextmanager
 def execute(
-    streams: list[str], open_stream: Callable[[str], Stream], statement: str, params: object
+    streams: list[str], open_stream: Callable[[str], Stream], statement: str, params: object, partial: bool
 ) -> Generator[Any, None, None]:
     """Yields a relation of DuckDB from which the result can be fetched."""
     if isinstance(params, (str, bytes)):
@@ -51,7 +51,7 @@ def execute(
         nodes = list(_nodes(_parse(db, statement)))
         if any("FIRST" in str(node.get("null_order")) for node in nodes):
             db.execute("set disabled_optimizers = 'top_n'")  # see check_duckdb_filter
-        tables = _Tables(db, open_stream)
+        tables = _Tables(db, open_stream, partial)
         for schema, name in _named_tables(nodes, streams):
             tables.add(schema, name)
         try:
@@ -132,8 +132,8 @@ def _named_tables(nodes: list[dict[str, Any]], streams: list[str]) -> list[tuple
 class _Tables:
     """The tables of one statement. All those of one stream end at the same record."""
 
-    def __init__(self, db: Any, open_stream: Callable[[str], Stream]) -> None:
-        self._db, self._open = db, open_stream
+    def __init__(self, db: Any, open_stream: Callable[[str], Stream], partial: bool) -> None:
+        self._db, self._open, self._partial = db, open_stream, partial
         self._pinned: dict[str, tuple[Stream, Snapshot]] = {}
         self._sources: list[Source] = []
         self._net: list[Source] = []  # those of _NET_FILLS
@@ -144,7 +144,10 @@ class _Tables:
         own, _, fills = name.partition(" ")
         stream, snapshot = self._pin(own)
         if schema in _QUERIES:
-            result = stream.query(schema, fills=fills) if fills else stream.query(schema, to=snapshot.end)
+            arguments: dict[str, Any] = {"fills": fills} if fills else {"to": snapshot.end}
+            if self._partial:
+                arguments["partial"] = True
+            result = stream.query(schema, **arguments)
             symbol = stream._target.meanings.field_of("sym")
             table = _for_sql(result.to_arrow(), result._named_columns(), snapshot.dictionary, symbol)
         else:
@@ -170,7 +173,8 @@ class _Tables:
             def keep(note: Note) -> None:  # DuckDB's threads have no caller to warn
                 self._notes[name, note] = None
 
-            self._pinned[name] = stream, Snapshot(stream._nodes, stream._target, Dictionary(), keep).pinned()
+            snapshot = Snapshot(stream._nodes, stream._target, Dictionary(), keep, self._partial)
+            self._pinned[name] = stream, snapshot.pinned()
         return self._pinned[name]
 
     def failure(self) -> LedgerError | None:

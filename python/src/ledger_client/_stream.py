@@ -15,6 +15,7 @@ from ._encoder import Encoder, Record
 from ._errors import (
     CompactedError,
     GapError,
+    IncompleteError,
     LedgerError,
     ServerError,
     StreamChangedError,
@@ -274,6 +275,7 @@ class Stream:
         nulls: Mapping[str, Any] | None = None,
         amendments: str | None = None,
         decimals: str | None = None,
+        partial: bool = False,
     ) -> "Dataset":
         """Returns a pyarrow Dataset for DuckDB, Polars and pandas. Each scan has the records that exist at its start.
 
@@ -281,6 +283,7 @@ class Stream:
         columns such as ts_ns have the nanoseconds. The arguments are as for read. The server applies where, so
         unlike a filter in SQL it finds IDs by the index. See docs/sql.md.
         decimals is "duckdb" or "pandas", for wider decimal types with which that engine can compute.
+        With partial, a scan skips dropped and lost records with a warning, and raises no GapError.
         """
         _arrow.load()
         from ._dataset import open_dataset  # which imports pyarrow
@@ -295,7 +298,7 @@ class Stream:
             list(self.read(where=where, last=0))  # raises a mistake now, and not inside an engine
             options["where"] = where
         target = with_meanings(self._nodes, self._target, self._nodes.max_staleness)
-        return open_dataset(self._nodes, target, stored_nulls(self.schema, nulls, False), options, decimals)
+        return open_dataset(self._nodes, target, stored_nulls(self.schema, nulls, False), options, decimals, partial)
 
     def query(
         self, name: str = "query", /, *, on_gap: Callable[[GapError], object] | None = None, **arguments: object
@@ -304,6 +307,7 @@ class Stream:
 
         The arguments are the parameters of the HTTP API; write from_ for from. params is as for read.
         If dropped records are missing from the result, it raises GapError, unless on_gap or partial is given.
+        If the records do not decide some cells, it raises IncompleteError, which has the result, unless partial is.
         """
         if arguments.get("params") is not None:
             arguments["where"] = fill(str(arguments.get("where") or ""), arguments.pop("params"))
@@ -316,8 +320,15 @@ class Stream:
         follow, raw, partial = (args.get(flag) in ("true", "1") for flag in ("follow", "raw", "partial"))
         if follow:
             raise UnsupportedError("a query returns one complete result and cannot follow: use tail()")
-        call = self._target.call("query", self._nodes.max_staleness, query={"name": name, "args": args})
-        result = self._nodes.run(lambda c, _: _query.run(c, call, self.schema, raw))
+        try:
+            result = self._run_query(name, args, raw)
+        except GapError:
+            if on_gap is None or partial:
+                raise
+            result = self._run_query(name, {**args, "partial": "true"}, raw)
+            for note in result._notes:
+                if note.kind == "incomplete":  # on_gap accepts only gaps
+                    result._undecided = IncompleteError(0, note.text, kinds=("incomplete", "undecided"))
         result._codes = functools.partial(self._codes_in, name, args)
         for note in result._notes:
             note.give(self.name)
@@ -326,7 +337,14 @@ class Stream:
                 on_gap(gap)
             elif not partial:
                 raise gap
+        if error := result._undecided:
+            error.result, result._undecided = result, None
+            raise error
         return result
+
+    def _run_query(self, name: str, args: dict[str, str], raw: bool) -> QueryResult:
+        call = self._target.call("query", self._nodes.max_staleness, query={"name": name, "args": args})
+        return self._nodes.run(lambda c, _: _query.run(c, call, self.schema, raw))
 
     def _codes_in(self, query: str, args: dict[str, str]) -> dict[str, Codes]:
         """Returns what the sides and kinds in the result of a query mean."""

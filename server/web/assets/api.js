@@ -76,7 +76,14 @@ async function readJSON(res, answerMiB) {
 
 // get returns an answer in JSON: get('streams'), get('streams/fills/candles', {every: '1m'}).
 export async function get(path, params = {}, signal, answerMiB = usualMiB) {
-  const res = await request(`api/v1/${path}${query(params)}`, { signal });
+  // A screen shows the age of its node, so it works without a quorum. Lists of records show their gaps in place.
+  const shown = path.startsWith('streams/') ? { max_staleness: 'any' } : {};
+  if (/^streams\/[^/]+\/records$/.test(path)) shown.gaps = 'skip';
+  const ask = (more) => request(`api/v1/${path}${query({ ...shown, ...params, ...more })}`, { signal });
+  const res = await ask().catch((err) => {
+    if (err.code !== 'undecided') throw err;
+    return ask({ partial: 1 }); // the empty cells have a note, and the result has a warning
+  });
   return { ...(await readJSON(res, answerMiB)), notes: [...notes(res), ...staleNotes(res)] };
 }
 

@@ -23,6 +23,7 @@ const advanced = [
   ['tolerance', 'Tolerance', '1s'],
   ['asof_offset', 'As-of offset', '5s'],
   ['asof_where', 'As-of where', 'level == 0'],
+  ['partial', 'Accept missing records', 'true'],
   ['asof_partial', 'Accept as-of gaps', 'true'],
   ['from', 'From sequence number', '0'],
   ['to', 'To (exclusive)', '1000'],

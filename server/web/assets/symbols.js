@@ -28,7 +28,7 @@ export async function equalsFor({ name, facts, signal }, field, values) {
 export async function listSymbols(select, { name, facts, signal }) {
   const since = newestDay(facts);
   const by = fieldFor(facts, 'sym');
-  const params = { select: 'count()', by, top: symbolsMax, since, amendments: 'ignore' };
+  const params = { select: 'count()', by, top: symbolsMax, since, amendments: 'ignore', partial: 1 };
   const { rows } = await get(streamPath(name, 'query'), params, signal).catch((err) => {
     if (err.code !== 'corrupt') throw err;
     return { rows: [] }; // the records on the screen may be intact

@@ -1,6 +1,7 @@
 package everywhere
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -83,16 +84,23 @@ func TestTimeRangesReportWhatWasDropped(t *testing.T) {
 
 func wantIncomplete(t *testing.T, orders store.Typed[countedOrder], r store.ScanRequest, args report.Args, want bool) {
 	t.Helper()
-	var scanned string
-	r.OnNote = func(text string) { scanned += text }
+	var scanned error
 	for _, err := range orders.Scan(t.Context(), r) {
-		check(t, err)
+		scanned = errors.Join(scanned, err)
 	}
 	args["select"] = "count()"
-	queried := strings.Join(must(orders.Stream().Query(t.Context(), "query", args)).Notes, "")
-	for _, notes := range []string{scanned, queried} {
-		if strings.Contains(notes, "incomplete") != want {
-			t.Errorf("%s, %v: the notes are %q, want a warning: %v", orders.Stream().Name(), args, notes, want)
+	table, queried := orders.Stream().Query(t.Context(), "query", args)
+	for _, err := range []error{scanned, queried} {
+		if errors.Is(err, stream.ErrDropped) != want || (err != nil) != want {
+			t.Errorf("%s, %v: the error is %v, want a gap: %v", orders.Stream().Name(), args, err, want)
 		}
+	}
+	if want && table != nil {
+		t.Errorf("%v: a count without the dropped records: %v", args, table.Rows)
+	}
+	args["partial"] = "true"
+	gaps := must(orders.Stream().Query(t.Context(), "query", args)).Gaps
+	if slices.ContainsFunc(gaps, func(g report.Gap) bool { return !g.Prefix }) != want {
+		t.Errorf("%v: the gaps are %v", args, gaps)
 	}
 }

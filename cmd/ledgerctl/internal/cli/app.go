@@ -38,6 +38,7 @@ type app struct {
 	stores  map[string]*store.Store   // that the command has opened, by location
 	version flagValue[int]            // --schema-version
 	stale   *flagValue[time.Duration] // --max-staleness
+	anyAge  bool                      // without that flag, the command accepts a node that lags
 	zone    flagValue[*time.Location] // --tz, in which listings have their times
 	args    []string                  // as they were given
 	signing *signingFlags             // of the running command; nil if it has none

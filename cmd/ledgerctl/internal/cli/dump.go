@@ -14,7 +14,6 @@ import (
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
-	"example.com/ledger/stream"
 )
 
 type dumpFlags struct {
@@ -41,11 +40,10 @@ RFC 3339 and scaled fields as decimals; append accepts this output.
 ` + amendmentsHelp + `
 
 dump writes nothing, so it works beside a writer and on read-only media.
-Dropped, lost and unreadable records are reported on standard error and skipped.
-The exit code is 3 if any are unreadable.
+It ends with the exit code 5 at dropped or lost records within its range, unless
+--partial is given. It skips unreadable records, and the exit code is then 3.
 
---latest-by prints only the latest record of each key. Dropped or unreadable
-records are then an error: see ledgerctl latest --help.
+--latest-by prints only the latest record of each key: see ledgerctl latest.
 
 ` + remoteHelp,
 		Example: `  ledgerctl dump data/fills --limit 10
@@ -60,6 +58,7 @@ records are then an error: see ledgerctl latest --help.
 	f.latest = addParams(cmd, latestParams())
 	f.addFormat(cmd)
 	f.recordFlags.add(cmd)
+	f.addPartial(cmd)
 	cmd.Flags().Uint64VarP(&f.limit, "limit", "n", 0, "print at most `n` records (0: all)")
 	cmd.Flags().BoolVarP(&f.reverse, "reverse", "r", false, "print the last record first")
 	return cmd
@@ -77,11 +76,6 @@ func (a *app) dump(ctx context.Context, location string, f *dumpFlags) error {
 		r.Limit, r.Reverse = f.limit, f.reverse
 		return a.printRecords(ctx, s, r, &f.recordFlags)
 	})
-}
-
-// noteGone reports records that are not there any more.
-func (a *app) noteGone(d *stream.DroppedError) {
-	a.note("ledgerctl: %s", oneLine(d))
 }
 
 // seqRange writes a half-open range of sequence numbers.
@@ -110,7 +104,7 @@ func latestParams() (params []report.Param) {
 		case "by":
 			p.Flag, p.Help = "latest-by", "print only the latest record for each value of this `list` of fields"
 			params = append(params, p)
-		case "having", "order", "partial", "memory":
+		case "having", "order", "memory":
 			p.Help = "with --latest-by: " + p.Help
 			params = append(params, p)
 		}
@@ -128,7 +122,7 @@ func (a *app) dumpLatest(ctx context.Context, location string, f *dumpFlags) err
 	args := report.Args{
 		"columns": strings.Join(f.columns, ","), "null": strings.Join(f.nulls, ","),
 		"raw": strconv.FormatBool(f.rawValues), "reverse": strconv.FormatBool(f.reverse),
-		"limit": strconv.FormatUint(f.limit, 10), "tz": a.zone.text,
+		"limit": strconv.FormatUint(f.limit, 10), "tz": a.zone.text, "partial": strconv.FormatBool(f.partial),
 	}
 	maps.Copy(args, f.ranges)
 	maps.Copy(args, f.latest)

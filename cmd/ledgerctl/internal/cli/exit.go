@@ -217,6 +217,8 @@ func serverHint(err error) string {
 		return "set LEDGER_TOKEN_FILE, or LEDGER_CLIENT_CERT and LEDGER_CLIENT_KEY"
 	case leaderless(err):
 		return "the cluster has no quorum, or is electing a leader: see ledgerctl cluster status"
+	case errors.Is(err, wire.ErrStale):
+		return "see ledgerctl cluster status; a read with --max-staleness any takes what the node has"
 	case errno.Is(err, syscall.ECONNREFUSED):
 		return "is ledgerctl serve running there?"
 	}

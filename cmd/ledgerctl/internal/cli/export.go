@@ -65,7 +65,8 @@ microseconds, the exact time as an integer in ts_ns, and no unsigned types.
 ` + amendmentsHelp + `
 
 The file is replaced atomically. Export takes no lock, and omits records that
-are appended while it runs. Dropped and lost records are reported and skipped.
+are appended while it runs. If the range lacks dropped or lost records, no file
+is written and the exit code is 5, unless --partial is given.
 See ledgerctl dump --help for the syntax of --where.
 
 ` + remoteHelp,
@@ -87,6 +88,7 @@ See ledgerctl dump --help for the syntax of --where.
 	f.ranges = addParams(cmd, scanParams())
 	f.add(cmd)
 	f.addNoEscape(cmd)
+	f.addPartial(cmd)
 	return cmd
 }
 
@@ -195,8 +197,10 @@ func (e *exportRun) write(ctx context.Context, w io.Writer) error {
 	var sink exporter.Sink
 	for records, err := range e.source.Scan(ctx, r) {
 		if gap, ok := errors.AsType[*stream.DroppedError](err); ok {
-			e.noteGone(gap)
-			continue
+			err = e.passGap(&e.flags.recordFlags, gap)
+			if err == nil {
+				continue
+			}
 		}
 		if sink == nil { // the range is fixed now, so the dictionary covers it
 			if err == nil {

@@ -101,7 +101,7 @@ func midExport(t *testing.T, ctx context.Context, dir, out string, f func()) (co
 		f()
 	}}
 	a := &app{out: newOutput(io.Discard), errs: h}
-	code = a.run(ctx, []string{"export", dir, "-o", out})
+	code = a.run(ctx, []string{"export", dir, "-o", out, "--partial"})
 	if h.f != nil {
 		t.Error("the export didn't tell of the records that are gone")
 	}

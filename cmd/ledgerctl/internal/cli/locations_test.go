@@ -39,7 +39,7 @@ var flagClasses = map[string]string{
 		valueFlagNames + listingFlagNames + signingFlagNames,
 	"dump": "amendments columns null limit reverse latest-by having order partial memory" + rangeFlagNames,
 	"get":  "tz schema-version columns null max-staleness" + listingFlagNames,
-	"tail": "tz amendments schema-version lines follow spin since where param columns null max-staleness" +
+	"tail": "tz amendments schema-version lines follow spin partial since where param columns null max-staleness" +
 		listingFlagNames,
 	"query": "stats memory select top having asof on tolerance asof-offset asof-where asof-partial partial amendments" +
 		groupFlagNames,
@@ -57,7 +57,7 @@ var flagClasses = map[string]string{
 	"gaps": "memory field by resets partial output/" + rangeFlagNames,
 	"reconcile": "schema-version memory key compare ignore right-where partial output/ since until where max-staleness" +
 		" stats tz amendments param" + listingFlagNames,
-	"export": "tz schema-version output/ portable columns null from to since until where param max-staleness amendments" +
+	"export": "tz schema-version output/ partial portable columns null from to since until where param max-staleness amendments" +
 		listingFlagNames,
 	"consumers": "tz name position hold remove yes max-staleness" + listingFlagNames,
 	"migrate":   "add drop rename change unit capacity layout quick skip-stranded partitions key" + signingFlagNames,

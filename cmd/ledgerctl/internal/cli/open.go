@@ -59,6 +59,8 @@ func (a *app) open(ctx context.Context, location string, o store.OpenOptions) (*
 	}
 	if a.stale.set() {
 		o.MaxStaleness = &a.stale.v
+	} else if a.anyAge {
+		o.MaxStaleness = new(store.AnyStaleness)
 	}
 	return db.Open(ctx, name, o)
 }
@@ -124,7 +126,7 @@ func describe(ctx context.Context, part *store.Stream) (store.Description, error
 // addStaleness adds --max-staleness to commands that read.
 func (a *app) addStaleness(commands ...*cobra.Command) {
 	for _, cmd := range commands {
-		cmd.Flags().Var(a.stale, "max-staleness", "maximum staleness of a cluster read; 0 makes the read linearizable")
+		cmd.Flags().Var(a.stale, "max-staleness", "how far a cluster's node may lag, as in 2s, or any")
 	}
 }
 

@@ -145,7 +145,7 @@ func (s *operatedStream) step(f func()) {
 	s.steps++
 	f()
 	var got []int
-	for _, text := range strings.Fields(s.run("dump " + s.dir + " --columns age"))[1:] {
+	for _, text := range strings.Fields(s.run("dump " + s.dir + " --columns age --partial"))[1:] {
 		age, _ := strconv.Atoi(text)
 		got = append(got, age)
 	}

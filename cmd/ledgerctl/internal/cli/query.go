@@ -218,13 +218,13 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 // explain adds what the user can do about the error of a query on the named streams.
 func (q *queryCommand) explain(names []string, err error) error {
 	switch gap, dropped := errors.AsType[*stream.DroppedError](err); {
-	case dropped && errors.Is(err, query.ErrIncomplete) && q.args["asof"] != "":
-		return &hintedError{gap, "the matches depend on them; --asof-partial leaves them out"}
 	case dropped && errors.Is(err, query.ErrIncomplete) && q.Name == "positions" && q.stateIn != "":
-		return &hintedError{gap, "the result depends on them; --partial leaves them out, " +
+		return &hintedError{lackError{gap}, "the result depends on them; --partial leaves them out, " +
 			"and a CSV as --opening replaces those before --day or --since"}
+	case dropped && errors.Is(err, query.ErrIncomplete) && strings.HasSuffix(gap.Reason, "joined stream"):
+		return &hintedError{lackError{gap}, "the matches depend on them; --asof-partial leaves them out"}
 	case dropped && errors.Is(err, query.ErrIncomplete):
-		return &hintedError{gap, "the result depends on them; --partial leaves them out"}
+		return &hintedError{lackError{gap}, "the result depends on them; --partial leaves them out"}
 	case len(names) > 1 && errors.Is(err, stream.ErrCorrupt):
 		return &hintedError{err, "ledgerctl verify " + strings.Join(names, " ") + " lists the problems"}
 	case errors.Is(err, query.ErrMemory):

@@ -23,6 +23,7 @@ import (
 type recordFlags struct {
 	listFlags
 	columns, nulls []string
+	partial        bool
 }
 
 func (f *recordFlags) add(cmd *cobra.Command) {
@@ -95,7 +96,7 @@ func (p *recordPrinter) print(r store.Records) error {
 	return disk.Guard(func() error { return p.printer.Print(r.Segment, r.At, r.Partitions, p.Writer) })
 }
 
-// printRecords prints a scan. Gaps and corruption are reported, and all other records are printed.
+// printRecords prints a scan. Corruption is reported after all other records.
 func (a *app) printRecords(ctx context.Context, s *store.Stream, r store.ScanRequest, f *recordFlags) error {
 	p, err := a.newPrinter(f, s)
 	if err != nil {
@@ -122,7 +123,9 @@ func (a *app) printRecords(ctx context.Context, s *store.Stream, r store.ScanReq
 		}
 		switch gap, dropped := errors.AsType[*stream.DroppedError](err); {
 		case dropped:
-			a.noteGone(gap)
+			if err := a.passGap(f, gap); err != nil {
+				return errors.Join(append(damage, p.Flush(), err)...)
+			}
 		case !r.Follow && (errors.Is(err, stream.ErrCorrupt) || errors.Is(err, stream.ErrFault)):
 			if !slices.ContainsFunc(damage, func(old error) bool { return old.Error() == err.Error() }) {
 				damage = append(damage, err)

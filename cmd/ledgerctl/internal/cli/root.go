@@ -10,10 +10,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"example.com/ledger"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/store"
 )
 
@@ -44,7 +46,7 @@ func newRootFor(a *app, args []string) *cobra.Command {
 			root.AddCommand(cmd)
 		}
 	}
-	a.stale = durationFlag()
+	a.stale = &flagValue[time.Duration]{name: "duration", parse: units.ParseStaleness}
 	a.version = flagValue[int]{name: "n", parse: parseCapacity}
 	records := []*cobra.Command{newDump(a), newGet(a), newTail(a), newExport(a)}
 	analyses := newQueries(a)

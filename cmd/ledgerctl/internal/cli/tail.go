@@ -36,6 +36,7 @@ syntax.`,
   ledgerctl tail data/fills -f --format jsonl | while read -r x; do …; done`,
 	}
 	a.streamVerb(cmd, func(ctx context.Context, args []string) error {
+		a.anyAge = true // a tail is how one looks at a cluster without a quorum
 		return a.withStream(ctx, args[0], func(s *store.Stream) error {
 			r, err := a.scanRequest(f.ranges, s)
 			if err != nil {
@@ -55,5 +56,6 @@ syntax.`,
 		func(p report.Param) bool { return p.Name != "since" && p.Name != "where" && p.Name != "amendments" }))
 	f.addFormat(cmd)
 	f.add(cmd)
+	f.addPartial(cmd)
 	return cmd
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -61,12 +62,21 @@ func (f *fixture) expand(word string) string {
 	return os.Expand(word, func(name string) string { return values[name] })
 }
 
+// skipsGaps reports whether the suite asks a read for a partial result. The operation "refused-gap" shows the default.
+func (c *cell) skipsGaps(read string) bool {
+	reads := []string{"dump", "tail", "export", "records", "query", "candles", "bars", "levels", "gaps"}
+	return c.data == gapped && slices.Contains(reads, read)
+}
+
 func (c *cell) spawn(stdin, line string) *process {
 	var args []string
 	for _, word := range strings.Fields(line) {
 		if word = c.expand(word); word != "" {
 			args = append(args, word)
 		}
+	}
+	if c.skipsGaps(args[0]) && !slices.Contains(args, "--latest-by") {
+		args = append(args, "--partial")
 	}
 	in, err := os.Open(stdin)
 	c.ok(err)

@@ -21,13 +21,7 @@ var expressions = []operation{
 	{name: "asof", group: queryGroup, cli: command("query $S $FRESH --asof q=$S" + asOfFlags),
 		api:    ask("query", asOfArgs),
 		python: askPython("query", asOfArgs),
-		check: func(c *cell, r result) {
-			if len(c.model.gaps(false)) > 0 {
-				c.refused(r, "in the joined stream")
-			} else {
-				previousOfSymbol(c, r)
-			}
-		}},
+		check:  previousOfSymbol},
 	{name: "asof_partial", group: queryGroup, http: get("/query?asof_partial=1&" + asOfArgs),
 		python: askPython("query", "asof_partial=1&"+asOfArgs),
 		check:  previousOfSymbol},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -178,6 +179,10 @@ func askWith(name string, args report.Args) action {
 }
 
 func (p program) ask(name string, args report.Args) (r result) {
+	if p.skipsGaps(name) && args["partial"] == "" {
+		args = maps.Clone(args)
+		args["partial"] = "true"
+	}
 	t, err := p.s.Query(p.ctx, name, args)
 	if r.allGaps, r.err = true, err; err != nil {
 		return r

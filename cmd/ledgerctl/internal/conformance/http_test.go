@@ -27,6 +27,10 @@ func (c *cell) send(method, path, body string) (*http.Response, error) {
 	if c.location == replicated && method == http.MethodGet {
 		req.URL.RawQuery += "&max_staleness=0"
 	}
+	route := req.URL.Path[strings.LastIndex(req.URL.Path, "/")+1:]
+	if method == http.MethodGet && route != "tail" && c.skipsGaps(route) && !req.URL.Query().Has("format") {
+		req.URL.RawQuery += "&gaps=skip"
+	}
 	req.Header.Set("Authorization", "Bearer "+token)
 	req.Header.Set("Content-Type", "text/csv")
 	req.Close = true

@@ -162,7 +162,11 @@ func askPythonWith(name string, args map[string]string) action {
 	return func(c *cell) result {
 		object, err := json.Marshal(args)
 		c.ok(err)
-		return c.python(fmt.Sprintf("stream().query(%q, on_gap=gap, **%s)", name, object))
+		onGap := "None"
+		if c.skipsGaps(name) || args["partial"] != "" {
+			onGap = "gap"
+		}
+		return c.python(fmt.Sprintf("stream().query(%q, on_gap=%s, **%s)", name, onGap, object))
 	}
 }
 

@@ -2,7 +2,7 @@ package com.example.ledger;
 
 /** A failure of the server, the network or a wait. For an append, {@link #outcome} says what became of the batch. */
 public sealed class LedgerException extends RuntimeException
-        permits DuplicateKeyException, GapException, PartialAppendException, RewoundException {
+        permits DuplicateKeyException, GapException, IncompleteException, PartialAppendException, RewoundException {
     private static final long serialVersionUID = 1;
 
     /** Why a call has failed. A later release may add reasons. */
@@ -65,6 +65,8 @@ public sealed class LedgerException extends RuntimeException
         CONSUMER_MOVED,
         /** The consumer was removed. */
         CONSUMER_REMOVED,
+        /** See {@link IncompleteException}. */
+        INCOMPLETE,
         /** See the message and {@link LedgerException#code}. */
         OTHER
     }

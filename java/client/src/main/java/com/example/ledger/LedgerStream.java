@@ -307,6 +307,7 @@ public final class LedgerStream<T> {
      * @param arguments the parameters of the HTTP API. Build a condition with {@link #fill}.
      * @return the result
      * @throws GapException if the result lacks deleted or lost records, unless the argument partial is true
+     * @throws IncompleteException if the records do not decide some cells, unless the argument partial is true
      */
     public QueryResult query(String name, Map<String, String> arguments) {
         return QueryResult.run(nodes, target, name, arguments);

@@ -8,7 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The complete result of {@link LedgerStream#query}. It is immutable. */
+/** The result of {@link LedgerStream#query}. It is immutable. */
 public final class QueryResult {
     // The kinds of columns. The others are text.
     private static final int INTEGER = 1;
@@ -20,6 +20,7 @@ public final class QueryResult {
     private final List<Json> notes = new ArrayList<>();
     private final List<GapException> gaps = new ArrayList<>();
     private List<Json> head = List.of();
+    private LedgerException undecided;
 
     private QueryResult() {}
 
@@ -39,6 +40,9 @@ public final class QueryResult {
         result.notes.forEach(note -> Wording.ARGUMENTS.log(target.name, note));
         if (!result.gaps.isEmpty() && !isSet(arguments, "partial")) {
             throw result.gaps.get(0);
+        }
+        if (result.undecided != null) {
+            throw new IncompleteException(result.undecided, result);
         }
         return result;
     }
@@ -61,6 +65,11 @@ public final class QueryResult {
                     default -> {} // progress
                 }
             }
+        } catch (LedgerException e) {
+            if (e.reason() != LedgerException.Reason.INCOMPLETE) {
+                throw e;
+            }
+            result.undecided = e; // it follows the last row
         }
         return result;
     }

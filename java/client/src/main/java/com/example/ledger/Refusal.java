@@ -69,6 +69,9 @@ record Refusal(int code, boolean unknown, boolean retry, long a, long b, String 
         if (kinds.contains("compacted")) {
             return Reason.COMPACTED;
         }
+        if (kinds.contains("undecided")) {
+            return Reason.INCOMPLETE;
+        }
         return switch (code) {
             case Wire.PROTOCOL -> Reason.PROTOCOL;
             case Wire.UNAUTHORIZED, Wire.ACCESS, Wire.READ_ONLY -> Reason.ACCESS;
