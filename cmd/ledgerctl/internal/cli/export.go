@@ -136,7 +136,7 @@ func (a *app) export(ctx context.Context, dir string, f *exportFlags) error {
 		case path == "-":
 			return e.write(ctx, struct{ io.Writer }{a.out})
 		}
-		err := exporter.File(path, func(w io.Writer) error { return e.write(ctx, w) })
+		err := exporter.File(path, location, func(w io.Writer) error { return e.write(ctx, w) })
 		if err != nil {
 			return err
 		}

@@ -75,7 +75,7 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (e
 	reportDrops := a.watchDrops(args[0])
 	defer reportDrops()
 	if f.rejects != "" {
-		file, rerr := newRejects(f.rejects, f.Files)
+		file, rerr := newRejects(f.rejects, args[0], f.Files)
 		if rerr != nil {
 			return rerr
 		}

@@ -88,7 +88,7 @@ func (a *app) toFile(path string, l *listFlags, print func(*app) error) error {
 		return usagef("--format %s conflicts with the extension of %s", l.format.text, path)
 	}
 	l.format.v = f
-	return exporter.File(path, func(w io.Writer) error {
+	return exporter.File(path, a.stream, func(w io.Writer) error {
 		b := *a
 		b.out, b.outTerminal, b.outFile, b.width = newOutput(w), false, true, 0
 		return notOutput(errors.Join(print(&b), b.out.Flush()))

@@ -294,7 +294,7 @@ func (w *resultWriter) Event(e report.Event) error {
 		w.hasStats = true
 		w.noteStats(*e.Stats)
 	case e.State != nil && w.q.stateOut != "":
-		return exporter.File(w.q.stateOut, func(file io.Writer) error {
+		return exporter.File(w.q.stateOut, w.q.stream, func(file io.Writer) error {
 			_, err := file.Write(e.State)
 			return err
 		})

@@ -179,7 +179,7 @@ func TestRawSegment(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, segment.Name(firstSeq))
 	m := segment.Meta{ID: [16]byte{9}, Capacity: 64, Schema: s}
-	if err := File(path, func(w io.Writer) error {
+	if err := File(path, "", func(w io.Writer) error {
 		sink := NewSegment(w, dir, m, 1234)
 		write(t, sink, s, recs)
 		return nil
@@ -280,11 +280,11 @@ func TestFileIsWholeOrNothing(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "out.csv")
 	one := func(w io.Writer) error { _, err := io.WriteString(w, "one"); return err }
-	if err := File(path, one); err != nil {
+	if err := File(path, "", one); err != nil {
 		t.Fatal(err)
 	}
 	failed := errors.New("failed")
-	err := File(path, func(w io.Writer) error {
+	err := File(path, "", func(w io.Writer) error {
 		if b, err := os.ReadFile(path); err != nil || string(b) != "one" {
 			t.Errorf("while writing the file holds %q, %v", b, err)
 		}
@@ -293,7 +293,7 @@ func TestFileIsWholeOrNothing(t *testing.T) {
 	if !errors.Is(err, failed) {
 		t.Errorf("error %v, want the writer's", err)
 	}
-	if err := File(path, func(w io.Writer) error {
+	if err := File(path, "", func(w io.Writer) error {
 		_,
 			err := w.Write(make([]byte, 3<<20))
 		return err
@@ -312,16 +312,16 @@ func TestFileIsWholeOrNothing(t *testing.T) {
 func TestFileRefuses(t *testing.T) {
 	dir := t.TempDir()
 	unused := func(io.Writer) error { t.Error("it writes"); return nil }
-	if err := File(dir, unused); !errors.Is(err, ErrTarget) {
+	if err := File(dir, "", unused); !errors.Is(err, ErrTarget) {
 		t.Errorf("a directory: %v, want ErrTarget", err)
 	}
-	if err := File(filepath.Join(dir, "none", "a.csv"), unused); !errors.Is(err, fs.ErrNotExist) {
+	if err := File(filepath.Join(dir, "none", "a.csv"), "", unused); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("no directory: %v, want ErrNotExist", err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "stream.json"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := File(filepath.Join(dir, "a.seg"), unused); !errors.Is(err, ErrTarget) {
+	if err := File(filepath.Join(dir, "a.seg"), "", unused); !errors.Is(err, ErrTarget) {
 		t.Errorf("a stream's directory: %v, want ErrTarget", err)
 	}
 }

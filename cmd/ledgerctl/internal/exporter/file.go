@@ -21,14 +21,26 @@ var ErrTarget = errors.New("can't be written there")
 // replaced then, not before. After an error nothing is left, and after a
 // crash at most a file whose name begins with path's and ends in .tmp. A path in
 // a stream's directory, and one that is no regular file, are ErrTarget.
-func File(path string, write func(io.Writer) error) error {
+//
+// A replaced file keeps its mode. A new one gets Mode(source).
+func File(path, source string, write func(io.Writer) error) error {
 	if err := checkTarget(path); err != nil {
 		return err
 	}
+	mode := Mode(source)
+	replaced, unknown := os.Stat(path)
+	if unknown == nil {
+		mode = 0o600 // nobody else may open the file before it has its permissions
+	}
 	tmp := fmt.Sprintf("%s.%08x.tmp", path, rand.Uint32())
-	f, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+	f, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
+	}
+	if unknown == nil {
+		if err := takePermissions(f, replaced); err != nil {
+			return errors.Join(err, f.Close(), os.Remove(tmp))
+		}
 	}
 	if err := fill(f, write); err != nil {
 		return errors.Join(err, os.Remove(tmp))
