@@ -97,6 +97,8 @@ func checkSession(id quickfix.SessionID, session *quickfix.SessionSettings) erro
 		return errors.New("set FileStorePath, where the session keeps its sequence numbers")
 	case id.SenderCompID == "" || id.TargetCompID == "":
 		return errors.New("set SenderCompID and TargetCompID")
+	case role == "acceptor" && valueOf(session, config.SocketAcceptHost) == "":
+		return errors.New("set SocketAcceptHost to the address on which the acceptor listens, or to 0.0.0.0 for all")
 	case dynamic:
 		return errors.New("DynamicSessions is not supported: give each sender a [SESSION]")
 	case !hasTLS && slices.ContainsFunc(tlsSettings, session.HasSetting):

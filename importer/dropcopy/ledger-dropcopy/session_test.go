@@ -247,6 +247,7 @@ func TestRefusals(t *testing.T) {
 		{session, "new", "--round", "set ConnectionType"},
 		{session + "ConnectionType=acceptor", "new", "--round", "set FileStorePath"},
 		{good + strings.NewReplacer("=B", "=C", "acceptor", "initiator").Replace(good), "new", "--round", "once for each"},
+		{strings.Replace(good, "SocketAcceptHost=127.0.0.1\n", "", 1), "new", "--round", "set SocketAcceptHost"},
 		{"A=B\n" + good, "new", "--round", "line 1: a setting needs"},
 		{good + "[DEFAULT]\n" + good, "new", "--round", "line 8: [DEFAULT] belongs"},
 		{strings.Replace(good, "TargetCompID", "TargetComp", 1), "new", "--round", "set SenderCompID and"},
