@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"example.com/ledger/stream"
@@ -19,15 +20,17 @@ type endpoint struct {
 	network, address string
 	tls              *tls.Config
 	web              *url.URL // of the HTTP server that speaks the protocol after an upgrade; or nil
-	unlisted         bool     // a node has named it
 }
 
-// mayWantTLS reports whether a plain connection would cross the network to a server that the program has not chosen.
-// The listed addresses may be local tunnels that add TLS.
-func (e *endpoint) mayWantTLS() bool {
+// isExposed reports whether a token would cross the network in plain text.
+func (e endpoint) isExposed() bool {
+	if e.tls != nil || e.network == "unix" {
+		return false
+	}
 	host, _, err := net.SplitHostPort(e.address)
-	isLocal := err != nil || host == "localhost" || net.ParseIP(host).IsLoopback()
-	return e.unlisted && e.tls == nil && !isLocal
+	ip := net.ParseIP(host)
+	isLocal := host == "" || host == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
+	return err != nil || !isLocal
 }
 
 // locate finds out from an address how the server is reached, and from a list how those of a
@@ -41,6 +44,22 @@ func (c *Client) locate(addresses string) error {
 		c.endpoints = append(c.endpoints, e)
 	}
 	return nil
+}
+
+// secureByDefault turns TLS on for all addresses if one is on another machine, and reports whether it did.
+func (c *Client) secureByDefault() (bool, error) {
+	if c.o.Plaintext || !slices.ContainsFunc(c.endpoints, endpoint.isExposed) {
+		return false, nil
+	}
+	c.o.TLS = &tls.Config{}
+	for i, e := range c.endpoints {
+		if e.web != nil && e.web.Scheme == "http" {
+			return false, fmt.Errorf("%w: %s would send the token in plain text: use https://, or set Options.Plaintext",
+				stream.ErrOption, c.address)
+		}
+		c.endpoints[i].secure(c.o.TLS)
+	}
+	return true, nil
 }
 
 func (c *Client) endpoint(address string) (e endpoint, err error) {

@@ -15,6 +15,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"net"
@@ -33,9 +34,12 @@ import (
 type Options struct {
 	// Token is the credential, unless a client certificate is.
 	Token string
-	// TLS, if not nil, secures the connection. Every server that isn't on this
-	// machine should be reached so.
+	// TLS, if not nil, secures the connection. Without it, the Client uses TLS with the system's certificate
+	// authorities, unless all its addresses are on loopback or a Unix socket.
 	TLS *tls.Config
+	// Plaintext turns that default off, so the token may go to another machine unencrypted. Set it only if the network
+	// or Dial encrypts the connection.
+	Plaintext bool
 	// Credentials, if not nil, takes the place of Token and TLS. It is called for each new connection, one call at a
 	// time. An error fails Dial; after a later one the Client keeps the previous credentials.
 	Credentials func() (Credentials, error)
@@ -110,6 +114,10 @@ func Dial(ctx context.Context, address string, o Options) (*Client, error) {
 	if err := c.locate(address); err != nil {
 		return nil, err
 	}
+	secured, err := c.secureByDefault()
+	if err != nil {
+		return nil, err
+	}
 	if c.log == nil {
 		c.log = slog.New(slog.DiscardHandler)
 	}
@@ -130,6 +138,9 @@ func Dial(ctx context.Context, address string, o Options) (*Client, error) {
 	l, err := c.connectFirst(ctx)
 	if err != nil {
 		c.cancel()
+		if secured {
+			err = fmt.Errorf("%w (another machine is reached with TLS: see Options.TLS and Options.Plaintext)", err)
+		}
 		return nil, err
 	}
 	c.link, c.o.Cluster, c.pinned = l, l.node.ID, true
@@ -242,8 +253,7 @@ func (c *Client) leave(l *link, err error) bool {
 	case i >= 0:
 		c.next = i
 	case leader.Service != "" && l.at.web == nil: // the cluster has other members by now
-		if e, err := c.endpoint(leader.Service); err == nil {
-			e.unlisted = true
+		if e, err := c.endpoint(leader.Service); err == nil && (c.o.Plaintext || !e.isExposed()) {
 			c.hint = &e
 		}
 	}

@@ -30,9 +30,8 @@ func (c *Client) Manage(ctx context.Context, do wire.Change) (*wire.Cluster, err
 
 // serverFigures are what a Stats for no stream has.
 type serverFigures struct {
-	Streams   []string      `json:"streams"`
-	Cluster   *wire.Cluster `json:"cluster"`
-	LacksNode bool          `json:"lacks_node"`
+	Streams []string      `json:"streams"`
+	Cluster *wire.Cluster `json:"cluster"`
 }
 
 // Streams returns the names of the server's streams that the client may read, sorted.

@@ -84,8 +84,8 @@ func (c *Client) connectTo(ctx context.Context, at endpoint) (*link, error) {
 func (c *Client) connectWith(ctx context.Context, at endpoint, with Credentials) (l *link, err error) {
 	at.secure(with.TLS)
 	tokens := with.Tokens
-	if len(tokens) == 0 || at.mayWantTLS() { // such a server gets a token only after it has responded in the clear
-		tokens = append([]string{""}, tokens...)
+	if len(tokens) == 0 {
+		tokens = []string{""}
 	}
 	for _, token := range tokens {
 		l, err = c.newLink(ctx, at, token)

@@ -24,7 +24,8 @@ var errReplaced = disk.Sentinel("ledger: the stream was replaced after it was op
 func (c *Client) ClusterID() string { return c.o.Cluster }
 
 // connectFirst tries each address once, and prefers a node to a standalone server. That server may be a node that
-// has lost its disk, and its cluster would never get what is written there.
+// has lost its disk, and its cluster would never get what is written there. So it is used only if all addresses
+// respond.
 func (c *Client) connectFirst(ctx context.Context) (*link, error) {
 	var standalone *link
 	var failure error
@@ -46,16 +47,13 @@ func (c *Client) connectFirst(ctx context.Context) (*link, error) {
 			l.fail(context.Canceled)
 		}
 	}
-	switch {
-	case standalone == nil:
+	if standalone == nil {
 		return nil, failure
-	case failure == nil:
-	case standalone.lacksNode:
+	}
+	if failure != nil {
 		standalone.fail(ErrOtherCluster)
-		return nil, fmt.Errorf("ledger: %s has the settings of a node but runs standalone, as after the loss of its "+
-			"disk, and no node responds: %w", standalone.at.address, failure)
-	default: // such as a pair of which one is on standby
-		c.warn("using the standalone server " + standalone.at.address + ", although not all other addresses respond")
+		return nil, fmt.Errorf("ledger: %s runs standalone, as a node does after the loss of its disk, and not all "+
+			"other addresses respond; to use that server, give only its address: %w", standalone.at.address, failure)
 	}
 	c.next = next
 	return standalone, nil
@@ -70,7 +68,6 @@ func (c *Client) checkCluster(ctx context.Context, l *link) error {
 	if f.Cluster != nil {
 		l.node = *f.Cluster
 	}
-	l.lacksNode = f.LacksNode
 	if c.pinned && l.node.ID != c.o.Cluster {
 		return fmt.Errorf("%w: %s is %s, expected %s; if the cluster was restored, restart this program or connect "+
 			"again; if a node has lost its disk, replace it with ledgerctl cluster join --replace",

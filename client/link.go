@@ -28,8 +28,6 @@ type link struct {
 	node    wire.Cluster // what the server said of itself when the link was made
 	epoch   uint64       // how many links the client had before: see package codeguard
 
-	lacksNode bool // the server is standalone, but has the settings of a node
-
 	relay  *framing.Relay // the right to use in
 	resume chan struct{}  // passes that right to the link's own reader; never full
 

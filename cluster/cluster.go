@@ -69,6 +69,8 @@ var (
 	ErrMember = errors.New("cluster: membership change refused")
 	// ErrTLS: a node's certificate is rejected, or only one of two nodes uses TLS.
 	ErrTLS = transport.ErrTLS
+	// ErrSecret: two nodes without TLS do not have the same secret. See Options.TLS.
+	ErrSecret = transport.ErrSecret
 	// ErrDuplicate: another process is running as this node, so this one has stopped.
 	ErrDuplicate = errors.New("cluster: another process is running as this node; " +
 		"a copy of a node's directory must not run beside the original")
@@ -109,7 +111,9 @@ type Options struct {
 	// Listener is used instead of listening at Listen.
 	Listener net.Listener
 	// TLS is for connections in both directions: it has a certificate, and says whom to
-	// trust. Without it whoever reaches the port can change the streams. See Node.SetTLS.
+	// trust. See Node.SetTLS. Without it, nothing is encrypted, and the nodes admit each other by the secret that Create
+	// writes to .cluster/secret. Join finds that secret if this user runs a member on this machine. Otherwise copy the
+	// file into the new node's directory first.
 	TLS *tls.Config
 
 	// ElectionTimeout is after how long without a word of the node that leads another one tries to,

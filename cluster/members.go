@@ -32,6 +32,7 @@ func (n *Node) transport(l net.Listener, seeds []string) transport.Config {
 		Duplicate: func() { n.fail(ErrDuplicate) },
 		Failed:    n.connectionFailed,
 		Seeds:     seeds,
+		Secret:    n.secret,
 		Lost: func(node uint64, refused bool) {
 			e := n.running()
 			if e == nil {
@@ -136,6 +137,8 @@ type JoinOptions struct {
 	Replaces uint64
 	// OnWait, unless it is nil, is told why an attempt at an address has failed, before Join tries again.
 	OnWait func(address string, reason error)
+
+	secret string // that the operator has put in the new directory
 }
 
 // Join adds a node with an empty directory to a cluster, and opens it. It begins as a learner,
@@ -191,7 +194,13 @@ func joinOn(ctx context.Context, fsys disk.FS, root string, j JoinOptions, o Opt
 		}()
 	}
 	o.foldsCase = foldsCase(fsys, root)
+	if j.secret, err = readSecret(fsys, root); err != nil {
+		return nil, fmt.Errorf("cluster: join: %w", err)
+	}
 	answer, err := askToJoin(ctx, j, id, o)
+	if err == nil && answer.secret != "" {
+		err = writeSecret(fsys, root, answer.secret)
+	}
 	if err == nil {
 		err = savedAddresses{Joined: j.Members}.write(fsys, root)
 	}
@@ -236,7 +245,7 @@ func askToJoin(ctx context.Context, j JoinOptions, id identity, o Options) (join
 	rejecting := make(map[string]bool)
 	for try := 0; ctx.Err() == nil; try++ {
 		address := addresses[try%len(addresses)]
-		a, err := ask[joined](ctx, o, address, question{Op: opJoin,
+		a, err := ask(ctx, o, j.secret, address, question{Op: opJoin,
 			Member: state.Member{Address: id.Address, Token: id.Token, Learner: j.Learner, Replaces: j.Replaces, Service: o.Service,
 				Level: o.withDefaults().level, FoldsCase: o.foldsCase}})
 		switch {
@@ -249,7 +258,7 @@ func askToJoin(ctx context.Context, j JoinOptions, id identity, o Options) (join
 		case err == nil && a.Leader != "":
 			addresses = append([]string{a.Leader}, j.Members...)
 			try = -1
-		case errors.Is(err, ErrTLS): // retrying does not help, but another member may
+		case errors.Is(err, ErrTLS), errors.Is(err, ErrSecret): // retrying does not help, but another member may
 			last = fmt.Errorf("%s: %w", address, err)
 			rejecting[address] = true
 			if !slices.ContainsFunc(addresses, func(a string) bool { return !rejecting[a] }) ||
@@ -272,16 +281,22 @@ func askToJoin(ctx context.Context, j JoinOptions, id identity, o Options) (join
 }
 
 // ask sends a request of a node that has no transport of its own yet.
-func ask[T any](ctx context.Context, o Options, address string, r question) (answer T, err error) {
+func ask(ctx context.Context, o Options, secret, address string, r question) (answer joined, err error) {
 	b, err := json.Marshal(r)
 	if err != nil {
 		return answer, err
 	}
 	out := replica.Buffer{Limit: answerMax}
-	if err := transport.Ask(ctx, transport.Config{TLS: o.TLS, Dial: o.dial}, address, b, &out); err != nil {
+	find := func(cluster string, node uint64) string {
+		answer.secret = findSecret(cluster, node)
+		return answer.secret
+	}
+	config := transport.Config{TLS: o.TLS, Dial: o.dial, Secret: secret, FindSecret: find}
+	if err := transport.Ask(ctx, config, address, b, &out); err != nil {
 		return answer, err
 	}
-	return answer, json.Unmarshal(out.Bytes(), &answer)
+	err = json.Unmarshal(out.Bytes(), &answer)
+	return answer, err
 }
 
 // join is a member's answer to a node that wants to be one.

@@ -36,6 +36,9 @@ type Node struct {
 	stop   context.CancelFunc
 	done   sync.WaitGroup
 
+	secret         string // see secret.go
+	withdrawSecret func()
+
 	sessions sessions
 
 	markOutdated sync.Once // see screen
@@ -122,6 +125,9 @@ func createOn(fsys disk.FS, root string, o Options) (*Node, error) {
 		err = writeCheckpoint(fsys, root, b)
 	}
 	if err == nil {
+		err = createSecret(fsys, root, o)
+	}
+	if err == nil {
 		err = id.write(fsys, root) // last: without it there is no node
 	}
 	if err != nil {
@@ -173,7 +179,12 @@ func openOn(fsys disk.FS, root string, o Options) (*Node, error) {
 	n.tiers = tiering{node: n, o: &n.o, fsys: fsys, roles: &n.roles, level: &n.level, cluster: id.Cluster,
 		ctx: n.ctx, done: &n.done}
 	n.backups = backups{node: n, fsys: fsys}
-	if err := n.start(previous); err != nil {
+	n.withdrawSecret, err = n.shareSecret()
+	if err == nil {
+		err = n.start(previous)
+	}
+	if err != nil {
+		n.withdrawSecret()
 		n.stop()
 		_ = lock.Close()
 		return nil, fmt.Errorf("cluster: open %s: %w", root, err)
@@ -321,6 +332,7 @@ func (n *Node) Close() error {
 	n.mu.Unlock()
 	n.stop()
 	err := n.net.Close()
+	n.withdrawSecret()
 	n.done.Wait()
 	e := n.running() // a take-over may have ended with another one meanwhile
 	if e != nil {

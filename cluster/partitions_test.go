@@ -293,16 +293,14 @@ func TestMigrateFromNode(t *testing.T) {
 	b.append("fills@0", 1, records(0, 100))
 	dir, copied, spread := filepath.Join(b.dirs[0], "fills"), t.TempDir(), t.TempDir()
 	_, err := partition.Migrate(b.ctx, dir, copied, migrate.Options{})
-	b.ok(err)
+	b.is(err, stream.ErrOption) // the copy would lack the producers, which repartitioning never keeps
 	_, err = partition.Spread(b.ctx, dir, spread, partition.SpreadOptions{})
 	b.ok(err)
-	for _, dir := range []string{copied, spread} {
-		s, err := partition.Open(dir, partition.OpenOptions{})
-		b.ok(err)
-		got, err := s.Append(records(100, 1))
-		b.ok(errors.Join(err, s.Close()))
-		b.equal(got, []partition.Range{{First: 100, End: 101}})
-	}
+	s, err := partition.Open(spread, partition.OpenOptions{})
+	b.ok(err)
+	got, err := s.Append(records(100, 1))
+	b.ok(errors.Join(err, s.Close()))
+	b.equal(got, []partition.Range{{First: 100, End: 101}})
 }
 
 // A node that was offline while names were reused installs a checkpoint and deletes the old data.

@@ -88,6 +88,8 @@ type joined struct {
 	Leader  string `json:"leader,omitempty"`
 	Refused string `json:"refused,omitempty"`
 	Level   uint32 `json:"level,omitempty"` // the format's, which the node's release doesn't know
+
+	secret string // that the new node has found on this machine; it is not sent
 }
 
 // serve answers a request of another node.

@@ -6,15 +6,10 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
-	"errors"
-	"fmt"
-	"os"
 	"path"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 
-	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/remote/framing"
 	"example.com/ledger/internal/remote/secret"
 	"example.com/ledger/partition"
@@ -113,6 +108,7 @@ func (p *Principal) silence() {
 // or after white space starts a comment. A principal may have several lines; its rules add up.
 type Access struct {
 	path string // "" if there is no file
+	open bool   // see NoAuth
 	read func(path string) (names map[string]string, rules map[string][]rule, err error)
 
 	mu    sync.Mutex
@@ -143,6 +139,17 @@ func openAccess(a *Access) (*Access, error) {
 func TokenAccess(token string) *Access {
 	admin := newPrincipal("admin", rule{RoleAdmin, []string{"*"}})
 	return &Access{known: map[string]*Principal{tokenKey(token): admin}}
+}
+
+// NoAuth returns the access of a server without credentials: anybody who connects may read every stream.
+func NoAuth() *Access { return &Access{open: true} }
+
+// Everybody returns the principal of a client without a credential, or false unless the access is NoAuth.
+func (a *Access) Everybody() (*Principal, bool) {
+	if !a.open {
+		return nil, false
+	}
+	return Anonymous(), true
 }
 
 func tokenKey(token string) string {
@@ -218,21 +225,4 @@ func NewToken() string {
 
 // SaveToken puts a token into a file that only its owner can read, in place of one
 // that is there.
-func SaveToken(path, token string) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return fmt.Errorf("ledger: %w", err)
-	}
-	f, err := descriptors.CreateTemp(filepath.Dir(path), ".token-*") // mode 0600
-	if err != nil {
-		return fmt.Errorf("ledger: %w", err)
-	}
-	_, err = f.WriteString(token + "\n")
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		_ = os.Remove(f.Name())
-		return fmt.Errorf("ledger: %w", err)
-	}
-	return nil
-}
+func SaveToken(path, token string) error { return secret.Save(path, token) }

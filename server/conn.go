@@ -198,7 +198,11 @@ func (c *conn) authenticate(hello *wire.Hello) (*Principal, error) {
 	}
 	access := c.server.o.Access
 	if access == nil {
-		return Anonymous(), nil
+		return nil, fmt.Errorf("%w: the server admits nobody, because its Options.Access is nil; server.NoAuth "+
+			"admits all", wire.ErrUnauthorized)
+	}
+	if p, ok := access.Everybody(); ok {
+		return p, nil
 	}
 	if hello.Token != "" {
 		if p, ok := access.Token(hello.Token); ok {

@@ -19,19 +19,15 @@ import (
 	"example.com/ledger/wire"
 )
 
-// Options configure a Server. The zero value is a plain server that anybody who
-// reaches it may read from.
+// Options configure a Server. The zero value admits nobody.
 type Options struct {
-	// Access is who may connect, and do what. nil lets everybody read.
+	// Access is who may connect, and do what. nil admits nobody, and NoAuth lets everybody read.
 	Access *Access
 	// TLS, if not nil, is what connections are secured with. A verified client
 	// certificate whose one URI name is ledger:NAME is a credential.
 	TLS    *tls.Config
 	Limits Limits
 	Logger *slog.Logger // nil discards
-	// LacksNode says that the server runs standalone although it has the settings of a cluster's node, as after the
-	// loss of its disk. A client with several addresses then uses it only if all of them are standalone servers.
-	LacksNode bool
 }
 
 // Limits bound what connections take. 0 means the default.

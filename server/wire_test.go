@@ -325,7 +325,7 @@ func TestProtocolViolations(t *testing.T) {
 func dialSimulated(t *testing.T, limits Limits) (*Server, *raw) {
 	t.Helper()
 	l := wiretest.NewPipes()
-	s := serveOn(t, l, newRoot(t), Options{Limits: limits})
+	s := serveOn(t, l, newRoot(t), Options{Access: NoAuth(), Limits: limits})
 	c, err := l.Dial(t.Context(), "", "")
 	check(t, err)
 	t.Cleanup(func() { _ = c.Close() })
@@ -388,7 +388,7 @@ func TestManyConnections(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	const most = 200
-	s, address := serve(t, newRoot(t, "a"), Options{Limits: Limits{Connections: most,
+	s, address := serve(t, newRoot(t, "a"), Options{Access: NoAuth(), Limits: Limits{Connections: most,
 		ConnectionsPrincipal: most - 10}})
 	for range most - 10 {
 		if err := dialRaw(t, address).hello(""); err != nil {

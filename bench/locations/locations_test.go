@@ -83,7 +83,8 @@ func BenchmarkCommands(b *testing.B) {
 	root, tool := b.TempDir(), must(venue.Tool(b.Context(), b.TempDir()))
 	writeFills(b.Context(), root)
 	registry := must(server.OpenRegistry(root, server.RegistryOptions{}))
-	s, l := server.New(registry, server.Options{}), &meter{Listener: must(net.Listen("tcp", "127.0.0.1:0"))}
+	s := server.New(registry, server.Options{Access: server.NoAuth()})
+	l := &meter{Listener: must(net.Listen("tcp", "127.0.0.1:0"))}
 	go func() { _ = s.Serve(l) }() // a failure shows in the commands
 	defer func() { must(0, errors.Join(s.Shutdown(context.Background()), registry.Close())) }()
 	locations := [2]string{root + "/fills", "ledger://" + l.Addr().String() + "/fills"}

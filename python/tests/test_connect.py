@@ -1,5 +1,8 @@
 """Addresses, credentials, TLS and the identity of a server."""
 
+import socket
+from unittest import mock
+
 import ledger_client as lc
 from harness import ServerTest, free_address
 
@@ -7,11 +10,20 @@ from harness import ServerTest, free_address
 class ConnectTest(ServerTest):
     def test_addresses(self) -> None:
         name = self.create().name
-        self.assertIn(name, self.connect(f"ledger://{free_address()},{self.addresses()}").streams())
+        self.assertIn(name, self.connect(f"ledger://{self.addresses()}").streams())
+        with self.assertRaisesRegex(lc.UnavailableError, "runs standalone"):
+            self.connect(f"ledger://{free_address()},{self.addresses()}", timeout=1)
         self.assertRaises(lc.UnavailableError, self.connect, free_address())
         self.assertRaises(lc.LedgerError, self.connect, self.servers[0].http)
         for address in ("http://127.0.0.1:1", "127.0.0.1:x", "127.0.0.1:1/fills", " "):
             self.assertRaises(ValueError, self.connect, address)
+
+    def test_another_machine_needs_tls(self) -> None:
+        name, connect = self.create().name, socket.create_connection
+        host, port = self.addresses().split(":")
+        with mock.patch("socket.create_connection", lambda _, timeout: connect((host, int(port)), timeout)):
+            self.assertRaises(lc.LedgerError, self.connect, "ledger.invalid", timeout=1)  # the server has no TLS
+            self.assertIn(name, self.connect("ledger.invalid", tls=False).streams())
 
     def test_errors(self) -> None:
         self.assertRaises(lc.AccessError, self.connect, token="wrong")

@@ -83,7 +83,7 @@ func TestAppendRefused(t *testing.T) {
 		Options{Access: server.TokenAccess(token)})
 	reader.refused(http.StatusForbidden, "read_only", http.MethodPost, recordsPath, oneTrade, "Content-Type",
 		"text/csv")
-	open := serveRoot(t, root, server.RegistryOptions{ReadOnly: true}, Options{})
+	open := serveRoot(t, root, server.RegistryOptions{ReadOnly: true}, Options{Access: server.NoAuth()})
 	open.refused(http.StatusForbidden, "access", http.MethodPost, recordsPath, oneTrade, "Content-Type",
 		"text/csv")
 }

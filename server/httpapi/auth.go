@@ -48,7 +48,11 @@ func (h *Handler) authenticate(r *http.Request) (caller, error) {
 		return caller{}, errNoToken
 	}
 	if h.o.Access == nil {
-		return caller{Principal: anonymous}, nil
+		return caller{}, fmt.Errorf("%w; the server admits nobody, because its Options.Access is nil; server.NoAuth "+
+			"admits all", errNoToken)
+	}
+	if p, ok := h.o.Access.Everybody(); ok {
+		return caller{Principal: p}, nil
 	}
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	if !strings.EqualFold(scheme, "Bearer") {
@@ -63,8 +67,6 @@ func (h *Handler) authenticate(r *http.Request) (caller, error) {
 	}
 	return caller{}, errNoToken
 }
-
-var anonymous = server.Anonymous()
 
 // A session's token is what a browser keeps in place of the principal's own.
 const (

@@ -91,7 +91,7 @@ func TestConsumer(t *testing.T) {
 	a.token = session.Token
 	a.get(path)
 	a.refused(http.StatusForbidden, "access", http.MethodPost, path+"?commit=1", "")
-	reader := serveRoot(t, root, server.RegistryOptions{ReadOnly: true}, Options{})
+	reader := serveRoot(t, root, server.RegistryOptions{ReadOnly: true}, Options{Access: server.NoAuth()})
 	reader.refused(http.StatusForbidden, "access", http.MethodPost, path+"?commit=1", "")
 }
 

@@ -29,11 +29,9 @@ import (
 	"example.com/ledger/wire"
 )
 
-// Options configure a Handler. The zero value lets everybody who reaches the
-// server on a loopback name read, and nobody append.
+// Options configure a Handler. The zero value admits nobody, and serves only the probes.
 type Options struct {
-	// Access knows the bearer tokens of requests. nil asks for none: who comes may
-	// read everything, and append nothing.
+	// Access knows the bearer tokens of requests. nil admits nobody, and server.NoAuth lets everybody read.
 	Access *server.Access
 	// Authenticate, if not nil, takes the place of Access, for a program that has a
 	// login of its own: it returns who sent the request, or nil.

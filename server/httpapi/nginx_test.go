@@ -90,7 +90,7 @@ func TestNginxShowsTruncation(t *testing.T) {
 		"overflow with TLS": {chunkBytes * 3 / 2, time.Hour, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			direct := serveRoot(t, root, server.RegistryOptions{ReadOnly: true}, Options{})
+			direct := serveRoot(t, root, server.RegistryOptions{ReadOnly: true}, Options{Access: server.NoAuth()})
 			direct.h.spoolMax, direct.h.spoolTime = c.spool, c.wait
 			a, _ := behindNginx(t, direct, c.secure)
 			for _, format := range []string{"json", "csv", "jsonl", "arrow", "jsonl&follow=1"} {
@@ -138,8 +138,9 @@ func TestNginxRecipe(t *testing.T) {
 		t.Fatal("the manual has no nginx configuration")
 	}
 	var s *server.Server
-	a := serveRoot(t, newRoot(t, 1), server.RegistryOptions{}, Options{Wire: func(c net.Conn) { s.ServeConn(c) }})
-	s = server.New(a.h.registry, server.Options{})
+	a := serveRoot(t, newRoot(t, 1), server.RegistryOptions{}, Options{Access: server.NoAuth(),
+		Wire: func(c net.Conn) { s.ServeConn(c) }})
+	s = server.New(a.h.registry, server.Options{Access: server.NoAuth()})
 	t.Cleanup(func() { _ = s.Shutdown(context.WithoutCancel(t.Context())) })
 	a.url = startNginx(t, strings.ReplaceAll(string(recipe[1]), "http://127.0.0.1:7480", a.url))
 	a.get(tradesPath)

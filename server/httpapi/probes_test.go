@@ -18,7 +18,7 @@ func TestProbesOfStandaloneServers(t *testing.T) {
 	a := newAPI(t, 1)
 	a.awaitStatus(pathReady, http.StatusOK)
 	a.awaitStatus(pathLeader, http.StatusOK)
-	reader := serveRoot(t, newRoot(t, 1), server.RegistryOptions{ReadOnly: true}, Options{})
+	reader := serveRoot(t, newRoot(t, 1), server.RegistryOptions{ReadOnly: true}, Options{Access: server.NoAuth()})
 	reader.awaitStatus(pathReady, http.StatusOK)
 	reader.refused(http.StatusServiceUnavailable, "read_only", http.MethodGet, pathLeader, "")
 
@@ -43,7 +43,8 @@ func TestMonitoringByAddress(t *testing.T) {
 }
 
 func TestHostsIgnorePortsAndBrackets(t *testing.T) {
-	a := serveRoot(t, newRoot(t, 1), server.RegistryOptions{}, Options{Hosts: []string{"Node1:7480", "[2001:db8::1]"}})
+	a := serveRoot(t, newRoot(t, 1), server.RegistryOptions{}, Options{Access: server.NoAuth(),
+		Hosts: []string{"Node1:7480", "[2001:db8::1]"}})
 	a.get(tradesPath, "Host", "node1:7480")
 	a.get(tradesPath, "Host", "[2001:db8::1]:7480")
 	a.refused(http.StatusMisdirectedRequest, "host", http.MethodGet, tradesPath, "", "Host", "node2:7480")
@@ -54,7 +55,7 @@ func TestProbesOfFullNode(t *testing.T) {
 	node, err := cluster.Create(root, cluster.Options{Listener: newGate(t), ReserveBytes: math.MaxInt64})
 	must(t, err)
 	t.Cleanup(func() { _ = node.Close() })
-	a := serveRoot(t, root, server.RegistryOptions{Node: node}, Options{})
+	a := serveRoot(t, root, server.RegistryOptions{Node: node}, Options{Access: server.NoAuth()})
 	poll.Until(t, "the node is full", func() bool { return node.Status().Full })
 	for _, path := range []string{pathHealth, pathReady, pathLeader} {
 		a.awaitStatus(path, http.StatusOK)

@@ -124,7 +124,7 @@ func TestRecordsFormats(t *testing.T) {
 func TestCutNeverReadsAsSuccess(t *testing.T) {
 	root := newRoot(t, 14*capacity)
 	damage(t, root+"/trades")
-	a := serveRoot(t, root, server.RegistryOptions{ReadOnly: true}, Options{})
+	a := serveRoot(t, root, server.RegistryOptions{ReadOnly: true}, Options{Access: server.NoAuth()})
 	for _, format := range []string{"json", "jsonl", "csv", "arrow"} {
 		res := a.do(http.MethodGet, recordsPath+"?limit=0&format="+format, "")
 		if res.StatusCode != http.StatusOK {

@@ -31,7 +31,7 @@ func TestRestartWithoutQuorum(t *testing.T) {
 	node, err := cluster.Open(root, cluster.Options{Listener: l})
 	must(t, err)
 	t.Cleanup(func() { _ = node.Close() })
-	a := serveRoot(t, root, server.RegistryOptions{Node: node}, Options{})
+	a := serveRoot(t, root, server.RegistryOptions{Node: node}, Options{Access: server.NoAuth()})
 	awaitLine(t, bufio.NewScanner(a.do(http.MethodGet, tradesPath+"/tail", "").Body), `{"staleness_ms":null}`)
 	together(func() {
 		if list := a.get(pathAPI + "/streams"); !strings.Contains(list, `"trades"`) {

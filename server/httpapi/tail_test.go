@@ -65,7 +65,7 @@ func (e event) seqs(t *testing.T) (list []int) {
 func TestTail(t *testing.T) {
 	root := newRoot(t, 100)
 	owner := serveRoot(t, root, server.RegistryOptions{}, Options{Access: server.TokenAccess(token)})
-	reader := serveRoot(t, root, server.RegistryOptions{ReadOnly: true}, Options{})
+	reader := serveRoot(t, root, server.RegistryOptions{ReadOnly: true}, Options{Access: server.NoAuth()})
 	path := "/api/v1/streams/trades/tail?from=0"
 	for _, a := range []*api{owner, reader} {
 		next := a.events(path)

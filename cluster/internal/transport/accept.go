@@ -2,6 +2,7 @@ package transport
 
 import (
 	"bufio"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -64,8 +65,18 @@ func (t *Transport) handle(raw net.Conn) {
 		t.config.Failed(raw.RemoteAddr().String(), true, err)
 		linger(raw)
 	}
+	if err != nil {
+		return
+	}
 	var h hello
-	if err != nil || readJSON(r, &h) != nil {
+	said, err := readFrame(r, helloMax)
+	if err != nil || json.Unmarshal(said, &h) != nil {
+		return
+	}
+	if err := t.admit(c, r, h, said); err != nil {
+		if errors.Is(err, ErrSecret) {
+			t.config.Failed(raw.RemoteAddr().String(), true, err)
+		}
 		return
 	}
 	a := answer{Refused: t.refusal(h)}

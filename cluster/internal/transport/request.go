@@ -94,8 +94,8 @@ func Flush(w io.Writer) error {
 	return nil
 }
 
-// Ask is Call of a node that has yet to join: it has no Transport. Of the configuration TLS and
-// Dial are used.
+// Ask is Call of a node that has yet to join: it has no Transport. Of the configuration TLS,
+// Dial and those for the secret are used.
 func Ask(ctx context.Context, config Config, address string, request []byte, w io.Writer) error {
 	t := newTransport(Identity{}, config)
 	defer t.stop()

@@ -15,7 +15,9 @@ package transport
 import (
 	"bufio"
 	"context"
+	"crypto/rand"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -53,6 +55,11 @@ type Identity struct {
 type Config struct {
 	Listener net.Listener
 	TLS      *tls.Config // for both directions; nil for none
+	// Secret is what both ends must have if there is no TLS; "" for none.
+	Secret string
+	// FindSecret, if not nil, is asked for the secret of a member by a node that has yet to join. It returns "" if it
+	// does not know the secret.
+	FindSecret func(cluster string, node uint64) string
 
 	// MessageBytesMax bounds a message, encoded: 64 MiB. A longer one ends its connection.
 	MessageBytesMax int
@@ -219,6 +226,8 @@ type hello struct {
 	From    Identity `json:"from"`
 	To      uint64   `json:"to"`   // 0: whoever is there
 	Kind    string   `json:"kind"` // kindData, kindUrgent, kindRequest or kindProbe
+
+	Nonce string `json:"nonce,omitempty"` // see secret.go
 }
 
 const (
@@ -233,6 +242,8 @@ type answer struct {
 	Refused string            `json:"refused,omitempty"`
 	Node    Identity          `json:"node,omitzero"`   // who answers
 	Peers   map[uint64]string `json:"peers,omitempty"` // for kindProbe: where it reaches other nodes
+
+	Challenge *challenge `json:"challenge,omitempty"` // another answer follows
 }
 
 const (
@@ -269,7 +280,7 @@ func (t *Transport) connect(ctx context.Context, address string, to uint64, kind
 	c.r = bufio.NewReaderSize(c.Conn, 64<<10)
 	err = handshake(c.Conn)
 	if err == nil {
-		err = explainAlert(c.exchange(hello{Version: version, From: t.self, To: to, Kind: kind}))
+		err = explainAlert(t.exchange(&c, hello{Version: version, From: t.self, To: to, Kind: kind}))
 	}
 	switch {
 	case !keep():
@@ -285,11 +296,19 @@ func (t *Transport) connect(ctx context.Context, address string, to uint64, kind
 	return c, nil
 }
 
-func (c *outgoing) exchange(h hello) error {
-	if err := writeJSON(c.Conn, h); err != nil {
+func (t *Transport) exchange(c *outgoing, h hello) error {
+	h.Nonce = rand.Text()
+	said, err := json.Marshal(h)
+	if err != nil {
+		return err
+	}
+	if err := writeFrame(c.Conn, said); err != nil {
 		return err
 	}
 	if err := readJSON(c.r, &c.answer); err != nil {
+		return err
+	}
+	if err := t.respond(c, said); err != nil {
 		return err
 	}
 	return c.answer.err()
@@ -305,6 +324,8 @@ func (a answer) err() error {
 		return ErrOther
 	case refusedTLS:
 		return errPeerTLS
+	case refusedSecret:
+		return ErrSecret
 	case refusedDuplicate:
 		return ErrDuplicate
 	}

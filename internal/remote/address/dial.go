@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -32,6 +31,7 @@ func (s Servers) Dial(ctx context.Context, o client.Options) (*client.Client, er
 }
 
 func (s Servers) dial(ctx context.Context, o client.Options) (*client.Client, error) {
+	s.tls = s.tls && !o.Plaintext
 	if o.TLS == nil && o.Credentials == nil {
 		o.Credentials = s.credentials(o.Token)
 	}
@@ -94,16 +94,7 @@ func (s Servers) localTokens() ([]string, error) {
 }
 
 // TokenPath returns the file in which a local server leaves its token for clients of the same user.
-func TokenPath(port string) (string, error) {
-	dir := os.Getenv("XDG_RUNTIME_DIR")
-	if dir == "" {
-		var err error
-		if dir, err = os.UserCacheDir(); err != nil {
-			return "", err
-		}
-	}
-	return filepath.Join(dir, "ledger", port+".token"), nil
-}
+func TokenPath(port string) (string, error) { return secret.LocalPath(port) }
 
 func environmentTLS() TLSFiles {
 	files := TLSFiles{CA: os.Getenv("LEDGER_CA"), Cert: os.Getenv("LEDGER_CLIENT_CERT")}

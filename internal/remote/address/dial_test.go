@@ -13,8 +13,8 @@ import (
 	"example.com/ledger/wire"
 )
 
-// secondOfTwo starts a server with the token "new". The options reach it at port 2, and nothing at port 1.
-func secondOfTwo(t *testing.T) client.Options {
+// atAnyPort starts a server with the token "new". The options reach it at every address.
+func atAnyPort(t *testing.T) client.Options {
 	t.Helper()
 	registry, err := server.OpenRegistry(t.TempDir(), server.RegistryOptions{})
 	if err != nil {
@@ -34,10 +34,7 @@ func secondOfTwo(t *testing.T) client.Options {
 		}
 		<-served
 	})
-	dial := func(ctx context.Context, network, node string) (net.Conn, error) {
-		if node != "127.0.0.1:2" {
-			return nil, errors.New("the node is down")
-		}
+	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, l.Addr().String())
 	}
 	return client.Options{Dial: dial, DeadTimeout: time.Minute}
@@ -70,7 +67,7 @@ func TestTokenOfAnyNode(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			o := secondOfTwo(t)
+			o := atAnyPort(t)
 			o.Token = c.given
 			connected, err := servers.Dial(t.Context(), o)
 			if err == nil {

@@ -1,10 +1,12 @@
-// Package secret reads files that hold credentials.
+// Package secret reads and writes files that hold credentials.
 package secret
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"example.com/ledger/internal/descriptors"
@@ -54,4 +56,36 @@ func ReadToken(path string) (string, error) {
 		return "", fmt.Errorf("ledger: %s has no token", path)
 	}
 	return token, nil
+}
+
+// Save puts a token into a file that only its owner can read, in place of one that is there.
+func Save(path, token string) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return fmt.Errorf("ledger: %w", err)
+	}
+	f, err := descriptors.CreateTemp(filepath.Dir(path), ".token-*") // mode 0600
+	if err != nil {
+		return fmt.Errorf("ledger: %w", err)
+	}
+	_, err = f.WriteString(token + "\n")
+	if err = errors.Join(err, f.Close()); err == nil {
+		err = os.Rename(f.Name(), path)
+	}
+	if err != nil {
+		_ = os.Remove(f.Name())
+		return fmt.Errorf("ledger: %w", err)
+	}
+	return nil
+}
+
+// LocalPath returns the file in which a server leaves a token for other programs of the same user on this machine.
+func LocalPath(name string) (string, error) {
+	dir := os.Getenv("XDG_RUNTIME_DIR")
+	if dir == "" {
+		var err error
+		if dir, err = os.UserCacheDir(); err != nil {
+			return "", err
+		}
+	}
+	return filepath.Join(dir, "ledger", name+".token"), nil
 }

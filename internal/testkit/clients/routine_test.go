@@ -34,21 +34,18 @@ func emptiedNode(s *suite) {
 	(&site{suite: s, nodes: []*node{member}}).holds(order(0, "ACME"))
 
 	member.kill()
-	emptied.kill()
-	emptied.settings.LacksNode = true
-	emptied.serve()
 	a = s.start()
 	a.says(a.ask("connect", location, adminToken, "1000", ""), "runs standalone")
 }
 
-// Of two standalone servers one is on standby, or has settings that it does not use.
+// One of two standalone servers is used only if both respond: the other could be a node.
 func standalonePair(s *suite) {
 	first, second := s.newNode(), s.newNode()
 	location := "ledger://" + first.settings.Address + "," + second.settings.Address
 	second.serve()
-	s.client(location).roundTrip()
+	a := s.start()
+	a.says(a.ask("connect", location, adminToken, "1000", ""), "runs standalone")
 
-	first.settings.LacksNode = true
 	first.serve()
 	s.client(location).roundTrip()
 }

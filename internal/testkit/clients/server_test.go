@@ -29,8 +29,6 @@ type serverSettings struct {
 	Peer   string // the node's own address in a cluster
 	Member string // the node to join
 	Opened bool   // the node has run before
-
-	LacksNode bool
 }
 
 // runServer serves until the end of its input. It responds to each line with the number of voters if it is a
@@ -41,7 +39,7 @@ func runServer(argument string) {
 	node := s.openNode()
 	patient := stream.OpenOptions{WriteStallTimeout: poll.Patience}
 	registry := must(server.OpenRegistry(s.Dir, server.RegistryOptions{Node: node, Stream: patient}))
-	o := server.Options{Access: must(server.OpenAccess(s.Access)), LacksNode: s.LacksNode}
+	o := server.Options{Access: must(server.OpenAccess(s.Access))}
 	if s.Key != "" {
 		o.TLS = &tls.Config{Certificates: []tls.Certificate{must(tls.LoadX509KeyPair(s.Key, s.Key))}}
 	}

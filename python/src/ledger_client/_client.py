@@ -10,7 +10,7 @@ from datetime import timedelta
 from typing import Any
 
 from . import _create
-from ._address import Path, parse_addresses, tls_context
+from ._address import Path, is_local, parse_addresses, tls_context
 from ._credentials import Credential, token_of
 from ._errors import LedgerError, ServerError
 from ._schema import Field, Schema
@@ -161,7 +161,8 @@ def connect(
 ) -> Client:
     """Connects to a server, or to a cluster given the addresses of all its nodes. It fails if none responds.
 
-    ca, cert and key are PEM files, and imply TLS. tls=True uses the system's certificate authorities.
+    ca, cert and key are PEM files, and imply TLS. tls=True uses the system's certificate authorities. That is the
+    default, unless all addresses are on loopback or a Unix socket. tls=False sends the token unencrypted.
     token_file takes the place of token. All these files are read again for each new connection.
     timeout is how many seconds an operation retries without progress; None retries without limit.
     max_staleness, in seconds, bounds the age of cluster reads. 0 is linearizable, and None accepts any age.
@@ -172,8 +173,11 @@ def connect(
         raise ValueError(f"max_staleness must be from 0 to {STALENESS_MAX_MS // 1000} or None, got {max_staleness}")
     credential = token_of(token, token_file)
     try:
+        parsed = parse_addresses(addresses)
+        if tls is None and not all(map(is_local, parsed)):
+            tls = True
         context = Credential(functools.partial(tls_context, tls), ca, cert, key)
-        nodes = Nodes(parse_addresses(addresses), credential, context, timeout, max_staleness)
+        nodes = Nodes(parsed, credential, context, timeout, max_staleness)
         with nodes.borrow() as session:
             session.connection()
     except (LedgerError, TypeError, ValueError) as e:

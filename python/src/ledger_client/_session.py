@@ -54,7 +54,6 @@ _TRANSIENT = (
 class _Server(NamedTuple):
     address: Address
     cluster_id: str | None
-    lacks_node: bool  # it is standalone, but has the settings of a node
 
     @property
     def identity(self) -> str:
@@ -144,7 +143,7 @@ class Nodes:
             if renewing and isinstance(e, AccessError):
                 raise ConnectionLostError(f"{address} does not accept the new token yet") from e
             raise
-        return c, _Server(address, (said.get("cluster") or {}).get("id"), bool(said.get("lacks_node")))
+        return c, _Server(address, (said.get("cluster") or {}).get("id"))
 
     def _choose(self, first: _Server, patience: float) -> str:
         """Prefers a cluster. A standalone server may be a node that has lost its disk, and replicates nothing."""
@@ -163,12 +162,11 @@ class Nodes:
             if other.cluster_id:
                 LOG.warning("%s is not used: it is a standalone server, and not a node of the cluster", first.address)
                 return other.identity
-        if not all_respond and first.lacks_node:
+        if not all_respond:
             raise ConnectionLostError(
-                f"{first.address} has the settings of a node but runs standalone, as after the loss of its disk"
+                f"{first.address} runs standalone, as a node does after the loss of its disk, and not all other "
+                "addresses respond; to use that server, give only its address"
             )
-        if not all_respond:  # such as a pair of which one is on standby
-            LOG.warning("using %s, although not all other addresses respond", first.identity)
         return first.identity
 
     @contextlib.contextmanager

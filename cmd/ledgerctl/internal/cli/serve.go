@@ -166,8 +166,8 @@ type service struct {
 	node     *cluster.Node // nil if the root is none's
 	registry *server.Registry
 	wire     *server.Server
-	access   *server.Access // nil with --no-auth
-	token    string         // of the server's own making
+	access   *server.Access
+	token    string // of the server's own making
 
 	tokenFiles []string    // where clients find it
 	tls        *tls.Config // nil without a certificate
@@ -220,7 +220,9 @@ func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 		}
 	case f.tokenFile != "":
 		s.access, err = server.OpenTokenAccess(f.tokenFile)
-	case !f.noAuth:
+	case f.noAuth:
+		s.access = server.NoAuth()
+	default:
 		s.token = server.NewToken()
 		s.access = server.TokenAccess(s.token)
 	}

@@ -210,15 +210,11 @@ final class Nodes {
                 other.close();
             }
         }
-        if (failure != null && server.get("lacks_node").flag()) {
-            throw new LedgerException(standalone.address + " has the settings of a node but runs standalone,"
-                    + " as after the loss of its disk, and no node responds", failure);
+        if (failure != null) {
+            throw new LedgerException(standalone.address + " runs standalone, as a node does after the loss of its"
+                    + " disk, and not all other addresses respond; to use that server, give only its address", failure);
         }
-        String own = identityOf(standalone, server);
-        if (failure != null) { // such as a pair of which one is on standby
-            LOG.log(Level.WARNING, "using " + own + ", although not all other addresses respond");
-        }
-        return own;
+        return identityOf(standalone, server);
     }
 
     boolean isCluster() {
