@@ -55,7 +55,8 @@ is rejected unless you pass --round. In a dictionary field every value is a
 string, even "123". An unknown string is rejected unless you pass --learn FIELD.
 
 Each batch is atomic. A partial batch is appended as soon as the input pauses,
-unless you pass --batch or --linger. An invalid line stops the command: earlier
+unless you pass --batch or --linger. A file is checked first, so with an invalid
+line nothing is appended. In a pipe, an invalid line stops the command: earlier
 batches are kept, and the batch with that line is discarded.
 
 Ctrl-C appends the records read so far and exits. The command prints the first
@@ -129,23 +130,36 @@ func (a *app) append(ctx context.Context, location string, f *appendFlags) error
 	if f.input.Rules, err = f.values.RulesIn(s.Versions(), s.Schema()); err != nil {
 		return &usageError{err}
 	}
+	if err := a.checkInput(ctx, s, *f); err != nil {
+		return cmp.Or(err, s.Close())
+	}
 	f.input.Note = func(text string) { a.note("ledgerctl: %s", text) }
-	b := &records.Batcher{Width: s.Schema().Width(), Size: min(f.batch, s.BatchMax()), Full: f.given,
-		Linger: f.linger.v, Interner: s}
-	if !f.input.Raw && !f.rawValues {
-		guard := codeguard.New(codeguard.SourceOf(s.Source()), s.Schema())
-		d, err := s.DictionaryOnDemand(ctx)
-		if err != nil {
-			return &hintedError{err, "--raw-values reads dictionary codes instead of strings"}
-		}
-		b.Encoder = records.NewEncoder(s.Schema(), d)
-		b.Encoder.SetGuard(guard)
-		if err := b.Encoder.Learn(f.learn...); err != nil {
-			return usagef("--learn: %w", err)
-		}
-		f.input.Texts = b.Encoder
+	b, err := f.newBatcher(ctx, s)
+	if err != nil {
+		return err
 	}
 	return cmp.Or(a.feed(ctx, s, f, b), s.Close())
+}
+
+// newBatcher prepares one pass over the input. It sets f.input.Texts to the pass's encoder.
+func (f *appendFlags) newBatcher(ctx context.Context, s *store.Stream) (*records.Batcher, error) {
+	b := &records.Batcher{Width: s.Schema().Width(), Size: min(f.batch, s.BatchMax()), Full: f.given,
+		Linger: f.linger.v, Interner: s}
+	if f.input.Raw || f.rawValues {
+		return b, nil
+	}
+	guard := codeguard.New(codeguard.SourceOf(s.Source()), s.Schema())
+	d, err := s.DictionaryOnDemand(ctx)
+	if err != nil {
+		return nil, &hintedError{err, "--raw-values reads dictionary codes instead of strings"}
+	}
+	b.Encoder = records.NewEncoder(s.Schema(), d)
+	b.Encoder.SetGuard(guard)
+	if err := b.Encoder.Learn(f.learn...); err != nil {
+		return nil, usagef("--learn: %w", err)
+	}
+	f.input.Texts = b.Encoder
+	return b, nil
 }
 
 // feed appends standard input.

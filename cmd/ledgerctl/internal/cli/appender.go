@@ -124,7 +124,7 @@ func (p *appender) finish(ctx context.Context, err error) error {
 		text = fmt.Sprintf("appended before the error: %s, the last from %s %d",
 			plural(uint64(count), "record"), p.place(), p.lastLine)
 	}
-	if errors.As(err, new(*records.LineError)) {
+	if count > 0 && errors.As(err, new(*records.LineError)) {
 		text += ": correct the input and append the rest"
 	}
 	if r, ok := errors.AsType[*schema.RangeError](err); ok && r.TooFine {
