@@ -67,8 +67,9 @@ func filled(t testing.TB, o stream.Options, n int) *stream.Stream {
 			t.Error(err)
 		}
 	})
-	for at := 0; at < n; at += 50 {
-		if _, _, err := s.Append(batch(o.Schema, at, min(50, n-at))); err != nil {
+	step := s.Info().Capacity // a smaller batch could end a segment early
+	for at := 0; at < n; at += step {
+		if _, _, err := s.Append(batch(o.Schema, at, min(step, n-at))); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/parallel"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -98,7 +99,7 @@ func NewReader(v *stream.Snapshot, o Options) (*Reader, error) {
 		}
 	}
 	r := &Reader{c: c, o: o}
-	r.next, r.stop = pull(where.Scan(context.Background(), v, query.Scan{
+	r.next, r.stop = parallel.Pull(where.Scan(context.Background(), v, query.Scan{
 		From: o.From, To: max(o.To, o.From), Records: o.BatchRecords, Missing: r.dropped,
 	}))
 	r.refs.Store(1)

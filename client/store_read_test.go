@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
@@ -56,6 +57,23 @@ func TestDictionaryNeverShrinks(t *testing.T) {
 		}
 		wantError(t, os.WriteFile(path, older, 0o600), nil) // as on a lagging node
 	}
+}
+
+func TestPanicInAScanEndsItsRequest(t *testing.T) {
+	f := newFixture(t, 0, false)
+	f.fill(0, 10)
+	func() {
+		defer func() { _ = recover() }()
+		for range f.Scan(f.ctx, store.ScanRequest{Follow: true}) {
+			panic("a fault of the caller")
+		}
+	}()
+	poll.Until(t, "the server has ended the scan", func() bool {
+		l := must(f.client.live(f.ctx))
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		return len(l.waiting) == 0
+	})
 }
 
 func TestScanSurvivesDisconnects(t *testing.T) {

@@ -40,8 +40,8 @@
 // Killing the process loses no acknowledged record in any mode. [Stream.Sync] and [Stream.Close] make all records
 // durable in every mode, including those in files that were sealed without a sync.
 //
-// Invariants: sequence numbers are dense, and a batch is appended whole or not at all; only a power cut can split a
-// batch of a Sealed or Os stream, as Recovery explains. Readers see whole batches, and on a Commit stream only durable
+// Invariants: sequence numbers are dense, and a batch is appended whole or not at all, also in a power cut.
+// Readers see whole batches, and on a Commit stream only durable
 // ones. [Cursors] reports how far records are appended, visible and durable.
 //
 // # Group commit
@@ -70,8 +70,9 @@
 // # Recovery
 //
 // [Open] reads the headers of the sealed files, and replays each WAL file up to its last valid frame. It skips records
-// that are sealed already, and discards a batch whose last frame is missing. On a Sealed or Os stream, the start of
-// such a batch remains if it is in a sealed file.
+// that are sealed already, and discards a batch whose last frame is missing.
+// On a Sealed or Os stream, a segment ends early so that a batch fits into the next one. Only a batch that is larger
+// than a segment is divided, and its segments are sealed after the whole batch is synced.
 //
 // Each frame also says how far the stream had been synced when the frame was written. That distinguishes a torn write
 // from corruption. If the valid frames end below the synced position, Open returns [ErrCorrupt] with the missing range,
