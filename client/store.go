@@ -54,9 +54,6 @@ func (b *backend) Location(name string) string {
 // Warn passes on a warning of package store.
 func (b *backend) Warn(text string) { b.client.warn(text) }
 
-// WarnsCaller marks a backend whose Warn reaches the program that appends, which a server's does not.
-func (b *backend) WarnsCaller() {}
-
 var errChangeUnknown = disk.Sentinel("outcome unknown: an interrupted attempt may have made the change", ErrFateUnknown)
 
 // do runs an operation that may be repeated, and decodes its value.

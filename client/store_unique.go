@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
-	"time"
 
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/internal/unique"
@@ -20,8 +18,6 @@ type guarding struct {
 	known   uint64 // the producer checks the records below; guarded by appends.mu
 	lineage uint64 // in which that number counts
 	warn    func() // of a server that cannot check
-
-	unsaved *int64 // that of the first connection's survey; guarded by Stream.opening
 }
 
 // Guard makes the server check the pipeline's batches against those of other producers. It precedes the first Send.
@@ -72,35 +68,7 @@ func (s *Stream) guardHandle(ctx context.Context, l *link, handle uint32) error 
 	m := &wire.Unique{Handle: handle, AllowGaps: g.rule.AllowGaps, Known: g.known, Window: g.rule.Window,
 		Fields: g.rule.Fields}
 	s.appends.mu.Unlock()
-	if err := l.call(ctx, m, new(wire.Unique)); err != nil {
-		return err
-	}
-	s.warnOfUnsaved(ctx, l)
-	return nil
-}
-
-// warnOfUnsaved warns once if keys were dropped without being saved since the producer opened, as in a rolling upgrade.
-// The last server remembered them, but this one cannot. The server logs that too, so a failure here is ignored.
-func (s *Stream) warnOfUnsaved(ctx context.Context, l *link) {
-	g := s.guarding
-	if g.rule.Window == 0 || g.rule.AllowGaps {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	var survey unique.Survey
-	survey.Unsaved = unique.Never
-	after := g.rule.ExpiredBy(unique.Key{Schema: s.schema}.Now())
-	request := wirecall.Request{Op: wirecall.OpKeys.Name, Name: s.name, Fields: g.rule.Fields, After: after}
-	_ = l.invoke(ctx, request, into(&survey))
-	if g.unsaved == nil {
-		g.unsaved = &survey.Unsaved
-	}
-	if survey.Unsaved <= *g.unsaved {
-		return
-	}
-	*g.unsaved = math.MaxInt64
-	s.client.warn(s.name + ": " + unique.UnsavedWarning)
+	return l.call(ctx, m, new(wire.Unique))
 }
 
 // noteStored extends what the producer knows by a batch of its own. appends.mu must be held.

@@ -19,13 +19,10 @@ type Appended struct {
 	Repeated bool // the batch is a producer's retry of a batch that was already stored
 }
 
-// ErrPartial means that an append failed in some partitions and succeeded in others.
-var ErrPartial = errors.New("some partitions accepted their records of the batch")
-
 // Append adds records in the row format of docs/spec/format.md, each to the partition of its key. It
 // returns when they are as durable as the stream promises. It may overwrite seq and ts in rows.
 //
-// Each partition accepts all or none of its records. If only some partitions accept theirs, the error wraps ErrPartial
+// Each partition accepts all or none of its records. If only some partitions accept theirs, the error is ErrPartial,
 // and the result lists those partitions. If the stream had several schema versions at Open, choose a version with
 // WithSchema first, or Append fails with stream.ErrSchemaChanged.
 func (s *Stream) Append(ctx context.Context, rows []byte) ([]Appended, error) {
@@ -57,13 +54,15 @@ func (s *Stream) appendRows(ctx context.Context, rows []byte, o *stream.AppendOp
 	if err := s.usable(ctx); err != nil || len(rows) == 0 {
 		return nil, err
 	}
-	s.watchAppend(rows)
+	if err := s.checkAppend(rows); err != nil {
+		return nil, err
+	}
 	if s.Partitions() > 0 {
 		return s.appendToSet(ctx, rows, *o)
 	}
-	done, err := s.log().Append(ctx, rows, *o)
+	done, err := s.appendTo(ctx, max(0, s.member), rows, *o)
 	if err != nil {
-		return nil, err
+		return nil, withoutFalseRetry(err)
 	}
 	return append(result, done), nil
 }
@@ -75,9 +74,18 @@ func (s *Stream) appendToSet(ctx context.Context, rows []byte, o stream.AppendOp
 	}
 	done, err := s.appendRouted(ctx, rows, o)
 	if err != nil && len(done) > 0 {
-		err = errors.Join(err, ErrPartial)
+		return done, partial(err)
 	}
-	return done, err
+	return done, withoutFalseRetry(err)
+}
+
+// appendTo appends to one partition, or to a plain stream at index 0.
+func (s *Stream) appendTo(ctx context.Context, index int, rows []byte, o stream.AppendOptions) (Appended, error) {
+	// A batch number or an expected sequence number is the caller's own protection against other instances.
+	if f := s.fence.Load(); f != nil && o.Number == 0 && o.At == nil {
+		return f.append(ctx, s, index, rows)
+	}
+	return s.driver.Log(index).Append(ctx, rows, o)
 }
 
 func (s *Stream) checkWidth(rows []byte) error {
@@ -137,7 +145,7 @@ func (s *Stream) appendRouted(ctx context.Context, rows []byte, o stream.AppendO
 	var appending sync.WaitGroup
 	for i, batch := range batches {
 		if len(batch) > 0 {
-			appending.Go(func() { results[i], errs[i] = s.driver.Log(i).Append(ctx, batch, o) })
+			appending.Go(func() { results[i], errs[i] = s.appendTo(ctx, i, batch, o) })
 		}
 	}
 	appending.Wait()

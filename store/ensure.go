@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store/internal/structs"
@@ -43,11 +44,12 @@ import (
 //	number as a time        unit=ms        the same; the number counts s, ms, us or ns
 //	pointer, sql.NullInt64  null=min       the value within, or the null if it is absent; only numbers need the option
 //	text, time.Time         role=time      as without the option, and it also gives ts
-//	*string, time.Time      omitempty      a pointer to "", or the time 0 of Unix, is absent; with a warning
+//	*string, time.Time      omitempty      a pointer to "", or the time 0 of Unix, is absent
 //
 // Text is a string, any type with MarshalText and UnmarshalText, or a struct with the JSON methods. A type that is
 // defined as time.Time, or embeds only time.Time, is a time. A value is stored exactly or refused, unless its tag has
-// round or omitempty. A price that would round to 0 is refused.
+// round or omitempty. A value that would round to 0 is refused. An integer without a scale takes the one
+// with which its type prints.
 //
 // Further options state the [schema.Meanings] of a new stream: role=price, null=0, and words as in
 // "side,buy=BOT,sell=SLD|SHORT". Without such words, the values of an integer or bool side are named by its type's
@@ -60,8 +62,9 @@ import (
 //
 // c.Schema is optional. If it is set, it is the version to use, and supplies the unit and scales that the tags leave
 // out. The rest of c configures a new stream. An existing stream keeps its settings, which operators may have changed,
-// and a warning names each setting that differs from c. If c.Durability is Commit, the zero value, that warning comes
-// with the first append, unless c.AnyDurability is set. The stream must have c.Key and c.AppendTime if they are set.
+// and a warning names each setting that differs from c. But Ensure fails with stream.ErrOption if the stream deletes
+// records that c.Retention keeps, or lacks c.Key or c.AppendTime. And if c.Durability is Commit, the zero value, appends
+// to a weaker stream fail with stream.ErrDurabilityMismatch, unless c.AnyDurability is set.
 // Without read access, Ensure compares only c.Key, c.Retention.MaxAge and a durability of Commit. It then cannot
 // confirm c.AppendTime, so appends refuse a zero time.Time in TS.
 //
@@ -91,7 +94,7 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 			return Typed[T]{}, err
 		}
 	}
-	s, err := db.openOrCreate(ctx, name, o, created)
+	s, err := db.openOrCreate(ctx, name, o, created, fields.CheckNew)
 	if err != nil {
 		return Typed[T]{}, err
 	}
@@ -187,9 +190,6 @@ func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool)
 		if err != nil {
 			return Typed[T]{}, err
 		}
-		if unlisted := fields.UnlistedWarning(); unlisted != "" {
-			warnings = append(warnings, unlisted)
-		}
 		for _, warning := range warnings {
 			s.warn(warning)
 		}
@@ -197,7 +197,7 @@ func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool)
 		if err != nil {
 			return Typed[T]{}, err
 		}
-		view.fields, view.times = fields, newNumberTimes(view, fields.NumberTimes(version, stamped))
+		view.fields, view.times = fields, newNumberTimes(version.Unit(), fields.NumberTimes(version, stamped))
 		newCodec := func(s structs.Stream) *structs.Codec {
 			codec := fields.Codec(version, s, stamped)
 			codec.OnWarning(view.warn)
@@ -240,8 +240,10 @@ func shapeOf[T any]() *schema.Schema {
 	return nil
 }
 
-// openOrCreate opens or creates a stream. It retries for about two seconds if another program is creating the stream.
-func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c Config) (*Stream, error) {
+// openOrCreate opens a stream, or creates it if mayCreate returns nil. It retries for about two seconds if another
+// program is creating the stream.
+func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c Config,
+	mayCreate func() error) (*Stream, error) {
 	const tries, pause = 100, 20 * time.Millisecond
 	for try := 1; ; try++ {
 		opened, err := s.Open(ctx, name, o)
@@ -249,6 +251,9 @@ func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c 
 			return opened, err
 		}
 		missing := err
+		if err := mayCreate(); err != nil {
+			return nil, err
+		}
 		err = s.Create(ctx, name, c)
 		if c.Meanings != nil && errors.Is(err, errors.ErrUnsupported) {
 			// Retry without Meanings, which an old server cannot store. bindByName warns if queries are affected.
@@ -274,8 +279,8 @@ func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c 
 }
 
 // checkConfig compares c with the stream's settings. A different Key or AppendTime is an error, because programs rely
-// on them and Alter cannot change them. Other differences are warnings. The first result reports whether the stream is
-// known to set ts itself.
+// on them and Alter cannot change them. So is a shorter retention. Other differences are warnings. The first result
+// reports whether the stream is known to set ts itself.
 func (s *Stream) checkConfig(ctx context.Context, c Config) (stamped bool, _ error) {
 	h := s.Versions()
 	if key := s.driver.Layout().Key; c.Key != "" && h.Original(key) != h.Original(c.Key) {
@@ -288,15 +293,17 @@ func (s *Stream) checkConfig(ctx context.Context, c Config) (stamped bool, _ err
 	d, err := s.log().Describe(ctx)
 	switch {
 	case errors.Is(err, wire.ErrAccess): // the caller may have only append access, so check just the age limit
-		s.warnOfAgeLimit(c)
-		return false, nil
-	case err != nil && !c.AppendTime:
+		return false, s.checkRetention(c.Retention, Config{Retention: retention.Policy{MaxAge: s.maxAge()}})
+	case err != nil && !c.AppendTime && c.Retention.IsZero():
 		s.warn(fmt.Sprintf("Config was not compared with the stream's settings: %v", err))
 		return false, nil
 	case err != nil:
 		return false, err
 	case c.AppendTime && !d.Config.AppendTime:
 		return false, fmt.Errorf("%w: %s exists, and was created without AppendTime", stream.ErrOption, s.name)
+	}
+	if err := s.checkRetention(c.Retention, d.Config); err != nil {
+		return false, err
 	}
 	s.expectCommit(c, d.Config.Durability)
 	d.Config.Partitions = s.driver.Layout().Partitions

@@ -41,11 +41,12 @@ type ProducerOptions struct {
 	Unique string
 	// Window limits how far back the Unique check looks: with one hour, a value may repeat once its earlier record's ts
 	// is an hour older than the new record's. Values inside the longest Window of any producer are saved when retention
-	// drops their records. With a Window of 0, all retained records are checked, at the cost of one lookup per batch,
-	// and dropped records cause a warning.
+	// drops their records. With a Window of 0, all records are checked, at the cost of one lookup per batch, so the
+	// stream must not drop any.
 	Window time.Duration
-	// AllowGaps accepts a batch, at the risk of duplicates, even if earlier Unique values inside Window were lost. By
-	// default such a batch fails with ErrKeysGone. AllowGaps also silences warnings about dropped records.
+	// AllowGaps accepts the risk of duplicates where the check cannot know all earlier values. By default, a batch fails
+	// with ErrKeysGone if values inside its Window were lost. And OpenProducer fails with stream.ErrOption if compaction
+	// can remove values, if retention can and there is no Window, or if Unique lacks the key of a partition set.
 	AllowGaps bool
 }
 
@@ -145,7 +146,9 @@ func (p *Producer[T]) Send(ctx context.Context, values []T) (*Pending, error) {
 		return nil, err
 	}
 	if len(rows) >= p.sender.width {
-		p.sender.s.watchAppend(rows)
+		if err := p.sender.s.checkAppend(rows); err != nil {
+			return nil, err
+		}
 	}
 	return p.sender.send(ctx, rows, guard)
 }
@@ -221,7 +224,7 @@ func (p *Pending) Wait(ctx context.Context) ([]Appended, error) {
 // records. The first result is false if ctx ended before the outcome was known.
 func (p *Pending) wait(ctx context.Context, stored func(Appended)) (known bool, failure error) {
 	var unplaced error
-	partial := false
+	someStored := false
 	receipts := []Receipt{p.receipt}
 	if set, ok := p.receipt.(routed); ok {
 		receipts = set.receipts
@@ -233,14 +236,14 @@ func (p *Pending) wait(ctx context.Context, stored func(Appended)) (known bool, 
 		a, err := r.Wait(ctx)
 		switch {
 		case err == nil:
-			a.Partition, partial = i, true
+			a.Partition, someStored = i, true
 			stored(a)
 		case errors.Is(err, ctx.Err()):
 			return false, p.sender.named(err)
 		case p.sender.noteRefusal(p, err):
 			return true, err
 		case errors.Is(err, stream.ErrProducerWindow):
-			unplaced, partial = err, true
+			unplaced, someStored = err, true
 		default:
 			failure = errors.Join(failure, p.sender.s.inPartition(i, err))
 		}
@@ -248,8 +251,8 @@ func (p *Pending) wait(ctx context.Context, stored func(Appended)) (known bool, 
 	if failure == nil {
 		return true, unplaced
 	}
-	if partial {
-		failure = errors.Join(failure, ErrPartial)
+	if someStored {
+		failure = partial(failure)
 	}
 	return true, p.sender.fail(p.index, failure)
 }

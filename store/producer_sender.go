@@ -312,7 +312,7 @@ func (p *sender) sendRouted(ctx context.Context, rows []byte) (Receipt, error) {
 		}
 		if err != nil {
 			receipts[i] = refused{err}
-			_ = p.fail(p.taken.Load(), errors.Join(p.s.inPartition(i, err), ErrPartial)) // Pending.Wait reports err
+			_ = p.fail(p.taken.Load(), partial(p.s.inPartition(i, err))) // Pending.Wait reports err
 		}
 		begun = true
 	}
@@ -326,7 +326,7 @@ func (r refused) Wait(context.Context) (Appended, error) { return Appended{}, r.
 
 // fail records the failure of a batch and stops the producer. It returns err with the producer's name added.
 func (p *sender) fail(index uint64, err error) error {
-	err = p.named(err)
+	err = p.named(withoutFalseRetry(err))
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.failure == nil || index <= p.failedAt {

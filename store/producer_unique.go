@@ -87,9 +87,7 @@ type uniqueKeys struct {
 	parts     []*Stream // the partitions that may hold the producer's keys; the producer's own is last
 	stamps    bool      // ProducerOptions.Window is set, and the stream assigns ts itself
 	compacted bool
-	missing   uint64 // how many dropped or lost records the last call of Find could not search
-	tiered    bool   // ProducerOptions.Window is set, and the stream has a bucket
-	unsaved   int64  // latest ts of records dropped without saving their keys; unique.Never after the warning
+	tiered    bool // ProducerOptions.Window is set, and the stream has a bucket
 
 	scopes sync.Map // maps a scopeCode to its dictionary string, to save lookups in repeated refusals
 }
@@ -119,7 +117,7 @@ func newUniqueKeys(p *sender) (*uniqueKeys, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.Name(), err)
 	}
-	return &uniqueKeys{sender: p, rule: r, key: key, table: unique.NewTable(r.Window), unsaved: unique.Never}, nil
+	return &uniqueKeys{sender: p, rule: r, key: key, table: unique.NewTable(r.Window)}, nil
 }
 
 // open starts the duplicate check, and loads the keys of existing records. The producer checks each batch against those
@@ -158,54 +156,49 @@ func (u *uniqueKeys) open(ctx context.Context, pipeline Pipeline) error {
 			return err
 		}
 	}
-	if u.rule.Window == 0 || u.rule.AllowGaps {
-		return u.warnOfGaps(ctx)
+	if u.rule.AllowGaps {
+		return nil
 	}
-	gone, err := u.GoneUntil(ctx, expired) // after loading, to include records dropped meanwhile
+	gone, err := u.GoneUntil(ctx, expired)                        // after loading, to include records dropped meanwhile
+	if err == nil && u.rule.Window == 0 && gone != unique.Never { // without a Window, lost keys never expire
+		return fmt.Errorf("%w, and Unique has no Window: set a Window, or AllowGaps", ErrKeysGone)
+	}
 	u.table.Miss(gone)
-	u.warnOfUnsaved(expired)
 	return err
 }
 
-// warnOfUnsaved warns once if retention dropped records newer than the given ts without saving their Unique keys.
-func (u *uniqueKeys) warnOfUnsaved(expired int64) {
-	if u.unsaved <= expired || u.rule.Window == 0 || u.rule.AllowGaps {
-		return
-	}
-	u.unsaved = unique.Never
-	u.sender.s.warn(unique.UnsavedWarning)
-}
-
-// warnOfGaps warns if Unique has no Window and records have been deleted or lost, so that duplicates may go unnoticed.
-// Refusing batches instead would stop the producer forever, because without a Window the lost keys never expire.
-func (u *uniqueKeys) warnOfGaps(ctx context.Context) error {
-	if u.rule.Window != 0 || u.rule.AllowGaps {
-		return nil
-	}
-	gone, err := u.GoneUntil(ctx, unique.Never)
-	if err == nil && max(gone, u.unsaved) != unique.Never {
-		u.sender.s.warn("Unique without a Window does not know the keys of records that were deleted or lost, " +
-			"so those can be stored again; set a Window that the stream keeps, or AllowGaps")
-	}
-	return err
-}
-
-// readSettings reads the stream settings that affect a windowed check, and warns that compaction can remove keys.
+// readSettings reads the stream settings that affect the check, and refuses those that would remove its keys.
 func (u *uniqueKeys) readSettings(ctx context.Context) error {
-	s, window := u.sender.s, u.sender.options.Window
-	if window == 0 {
-		return nil
-	}
-	described, err := s.log().Describe(ctx)
+	described, err := u.sender.s.log().Describe(ctx)
 	if err != nil {
 		return err
 	}
-	c := described.Config
-	u.stamps, u.compacted, u.tiered = c.AppendTime, !c.Compaction.IsZero(), c.Tier != ""
-	if u.compacted {
-		s.warn("Unique does not know the keys of records that compaction has removed before the producer opened")
+	c, hasWindow := described.Config, u.rule.Window != 0
+	u.stamps, u.tiered = hasWindow && c.AppendTime, hasWindow && c.Tier != ""
+	keepsEachKey := c.Compaction.Tombstone == "" && u.includesAll(c.Compaction.Key, u.rule.Fields)
+	u.compacted = !c.Compaction.IsZero()
+	if u.compacted && !keepsEachKey {
+		return u.refuse("cannot know the keys of records that compaction removes; use a stream without compaction")
+	}
+	if !hasWindow && !c.deletion().IsZero() {
+		return u.refuse("needs a Window, because retention deletes the stream's records; set one")
 	}
 	return nil
+}
+
+// includesAll reports whether a list such as "account,order_id" has all the fields, under any of their names.
+func (u *uniqueKeys) includesAll(list string, fields []string) bool {
+	h := u.sender.s.Versions()
+	listed := strings.Split(unique.Original(h, strings.Split(list, ",")), ",")
+	return !slices.ContainsFunc(fields, func(field string) bool { return !slices.Contains(listed, h.Original(field)) })
+}
+
+// refuse returns the error of a producer that could store a key twice, unless the caller has accepted that.
+func (u *uniqueKeys) refuse(why string) error {
+	if u.rule.AllowGaps {
+		return nil
+	}
+	return fmt.Errorf("%w: Unique %s, or accept repeats with AllowGaps", stream.ErrOption, why)
 }
 
 // findParts sets u.parts to the producer's partition and the partitions that held its keys before the set grew.
@@ -220,9 +213,7 @@ func (u *uniqueKeys) findParts(ctx context.Context) error {
 	}
 	layout := s.restrict(whole).Layout()
 	if !slices.Contains(u.rule.Fields, layout.Key) {
-		s.warn("Unique is checked within each partition, because it lacks the field by which the set is " +
-			"partitioned; another partition may get the same key")
-		return nil
+		return u.refuse("lacks the field by which the set is partitioned, so two partitions could store one key; add it")
 	}
 	for i := range unique.EarlierPartitions(layout.Before, s.member) {
 		u.parts = slices.Insert(u.parts, i, s.restrict(i))
@@ -292,9 +283,6 @@ func (u *uniqueKeys) admit(ctx context.Context, rows []byte) error {
 	if u.stamps {
 		u.key.Stamp(rows)
 	}
-	for at := 0; u.unsaved != unique.Never && at < len(rows); at += u.key.Schema.Width() {
-		u.warnOfUnsaved(u.rule.ExpiredBy(schema.Time(rows[at:])))
-	}
 	return u.table.Admit(ctx, u, u.rule, u.key, rows)
 }
 
@@ -338,11 +326,7 @@ func (u *uniqueKeys) Find(ctx context.Context, after int64, ids string,
 		}
 		missing += n
 	}
-	if missing == u.missing {
-		return missing, nil
-	}
-	u.missing = missing
-	return missing, u.warnOfGaps(ctx)
+	return missing, nil
 }
 
 // Has reports whether the stream has a record whose ts is in [after, latest]. It implements unique.Stored.
@@ -378,7 +362,7 @@ func (u *uniqueKeys) GoneUntil(ctx context.Context, after int64) (int64, error) 
 		if err != nil {
 			return 0, err
 		}
-		latest, u.unsaved = max(latest, survey.Gone), max(u.unsaved, survey.Unsaved)
+		latest = max(latest, survey.Latest())
 	}
 	return latest, nil
 }
@@ -404,7 +388,7 @@ func (u *uniqueKeys) explain(ctx context.Context, err error, rows []byte) error 
 		return err
 	}
 	if errors.Is(r, ErrKeysGone) {
-		return fmt.Errorf("%w, so record %d of the batch cannot be checked: restore them, shorten Window, or set "+
+		return fmt.Errorf("%w, so record %d of the batch cannot be checked: restore them, set a shorter Window or "+
 			"AllowGaps; in a cluster, another leader may have their keys", ErrKeysGone, r.Record)
 	}
 	record := rows[r.Record*u.key.Schema.Width():]

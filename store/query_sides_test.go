@@ -24,27 +24,18 @@ type venueSide uint8
 
 func (s venueSide) String() string { return map[venueSide]string{1: "Buy", 2: "Sell"}[s] }
 
-// A type without a tag may expect either its own sides or Ledger's codes.
-func TestOrdersWarnOnceOfSidesWithoutATag(t *testing.T) {
+func TestOrdersGiveATypeItsOwnSides(t *testing.T) {
 	var notes []string
 	db := must(local.Open(t.TempDir(), local.Options{OnNote: func(note string) { notes = append(notes, note) }}))
 	defer db.Close()
 	orders := must(store.Ensure[sidedState[venueSide]](t.Context(), db, "orders", store.Config{Capacity: 1024}))
 	must(orders.Append(t.Context(), []sidedState[venueSide]{{time.Now(), 1, 10, 5, 1, "NEW"}}))
 	notes = nil
-	must(store.Query[struct {
-		Side venueSide `ledger:"side,buy=1,sell=2"`
-	}](t.Context(), orders.Stream(), "orders", nil))
-	must(store.Query[struct{ Side shapes.Side }](t.Context(), orders.Stream(), "orders", nil))
-	isOfSides := func(note string) bool { return strings.Contains(note, "add buy=1,sell=2 to its tag") }
-	if slices.ContainsFunc(notes, isOfSides) {
-		t.Errorf("a tag or Ledger's own type has the warnings %q", notes)
-	}
-	for range 2 {
-		must(store.Query[struct{ Side venueSide }](t.Context(), orders.Stream(), "orders", nil))
-	}
-	if got := slices.DeleteFunc(notes, func(note string) bool { return !isOfSides(note) }); len(got) != 1 {
-		t.Errorf("got the warnings %q, want one", got)
+	own := must(store.Query[struct{ Side venueSide }](t.Context(), orders.Stream(), "orders", nil))
+	standard := must(store.Query[struct{ Side shapes.Side }](t.Context(), orders.Stream(), "orders", nil))
+	isOfSides := func(note string) bool { return strings.Contains(note, "to its tag") }
+	if own[0].Side != 1 || standard[0].Side != shapes.Buy || slices.ContainsFunc(notes, isOfSides) {
+		t.Errorf("the sides are %d and %d, with the warnings %q", own[0].Side, standard[0].Side, notes)
 	}
 }
 

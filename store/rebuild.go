@@ -17,13 +17,10 @@ import (
 // with stream.ErrDropped if retention or a repair has removed records. After an error, discard the partial state.
 // Records that a Sealed or Os stream lost in a power failure were never durable, so they only cause a warning.
 //
-// A server lets other clients append too. To exclude an earlier instance there, first open a producer with Takeover.
+// On a server, Rebuild fences the earlier instances instead: from then on, the appends of a handle that has called
+// Rebuild before fail with ErrFenced. Programs that write to one stream together use Scan.
 func (t Typed[T]) Rebuild(ctx context.Context, apply func(T)) error {
-	writer, err := t.s.store.Open(ctx, t.s.Name(), OpenOptions{Write: true})
-	if err != nil {
-		return err
-	}
-	if err := writer.Close(); err != nil { // the write lock stays held, because t still has the stream open
+	if err := t.s.becomeWriter(ctx); err != nil {
 		return err
 	}
 	ctx = wait.Linearizable(ctx)
@@ -48,4 +45,19 @@ func (t Typed[T]) Rebuild(ctx context.Context, apply func(T)) error {
 		}
 	}
 	return nil
+}
+
+// becomeWriter returns when no earlier instance of the program can append.
+func (s *Stream) becomeWriter(ctx context.Context) error {
+	writer, err := s.store.Open(ctx, s.Name(), OpenOptions{Write: true})
+	if err != nil {
+		return err
+	}
+	if err := writer.Close(); err != nil { // the write lock stays held, because s still has the stream open
+		return err
+	}
+	if _, isLocal := s.log().(lender); isLocal {
+		return nil
+	}
+	return s.takeOver(ctx)
 }

@@ -17,8 +17,8 @@ import (
 //	}, store.Convert("Units", sdk.Units.String, sdk.ParseUnits))
 //
 // Each key is the path of a field, and each value a tag as for [Ensure]. Only these fields are stored, in the order of
-// their paths; the others read back as zero, and T's own tags are ignored. List each unwanted field with the tag "-",
-// because Ensure warns of a field that is not listed.
+// their paths; the others read back as zero, and T's own tags are ignored. List each unwanted field with the tag "-":
+// Ensure creates no stream for a type with an unlisted field, and Append refuses a value there.
 //
 // Call Register before the type is used with any store. A later call with the same tags and converted fields has no
 // effect. Register is safe for concurrent use. The error is schema.ErrSchema for any other later call, an invalid tag,

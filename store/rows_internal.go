@@ -17,7 +17,7 @@ import (
 func (internalAPI) Ensure(ctx context.Context, db *Store, name string, o OpenOptions, c Config, create bool,
 	strings []string) (s *Stream, err error) {
 	if create {
-		s, err = db.openOrCreate(ctx, name, o, c)
+		s, err = db.openOrCreate(ctx, name, o, c, func() error { return nil })
 	} else {
 		s, err = db.Open(ctx, name, o)
 	}
@@ -63,6 +63,9 @@ func (internalAPI) Send(ctx context.Context, p *Producer[byte], rows []byte,
 		return nil, 0, err
 	}
 	defer p.sender.endTurn()
+	if err := p.sender.s.unsafeAppends; err != nil {
+		return nil, 0, err
+	}
 	pending, err := p.sender.send(ctx, rows, g)
 	return pending, len(p.sender.window), err
 }

@@ -122,8 +122,7 @@ func (s *Store) Open(ctx context.Context, name string, o OpenOptions) (*Stream, 
 	}
 	st := &Stream{store: s, name: set, driver: d, keyFunc: o.KeyFunc, member: whole, closed: new(atomic.Bool)}
 	st.warned, st.linearizable = new(atomic.Bool), isLinearizable
-	st.early, st.sawEarly = st.endOf1970(), new(atomic.Bool)
-	st.noted, st.untilAppend = new(sync.Map), new(atomic.Pointer[string])
+	st.noted, st.fence = new(sync.Map), new(atomic.Pointer[fence])
 	st.plain = d.Layout().Partitions == 0
 	st.known, st.assumed = &knownVersions{history: d.Versions()}, d.Versions().Len() > 1
 	if o.Schema != nil {

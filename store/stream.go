@@ -39,12 +39,11 @@ type Stream struct {
 
 	linearizable bool // the caller chose no OpenOptions.MaxStaleness: see readContext
 
-	fields   *structs.Struct // the struct type given to Ensure, BindByName or BindPartial, or nil
-	early    uint64          // a ts below this value causes a warning about its unit: see endOf1970
-	sawEarly *atomic.Bool
-	times    numberTimes // checks the unit of the times that the caller's struct holds as numbers
+	fields *structs.Struct // the struct type given to Ensure, BindByName or BindPartial, or nil
+	times  numberTimes     // checks the unit of the times that the caller's struct holds as numbers
 
-	untilAppend *atomic.Pointer[string] // a warning that waits for the first append, or nil
+	unsafeAppends error                  // why appends fail, or nil: see expectCommit
+	fence         *atomic.Pointer[fence] // set by Rebuild on a server
 }
 
 // readContext returns the context of a scan or query. By default, a read that ends sees all that was acknowledged.

@@ -78,13 +78,15 @@ func (t *Typed[T]) appendPlain(ctx context.Context, values []T, result []Appende
 		rows = directRows(d, values, &record)
 	}
 	if len(rows) > 0 {
-		t.s.watchAppend(rows)
+		if err := t.s.checkAppend(rows); err != nil {
+			return nil, err
+		}
 		first, end, err := streams.Append(d.writer, rows)
 		if err == nil {
 			return append(result, Appended{Range: partition.Range{First: first, End: end}}), nil
 		}
 		if !errors.Is(err, stream.ErrClosed) || end > first {
-			return nil, err
+			return nil, withoutFalseRetry(err)
 		}
 		t.direct.CompareAndSwap(d, nil)
 	}

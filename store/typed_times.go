@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"example.com/ledger/schema"
 	"example.com/ledger/store/internal/structs"
 )
 
@@ -14,43 +15,42 @@ type numberTimes struct {
 	fields []structs.NumberTime
 	// A plausible time is in [early, early+span]: from 1971 to the year 9999, or to the largest int64 if that is less.
 	early, span uint64
+	day         uint64
 }
 
-func newNumberTimes(s *Stream, fields []structs.NumberTime) numberTimes {
-	if s.early == 0 { // time units are not checked inside a server: see endOf1970
-		return numberTimes{}
-	}
-	late, perSecond := int64(math.MaxInt64), s.Schema().Unit().PerSecond()
+func newNumberTimes(unit schema.Unit, fields []structs.NumberTime) numberTimes {
+	late, perSecond := int64(math.MaxInt64), unit.PerSecond()
 	if year10000 := time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC).Unix(); year10000 < late/perSecond {
 		late = year10000 * perSecond
 	}
-	return numberTimes{fields: fields, early: s.early, span: uint64(late) - s.early}
+	early := uint64(time.Date(1971, 1, 1, 0, 0, 0, 0, time.UTC).Unix() * perSecond)
+	return numberTimes{fields: fields, early: early, span: uint64(late) - early, day: uint64(24 * 60 * 60 * perSecond)}
 }
 
-// watchNumberTimes warns if the first record of a batch has a numeric time outside the plausible range.
-func (s *Stream) watchNumberTimes(rows []byte) {
-	for i := range s.times.fields {
-		f := &s.times.fields[i]
-		if v := binary.LittleEndian.Uint64(rows[f.Offset:]); v-s.times.early > s.times.span {
-			s.warnOfUnit(f, int64(v))
+// check refuses a batch whose first record has a clock's time in another unit.
+func (t *numberTimes) check(rows []byte) error {
+	for i := range t.fields {
+		f := &t.fields[i]
+		v := binary.LittleEndian.Uint64(rows[f.Offset:])
+		isTimeOfDay := f.Stated && v < t.day
+		if v-t.early <= t.span || isTimeOfDay || !isClock(v) {
+			continue
 		}
+		when := "after the year 9999"
+		if v < t.early {
+			when = "in 1970"
+		}
+		return fmt.Errorf("record 0: %s: %w: it gives a time %s, because it is taken to count %s; state its unit in the "+
+			"tag, as in unit=ms", f.Label, schema.ErrRange, when, f.Unit)
 	}
+	return nil
 }
 
-func (s *Stream) warnOfUnit(f *structs.NumberTime, stored int64) {
-	// clockMin is below any current time, even in seconds. A smaller number is a counter, or an unset time.
-	const clockMin = 100_000_000
-	if stored < clockMin {
-		return
+// isClock reports whether a number is a time from 2001 to 2065 in any unit. A counter or an unset time is not.
+func isClock(v uint64) bool {
+	const first, last = 1_000_000_000, 3_000_000_000
+	for v > last {
+		v /= 1000
 	}
-	if _, given := s.noted.Load(f); given {
-		return
-	}
-	s.noted.Store(f, true)
-	when := "after the year 9999"
-	if uint64(stored) < s.times.early {
-		when = "in 1970"
-	}
-	s.warn(fmt.Sprintf("%s gives a time %s, because it is taken to count %s; state its unit in the tag, "+
-		"as in unit=ms, and use a new stream", f.Label, when, f.Unit))
+	return v >= first
 }

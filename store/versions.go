@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/partition"
@@ -53,7 +54,7 @@ func (s *Stream) WithSchema(version *schema.Schema) (*Stream, error) {
 	view := *s
 	view.assumed, view.chosen = false, true
 	if !own.Equal(s.Schema()) {
-		view.driver = s.driver.WithSchema(h, own)
+		view.driver, view.fence = s.driver.WithSchema(h, own), new(atomic.Pointer[fence])
 	}
 	return &view, nil
 }

@@ -267,9 +267,6 @@ func (b *Directory) Close() error {
 // Location returns the argument by which ledgerctl finds a stream.
 func (b *Directory) Location(name string) string { return filepath.Join(b.root, name) }
 
-// WarnsCaller marks a backend whose Warn reaches the program that appends, which a server's does not.
-func (b *Directory) WarnsCaller() {}
-
 // Warn passes on a warning of package store.
 func (b *Directory) Warn(text string) {
 	if b.o.OnNote == nil {

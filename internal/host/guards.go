@@ -67,7 +67,6 @@ type Guarded struct {
 	known  stream.Seq // the producer checks the records below
 	newest uint64     // batches up to this number are stored
 	tabled bool       // the table has the batches that are being appended
-	warned bool       // of keys that were not saved
 
 	reviewed     bool // takeOverUnsaved has run in reviewedTerm
 	reviewedTerm uint64

@@ -1,10 +1,8 @@
 package host
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"log/slog"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/unique"
@@ -72,16 +70,10 @@ func (g *guard) read(ctx context.Context, w Writer, p *Guarded, from, to stream.
 	return nil
 }
 
-// goneUntil returns the latest ts of the keys from a record on that are lost. Those that were dropped before the window
-// could be declared, as in a rolling upgrade, give only a warning.
+// goneUntil returns the latest ts of the keys from a record on that are lost, or were dropped without being saved.
 func (p *Guarded) goneUntil(snap *stream.Snapshot, from stream.Seq) (int64, error) {
-	gaps, err := streams.MissingKeys(snap, p.guard.fields, from)
-	cares := p.Rule.Window != 0 && !p.Rule.AllowGaps
-	if err == nil && cares && !p.warned && gaps.Unsaved > p.Rule.ExpiredBy(p.key.Now()) {
-		p.warned = true
-		cmp.Or(p.Log, slog.Default()).Warn(unique.UnsavedWarning, "fields", p.guard.fields)
-	}
-	return gaps.Gone, err
+	gaps, err := streams.MissingKeys(snap, p.savedFields(), from)
+	return gaps.Latest(), err
 }
 
 func (g *guard) readPart(ctx context.Context, w Writer, snap *stream.Snapshot, key unique.Key, part stream.Part) error {

@@ -136,13 +136,13 @@ func (t *Table) lookUp(ctx context.Context, s Stored, r Rule, k Key, rows []byte
 	}
 	isStored := func(k Key, record []byte, expired int64) bool {
 		// Only a hash remains of a record that is gone. Fewer than one in 10^12 new keys has one of a full table.
-		remembered := missing > 0 && r.Window != 0 && t.lastUse(k, record) > expired
+		remembered := missing > 0 && t.lastUse(k, record) > expired
 		return remembered || stored.after(k, record, expired)
 	}
 	if err := r.findRepeats(k, rows, isStored); err != nil {
 		return err
 	}
-	if missing == t.missing || r.Window == 0 {
+	if missing == t.missing {
 		return nil
 	}
 	gone, err := s.GoneUntil(ctx, after)

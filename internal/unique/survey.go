@@ -9,10 +9,6 @@ import (
 	"example.com/ledger/stream"
 )
 
-// UnsavedWarning is for a Survey's Unsaved inside a producer's window.
-const UnsavedWarning = "retention has dropped records inside the window of Unique without saving their keys, so " +
-	"those can be stored again: the window was not yet declared, or the writer or cluster not yet upgraded"
-
 // A Survey tells a producer where a stream has the keys after some time, and which it lacks.
 type Survey struct {
 	From   stream.Seq `json:"from"`          // the records below have left the disk, and need not be read

@@ -228,7 +228,7 @@ func (t *Table) Admit(ctx context.Context, s Stored, r Rule, k Key, rows []byte)
 	if !needsBucket { // the table has all later keys
 		gone = min(gone, t.forgotten)
 	}
-	if r.Window != 0 && !r.AllowGaps && expired < max(t.unseen, gone) {
+	if !r.AllowGaps && expired < max(t.unseen, gone) {
 		return &Refusal{Err: ErrGone, Record: firstAt(k, rows, earliest)}
 	}
 	t.use()

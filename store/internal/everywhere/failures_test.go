@@ -31,14 +31,10 @@ func TestCommitInTheCodeIsNeverIgnored(t *testing.T) {
 				orders := must(store.Ensure[countedOrder](ctx, db, name, c))
 				scanAll(t, orders)
 				warned()
-				must(orders.Append(ctx, one))
-				must(orders.Append(ctx, one))
-				warned(name + " --durability commit")
-
-				p := must(must(store.Ensure[countedOrder](ctx, db, name, c)).OpenProducer(ctx, "p", store.ProducerOptions{}))
-				must(p.Append(ctx, one))
+				wantText(t, failure(orders.Append(ctx, one)), stream.ErrDurabilityMismatch, name+" --durability commit")
+				p := must(orders.OpenProducer(ctx, "p", store.ProducerOptions{}))
+				wantError(t, failure(p.Append(ctx, one)), stream.ErrDurabilityMismatch)
 				check(t, p.Close())
-				warned("keeps " + name)
 
 				c.AnyDurability = true
 				must(must(store.Ensure[countedOrder](ctx, db, name, c)).Append(ctx, one))

@@ -114,10 +114,8 @@ func TestPastedTagsStoreUnsetValues(t *testing.T) {
 	if want := []order{full, {Price: 0.3}}; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
-	for _, field := range []string{"CreatedAt has", "UpdatedAt is not set", "Text has"} {
-		if !strings.Contains(strings.Join(*notes, "\n"), field) {
-			t.Errorf("no warning says %q: %q", field, *notes)
-		}
+	if len(*notes) != 1 || !strings.Contains((*notes)[0], "UpdatedAt is not set") {
+		t.Errorf("the warnings are %q", *notes)
 	}
 	if !strings.Contains(advice, "id,char64,role=order") || !strings.Contains(advice, "filled=done") {
 		t.Errorf("the advice lacks the role of ID, or words for the status:\n%s", advice)
@@ -174,24 +172,19 @@ func TestRoundKeepsPrices(t *testing.T) {
 	fills, now := must(store.Ensure[fill](t.Context(), db, "s", store.Config{Capacity: 16})), time.Now()
 	for want, f := range map[string]fill{
 		"needs scale=10": {Paid: 1.2e-9}, "needs scale=12": {Paid: -1.23456789e-9}, "no scale": {Paid: 1e-30},
-		"needs scale=3": {Stop: new(float32(0.001))},
+		"needs scale=3": {Stop: new(float32(0.001))}, "needs scale=9": {Paid: 9.12e-7}, "fill.Limit": {Limit: 1.2e-9},
+		"fill.Rest": {Rest: 1.2e-9},
 	} {
 		f.TS = now
 		_, err := fills.Append(t.Context(), []fill{f})
 		wantText(t, err, schema.ErrRange, want)
 	}
-	for _, step := range []struct {
-		sent     fill
-		warnings int
-	}{
-		{fill{Paid: 1.23456789e-5, Rest: 5.5e-17}, 0}, {fill{}, 0}, {fill{Paid: 9.12e-7}, 1}, {fill{Paid: 9.13e-7}, 1},
-		{fill{PriceDiff: 5.5e-17}, 2}, {fill{Limit: 1.2e-9}, 3},
-	} {
-		step.sent.TS = now
-		must(fills.Append(t.Context(), []fill{step.sent, step.sent}))
-		if len(*notes) != step.warnings {
-			t.Errorf("after %+v the warnings are %q", step.sent, *notes)
-		}
+	for _, f := range []fill{{Paid: 1.23456789e-5, Rest: 5.5e-17}, {}, {PriceDiff: 5.5e-17}, {Rest: 1.2e-8}} {
+		f.TS = now
+		must(fills.Append(t.Context(), []fill{f, f}))
+	}
+	if len(*notes) > 0 {
+		t.Errorf("the warnings are %q", *notes)
 	}
 }
 
@@ -276,9 +269,9 @@ func TestRefusalNamesTheTagThatFits(t *testing.T) {
 		_, err := fills.Append(t.Context(), []fill{f})
 		wantText(t, err, schema.ErrRange, want)
 	}
-	for warnings, at := range []float64{1791817200.880234, 1791817200.8802345} {
+	for _, at := range []float64{1791817200.880234, 1791817200.8802345} {
 		must(fills.Append(t.Context(), []fill{{Time: at}, {Time: at}}))
-		if len(*notes) != warnings {
+		if len(*notes) > 0 {
 			t.Errorf("after the time %f the warnings are %q", at, *notes)
 		}
 	}

@@ -159,8 +159,7 @@ func TestEnsureComparesMeanings(t *testing.T) {
 		wantText(t, failure(store.Ensure[tagged](ctx, db, "s", c)), stream.ErrSchemaMismatch, "contradict")
 
 		must(s.Alter(ctx, stream.Change{Meanings: sides("1", "2")}))
-		must(store.Ensure[named](ctx, db, "s", c))
-		warned("may be reversed")
+		wantText(t, failure(store.Ensure[named](ctx, db, "s", c)), stream.ErrSchemaMismatch, "other codes")
 	})
 }
 
@@ -169,22 +168,25 @@ type satoshis int64
 
 func (s satoshis) String() string { return schema.FormatDecimal(int64(s), 8) + " BTC" }
 
-// warnOf appends one value twice to a new stream.
-func warnOf[T any](t *testing.T, db *store.Store, value T) {
-	t.Helper()
+// storeOne appends one value to a new stream.
+func storeOne[T any](t *testing.T, db *store.Store, value T) error {
 	name := strings.ToLower(reflect.TypeFor[T]().Name())
-	typed := must(store.Ensure[T](t.Context(), db, name, store.Config{Capacity: 16}))
-	for range 2 {
-		must(typed.Append(t.Context(), []T{value}))
+	typed, err := store.Ensure[T](t.Context(), db, name, store.Config{Capacity: 16})
+	if err != nil {
+		return err
 	}
+	return failure(typed.Append(t.Context(), []T{value}))
 }
 
-func TestLikelyMistakesInTypesAreWarnedOf(t *testing.T) {
+func TestLikelyMistakesInTypesAreRefused(t *testing.T) {
 	type (
 		millis  struct{ TS int64 }
 		counter struct{ TS int64 }
 		future  struct {
 			TS int64 `ledger:"ts,unit=ms"`
+		}
+		sinceMidnight struct {
+			TS int64 `ledger:"ts,unit=ns"`
 		}
 		further struct {
 			TS      time.Time
@@ -200,19 +202,21 @@ func TestLikelyMistakesInTypesAreWarnedOf(t *testing.T) {
 		}
 	)
 	withWarnings(t, func(t *testing.T, db *store.Store, warned func(...string)) {
-		warnOf(t, db, millis{tradingDay.UnixMilli()})
-		warned("millis.TS gives a time in 1970")
-		warnOf(t, db, future{tradingDay.UnixMicro()})
-		warned("after the year 9999")
-		warnOf(t, db, further{tradingDay, tradingDay.Unix()})
-		warned("further.VenueTS gives a time in 1970")
-		warnOf(t, db, counter{7})
-		warnOf(t, db, further{TS: tradingDay})
+		wantText(t, storeOne(t, db, millis{tradingDay.UnixMilli()}), stream.ErrRange, "a time in 1970")
+		wantText(t, storeOne(t, db, future{tradingDay.UnixMicro()}), stream.ErrRange, "after the year 9999")
+		wantText(t, storeOne(t, db, future{tradingDay.Unix()}), stream.ErrRange, "a time in 1970")
+		wantText(t, storeOne(t, db, further{tradingDay, tradingDay.Unix()}), stream.ErrRange, "further.VenueTS")
+		check(t, storeOne(t, db, counter{7}))
+		check(t, storeOne(t, db, further{TS: tradingDay}))
+		check(t, storeOne(t, db, sinceMidnight{int64(30 * time.Minute)}))
+		wantText(t, storeOne(t, db, private{tradingDay, 1}), schema.ErrSchema, "private.qty would not be stored")
+
+		check(t, storeOne(t, db, unscaled{tradingDay, 2e8}))
+		s := must(db.Open(t.Context(), "unscaled", store.OpenOptions{}))
+		if scale := s.Schema().Field(0).Scale; scale != 8 {
+			t.Errorf("the scale is %d, want that of the type, 8", scale)
+		}
 		warned()
-		warnOf(t, db, unscaled{tradingDay, 2e8})
-		warned("qty,scale=8")
-		warnOf(t, db, private{tradingDay, 1})
-		warned("only the time")
 	})
 }
 

@@ -22,7 +22,7 @@ func wantNotes(t *testing.T, notes []string, texts ...string) {
 	}
 }
 
-func TestUnlistedFieldsGetOneWarning(t *testing.T) {
+func TestUnlistedFieldsLoseNoValue(t *testing.T) {
 	type terms struct{ Size, Stop int }
 	type order struct {
 		terms
@@ -36,13 +36,22 @@ func TestUnlistedFieldsGetOneWarning(t *testing.T) {
 	tags := map[string]string{"At": "ts", "Size": "qty", "Paper.Ticker": "sym,dict", "Legs": "-"}
 	for range 2 { // as a test does that starts its program twice
 		must(0, store.Register[order](tags))
-		db, notes := notingStore(t)
-		orders := must(store.Ensure[order](t.Context(), db, "s", store.Config{Capacity: 16}))
-		roundTrip(t, orders, order{At: time.Now(), cache: 1})
-		wantNotes(t, *notes, "does not list them: terms.Stop, Paper.Venue, cache;")
-		must(store.BindByName[order](must(db.Open(t.Context(), "s", store.OpenOptions{}))))
-		must(store.BindPartial[order](must(db.Open(t.Context(), "s", store.OpenOptions{}))))
-		wantNotes(t, *notes, "cache", "cache")
+		db, _ := notingStore(t)
+		_, err := store.Ensure[order](t.Context(), db, "s", store.Config{Capacity: 16})
+		for _, path := range []string{"terms.Stop", "Paper.Venue", "cache"} {
+			wantText(t, err, schema.ErrSchema, path)
+		}
+		type earlier struct {
+			TS  time.Time
+			Sym string `ledger:"sym,dict"`
+			Qty int
+		}
+		must(store.Ensure[earlier](t.Context(), db, "s", store.Config{Capacity: 16}))
+		orders := must(store.Ensure[order](t.Context(), db, "s", store.Config{}))
+		listed := order{At: time.Now(), Raw: []byte("left out")}
+		must(orders.Append(t.Context(), []order{listed}))
+		unlisted := order{At: time.Now(), terms: terms{Stop: 950}}
+		wantText(t, failure(orders.Append(t.Context(), []order{listed, unlisted})), schema.ErrRange, "record 1: order.terms.Stop")
 	}
 }
 
@@ -247,8 +256,8 @@ func TestRoundOfDecimals(t *testing.T) {
 	wantText(t, err, schema.ErrRange, "rounded to 0", "needs scale=3")
 	_, err = fills.Append(t.Context(), []fill{{time.Now(), "1", "99999999999999999999.001"}})
 	wantError(t, err, schema.ErrRange)
-	must(fills.Append(t.Context(), []fill{{time.Now(), "1", "-0.001"}}))
-	wantNotes(t, *notes, "Size has a value that round changes to 0")
+	_, err = fills.Append(t.Context(), []fill{{time.Now(), "1", "-0.001"}})
+	wantText(t, err, schema.ErrRange, "fill.Size", "needs scale=3")
 }
 
 func TestPastedTagsRoundNoPriceToZeroInSilence(t *testing.T) {
@@ -266,9 +275,9 @@ func TestPastedTagsRoundNoPriceToZeroInSilence(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 	wantNotes(t, *notes)
-	sent.Average, sent.Entry = 1.2e-16, 1.2e-9
-	must(orders.Append(t.Context(), []order{sent}))
-	wantNotes(t, *notes, "Average", "Entry")
+	tiny := sent
+	tiny.Entry = 1.2e-9
+	wantText(t, failure(orders.Append(t.Context(), []order{tiny})), schema.ErrRange, "order.Entry")
 
 	sent.ClientOrderID = strings.Repeat("i", 70)
 	_, err := orders.Append(t.Context(), []order{sent})

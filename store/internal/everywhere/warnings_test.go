@@ -14,6 +14,7 @@ import (
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
@@ -56,7 +57,7 @@ func TestEnsureWarnsOfOtherSettings(t *testing.T) {
 		}
 		warned()
 		must(store.Ensure[countedOrder](t.Context(), db, "s", store.Config{
-			Retention: retention.Policy{MaxAge: 2557 * 24 * time.Hour}, Capacity: 32, Durability: stream.Os,
+			Retention: retention.Policy{MaxAge: 24 * time.Hour}, Capacity: 32, Durability: stream.Os,
 			Layout: segment.Rows, SyncEvery: time.Second, Backlog: stream.Backlog{Records: 1}, Journals: 6,
 			Partitions: 3, Compaction: stream.Compaction{Key: "qty"}, FirstSeq: 9}))
 		warned("Stream.Alter with stream.Change.Retention", "Capacity", "Durability", "Layout", "SyncEvery", "Backlog",
@@ -67,25 +68,31 @@ func TestEnsureWarnsOfOtherSettings(t *testing.T) {
 			TS int64
 			money
 		}
-		prices := must(store.Ensure[priced](t.Context(), db, "priced", store.Config{Capacity: 16}))
-		must(prices.Append(t.Context(), []priced{{TS: 1, money: money{cents: 1}}}))
-		warned("priced.money is not stored")
+		wantText(t, failure(store.Ensure[priced](t.Context(), db, "priced", store.Config{})), schema.ErrSchema, "money")
+		must(store.Ensure[struct{ TS int64 }](t.Context(), db, "priced", store.Config{Capacity: 16}))
+		prices := must(store.Ensure[priced](t.Context(), db, "priced", store.Config{}))
+		for range 2 { // the second append takes the short path
+			must(prices.Append(t.Context(), []priced{{TS: 1}}))
+			wantText(t, failure(prices.Append(t.Context(), []priced{{1, money{cents: 1}}})), stream.ErrRange, "priced.money")
+		}
 	})
 }
 
-func TestTimesIn1970AreWarnedOf(t *testing.T) {
+func TestTimesInAnotherUnitAreRefused(t *testing.T) {
 	withWarnings(t, func(t *testing.T, db *store.Store, warned func(...string)) {
 		ctx, c := t.Context(), store.Config{Capacity: 64, Retention: retention.Policy{MaxAge: time.Hour}}
 		millis := []countedOrder{{TS: time.Now().UnixMilli()}}
 		orders := must(store.Ensure[countedOrder](ctx, db, "s", c))
 		must(orders.Append(ctx, []countedOrder{{TS: time.Now().UnixNano()}}))
-		warned()
-		must(orders.Append(ctx, millis))
-		must(orders.Append(ctx, millis))
-		warned("1970")
-		orders = must(store.Ensure[countedOrder](ctx, db, "s", store.Config{}))
-		must(must(orders.OpenProducer(ctx, "gateway", store.ProducerOptions{})).Append(ctx, millis))
-		warned("1970")
+		wantError(t, failure(orders.Append(ctx, millis)), stream.ErrRange)
+		raw, row := must(db.Open(ctx, "s", store.OpenOptions{})), must(orders.Encode(ctx, nil, millis))
+		wantError(t, failure(raw.Append(ctx, row)), stream.ErrRange)
+		gateway := must(raw.OpenProducer(ctx, "gateway", store.ProducerOptions{}))
+		wantError(t, failure(gateway.Append(ctx, row)), stream.ErrRange)
+		_ = gateway.Close() // a server's refusal has stopped the producer
+		if end := must(raw.Describe(ctx))[0].Stats.NextSeq; end != 1 {
+			t.Errorf("the stream has %d records, want 1", end)
+		}
 		if strings.HasSuffix(t.Name(), "cluster") { // it cannot set the times
 			return
 		}

@@ -28,6 +28,11 @@ func (c *Codec) Encode(ctx context.Context, dst []byte, from Values) ([]byte, er
 	if c.partial {
 		return dst, errPartial
 	}
+	for i := 0; c.forgotten != nil && i < from.n; i++ {
+		if err := c.checkForgotten(i, from.at(i)); err != nil {
+			return dst, err
+		}
+	}
 	size := from.n * c.width
 	all := slices.Grow(dst, size)[:len(dst)+size]
 	rows := all[len(dst):]

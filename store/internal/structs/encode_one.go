@@ -65,6 +65,9 @@ func joinMoves(moves []move) (joined []move) {
 // EncodeKnown is the fast path that encodes one value into a zeroed record. It reports false if a string has no cached
 // code or a value is invalid; the caller must then use Encode.
 func (c *Codec) EncodeKnown(record, value unsafe.Pointer) bool {
+	if c.forgotten != nil && c.checkForgotten(0, value) != nil {
+		return false
+	}
 	p := &c.plan
 	for _, s := range p.strings { // strings first, so that their CPU cache misses overlap with the other steps
 		to, from := s.places(record, value)

@@ -20,11 +20,11 @@ const exactSteps = 1 << 51
 
 func isFloat(t reflect.Type) bool { return t.Kind() == reflect.Float32 || t.Kind() == reflect.Float64 }
 
-// priceTolerance is the fraction by which the option round may change a price without a warning.
+// priceTolerance is the fraction by which the option round may change a price.
 const priceTolerance = 0.001
 
 // stepsOf is the fast path that converts a float64 to the stored integer. It reports true only if the result fits the
-// field and equals what putPrinted would store without a warning.
+// field and equals what putPrinted would store.
 func (c *column) stepsOf(f float64) (int64, bool) {
 	factor := float64(c.factor)
 	product := float64(f * factor) // the explicit conversion prevents a fused multiply-add
@@ -106,33 +106,27 @@ func isResidue(f float64) bool {
 }
 
 // checkRounded checks whether rounding f has lost too much. Its other arguments are the rounded number as text, and the
-// number of decimals before rounding. Rounding a price to 0 is an error, and changing it by more than priceTolerance
-// causes a warning. Rounding another field to 0 causes a warning, because that field could be a price under an unknown
-// name. There is no such warning if f is just a floating-point error (see isResidue).
+// number of decimals before rounding. No value may become 0, unless f is just a floating-point error (see isResidue),
+// and no price may change by more than priceTolerance.
 func (c *column) checkRounded(f float64, digits []byte, decimals int) error {
-	if c.unit != 0 {
-		c.warn(" has a time that is finer than the stream's unit, to which round changes it")
+	becomesZero := len(bytes.Trim(digits, "-0.")) == 0
+	if c.unit != 0 || (!becomesZero && !c.isNearPrice) {
+		return nil
 	}
-	if !c.isNearPrice {
-		if len(bytes.Trim(digits, "-0.")) == 0 && !isResidue(f) {
-			c.warn(" has a value that round changes to 0; give it a larger scale")
-		}
+	if becomesZero && !c.isPrice && isResidue(f) {
 		return nil
 	}
 	rounded, _ := strconv.ParseFloat(string(digits), 64) // digits is always a valid number
-	if rounded == 0 && c.isPrice {
-		const significant = 4 // this many digits keep any number within priceTolerance
-		fitting := min(decimals, significant-1-int(math.Floor(math.Log10(math.Abs(f)))))
-		remedy := fmt.Sprintf("it needs scale=%d%s", fitting, afterMigration)
-		if fitting > schema.ScaleMax {
-			remedy = "no scale can hold it"
-		}
-		return fmt.Errorf("%w: the price %v would be rounded to 0 at scale=%d; %s", schema.ErrRange, f, c.decimals, remedy)
+	if math.Abs(rounded-f) <= math.Abs(f)*priceTolerance {
+		return nil
 	}
-	if math.Abs(rounded-f) > math.Abs(f)*priceTolerance {
-		c.warn(" has a price that round changes by more than 0.1%; give it a larger scale")
+	const significant = 4 // this many digits keep any number within priceTolerance
+	fitting := min(decimals, significant-1-int(math.Floor(math.Log10(math.Abs(f)))))
+	remedy := fmt.Sprintf("it needs scale=%d%s", fitting, afterMigration)
+	if fitting > schema.ScaleMax {
+		remedy = "no scale can hold it"
 	}
-	return nil
+	return fmt.Errorf("%w: %v would be rounded to %v at scale=%d; %s", schema.ErrRange, f, rounded, c.decimals, remedy)
 }
 
 // setFloats sets each float to the value nearest to its stored decimal.

@@ -163,6 +163,9 @@ func (s *Struct) Schema() (*schema.Schema, error) {
 	if err != nil {
 		return nil, err
 	}
+	for i := range columns {
+		columns[i].Scale = cmp.Or(columns[i].Scale, columns[i].printedScale())
+	}
 	derived, err := schema.New(unitOf(columns), recordFields(columns)...)
 	if err != nil {
 		return nil, fmt.Errorf("%v: %w", s.typ, err)
@@ -211,7 +214,8 @@ func (c *column) difference(name string, version *schema.Schema, chosen bool) st
 	}
 	m, ok := version.Member(c.Name)
 	want := c.Field
-	if ok && chosen && !c.scaled && c.form <= integer {
+	takesScale := chosen || m.Scale == c.printedScale()
+	if ok && takesScale && !c.scaled && c.form <= integer {
 		want.Scale = m.Scale
 	}
 	if !ok {

@@ -100,7 +100,7 @@ func (s *Struct) meanings(h *schema.History, version *schema.Schema) (tagged, fo
 }
 
 // CheckMeanings compares the struct's roles, value words and nulls with those of the stream at the given path or URL. A
-// contradicted tag gives stream.ErrSchemaMismatch. Any other difference that changes query results gives a warning.
+// contradiction gives stream.ErrSchemaMismatch. Any other difference that changes query results gives a warning.
 func (s *Struct) CheckMeanings(location string, h *schema.History, version *schema.Schema) (
 	warnings []string, _ error) {
 	tagged, found, err := s.meanings(h, version)
@@ -129,6 +129,9 @@ func (s *Struct) CheckMeanings(location string, h *schema.History, version *sche
 		case want == tagged:
 			warnings = append(warnings, fmt.Sprintf("the stream does not state what the tags of %v do, so queries may "+
 				"misread it; if the tags are right for all its records, run %s", s.typ, remedy))
+		case contradicts:
+			errs = append(errs, fmt.Errorf("%w: the side of %v has other codes than the stream states, %s; "+
+				"if the type is right for all its records, run %s", stream.ErrSchemaMismatch, s.typ, roles.Spell(h), remedy))
 		default:
 			warnings = append(warnings, fmt.Sprintf("the side of %v has other codes than the stream, so positions may "+
 				"be reversed; if the type is right for all its records, run %s", s.typ, remedy))

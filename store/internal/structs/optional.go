@@ -92,9 +92,6 @@ func (w wrapper) makePresent(field unsafe.Pointer, t reflect.Type) unsafe.Pointe
 // errEmpty is returned by encodeValue for empty text in an optional column.
 var errEmpty = fmt.Errorf("%w: it is present but empty, and would read back as absent", schema.ErrRange)
 
-// emptyWarning is the warning for an empty value under the option omitempty. The field's label precedes it.
-const emptyWarning = " has a value that is present but empty, and reads back as absent"
-
 // putPointed encodes *int64 or *float64 values from index i on. It returns the first index that needs the slow path.
 func (c *column) putPointed(to, from Values, i int) int {
 	for ; i < from.n; i++ {
@@ -148,12 +145,10 @@ func (c *Codec) encodeOptional(column *column, stored []byte, field unsafe.Point
 	case err != nil && column.wrapper.kind == 0 && errors.Is(err, errEmpty):
 		return c.putAbsent(column, stored)
 	case err != nil && column.omitEmpty && errors.Is(err, errEmpty):
-		column.warn(emptyWarning)
 		return c.putAbsent(column, stored)
 	case err != nil || column.form == dictText || !column.isAbsent(stored):
 		return err
 	case column.omitEmpty && column.form != decimal:
-		column.warn(emptyWarning)
 		return nil
 	case column.Kind.IsID() || column.holdsTime():
 		return fmt.Errorf("%w: it is present but zero, and would read back as absent", schema.ErrRange)

@@ -112,21 +112,6 @@ func (f field) end() uintptr { return f.offset + f.typ.Size() }
 
 func (f field) overlaps(other field) bool { return f.offset < other.end() && other.offset < f.end() }
 
-// UnlistedWarning returns a warning that names the fields that the call of Register left out, or "" if there are none.
-func (s *Struct) UnlistedWarning() string {
-	var paths []string
-	for _, f := range s.omitted {
-		if f.tag == "" {
-			paths = append(paths, f.path)
-		}
-	}
-	if s.registered == nil || s.partial || paths == nil {
-		return ""
-	}
-	return fmt.Sprintf("fields of %v that are not stored, because the call of Register does not list them: %s; "+
-		`give each a tag there, or "-" if that is intended`, s.typ, strings.Join(paths, ", "))
-}
-
 // fieldAt finds a field by a path such as Paper.Ticker.
 func (s *Struct) fieldAt(path string) (field, error) {
 	f := s.newField(path, s.typ, 0)

@@ -18,7 +18,7 @@ import (
 // struct expects. Those values come from the field's tag or type, or else from the stream.
 //
 // A plain integer field is not converted, because programs may rely on Ledger's codes. Such a field causes a warning if
-// the stream uses other codes. Converting a numeric field also causes a warning, unless its tag has buy= or sell=.
+// the stream uses other codes.
 func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stream, of report.Request,
 	warn func(string)) error {
 	listsStates, _ := strconv.ParseBool(of.Args["state"])
@@ -48,7 +48,6 @@ func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stre
 	for _, value := range slices.Backward(slices.Sorted(maps.Keys(words))) { // backward, so that the first value wins
 		values[words[value]] = value
 	}
-	isChanged := false
 	for i, row := range table.Rows {
 		word := roles.PlainWord(roles.Side, row[at])
 		if code, err := strconv.ParseUint(row[at], 10, 8); err == nil {
@@ -59,13 +58,8 @@ func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stre
 			return fmt.Errorf("row %d: %s: %w: it has no value for the side %s", i, f.label, schema.ErrRange, word)
 		}
 		if found {
-			isChanged = isChanged || row[at] != value
 			row[at] = value
 		}
-	}
-	if isChanged && f.words == nil && integerKind(f.valueType()) != 0 {
-		warn(fmt.Sprintf("%s gets %s for buy and %s for sell in a list of orders, and not Ledger's codes 0 and 1; "+
-			"to confirm that, add buy=%[2]s,sell=%[3]s to its tag", f.label, values["buy"], values["sell"]))
 	}
 	return d.Err()
 }

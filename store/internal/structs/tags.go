@@ -25,11 +25,10 @@ import (
 type Struct struct {
 	typ     reflect.Type
 	fields  []field
-	skipped bool     // the type has fields, other than padding, that are not stored
-	partial bool     // see Partial
-	opaque  []string // the labels of embedded types that have only unexported fields
-	hidden  bool     // the type has unexported fields without a tag
-	omitted []field  // the fields that are not stored; their tag is "-" or ""
+	skipped bool    // the type has fields, other than padding, that are not stored
+	partial bool    // see Partial
+	opaque  []field // the embedded types that have only unexported fields
+	omitted []field // the fields that are not stored; their tag is "-" or ""
 
 	problems   []error       // the errors found in the tags
 	registered *registration // nil unless Register has given the tags
@@ -123,19 +122,19 @@ func (s *Struct) collect(t reflect.Type, at nesting) {
 		switch {
 		case declared.Name == "_":
 		case declared.Anonymous && !tagged && f.typ.Kind() == reflect.Struct && !hasText(f.typ):
-			if isOpaque(f.typ) {
-				s.opaque = append(s.opaque, f.label)
-			}
 			if isLock(f.typ) {
-				s.hidden = true
 				s.omit(f, "-")
-			} else {
-				s.collect(f.typ, inner)
+				continue
+			}
+			stored := len(s.fields)
+			s.collect(f.typ, inner)
+			if isOpaque(f.typ) && len(s.fields) == stored {
+				s.opaque = append(s.opaque, f)
 			}
 		case tag == "-":
 			s.omit(f, tag)
 		case !declared.IsExported() && !tagged && !declared.Anonymous:
-			s.hidden, f.unexported = true, true
+			f.unexported = true
 			s.omit(f, "")
 		case !declared.IsExported() && !tagged:
 			f.unexported = true

@@ -166,9 +166,7 @@ func (c *Codec) checkTime(column *column, t time.Time, fits bool) error {
 		return nil
 	case !fits:
 		return errTime(t, c.schema.Unit())
-	case column.omitEmpty:
-		column.warn(emptyWarning)
-	case column.Name != "ts":
+	case column.Name != "ts" && !column.omitEmpty:
 		return fmt.Errorf("%w: %s would be stored as 0, which means no time", schema.ErrRange, t.UTC())
 	}
 	return nil
@@ -243,7 +241,7 @@ type NumberTime struct {
 	Offset int    // the byte offset in a record
 	Label  string // the name for messages, such as Fill.Time
 	Unit   string // the unit that the number is assumed to be in
-	IsTS   bool   // the field is ts, which comes first in the list
+	Stated bool   // the tag has the unit
 }
 
 // NumberTimes lists the struct's numeric times, for a schema that Check has accepted. If the argument stamped is true,
@@ -257,7 +255,7 @@ func (s *Struct) NumberTimes(version *schema.Schema, stamped bool) (times []Numb
 		}
 		isNumber := !slices.Contains([]form{instant, timeText, dictText}, c.form)
 		if isNumber && (m.IsTime() || (c.Name == "ts" && !stamped)) {
-			times = append(times, NumberTime{m.Offset, c.label, unitName(cmp.Or(c.unit, version.Unit())), inHead})
+			times = append(times, NumberTime{m.Offset, c.label, unitName(cmp.Or(c.unit, version.Unit())), c.unit != 0})
 		}
 	}
 	slices.SortFunc(times, func(a, b NumberTime) int { return cmp.Compare(a.Offset, b.Offset) })

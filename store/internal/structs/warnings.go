@@ -16,28 +16,29 @@ func (s *Struct) Warnings(version *schema.Schema) (warnings []string) {
 	columns, _ := s.columns()
 	for _, c := range columns {
 		m, _ := version.Member(c.Name)
-		scale := ownScale(c.typ)
+		scale := c.printedScale()
 		switch {
 		case c.hint != "" && c.Name != "uuid": // the name looks like a tag option, and is not the common name uuid
 			warnings = append(warnings, fmt.Sprintf("%s is stored under the name %s%s", c.label, c.Name, c.hint))
-		case c.form <= integer && !c.scaled && m.Scale == 0 && scale > 0 && !c.holdsTime():
+		case m.Scale == 0 && scale > 0:
 			warnings = append(warnings, fmt.Sprintf("%s is stored as a whole number, but its type prints 1 as %s, so "+
-				"queries give it 10^%d times too large; tag it `ledger:\"%s,scale=%[3]d\"` in a new stream, or "+
-				"scale=0 if that is intended", c.label, nameOf(c.typ, 1), scale, c.Name))
+				"queries give it 10^%d times too large; use a new stream, or tag it with scale=0 if that is intended",
+				c.label, nameOf(c.typ, 1), scale))
 		case c.losesWords():
 			warnings = append(warnings, fmt.Sprintf("%s stores only a number for its words, so they may read back "+
 				"otherwise; tag it with dict in a new stream", c.label))
 		}
 	}
-	for _, label := range s.opaque {
-		warnings = append(warnings, label+" is not stored, because it has no exported fields; "+
-			"if that is intended, tag it `ledger:\"-\"`")
-	}
-	if s.hidden && s.opaque == nil && len(recordFields(columns)) == 0 {
-		warnings = append(warnings, fmt.Sprintf("only the time of %v is stored, because its other fields are not "+
-			"exported; give each a tag, such as `ledger:\"qty\"`", s.typ))
-	}
 	return warnings
+}
+
+// printedScale returns the scale of an integer whose tag has none, as its type prints it.
+func (c column) printedScale() uint8 {
+	_, inHead := head[c.Name]
+	if c.form > integer || c.scaled || c.holdsTime() || inHead {
+		return 0
+	}
+	return uint8(min(ownScale(c.typ), schema.ScaleMax))
 }
 
 // ownScale returns the number of decimals of a fixed-point integer type, judged by how the type prints the value 1,

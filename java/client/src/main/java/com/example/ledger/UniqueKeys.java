@@ -39,10 +39,7 @@ final class UniqueKeys {
     private boolean stamps; // the stream sets ts
     private long forgotten = NEVER; // records with a ts up to this may be in neither generation
     private long unseen = NEVER; // records with a ts up to this were gone before the producer opened
-    private long unsaved = NEVER; // retention has dropped records with a ts up to this without saving their keys
     private boolean tiered; // there is a window, and a bucket
-    private boolean olderServer; // which saves no keys
-    private boolean warnedOfGaps;
     private boolean warnedOfLookups;
     private boolean bypassed; // records in the bucket were not read, because the server has their saved keys
     private Excuse excuse; // may be null
@@ -52,7 +49,7 @@ final class UniqueKeys {
     private record Excuse(long after, long forgotten, long gone, long deadline) {}
 
     /** The result of the Call keys. */
-    private record Survey(long from, long before, long gone, long unsaved) {}
+    private record Survey(long from, long before, long gone) {}
 
     private UniqueKeys(Nodes nodes, Target target, ProducerOptions options) {
         this.nodes = nodes;
@@ -76,19 +73,28 @@ final class UniqueKeys {
 
     /** Reads the keys of the window that ends with the last record. */
     void load() {
-        if (window != 0) {
-            Json config = nodes.run(target::config);
-            stamps = config.get("append_time").flag();
-            tiered = config.get("tier").exists();
-            if (config.get("compaction").exists()) {
-                warn("does not know the keys of records that compaction has removed");
-            }
-        }
+        Json config = nodes.run(target::config);
+        stamps = window != 0 && config.get("append_time").flag();
+        tiered = window != 0 && config.get("tier").exists();
+        checkSettings(config);
         findParts();
         long expired = expiredBy(target.schema.countAtLeast(Instant.now()));
         parts.forEach(part -> load(part, afterBucket(part, expired)));
         unseen = goneUntil(expired); // last, so that it covers what was deleted meanwhile
-        warnOfUnsaved(expired);
+    }
+
+    /** Refuses a stream whose settings would remove keys that the check needs. */
+    private void checkSettings(Json config) {
+        Json compaction = config.get("compaction");
+        boolean keepsEachKey = compaction.exists() && !compaction.get("tombstone").exists() && fields.size() == 1
+                && key.has(compaction.get("key").text());
+        if (compaction.exists() && !keepsEachKey) {
+            refuse("cannot know the keys of records that compaction removes; use a stream without compaction");
+        }
+        boolean drops = !config.get("retention").names().isEmpty() && !config.get("tier").exists();
+        if (window == 0 && drops) {
+            refuse("needs a window, because retention drops this stream's records; set one");
+        }
     }
 
     /** Adds the partitions from which keys have moved when the set grew. They move only to new partitions. */
@@ -101,7 +107,7 @@ final class UniqueKeys {
         int index = Integer.parseInt(target.name.substring(at + 1));
         Target set = nodes.run(c -> Target.open(c, target.name.substring(0, at))).in(target.version);
         if (!key.has(set.key())) {
-            warn("is checked within each partition, because it lacks the field by which the set is partitioned");
+            refuse("lacks the field by which the set is partitioned, so two partitions could store one key; add it");
             return;
         }
         long earlier = set.earlierCounts().stream().filter(count -> count <= index).reduce(0L, Math::max);
@@ -216,10 +222,9 @@ final class UniqueKeys {
             gone = lookUp(batch, expired);
         }
         long unknowable = Math.max(unseen, needsBucket ? gone : Math.min(gone, forgotten));
-        if (window != 0 && !allowGaps && expired < unknowable) {
+        if (!allowGaps && expired < unknowable) {
             throw keysGone(earliest);
         }
-        warnOfUnsaved(expired);
         use(batch);
     }
 
@@ -258,7 +263,7 @@ final class UniqueKeys {
                 }
             }));
         }
-        long gone = window == 0 ? NEVER : goneUntil(after);
+        long gone = window == 0 && allowGaps ? NEVER : goneUntil(after);
         for (int record = 0; record < batch.size(); record++) {
             if (!key.isIn(batch, record)) {
                 continue;
@@ -271,7 +276,7 @@ final class UniqueKeys {
             }
             long hash = key.hash(batch, record);
             long remembered = Math.max(newer.lastUse(hash), older.lastUse(hash));
-            if (remembered > expired && remembered <= Math.max(gone, unsaved)) { // only the hash is left of its record
+            if (remembered > expired && remembered <= gone) { // only the hash is left of its record
                 throw keysGone(record);
             }
             latest.merge(value, batch.time(record), Math::max);
@@ -302,7 +307,7 @@ final class UniqueKeys {
                     records += batch.size();
                     visit.accept(batch);
                 } catch (GapException e) {
-                    warnOfGaps();
+                    continue;
                 }
             }
         }
@@ -311,48 +316,24 @@ final class UniqueKeys {
     private long goneUntil(long after) {
         long latest = NEVER;
         for (Target part : parts) {
-            Survey survey = survey(part, after);
-            latest = Math.max(latest, survey.gone());
-            unsaved = Math.max(unsaved, survey.unsaved());
-        }
-        if (Math.max(latest, unsaved) != NEVER) {
-            warnOfGaps();
+            latest = Math.max(latest, survey(part, after).gone());
         }
         return latest;
     }
 
     private Survey survey(Target part, long after) {
-        if (olderServer) {
-            return new Survey(0, NEVER, nodes.run(c -> c.value(part.read("gone", 0))).number(), NEVER);
-        }
         Map<String, Object> request = part.read("keys", 0);
         request.put("fields", window == 0 ? List.of() : fields); // without a window, no saved key is checked
         request.put("after", after);
-        try {
-            Json found = nodes.run(c -> c.value(request));
-            return new Survey(found.get("from").number(), Long.parseLong(found.get("before").text()),
-                    Long.parseLong(found.get("gone").text()), Long.parseLong(found.get("unsaved").text()));
-        } catch (LedgerException e) {
-            if (e.code() != Wire.INVALID_OPTION) {
-                throw e;
-            }
-            olderServer = true;
-            return survey(part, after);
-        }
+        Json found = nodes.run(c -> c.value(request));
+        long gone = Math.max(Long.parseLong(found.get("gone").text()), Long.parseLong(found.get("unsaved").text()));
+        return new Survey(found.get("from").number(), Long.parseLong(found.get("before").text()), gone);
     }
 
-    private void warnOfUnsaved(long expired) {
-        if (expired < unsaved && !allowGaps && !warnedOfGaps) {
-            warnedOfGaps = true;
-            warn("can repeat those of records that retention has dropped inside its window without saving them");
-        }
-    }
-
-    /** Without a window, gaps never pass. Refusing batches for them would let retention stop the producer for good. */
-    private void warnOfGaps() {
-        if (window == 0 && !allowGaps && !warnedOfGaps) {
-            warnedOfGaps = true;
-            warn("has no window, and the keys of deleted or lost records can be stored again");
+    private void refuse(String why) {
+        if (!allowGaps) {
+            throw new IllegalArgumentException(
+                    target.name + ": the unique key " + why + ", or accept repeats with allowGaps");
         }
     }
 
@@ -362,6 +343,6 @@ final class UniqueKeys {
 
     private static LedgerException keysGone(int record) {
         return new LedgerException(Reason.KEYS_GONE, "record " + record + " of the batch cannot be checked, because "
-                + "records inside its window are gone: restore them, or shorten the window");
+                + "records inside its window are gone: restore them, set a shorter window, or use allowGaps");
     }
 }
