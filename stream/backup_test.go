@@ -3,10 +3,14 @@ package stream
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path/filepath"
 	"testing"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk/volumetest"
+	backupcontents "example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/format/journal"
 )
 
 // TestBackupOntoItself: a stream is no place for its own copy, whatever names it,
@@ -36,5 +40,26 @@ func TestBackupOntoItself(t *testing.T) {
 		if _, err := Backup(context.Background(), dir, dest); err != nil {
 			t.Errorf("Backup to %s: %v", dest, err)
 		}
+	}
+}
+
+// The disk has space for a few more logs than one for each stream.
+func TestRestoredStreamsOpenOnATightDisk(t *testing.T) {
+	t.Parallel()
+	const capacity, streams = 1 << 14, 6
+	d, s := onSim(t, Commit, capacity)
+	put(t, s, 3)
+	noError(t, s.Close())
+	for i := range streams {
+		dir := fmt.Sprint("/restored", i)
+		noError(t, RestoreBackupOn(t.Context(), access.Key{}, d.FS(), "/s", dir))
+		noError(t, backupcontents.ReserveFirstLog(d.FS(), dir))
+	}
+	room(t, d, journal.Size(capacity, stampSchema.Width())*29/10)
+	for i := range streams {
+		restored := must[*Stream](t)(OpenOn(d.FS(), fmt.Sprint("/restored", i), OpenOptions{}))
+		put(t, restored, 1)
+		holds(t, restored, 4, "after the restore")
+		noError(t, restored.Close())
 	}
 }

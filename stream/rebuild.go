@@ -271,7 +271,10 @@ func (s *Stream) prepareFreeJournal(v *dirState, keep *journal.Scan) (int, error
 	if v.sizes[n] == size {
 		return n, nil
 	}
-	err := s.createJournal(n, s.ticks.stop)
+	taken, err := s.takeReserveAsJournal(v, n, size)
+	if err == nil && !taken {
+		err = s.createJournal(n, s.ticks.stop)
+	}
 	if err == nil {
 		v.sizes[n] = size
 		return n, nil

@@ -47,6 +47,23 @@ func (s *Stream) makeReserve(path string, size int64) error {
 	return s.fsys.SyncDir(s.dir)
 }
 
+// takeReserveAsJournal makes the file that a restore has reserved the stream's first journal, and reports whether it
+// did. A rename leaves no moment in which another stream could take the space.
+func (s *Stream) takeReserveAsJournal(v *dirState, n int, size int64) (bool, error) {
+	reserve, path := filepath.Join(s.dir, metafile.Reserve), v.journalPath(n)
+	reserved, err := s.fsys.Stat(reserve)
+	if err != nil || !reserved.Regular || reserved.Size != size {
+		return false, nil
+	}
+	if _, err := s.fsys.Stat(path); !errors.Is(err, fs.ErrNotExist) { // createJournal deals with what is there
+		return false, nil
+	}
+	if err := s.fsys.Rename(reserve, path); err != nil {
+		return false, err
+	}
+	return true, disk.SyncNames(s.fsys, s.dir)
+}
+
 // keepSecondJournal creates a second journal if the stream has only one. Without space for it the stream still opens,
 // and the maker tries again and reports the failure. It runs before the background work starts.
 func (s *Stream) keepSecondJournal() {

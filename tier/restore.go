@@ -22,6 +22,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -65,7 +66,11 @@ func Restore(ctx context.Context, b bucket.Bucket, id, dest string, o Options) (
 func restoreStream(ctx context.Context, b bucket.Bucket, id, dest string, o Options,
 	salvage bool) (RestoreReport, error) {
 	r := &restore{store: newStore(b, id, o), fsys: disk.OS(), dest: dest, o: o, salvage: salvage}
-	return r.whole(ctx, b)
+	report, err := r.whole(ctx, b)
+	if err == nil {
+		_ = contents.ReserveFirstLog(r.fsys, dest) // the stream can be read, and its writer tries again
+	}
+	return report, err
 }
 
 // RestoreOn is Restore on any disk. With partly it is Salvage, and also passes over the segments that the bucket

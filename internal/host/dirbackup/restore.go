@@ -52,6 +52,9 @@ func Restore(ctx context.Context, backup, dir string) error {
 			return err
 		}
 	}
+	for _, name := range names { // last, because the records need the space more
+		_ = contents.ReserveFirstLog(fsys, filepath.Join(dir, name)) // the stream can be read, and its writer tries again
+	}
 	backuplog.Begin(fsys, dir, []string{backup})
 	if err := disk.RemoveAll(fsys, mark); err != nil {
 		return err

@@ -101,6 +101,11 @@ func (p *Plan) Run(ctx context.Context, progress Progress) (Result, error) {
 		}
 		r.Problems = append(r.Problems, j.problems...)
 	}
+	for _, dir := range r.Restored { // last, because the records need the space more
+		if err := contents.ReserveFirstLog(p.o.fsys, dir); err != nil {
+			p.warn("%s can be read, but its writer needs space for a write-ahead log: %v", dir, err)
+		}
+	}
 	for _, it := range p.removed {
 		if err := disk.Replace(p.o.fsys, contents.RemovalPath(p.o.Dest, it.id), disk.Content(nil)); err != nil {
 			return r, err
