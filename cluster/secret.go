@@ -57,7 +57,8 @@ func createSecret(fsys disk.FS, root string, o Options) error {
 	return writeSecret(fsys, root, rand.Text())
 }
 
-// sharedSecretPath returns where a running node leaves its secret. The cluster's ID may come from a stranger.
+// sharedSecretPath returns where a running node leaves its secret, or with the node 0 where LeaveSecret does. The
+// cluster's ID may come from a stranger.
 func sharedSecretPath(cluster string, node uint64) (string, error) {
 	if _, err := metafile.ParseID(cluster); err != nil {
 		return "", err
@@ -65,14 +66,31 @@ func sharedSecretPath(cluster string, node uint64) (string, error) {
 	return secret.LocalPath(fmt.Sprintf("node-%s-%d", cluster, node))
 }
 
-// findSecret returns the secret that a running node of this user has left, or "".
+// findSecret returns the secret that this user's nodes have left, or "".
 func findSecret(cluster string, node uint64) string {
-	path, err := sharedSecretPath(cluster, node)
-	if err != nil {
-		return ""
+	for _, leftBy := range []uint64{node, 0} {
+		path, err := sharedSecretPath(cluster, leftBy)
+		if err != nil {
+			return ""
+		}
+		if text, err := secret.ReadToken(path); err == nil { // otherwise the join names the remedy
+			return text
+		}
 	}
-	text, _ := secret.ReadToken(path) // the join names the remedy
-	return text
+	return ""
+}
+
+// LeaveSecret keeps the secret of a cluster without TLS where Join of the same user finds it, also after Close. That
+// matters if the node will run as a service, with another environment.
+func (n *Node) LeaveSecret() error {
+	if n.secret == "" {
+		return nil
+	}
+	path, err := sharedSecretPath(n.id.Cluster, 0)
+	if err != nil {
+		return err
+	}
+	return secret.Save(path, n.secret)
 }
 
 // shareSecret reads the node's secret, and leaves it for joining nodes until withdraw is called.

@@ -140,7 +140,7 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 		return nil, fmt.Errorf("ledger: %w", err)
 	}
 	if err := contents.CheckNoBackup(root); err != nil && !o.ReadOnly {
-		return nil, fmt.Errorf("ledger: %w; to read the backup, serve it with --read-only", err)
+		return nil, fmt.Errorf("ledger: %w; to read the backup, run ledgerctl serve --read-only", err)
 	}
 	// As streams of their own, partitions would get separate schemas and dictionaries, and records of any key.
 	if isSet, _ := partition.Is(root); isSet && !o.ReadOnly {

@@ -130,7 +130,7 @@ func (d *drill) fill() {
 		printf 'ts,qty\n1s,1\n' | ledgerctl append $NODES/slow
 		ledgerctl seal $NODES/slow`)
 	set := d.line(d.block("A bucket", 0), "tier set")
-	m.await(strings.NewReplacer("fills", "slow", "--tail-every 5s", "").Replace(set) + "ledgerctl tier upload data/slow")
+	m.await(strings.Replace(set, "data/fills", "data/slow --tail-every 0", 1) + "ledgerctl tier upload data/slow")
 	m.run(`printf 'ts,qty\n2s,2\n' | ledgerctl append $NODES/slow`) // only the backup gets this record
 	m.run(d.block("Backup and restore", 0))
 	d.appendTo("I J K L")
@@ -221,6 +221,9 @@ func (d *drill) restoreFromBackup() {
 	d.first.exits(1, d.block("Finish the restore", 0), "the bucket has different records")
 	d.first.run(both(d.block("Finish the restore", 1)))
 	d.goesOn(11, "3")
+	d.first.exits(1, d.block("Backup and restore", 0), "--adopt")
+	d.first.run(d.block("Finish the restore", 3))
+	d.first.run(d.block("Backup and restore", 0))
 	d.first.exits(3, "ledgerctl verify data/fills --against friday.checkpoint --pubkey signers.pub")
 	d.first.run(`printf 'ts,qty,sym\n2026-10-12T09:30:02Z,3,B\n' | ledgerctl append $NODES/last --defaults --learn sym
 		ledgerctl verify $NODES/last

@@ -18,8 +18,8 @@ var ErrNotOwner = errors.New("the backup belongs to another directory")
 
 // RefuseUntilAdopted returns the error of a backup that only an adoption permits.
 func RefuseUntilAdopted(reason string, kinds ...error) error {
-	remedy := "if this directory is the one in service, back it up once with --adopt; back up a drill or a test " +
-		"system to another destination"
+	remedy := "back up a drill or a test system to another destination; if this directory is the one in service, run " +
+		"ledgerctl backup or cluster backup once with --adopt, or set Adopt in Go"
 	return Refuse(reason+"; "+remedy, append(kinds, ErrNotOwner)...)
 }
 

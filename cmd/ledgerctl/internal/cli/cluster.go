@@ -81,6 +81,9 @@ these show whether a restored stream has lost anything that was signed.`,
 		if err != nil {
 			return explainAdoption(err, o.Evidence)
 		}
+		if err := n.LeaveSecret(); err != nil {
+			a.note("ledgerctl: a node that joins may need a copy of %s/.cluster/secret: %v", args[0], err)
+		}
 		a.note("node 1 of a new cluster is in %s: start it with %s", args[0], serveCommand(args[0]))
 		return n.Close()
 	})

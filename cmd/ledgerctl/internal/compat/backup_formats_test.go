@@ -58,7 +58,7 @@ func formatsBelow(t *testing.T, dir string) map[string][]string {
 // stream's layout, and it writes files that have only ever had one version. Releases without .contents.json
 // ignore that file.
 var anyRelease = regexp.MustCompile(
-	`^(segment [123]|(producers|drops.json|consumers|\.contents.json) 1|drops.json with max_ts)$`)
+	`^(segment [123]|(producers|drops.json|consumers|\.contents.json) 1|drops.json with (max_ts|source))$`)
 
 // A rollback runs the old release on a backup that the new one has made.
 func TestBackupRaisesNoFormat(t *testing.T) {
