@@ -62,14 +62,10 @@ func (b *backup) writeDrops(drops metafile.Drops) error {
 		// which may be the only place that still names the stream's rollbacks, base file and ranges in the bucket.
 		old, err := readDrops(b.fsys, b.dest, b.info.ID)
 		if err == nil {
-			source := old.Source             // saved here, because Drops.Add clears Source
 			for _, d := range drops.Ranges { // if several reasons cover a record, the first wins
 				old = old.Add(d)
 			}
 			old.ID = drops.ID
-			if !b.isRestore {
-				old.Source = source
-			}
 			drops = old
 		}
 	}

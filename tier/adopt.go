@@ -5,18 +5,22 @@ import (
 	"errors"
 	"fmt"
 
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/stream"
 )
 
-// Adopt makes this copy of the stream the bucket's owner: a restored one, or a backup that goes
-// on. The copy that was it before is fenced from then on, wherever it is. It is ErrForked if
+// Adopt makes this copy of the stream the bucket's owner: a restored one, but never a
+// backup. The copy that was it before is fenced from then on, wherever it is. It is ErrForked if
 // this copy lacks records that the bucket has, or has others in their place: restore it first.
 //
 // The owner may call it too, to fence the copies of its directory. A directory that is such a copy, or that has moved,
 // must call it before it can shorten KeepDays. If a copy has uploaded other records without an adoption, the original
 // takes the archive back: the bucket no longer lists those records.
 func (t *Tier) Adopt(ctx context.Context) error {
+	if err := contents.CheckWritable(t.fsys, t.dir); err != nil {
+		return t.failed("adopt", err)
+	}
 	err := t.withTurn(ctx, func() error {
 		return t.withSource(func(s *source) error { return t.adopt(ctx, s, nil) })
 	})

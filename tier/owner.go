@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/stream"
 )
@@ -62,6 +63,9 @@ func (t *Tier) claim(base *Root) error {
 	case s.Owner != "" && (base == nil || t.owns(s, base)):
 		return nil
 	case s.Owner == "" && base == nil:
+		if err := contents.CheckWritable(t.fsys, t.dir); err != nil { // a backup would fence its own stream
+			return err
+		}
 		s = State{Stream: t.id(), Owner: cmp.Or(t.o.Owner, newOwner()), Epoch: 1}
 		if !t.replicated() && t.moved() { // a new owner shares no bucket with the directory that it was copied from
 			if err := t.markLocation(); err != nil {

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/storetest"
@@ -148,7 +150,7 @@ func TestAdoptRefuses(t *testing.T) {
 	m := new(storetest.Memory)
 	dir := newStream(t, 16)
 	copied := filepath.Join(t.TempDir(), "copy")
-	if _, err := stream.Backup(t.Context(), dir, copied); err != nil {
+	if err := stream.RestoreBackupOn(t.Context(), access.Key{}, disk.OS(), dir, copied); err != nil {
 		t.Fatal(err)
 	}
 	s, err := stream.Open(dir, stream.OpenOptions{})

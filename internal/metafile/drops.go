@@ -93,7 +93,7 @@ type Drops struct {
 	// Base names the base file of a compacted stream. It is nil before the first pass.
 	Base *Base `json:"base,omitempty"`
 
-	// Source is set only in a backup. Every change of the drops removes it.
+	// Source is set only in a backup. It keeps writers out, so a prune and a repair leave it there.
 	Source *Source `json:"source,omitempty"`
 
 	// Keys is the content of KeysFile. Only a bucket's copy from release 7 has it.
@@ -114,7 +114,8 @@ type Source struct {
 // Add returns the drops with one more range. Numbers that were given up before
 // keep their first reason.
 func (d Drops) Add(n Drop) Drops {
-	out := Drops{Version: version, ID: d.ID, Ranges: slices.Clone(d.Ranges), Lineages: d.Lineages, Base: d.Base}
+	out := Drops{Version: version, ID: d.ID, Ranges: slices.Clone(d.Ranges), Lineages: d.Lineages, Base: d.Base,
+		Source: d.Source}
 	for _, old := range d.Ranges {
 		if n.From >= n.To {
 			break
@@ -154,7 +155,7 @@ func (d Drops) Add(n Drop) Drops {
 // Without returns the drops without what damage took of [from, to): a file has these
 // records again. What retention took stays.
 func (d Drops) Without(from, to uint64) Drops {
-	out := Drops{Version: version, ID: d.ID, Lineages: d.Lineages, Base: d.Base}
+	out := Drops{Version: version, ID: d.ID, Lineages: d.Lineages, Base: d.Base, Source: d.Source}
 	for _, r := range d.Ranges {
 		if !r.ByDamage() || r.To <= from || to <= r.From {
 			out.Ranges = append(out.Ranges, r)

@@ -80,7 +80,6 @@ func withPruned(drops metafile.Drops, chosen []retention.Dropped, hasTier bool) 
 		reason := metafile.ReasonRetention + ": " + d.Reason
 		drops = drops.Add(metafile.Drop{From: d.First, To: d.End, Reason: reason, At: now, MaxTime: d.MaxTime})
 	}
-	drops.Source = source
 	return drops
 }
 

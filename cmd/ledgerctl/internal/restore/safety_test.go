@@ -19,11 +19,13 @@ import (
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
+	"example.com/ledger/segment"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
+	"example.com/ledger/verify"
 )
 
 // filesIn returns the content of each file below dir.
@@ -87,6 +89,39 @@ func TestNoWriterOpensABackup(t *testing.T) {
 		t.Errorf("the restore of single copies gives %+v", got)
 	}
 	s.appendTo(filepath.Join(dest, "fills"), 1)
+}
+
+func TestRepairedCopyStaysABackup(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	dir, copied := filepath.Join(s.root, "fills"), filepath.Join(s.backup, "fills")
+	s.createIn(s.root, "fills")
+	s.appendTo(dir, 8)
+	s.appendTo(dir, 4)
+	must(stream.Backup(t.Context(), dir, copied))
+	check(os.Remove(filepath.Join(copied, segment.Name(4))))
+	must(verify.Repair(t.Context(), copied, verify.RepairOptions{Apply: true}))
+	if _, err := stream.Open(copied, stream.OpenOptions{}); !errors.Is(err, contents.ErrRefused) {
+		t.Errorf("a writer gives %v", err)
+	}
+}
+
+// The backup has the stream's tier settings, so it could fence the stream, and expire its archive.
+func TestBackupNeverOwnsTheBucket(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	dir, copied := filepath.Join(s.root, "fills"), filepath.Join(s.backup, "fills")
+	s.createIn(s.root, "fills")
+	s.appendTo(dir, 4)
+	must(stream.Alter(dir, stream.Change{Tier: new(s.bucket.String())}, stream.OpenOptions{}))
+	s.saveAll()
+	if err := s.uploadFrom(copied); !errors.Is(err, contents.ErrRefused) {
+		t.Errorf("the first upload gives %v", err)
+	}
+	check(s.uploadFrom(dir))
+	if err := s.tierOf(copied).Adopt(t.Context()); !errors.Is(err, contents.ErrRefused) {
+		t.Errorf("the adoption gives %v", err)
+	}
 }
 
 func TestDrillCannotDisplaceProduction(t *testing.T) {
