@@ -78,14 +78,15 @@ func checkShown(t *testing.T, name, containing, source string) {
 
 // advisoryTables lists the tables of docs/advisories.md by the part of the README's Status that counts their rows.
 var advisoryTables = map[string][]string{
-	"The engine":                           {"Creation", "The engine"},
-	"Server and cluster":                   {"Servers and clusters"},
-	"Access control and evidence":          {"Security"},
-	"Python, Java, C, C++, Rust and Kafka": {"Python, Java, C, Rust and Kafka"},
-	"Go structs, consumers and replays": {"Go structs", "Consumers", "Go programs, strings and migrations",
-		"Producers, consumers and replays"},
-	"Retention, backups and buckets": {"Backups", "Retention, backups and buckets"},
-	"Imports, FIX and the drop copy": {"Imports", "FIX logs and the drop copy", "Other imports, and appends of text"},
+	"The engine":                           {"Batches and reads", "Creation", "The engine"},
+	"Server and cluster":                   {"Nodes", "Servers and clusters"},
+	"Access control and evidence":          {"Access", "Security"},
+	"Python, Java, C, C++, Rust and Kafka": {"Python's schema", "Python, Java, C, Rust and Kafka"},
+	"Go structs, consumers and replays": {"Programs and their streams", "Go structs", "Consumers",
+		"Go programs, strings and migrations", "Producers, consumers and replays"},
+	"Retention, backups and buckets": {"Backups and tiers", "Backups", "Retention, backups and buckets"},
+	"Imports, FIX and the drop copy": {"Appended files", "Imports", "FIX logs and the drop copy",
+		"Other imports, and appends of text"},
 	"Queries, orders and positions": {"Sides, roles and absent values", "Orders and positions", "Nulls and words",
 		"Results and saved positions"},
 }
