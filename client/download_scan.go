@@ -34,7 +34,7 @@ func (s source) scanHere(ctx context.Context, r store.ScanRequest, emit stepFunc
 	if err := f.bind(ctx); err != nil {
 		return err
 	}
-	// With the condition's first time, the server tells whether the scan reaches back to dropped records.
+	// With the condition's first time, the server reports whether the scan reaches back to dropped records.
 	if first := query.Internal(access.Key{}).FirstTime(f.filter); first > math.MinInt64 {
 		r.Since = &first
 	}

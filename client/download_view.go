@@ -159,7 +159,7 @@ func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) 
 	if !slices.Contains([]string{"query", "candles", "bars", "levels", "gaps"}, r.Name) {
 		return d, nil // the result depends on all earlier records
 	}
-	amends := r.Name != "gaps" && (r.Name != "query" || r.Args["amendments"] == "apply")
+	amends := r.Name != "gaps"
 	if amends && query.HoldsExecutions(s.d.history, s.d.schema) {
 		return d, nil // an amendment can be stored anywhere, also before its fill
 	}
@@ -191,8 +191,7 @@ func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) 
 			})
 	}
 	d.amended = amends && r.Args["amendments"] != "ignore" && query.ApplyAmendments.Applies(s.d.schema)
-	warns := r.Name == "query" && query.ApplyAmendments.Applies(s.d.schema)
-	if !d.amended && !warns { // otherwise a later record can bust or correct a trade within the times
+	if !d.amended { // otherwise a later record can bust or correct a trade within the times
 		d.to = &to
 	}
 	if scan.From != nil || setsFrom {

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/remote/wirecall"
-	"example.com/ledger/internal/roles"
 	"example.com/ledger/report"
 )
 
@@ -25,9 +24,6 @@ func withoutRefusedOption(r wirecall.Request, refusal error) (_ wirecall.Request
 		strings.Contains(text, `has no parameter "amendments"`):
 		r.Query.Args = maps.Clone(r.Query.Args)
 		delete(r.Query.Args, "amendments")
-	case r.Query.Args[roles.ShowsWords] != "" && strings.Contains(text, `has no parameter "`+roles.ShowsWords):
-		r.Query.Args = maps.Clone(r.Query.Args)
-		delete(r.Query.Args, roles.ShowsWords)
 	default:
 		return r, false
 	}

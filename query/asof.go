@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"example.com/ledger/internal/keytable"
-	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/timemath"
 	"example.com/ledger/stream"
 )
@@ -66,20 +65,12 @@ type joinKey struct {
 	mixed bool        // one is signed and one is not, so equal bits can be different values
 	null  *int64      // the left value that matches nothing
 
-	// The standard code of each value, if the streams' sides, kinds or statuses are matched by what they mean.
+	// The class of each value, if the streams' sides, kinds or statuses are matched by what they mean.
 	leftWords, rightWords wordCodes
 }
 
 // wordCodes has 1 plus the standard code of each stored value that has a word.
 type wordCodes map[uint64]uint64
-
-func wordCodesOf(c *roles.Codes) wordCodes {
-	codes := wordCodes{}
-	for _, v := range c.Values {
-		codes[uint64(v.Key)] = 1 + uint64(v.Code)
-	}
-	return codes
-}
 
 // of sets dst to the code of each value, and to 0 for one without a word.
 func (c wordCodes) of(dst, values []uint64) []uint64 {
@@ -91,7 +82,7 @@ func (c wordCodes) of(dst, values []uint64) []uint64 {
 
 // hasKeyOfWords reports whether different stored values can be one key. A shuffle would separate them.
 func (p *plan) hasKeyOfWords() bool {
-	return p.sides != nil || slices.ContainsFunc(p.join.keys, func(k joinKey) bool { return k.leftWords != nil })
+	return slices.ContainsFunc(p.join.keys, func(k joinKey) bool { return k.leftWords != nil })
 }
 
 // A joinPlan is a Join bound to both schemas. Times are compared in the finer of their units.
@@ -204,7 +195,8 @@ func (j *joinPlan) bindKey(q *Query, pair string, empty bool) error {
 		j.right.Where(j.right.notNull(right.name))
 	}
 	if ours.NeedsWords(&theirs) && (ours.HasSynonyms() || !maps.Equal(ours.Words(), theirs.Words())) {
-		key = joinKey{left: left.id, leftWords: wordCodesOf(&ours), rightWords: wordCodesOf(&theirs), null: new(int64)}
+		key = joinKey{left: left.id, null: new(int64)}
+		key.leftWords, key.rightWords = ours.Classes(&theirs)
 	} else if !empty {
 		key.codes, err = translate(scopedField{right, true, q.join.RightTexts},
 			scopedField{left, false, q.join.Texts}, 0)

@@ -63,7 +63,6 @@ func (q *Query) Bars(ctx context.Context, o BarOptions) (iter.Seq[Bar], error) {
 		b.columns = append(b.columns, c)
 	}
 	if len(b.keys) > 0 {
-		b.sides = q.sideKey(by)
 		b.groups = keytable.New(len(b.keys), nil, b.q.budget)
 	}
 	trades, err := b.q.amended(ctx, o.Amendments, slices.Concat(fields, q.by), nil)
@@ -92,9 +91,6 @@ const (
 )
 
 type barBuilder struct {
-	sides  *sideKey // may be nil
-	merged []uint64 // its scratch
-
 	q        *Query
 	o        BarOptions
 	columns  []column
@@ -125,9 +121,6 @@ func (b *barBuilder) group(r *Rows) error {
 	}
 	for k := range b.keys {
 		b.keys[k] = unsafe.Slice((*uint64)(unsafe.Pointer(&r.vals[barKeys+k][0])), n)
-	}
-	if b.sides != nil {
-		b.sides.merge(b.keys, &b.merged)
 	}
 	if err := b.groups.Insert(b.keys, b.ids); err != nil {
 		return err

@@ -112,11 +112,10 @@ func (n *node) bind(b *binder, opposite bool) (*tree, error) {
 	if opposite {
 		x = x.not(domain(c.kind))
 	}
-	// The 0 of a time stays a number. The datasets of released Python clients show it as 1970, and ask for the ranges
-	// of their filters.
+	// A comparison of a time with 0 itself, as in venue_ts <= 0, asks for the absent times.
 	null, hasNull := b.nulls[c.name]
-	isZeroTime := c.unit != 0 && null == 0
-	if hasNull && !isZeroTime {
+	namesZeroTime := c.unit != 0 && null == 0 && n.names(c.placeStored(0), c)
+	if hasNull && !namesZeroTime {
 		x = n.withoutNull(x, c, null)
 	}
 	return leaf(c.id, c.kind, x), nil

@@ -9,10 +9,11 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/roles"
+	"example.com/ledger/schema"
 )
 
 // Empty is what Candles does with an interval without records that is
-// between a group's first candle and the end of the last interval of all.
+// between a group's first candle and the end of the last interval of all, and within the query's Session.
 type Empty uint8
 
 const (
@@ -38,6 +39,8 @@ type CandleOptions struct {
 	// ByTime takes open and close from the records with the smallest and the largest
 	// ts, not from those with the lowest and the highest number.
 	ByTime bool
+	// Absolute takes the absolute value of each quantity, for a stream in which sales are negative.
+	Absolute bool
 	// Amendments configures busts and corrections. nil selects the defaults.
 	Amendments *AmendmentOptions
 }
@@ -144,7 +147,16 @@ func (o CandleOptions) aggs() []Agg {
 
 // tradedCandles returns the candles of the intervals that have records.
 func (q *Query) tradedCandles(ctx context.Context, o CandleOptions) (iter.Seq[Candle], error) {
-	r, err := q.Run(ctx, o.aggs()...)
+	aggs := o.aggs()
+	if o.Absolute && o.Quantity != "" {
+		size, err := q.sumOfSizes(o.Quantity)
+		if err != nil {
+			return nil, err
+		}
+		average := &aggs[len(aggs)-1]
+		aggs[len(aggs)-2], average.b, average.y = size, size.a, size.x
+	}
+	r, err := q.Run(ctx, aggs...)
 	if err != nil {
 		return nil, err
 	}
@@ -158,6 +170,15 @@ func (q *Query) tradedCandles(ctx context.Context, o CandleOptions) (iter.Seq[Ca
 			}
 		}
 	}, nil
+}
+
+// sumOfSizes is Sum for the absolute values of a field.
+func (q *Query) sumOfSizes(field string) (Agg, error) {
+	aggs, err := Scope{Schema: q.s}.ParseSelect("sum(abs(" + field + "))")
+	if err != nil {
+		return Agg{}, err
+	}
+	return aggs[0], nil
 }
 
 // read sets c to a row of a result of CandleOptions.aggs.
@@ -185,10 +206,19 @@ func (q *Query) fill(ctx context.Context, list iter.Seq[Candle], cut *intervals,
 	if err != nil || len(in) == 0 {
 		return list, err
 	}
+	inSession, err := q.sessionTimes()
+	if err != nil {
+		return nil, err
+	}
 	var out pagedList[Candle]
 	previous, n := 0, 0 // out[previous:n] has the candles of the interval before
 	for number := cut.number(in[0].Start); len(in) > 0; {
 		start, end := cut.bounds(number)
+		times := set{{order(uint64(start), true), order(uint64(end), true)}}
+		if in[0].Start != start && len(inSession.and(times)) == 0 {
+			number = cut.number(end + 1)
+			continue
+		}
 		for first := n; previous < first || len(in) > 0 && in[0].Start == start; n++ {
 			if n >= q.groups {
 				return nil, fmt.Errorf("%w: more than %d candles with the empty ones", ErrTooMany, q.groups)
@@ -222,6 +252,22 @@ func (q *Query) fill(ctx context.Context, list iter.Seq[Candle], cut *intervals,
 			}
 		}
 	}, nil
+}
+
+// sessionTimes returns the times that the query's session has, or all.
+func (q *Query) sessionTimes() (set, error) {
+	all := set{domain(schema.I64)}
+	if q.session == nil {
+		return all, nil
+	}
+	t, err := q.session.tree(q.snapshots())
+	if err != nil {
+		return nil, err
+	}
+	if times, ok := t.conjunct(colTime); ok {
+		return times, nil
+	}
+	return all, nil
 }
 
 // empty returns the candle of an interval without records after c.

@@ -51,7 +51,7 @@ func (e *execution) outgrows(g *groups, records int) bool {
 
 // mayDivideGroups reports whether runShards can run a plan. A limit on the groups needs them in one table.
 func (p *plan) mayDivideGroups() bool {
-	return len(p.keys) > 0 && p.sides == nil && p.join == nil && p.limit == math.MaxInt32 && p.visit == nil
+	return len(p.keys) > 0 && p.join == nil && p.limit == math.MaxInt32 && p.visit == nil
 }
 
 func (p *plan) keyIDs() []int {

@@ -157,7 +157,7 @@ func (x timeExtent) costOfVisit() int {
 // mayDividePeriods reports whether runPeriods can run a plan, and is likely to keep few of its groups.
 func (q *Query) mayDividePeriods(p *plan) bool {
 	keepsFew := p.having != nil || q.top > 0
-	return keepsFew && p.cut != nil && len(p.keys) > 0 && p.sides == nil && p.join == nil
+	return keepsFew && p.cut != nil && len(p.keys) > 0 && p.join == nil
 }
 
 // A periodRun is one run of a query that is divided by time.

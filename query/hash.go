@@ -10,8 +10,6 @@ import (
 // A hashAggregation adds records to groups whatever the keys are, through a hash
 // table of the groups.
 type hashAggregation struct {
-	sides []uint64 // scratch of sideKey.merge
-
 	c      *cursor
 	p      *plan
 	groups *groups
@@ -95,9 +93,6 @@ func (h *hashAggregation) window(sel []uint32, count int, timed bool, n int64) e
 	}
 	for _, k := range h.p.keys {
 		h.keys = append(h.keys, h.c.b.packed64(k.id, sel))
-	}
-	if h.p.sides != nil {
-		h.p.sides.merge(h.keys[bit(h.p.cut != nil):], &h.sides)
 	}
 	if !h.p.general && !all.same && len(h.groups.table.Rows()) > cachedWords {
 		return h.inPieces(all, count)

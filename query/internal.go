@@ -31,9 +31,6 @@ func (internalAPI) UseNames(q *Query, d Dictionary) { q.names = d }
 // UseRoles gives q the roles that a flag has stated.
 func (internalAPI) UseRoles(q *Query, stated roles.Stated) { q.stated = stated }
 
-// GroupByWords makes the integers that a stream states for one side into one group.
-func (internalAPI) GroupByWords(q *Query) { q.groupsWords = true }
-
 // NewFilter is the function NewFilter, with the words and the nulls of a stream.
 func (internalAPI) NewFilter(r roles.Resolver, p Pred) (*Filter, error) {
 	return newFilter(r, r.Nulls(), p)

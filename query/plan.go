@@ -48,7 +48,6 @@ type plan struct {
 	where        *tree
 	by           []column   // the fields to group by; an ID has the kind that its values need
 	keys         []column   // the same with the words of each ID
-	sides        *sideKey   // may be nil
 	cut          *intervals // nil: none
 	accumulators []accumulator
 	aggs         []boundAgg
@@ -118,7 +117,7 @@ func (p *plan) bindAggs(aggs []Agg, having Pred) (err error) {
 // complete chooses how the bound accumulators are filled.
 func (p *plan) complete() {
 	p.width = len(p.keys) + int(bit(p.cut != nil))
-	p.general = len(p.inputs) > 0 || p.join != nil || p.sides != nil
+	p.general = len(p.inputs) > 0 || p.join != nil
 	p.planInit()
 	if p.uncounted = p.width > 0 && !slices.ContainsFunc(p.aggs, boundAgg.needsCount); p.uncounted {
 		p.initialRow[0] = 1

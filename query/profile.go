@@ -24,6 +24,8 @@ type LevelOptions struct {
 	// Tick joins prices into steps of that many of the field's own units, each
 	// named by its lowest price; 0 and 1 join none.
 	Tick int64
+	// Absolute takes the absolute value of each quantity, for a stream in which sales are negative.
+	Absolute bool
 	// Amendments configures busts and corrections. nil selects the defaults.
 	Amendments *AmendmentOptions
 }
@@ -92,7 +94,13 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 	if err != nil {
 		return nil, err
 	}
-	r, err := sub.Run(ctx, Sum(qty), Count())
+	volume := Sum(qty)
+	if o.Absolute {
+		if volume, err = q.sumOfSizes(qty); err != nil {
+			return nil, err
+		}
+	}
+	r, err := sub.Run(ctx, volume, Count())
 	if err != nil {
 		return nil, err
 	}

@@ -67,7 +67,6 @@ type surroundings struct {
 	pins          []stream.Seq
 	onLostFee     func(stream.Seq)
 	stated        roles.Stated
-	groupsWords   bool
 	booksUnpriced bool
 	reports       *reportEdits
 }
@@ -221,7 +220,6 @@ func (q *Query) bind(aggs []Agg, spread bool) (*plan, error) {
 		}
 		p.by, p.keys = append(p.by, c), append(p.keys, c.words(q.s)...)
 	}
-	p.sides = q.sideKey(p.by)
 	if q.cuts() {
 		if p.cut, err = newIntervals(q.interval, q.s.Unit()); err != nil {
 			return nil, err

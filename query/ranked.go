@@ -51,7 +51,7 @@ func (p *plan) skipsByRank() bool { return p.ranking != nil && p.join == nil }
 
 // canRank reports whether a ranking is likely to find the rows of the query.
 func (q *attempt) canRank(p *plan) bool {
-	if q.top == 0 || q.top > math.MaxInt32/rankedPerRow || q.ranks == rankNever || p.sides != nil {
+	if q.top == 0 || q.top > math.MaxInt32/rankedPerRow || q.ranks == rankNever {
 		return false
 	}
 	if len(p.keys) == 0 || p.cut != nil || q.groups < math.MaxInt32 { // MaxGroups needs them all counted

@@ -9,76 +9,34 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
-// Doubts returns a warning for each comparison of a time in p that is valid, but probably not what was meant.
-func (internalAPI) Doubts(ctx context.Context, p Pred, snapshots []*stream.Snapshot) []string {
-	return slices.Compact(p.node().doubts(ctx, snapshots))
+// CheckTimes refuses a comparison of ts in p with a number that falls into 1970, and returns a note for each date
+// that is easily misread.
+func (internalAPI) CheckTimes(ctx context.Context, p Pred, snapshots []*stream.Snapshot) (notes []string, err error) {
+	notes, err = p.node().checkTimes(ctx, snapshots)
+	return slices.Compact(notes), err
 }
 
-// ComparedAbsentTimes returns the further time fields whose absent value, 0, passes a comparison of p with a time.
-// A field is left out if p also asks for its absent values.
-func (internalAPI) ComparedAbsentTimes(p Pred, r roles.Resolver) (fields []string) {
-	for field, null := range r.Nulls() {
-		c, err := lookup(r.Schema, field, 0)
-		if err != nil || c.unit == 0 || null != 0 {
-			continue
-		}
-		var uses absentTimeUses
-		uses.collect(p.node(), c, false)
-		if uses.isCompared && !uses.isWanted {
-			fields = append(fields, field)
-		}
-	}
-	slices.Sort(fields)
-	return fields
-}
-
-// absentTimeUses says how a condition selects the 0 of a further time field, which means that the time is absent.
-type absentTimeUses struct {
-	isCompared bool // by a comparison with another time
-	isWanted   bool // by "is null", or by naming the 0
-}
-
-func (u *absentTimeUses) collect(n *node, c column, opposite bool) {
-	for _, kid := range n.kids {
-		u.collect(kid, c, opposite != (n.op == opNot))
-	}
-	if n.op == opNull && n.left.source() == c.name && !opposite {
-		u.isWanted = true
-	}
-	if n.field != c.name || len(n.vals) == 0 {
-		return
-	}
-	selected, err := n.set(c)
-	absent := c.placeStored(0)
-	holdsForAbsent := len(selected.and(absent.equal())) > 0
-	if err != nil || holdsForAbsent == opposite {
-		return
-	}
-	if n.names(absent, c) {
-		u.isWanted = true
-	} else {
-		u.isCompared = true
-	}
-}
-
-func (n *node) doubts(ctx context.Context, snapshots []*stream.Snapshot) (notes []string) {
+func (n *node) checkTimes(ctx context.Context, snapshots []*stream.Snapshot) (notes []string, _ error) {
 	const notesMax = 4 // a generated condition can have thousands of terms
 	for _, kid := range n.kids {
+		own, err := kid.checkTimes(ctx, snapshots)
+		if err != nil {
+			return nil, err
+		}
 		if len(notes) < notesMax {
-			notes = append(notes, kid.doubts(ctx, snapshots)...)
+			notes = append(notes, own...)
 		}
 	}
 	if len(n.vals) == 0 {
-		return notes
+		return notes, nil
 	}
 	c, err := lookupAny(snapshots[0].Schema(), n.field, 0)
 	if err != nil || c.unit == 0 {
-		return nil
+		return nil, nil
 	}
 	last := n.vals[len(n.vals)-1]
 	date, _, isWholeDay := strings.Cut(inFull(last.text, c.unit), dayStart)
@@ -88,31 +46,31 @@ func (n *node) doubts(ctx context.Context, snapshots []*stream.Snapshot) (notes 
 		const midnight = "%[1]s means its midnight, not the whole day; "
 		switch n.op {
 		case opEq, opNe, opIn:
-			return []string{fmt.Sprintf(midnight+"the day is %[2]s >= %[1]s && %[2]s < %[3]s", date, n.field, next)}
+			return []string{fmt.Sprintf(midnight+"the day is %[2]s >= %[1]s && %[2]s < %[3]s", date, n.field, next)}, nil
 		case opLe, opBetween:
-			return []string{fmt.Sprintf(midnight+"to include the day, write %[2]s < %[3]s", date, n.field, next)}
+			return []string{fmt.Sprintf(midnight+"to include the day, write %[2]s < %[3]s", date, n.field, next)}, nil
 		}
 	}
 	from, _ := n.vals[0].bind(c) // the query reports an error
 	to, _ := last.bind(c)
 	if from.out != 0 || to.out != 0 {
-		return nil
+		return nil, nil
 	}
 	if n.op == opBetween && from.order > to.order {
-		return []string{"the range of " + n.field + " is empty; write the earlier time first"}
+		return []string{"the range of " + n.field + " is empty; write the earlier time first"}, nil
 	}
 	ts, year := int64(order(from.order, true)), yearSeconds*c.unit.PerSecond()
 	isNear1970 := c.id == colTime && ts != 0 && ts > -year && ts < year
 	if isNear1970 && areAllAfter(ctx, snapshots, year) {
-		return []string{doubt1970(ts, c.unit)}
+		return nil, fmt.Errorf("%w: %s", ErrInvalid, explain1970(ts, c.unit))
 	}
-	return nil
+	return nil, nil
 }
 
 // areAllAfter reports whether there are records, and none is before a time.
 func areAllAfter(ctx context.Context, snapshots []*stream.Snapshot, ts int64) bool {
 	for _, v := range snapshots {
-		// Headers decide for sealed segments, because a warning must not wait for a bucket.
+		// Headers decide for sealed segments, because a check must not wait for a bucket.
 		for p, err := range streamAPI.PartsWhere(v, v.Oldest(), v.End(), math.MinInt64, ts-1, nil, nil, nil) {
 			if err != nil {
 				return false
@@ -128,8 +86,8 @@ func areAllAfter(ctx context.Context, snapshots []*stream.Snapshot, ts int64) bo
 	return slices.ContainsFunc(snapshots, func(v *stream.Snapshot) bool { return v.End() > v.Oldest() })
 }
 
-// doubt1970 guesses what a time at the start of 1970 was meant to be.
-func doubt1970(ts int64, u schema.Unit) string {
+// explain1970 guesses what a time at the start of 1970 was meant to be.
+func explain1970(ts int64, u schema.Unit) string {
 	const reason = "counts from the start of 1970, long before the first record"
 	for _, layout := range []string{"20060102", "2006", "200601021504", "20060102150405"} {
 		t, err := time.Parse(layout, strconv.FormatInt(ts, 10))

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/internal/text/values"
@@ -40,15 +41,17 @@ An undefined result, such as the minimum of no records, is empty (null in JSON).
 
 ` + asOfHelp + `
 
-` + storedAmendmentsHelp + `
+` + netHelp + `
+
+` + mixedHelp + `
 
 ` + intervalHelp + `
 
 Aggregates skip the values given with --null.
 
 ` + symbolHelp + `
-For a dictionary field, first, last, min and max return strings; min and max
-compare dictionary codes. --raw-values prints the stored integers.
+For a dictionary field, first and last return strings. --raw-values prints the
+stored integers, and lets the other aggregates compute with dictionary codes.
 
 ` + values.FilterHelp + `
 
@@ -67,7 +70,7 @@ compare dictionary codes. --raw-values prints the stored integers.
 		Param{Name: "having", Type: Expression, Help: "keep only rows whose aggregates match this `condition`"},
 		Param{Name: "top", Type: Integer, check: between(1, math.MaxInt32),
 			Help: "keep the top `n` rows by the first aggregate, in descending order"},
-	), slices.Concat(asOfParams, []Param{storedAmendmentsParam})...),
+	), slices.Concat(asOfParams, []Param{amendmentsParam})...),
 	check: func(a Args) error {
 		if a.has("top") && !a.has("by") && !a.has("every") {
 			return invalid("--top of a single row: add --by or --every")
@@ -97,12 +100,41 @@ func parseAggregates(ctx context.Context, x *execution) (_ []query.Agg, having q
 	return aggs, having, cmp.Or(checkDistinct(names), codes.failure("having", err))
 }
 
+// settleAggregates completes the arguments where the records would otherwise give a price that means nothing.
+func (x *execution) settleAggregates(ctx context.Context) error {
+	aggs, having, err := parseAggregates(ctx, x)
+	if err != nil {
+		return err
+	}
+	if x.addsUpReports() {
+		if err := x.readFills(ctx); err != nil {
+			return err
+		}
+	}
+	if _, err := x.selection(ctx); err != nil {
+		return err
+	}
+	fields, _, numbers := queries.Summarized(aggs, having, x.args.fieldNames("by"))
+	if err := x.checkNumbers(numbers...); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(fields, func(name string) bool { return name == x.px || roles.Of(name) == roles.Price }) {
+		x.separateSymbols(ctx)
+	}
+	return x.nullAbsentPrices(ctx)
+}
+
+// addsUpReports reports whether the aggregates take the fills in a program's reports.
+func (x *execution) addsUpReports() bool {
+	return x.netsReports() && mentions(x.args["select"]+" "+x.args["having"], x.px, x.qty)
+}
+
 func aggregate(ctx context.Context, x *execution) error {
+	x.surround(x.source, x.view)
 	if err := x.bindAsOf(ctx); err != nil {
 		return err
 	}
-	aggs, having, err := parseAggregates(ctx, x)
-	if err != nil {
+	if err := x.settleAggregates(ctx); err != nil {
 		return err
 	}
 	keys, err := x.keys()
@@ -113,9 +145,23 @@ func aggregate(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	amendments := x.amendOnRequest(q)
+	x.omitCutIntervals(ctx, q)
+	if x.countsOrderEvents(ctx) {
+		x.holds = query.And(x.holds, x.isFill())
+		q.Where(x.isFill())
+	}
+	aggs, having, err := x.withAbsoluteWeights(ctx)
+	if err != nil {
+		return err
+	}
 	if x.joined != nil {
 		q.AsOf(x.joined.Join)
+	}
+	amendments := x.amendRecords(ctx, q)
+	if x.addsUpReports() {
+		q.Amend(amendments.AmendmentOptions)
+	} else if !x.roles().Holds().HasLastFill {
+		x.noteSummedOrders(ctx)
 	}
 	if x.args.has("top") || x.args.has("having") { // most groups do not become rows
 		q.MaxGroups(math.MaxInt32)
@@ -129,59 +175,42 @@ func aggregate(ctx context.Context, x *execution) error {
 	case result.Stats.Unmatched > 0:
 		x.noteUnmatched(result.Stats.Unmatched)
 	}
-	amendments.noteCounts()
-	x.noteAmendments(ctx, func() bool { return x.isSameAmended(ctx, *q, aggs, result) })
-	x.noteUnpricedAggregates(ctx)
-	x.noteJoinedDoubts(ctx)
-	x.noteEmptyQuotes(ctx, q, aggs, result)
-	x.noteMixedAggregates(ctx, aggs, having)
+	return x.writeAggregates(ctx, keys, aggs, result, amendments)
+}
+
+func (x *execution) writeAggregates(ctx context.Context, keys []printing.Column, aggs []query.Agg, result *query.Result,
+	amendments *amendmentLog) error {
 	columns, err := aggregateColumns(x, keys, aggs, result)
 	if err != nil {
 		return err
 	}
+	doubts := amendments.takeDoubts()
+	if x.addsUpFills() {
+		ofFills, err := x.tradeDoubts(ctx, amendments)
+		if err != nil {
+			return err
+		}
+		doubts = append(doubts, ofFills...)
+	}
+	layout := rowLayout{keys: result.Keys, time: -1}
+	if x.args.has("every") {
+		layout.time = 0
+	}
+	end := x.withhold(doubts, columns, layout)
 	p, err := x.begin(columns, keys)
 	if err != nil {
 		return err
 	}
-	return p.Query(result, len(keys), x.printers(), x.w)
+	if err := p.Query(result, len(keys), x.printers(), x.w); err != nil {
+		return err
+	}
+	return end()
 }
 
-// comparedGroupsMax is the number of groups or keys up to which a query runs again with amendments, to see whether its
-// warning of them is needless. With more, that would double the time of a slow query.
-const comparedGroupsMax = 1 << 15
-
-// isSameAmended reports whether busts and corrections leave the result of q as it is, as they often leave a maximum.
-func (x *execution) isSameAmended(ctx context.Context, q query.Query, aggs []query.Agg, stored *query.Result) bool {
-	addsAll := func(call string) bool { return mentions(call, "count", "sum", "notional") && !mentions(call, "if") }
-	picksRows := x.args.has("top") || x.args.has("having")
-	adds := slices.ContainsFunc(aggregateCalls(x.args["select"]), addsAll)
-	if !picksRows && adds { // not worth a second run
-		return false
-	}
-	if adds || !x.args.has("top") { // the largest values are found without all groups, but only if those have no limit
-		q.MaxGroups(comparedGroupsMax)
-	}
-	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments})
-	return x.givesResult(ctx, q, aggs, stored)
-}
-
-// givesResult runs a variant of the query, and reports whether its result equals the query's own.
-func (x *execution) givesResult(ctx context.Context, variant query.Query, aggs []query.Agg, stored *query.Result) bool {
-	memory := x.memory.Step()
-	defer memory.Reset()
-	net, err := variant.Within(memory).Run(ctx, aggs...)
-	if err != nil || net.Len() != stored.Len() {
-		return false
-	}
-	for row := range net.Len() {
-		for column := range net.Columns {
-			hasSameID := slices.Equal(net.AppendID(nil, row, column), stored.AppendID(nil, row, column))
-			if !hasSameID || net.At(row, column).Cmp(stored.At(row, column)) != 0 {
-				return false
-			}
-		}
-	}
-	return true
+// addsUpFills reports whether the result depends on each fill of an order, and not only on the stored records.
+func (x *execution) addsUpFills() bool {
+	usesAmounts := mentions(x.args["select"]+" "+x.args["having"], x.px, x.qty)
+	return usesAmounts && !mentions(x.args["by"], "seq", "flags", x.roles().Field(roles.Kind), x.roles().Field(roles.Exec))
 }
 
 func aggregateColumns(x *execution, keys []printing.Column, aggs []query.Agg,

@@ -1,13 +1,16 @@
 package report
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"fmt"
+	"regexp"
+	"slices"
 	"strconv"
 
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
-	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -18,14 +21,13 @@ time. --where, --since and --until select among the amended trades. --to hides
 later amendments. --amendments ignore takes all records as they are stored.
 In the shape execution, they refer to their fill by ref.`
 
-const storedAmendmentsHelp = `Busts and corrections count as stored, with a warning. --amendments apply leaves
-out busts and their trades, and gives corrected trades their final values.`
+const netHelp = `Busts and corrections are applied: busts and their trades are left out, and
+corrected trades have their final values. --amendments ignore takes all records
+as they are stored, and so does a filter that selects the flags 256 or 512.`
 
 var (
 	amendmentsParam = choice("amendments",
 		"apply or ignore: `what` to do with busts and corrections (by the stream's fields)", "apply", "ignore")
-	storedAmendmentsParam = choice("amendments",
-		"apply or ignore: `what` to do with busts and corrections (take them as stored, and warn)", "apply", "ignore")
 	amendmentModes = map[string]query.AmendmentMode{"apply": query.ApplyAmendments, "ignore": query.IgnoreAmendments}
 )
 
@@ -36,8 +38,9 @@ type amendmentLog struct {
 	executions                    bool
 	busted                        bool // a selected trade was
 	applied                       int
-	unmatched, ambiguous, late    amendmentCount
+	unmatched, ambiguous          amendmentCount
 	cleared, moved, beforeOpening amendmentCount
+	doubtful                      []query.Amendment
 }
 
 type amendmentCount struct {
@@ -68,6 +71,7 @@ func (l *amendmentLog) add(a query.Amendment) {
 	if a.Selected && a.Matched {
 		l.applied++
 	}
+	l.addDoubt(a)
 	switch {
 	case !a.Matched && (a.Selected || a.Ambiguous):
 		l.unmatched.add(a)
@@ -76,10 +80,71 @@ func (l *amendmentLog) add(a query.Amendment) {
 	}
 }
 
+func (l *amendmentLog) addDoubt(a query.Amendment) {
+	isUncertain := !a.Matched || a.Cleared != "" || a.Moved
+	if a.Ambiguous || (a.Selected && isUncertain) {
+		l.doubtful = append(l.doubtful, a)
+	}
+}
+
 // note reports what q did with amendments.
 func (l *amendmentLog) note(ctx context.Context, q *query.Query) {
 	l.noteUnapplied(ctx, l.x.view.Snapshots[0], q)
 	l.noteCounts()
+}
+
+func (l *amendmentLog) reportApplied() {
+	if l.applied > 0 {
+		l.x.events = append(l.x.events, Event{Stats: &Stats{AmendmentsApplied: l.applied}})
+		l.applied = 0
+	}
+}
+
+// takeDoubts reports the applied amendments, and returns the doubts about those since the last call.
+func (l *amendmentLog) takeDoubts() (doubts []tradeDoubt) {
+	l.reportApplied()
+	x := l.x
+	day := int64(dayLength.Seconds()) * x.schema.Unit().PerSecond()
+	hasDropped := slices.ContainsFunc(x.view.Snapshots, func(snap *stream.Snapshot) bool { return snap.Oldest() > 0 })
+	for _, a := range l.doubtful {
+		d := tradeDoubt{from: a.TradeTime, to: a.TradeTime}
+		d.symbol, d.anySymbol = l.symbolOf(a)
+		what := "correction"
+		if a.Bust {
+			what = "bust"
+		}
+		what += fmt.Sprintf(" of trade %s in record %d", cmp.Or(a.ID, strconv.FormatUint(a.Trade, 10)), a.Seq)
+		switch {
+		case !a.Matched && !a.Ambiguous && hasDropped: // the result lacks the trade in any case
+			continue
+		case !a.Matched: // a venue amends a trade on the same day or the next
+			d.doubt, d.from, d.to = doubtf("the %s finds no trade", what), a.Time-day, a.Time
+		case a.Ambiguous:
+			d.doubt, d.from = doubtf("the %s fits several trades", what), a.TradeTime-day
+		case a.Moved:
+			d.doubt, d.anySymbol = doubtf("the %s has another symbol than its trade", what), true
+		default:
+			d.doubt = doubtf("the %s has no %s, which may be 0 or unchanged", what, a.Cleared)
+		}
+		doubts = append(doubts, d)
+	}
+	l.doubtful = nil
+	return doubts
+}
+
+// symbolOf returns the symbol in the record of an amendment. isUnknown means that any symbol may be concerned.
+func (l *amendmentLog) symbolOf(a query.Amendment) (symbol uint64, isUnknown bool) {
+	x := l.x
+	m, ok := x.schema.Member(x.sym)
+	if !ok || m.Kind.IsID() || a.Stream >= len(x.view.Snapshots) || x.joined != nil {
+		return 0, true
+	}
+	record, err := x.view.Snapshots[a.Stream].Get(nil, a.Seq)
+	if err != nil {
+		return 0, true
+	}
+	symbol = uint64(m.Kind.Int(m.Bytes(record)))
+	return symbol, symbol == 0
 }
 
 // noteCounts reports and resets the counts.
@@ -91,10 +156,7 @@ func (l *amendmentLog) noteCounts() {
 		}
 		c.n = 0
 	}
-	if l.applied > 0 {
-		l.x.events = append(l.x.events, Event{Stats: &Stats{AmendmentsApplied: l.applied}})
-		l.applied = 0
-	}
+	l.reportApplied()
 	ambiguous := "applied to the latest of several trades with the same id"
 	if l.executions {
 		ambiguous = "applied to the likeliest fill or in stored order, because IDs, symbols and times are ambiguous"
@@ -104,7 +166,6 @@ func (l *amendmentLog) noteCounts() {
 	note(&l.moved, "moved the fill to another symbol")
 	note(&l.unmatched, "left out, because the trade is unknown or was dropped")
 	note(&l.beforeOpening, "not applied to a fill from before --opening; correct the statement unless it reflects them")
-	note(&l.late, "too late for the open candles; earlier candles are not printed again")
 }
 
 // ofSelectedOrders returns the log for a list of orders. That query amends the fills of all orders, and applies its
@@ -145,42 +206,65 @@ func (l *amendmentLog) ofSelectedOrders(ctx context.Context, where query.Pred) *
 	return narrow
 }
 
-// judgeAmendments reports whether the records of q need a warning of busts or corrections, and whether that is certain.
-func (x *execution) judgeAmendments(ctx context.Context, q query.Query,
-	isUnaffected func() bool) (warns, isCertain bool) {
-	// An error here concerns values that the result does not depend on.
-	if found, _ := q.HasAmendments(ctx); !found {
-		return false, true
-	}
-	memory := x.memory.Step()
-	defer memory.Reset()
-	return queries.JudgeAmendments(ctx, q.Within(memory), isUnaffected)
-}
-
-// noteUnapplied warns of flags that look like amendments in a schema that does not define them. q reads
-// the stream of snap. The result reports whether there was a warning.
+// noteUnapplied refuses flags that look like amendments in a schema that does not define them. q reads the stream of
+// snap. The result reports whether it has refused.
 func (l *amendmentLog) noteUnapplied(ctx context.Context, snap *stream.Snapshot, q *query.Query) bool {
 	if l.Mode != query.AmendmentsBySchema || l.x.amends(l.Mode, snap) {
 		return false
 	}
-	found, _ := l.x.judgeAmendments(ctx, *q, nil)
+	found, _ := q.HasAmendments(ctx) // an error here concerns values that the result does not depend on
 	if found {
-		l.x.noteAs(NoteAmendments,
-			"records with the flag of a bust (512) or a correction (256) count as stored, because the stream "+
-				"lacks flags:u32 or trade:u64; --amendments apply accepts other types and names, and ignore hides this note")
+		l.x.refuse(invalid("records have the flag of a bust (512) or a correction (256), but the stream lacks flags:u32 " +
+			"or trade:u64; give --amendments apply if they are such, and otherwise --amendments ignore"))
 	}
 	return found
 }
 
-// amendOnRequest passes the argument amendments to a query that otherwise takes records as stored, and to its join.
-func (x *execution) amendOnRequest(q *query.Query) *amendmentLog {
-	l := x.newAmendmentLog()
-	if x.joined != nil {
-		l.amendBoth(q, x.view.Snapshots[0], x.joined.Right, x.joined.snapshot)
+// amendByDefault applies the busts and corrections to a query of the stream of snap, unless the argument amendments has
+// decided that. Without any, the query keeps its faster ways of reading.
+func (l *amendmentLog) amendByDefault(ctx context.Context, q *query.Query, snap *stream.Snapshot) {
+	x := l.x
+	if x.args.has("amendments") || !x.amends(query.ApplyAmendments, snap) || l.noteUnapplied(ctx, snap, q) {
+		return
+	}
+	found, _ := q.HasAmendments(ctx) // an error here concerns values that the result does not depend on
+	if found || x.around[snap.Position(0).Stream].others != nil {
+		q.Amend(l.AmendmentOptions)
+	}
+}
+
+// amendRecords applies the amendments to a query that need not be about trades, and to its join.
+func (x *execution) amendRecords(ctx context.Context, q *query.Query) *amendmentLog {
+	l, snap := x.newAmendmentLog(), x.view.Snapshots[0]
+	if j := x.joined; j != nil {
+		l.amendBoth(q, snap, j.Right, j.snapshot)
+		l.amendByDefault(ctx, j.Right, j.snapshot)
 	} else if x.args.has("amendments") {
 		q.Amend(l.AmendmentOptions)
 	}
+	if !x.asksForAmendments(ctx) {
+		l.amendByDefault(ctx, q, snap)
+	}
 	return l
+}
+
+var amendmentFlag = regexp.MustCompile(`\bflags\s*&\s*(256|512|768)\b`)
+
+// asksForAmendments reports whether the arguments are about the records of busts and corrections themselves.
+func (x *execution) asksForAmendments(ctx context.Context) bool {
+	if mentions(x.args["by"], "flags") || amendmentFlag.MatchString(x.args["select"]+" "+x.args["having"]) {
+		return true
+	}
+	flags, ok := x.schema.Member("flags")
+	where := x.conditionOn(ctx, "flags")
+	if !ok || where == nil {
+		return false
+	}
+	none, others := make([]byte, x.schema.Width()), bytes.Repeat([]byte{0xff}, x.schema.Width())
+	if field := flags.Bytes(others); len(field) > 1 {
+		field[1] &^= (shapes.FlagBust | shapes.FlagCorrect) >> 8
+	}
+	return !queries.MayHold(where, none, "flags") && !queries.MayHold(where, others, "flags")
 }
 
 // amendBoth passes the argument amendments to each of two queries whose stream can have any. If neither can, the
@@ -196,74 +280,4 @@ func (l *amendmentLog) amendBoth(left *query.Query, ofLeft *stream.Snapshot, rig
 	if l.x.amends(query.ApplyAmendments, ofLeft) || !l.x.amends(query.ApplyAmendments, ofRight) {
 		left.Amend(l.AmendmentOptions)
 	}
-}
-
-// noteStored warns that a query takes the busts and corrections of a stream as ordinary records. q reads
-// that stream, of which snap is a snapshot. effect says what the query does with them. isUnaffected, which may be nil,
-// reports whether the result is the same if they are applied.
-func (x *execution) noteStored(ctx context.Context, name string, snap *stream.Snapshot, q *query.Query,
-	effect string, isUnaffected func() bool) {
-	if x.args.has("amendments") || !x.amends(query.ApplyAmendments, snap) {
-		return
-	}
-	if !x.amends(query.AmendmentsBySchema, snap) {
-		bySchema := amendmentLog{x: x}
-		bySchema.noteUnapplied(ctx, snap, q)
-		return
-	}
-	warns, isCertain := x.judgeAmendments(ctx, *q, isUnaffected)
-	if !isCertain {
-		effect += ", so busts may concern the result"
-	}
-	if warns {
-		x.warnOfStored(name, effect)
-	}
-}
-
-func (x *execution) warnOfStored(name, effect string) {
-	x.noteAs(NoteAmendments, "%s has busts or corrections, and %s; --amendments apply applies them", name, effect)
-}
-
-// amendmentTest returns the fields that tell a bust or a correction in the stream, and a function that reads them in a
-// record. It returns nil unless noteStored is sure to warn of such a record in a result.
-func (x *execution) amendmentTest() (fields []schema.Member, isAmendment func(rec []byte) bool) {
-	if x.args.has("amendments") || !x.amends(query.AmendmentsBySchema, x.view.Snapshots[0]) {
-		return nil, nil
-	}
-	flags, ok := x.schema.Member("flags")
-	if !ok || flags.Kind.IsID() {
-		return nil, nil
-	}
-	isFlagged := func(rec []byte) bool {
-		return flags.Kind.Int(flags.Bytes(rec))&(shapes.FlagBust|shapes.FlagCorrect) != 0
-	}
-	if !x.holdsExecutions() {
-		return []schema.Member{flags}, isFlagged
-	}
-	kinds := x.roles().Codes(roles.Kind)
-	kind, ok := x.schema.Member(kinds.Field.Name)
-	if !ok { // a later version has dropped it
-		return nil, nil
-	}
-	return []schema.Member{flags, kind}, func(rec []byte) bool {
-		return isFlagged(rec) && kinds.In(rec) == int64(shapes.Execute)
-	}
-}
-
-// noteAmendments is noteStored for the streams of an aggregate. Call it after selection and before begin.
-func (x *execution) noteAmendments(ctx context.Context, isUnaffected func() bool) {
-	q := x.from(x.view).Seqs(x.bounds()).Where(x.holds)
-	if j := x.joined; j != nil {
-		if mentions(x.args["where"], j.Name) {
-			q.AsOf(j.Join)
-		}
-		x.noteStored(ctx, "the joined stream "+j.Name, j.snapshot, j.Right, "the join matches all records as stored", nil)
-		x.noteOrderEvents("the joined stream "+j.Name, j.snapshot, "asof-where", x.args["asof_where"])
-	}
-	x.noteStored(ctx, "the stream", x.view.Snapshots[0], q, "aggregates count all records as stored", isUnaffected)
-	kind := x.roles().Field(roles.Kind)
-	if x.chosenBy(x.condition(ctx), kind) == nil && !mentions(x.args["by"], kind) && x.countsOrderEvents(ctx) {
-		x.noteOrderEvents("the stream", x.view.Snapshots[0], "where", "")
-	}
-	x.noteSummedOrders(ctx)
 }

@@ -5,9 +5,9 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -50,10 +50,33 @@ func TestFollowedCandlesWithBusts(t *testing.T) {
 		[]shapes.Trade{{TS: 2e9, Trade: 4, Qty: 1}})
 	var got Table
 	err := Run(t.Context(), feed, Request{"candles", Args{"every": "1s", "follow": "1", "raw": "1"}}, &got, Options{})
-	if !errors.Is(err, io.EOF) || len(got.Rows) != 2 || got.Rows[0][5] != "3" || got.Rows[1][5] != "5" ||
-		len(got.Notes) != 1 || !strings.Contains(got.Notes[0], "1 too late") ||
-		got.Stats.AmendmentsApplied != 1 {
+	var volumes []string // the second bust takes the last trade of a printed candle
+	for _, row := range got.Rows {
+		volumes = append(volumes, row[0]+":"+row[5])
+	}
+	if !errors.Is(err, io.EOF) || !slices.Equal(volumes, []string{"0:3", "0:", "1000000000:5"}) || got.Notes != nil {
 		t.Errorf("%v, %q, %v", got.Rows, got.Notes, err)
+	}
+}
+
+func TestFollowedCandlesWithLateAndFutureRecords(t *testing.T) {
+	const second, future = int64(1e9), int64(7e18)
+	feed := newTradeFeed(t,
+		[]shapes.Trade{{Sym: 1, Qty: 10}, {Sym: 2, Qty: 20}, {TS: second, Sym: 1, Qty: 1}},
+		[]shapes.Trade{{TS: future, Sym: 2, Qty: 99}},
+		[]shapes.Trade{{TS: second, Sym: 1, Qty: 2}},
+		[]shapes.Trade{{TS: 5, Sym: 2, Qty: 7}},
+		[]shapes.Trade{{TS: 2 * second, Sym: 1, Qty: 4}})
+	var got Table
+	args := Args{"every": "1s", "follow": "1", "raw": "1", "by": "sym"}
+	err := Run(t.Context(), feed, Request{"candles", args}, &got, Options{})
+	var volumes []string
+	for _, row := range got.Rows {
+		volumes = append(volumes, row[0]+" "+row[1]+" "+row[6])
+	}
+	if want := []string{"0 1 10", "0 2 20", "0 2 27", "1000000000 1 3"}; !errors.Is(err, io.EOF) ||
+		!slices.Equal(volumes, want) {
+		t.Errorf("%q, %v; want %q", volumes, err, want)
 	}
 }
 
@@ -98,8 +121,8 @@ func fillTimed(t *testing.T, fields string, rows ...[]int64) *journal {
 	return &journal{Stream: s}
 }
 
-// Every query that takes a bust as an ordinary record says so, whichever of its streams has the bust.
-func TestEveryStreamWarnsOfBusts(t *testing.T) {
+// Every query applies a bust, whichever of its streams has it, or refuses a stream that does not define busts.
+func TestEveryStreamAppliesBusts(t *testing.T) {
 	const (
 		fields  = " trade:u64 px:i32 qty:i32 order:u32 taker:u32 maker:u32 kind:u8 side:u8"
 		unknown = "lacks flags:u32"
@@ -115,78 +138,34 @@ func TestEveryStreamWarnsOfBusts(t *testing.T) {
 	for _, c := range []struct {
 		stream, query string
 		args          Args
-		want          []string // a part of each warning
+		want          string // the rows, or a part of the error
 	}{
-		{"clean", "query", Args{"asof": "t=clean"}, nil},
-		{"clean", "query", Args{"asof": "t=busted"}, []string{"the joined stream t has"}},
-		{"clean", "query", Args{"asof": "t=busted", "asof_where": "flags == 0"}, []string{"the joined stream t has"}},
-		{"busted", "query", Args{"asof": "t=clean", "where": "px >= t.px"}, []string{"the stream has"}},
-		{"busted", "query", Args{"asof": "t=busted"}, []string{"the joined stream t has", "the stream has"}},
-		{"clean", "reconcile", Args{"right": "clean", "key": "trade"}, nil},
-		{"clean", "reconcile", Args{"right": "busted", "key": "trade"}, []string{"the right stream has"}},
-		{"busted", "reconcile", Args{"right": "clean", "key": "trade"}, []string{"the left stream has"}},
-		{"clean", "latest", Args{"by": "trade"}, nil},
-		{"busted", "latest", Args{"by": "trade", "columns": "px"}, []string{"the stream has"}},
-		{"clean", "lifecycle", Args{"fills": "narrow", "order": "1"}, []string{unknown}},
-		{"narrow", "lifecycle", Args{"fills": "clean", "order": "1"}, []string{unknown}},
-		{"narrow", "lifecycle", Args{"fills": "narrow", "order": "1"}, []string{unknown}},
-		{"busted", "book", Args{}, nil},
-		{"narrow", "book", Args{}, []string{unknown}},
-		{"narrow", "book", Args{"quotes": "1"}, []string{unknown}},
-		{"narrow", "book", Args{"amendments": "ignore"}, nil},
+		{"clean", "query", Args{"asof": "t=clean", "select": "count(t.px)"}, "[[1]]"},
+		{"clean", "query", Args{"asof": "t=busted", "select": "count(t.px)"}, "[[0]]"},
+		{"busted", "query", Args{"asof": "t=clean", "where": "px >= t.px"}, "[[0]]"},
+		{"busted", "query", Args{}, "[[0]]"},
+		{"busted", "query", Args{"amendments": "ignore"}, "[[2]]"},
+		{"busted", "query", Args{"where": "flags & 512 != 0"}, "[[1]]"},
+		{"busted", "query", Args{"where": "flags & 1 == 0"}, "[[0]]"},
+		{"clean", "reconcile", Args{"right": "clean", "key": "trade"}, "[]"},
+		{"clean", "reconcile", Args{"right": "busted", "key": "trade"}, "[[missing 7"},
+		{"busted", "reconcile", Args{"right": "clean", "key": "trade"}, "[[extra 7"},
+		{"clean", "latest", Args{"by": "trade", "columns": "px"}, "[[100]]"},
+		{"busted", "latest", Args{"by": "trade", "columns": "px"}, "[]"},
+		{"narrow", "query", Args{}, unknown},
+		{"clean", "lifecycle", Args{"fills": "narrow", "order": "1"}, unknown},
+		{"narrow", "lifecycle", Args{"fills": "clean", "order": "1"}, unknown},
+		{"narrow", "book", Args{}, unknown},
+		{"narrow", "book", Args{"quotes": "1"}, unknown},
 	} {
-		notes := streams[c.stream].run(t, c.query, c.args, o).Notes
-		notes = slices.DeleteFunc(notes, func(note string) bool { return !strings.Contains(note, "bust") })
-		if !slices.EqualFunc(notes, c.want, strings.Contains) {
-			t.Errorf("%s of %s with %v: notes %q, want %q", c.query, c.stream, c.args, notes, c.want)
-		}
-	}
-}
-
-func TestNoteAmendments(t *testing.T) {
-	feed := newTradeFeed(t, []shapes.Trade{{Flags: shapes.FlagOddLot}}, []shapes.Trade{{Flags: shapes.FlagCorrect}})
-	for want := range 2 {
-		x := &execution{source: feed, request: t.Context(), memory: newBudget(nil, Options{})}
-		if err := feed.Wait(t.Context(), 0, 0); err != nil {
-			t.Fatal(err)
-		}
-		ctx, err := x.acquire()
+		var table Table
+		err := Run(t.Context(), streams[c.stream], Request{c.query, c.args}, &table, o)
+		got := fmt.Sprint(table.Rows)
 		if err != nil {
-			t.Fatal(err)
+			got = err.Error()
 		}
-		x.noteAmendments(ctx, nil)
-		if x.release(); len(x.events) != want {
-			t.Errorf("%v, want %d notes", x.events, want)
-		}
-	}
-}
-
-// The bust leaves each of these results as it is. Among many groups, only a search for the largest values checks that.
-func TestManyGroupsAreNotComparedWithAmendments(t *testing.T) {
-	for _, groups := range []int{10, comparedGroupsMax + 1} {
-		trades := []shapes.Trade{{Trade: 1, Qty: 1}, {Trade: 1, Qty: 1, Flags: shapes.FlagBust}}
-		for i := range groups {
-			trades = append(trades, shapes.Trade{Trade: uint64(2 + i), Qty: int64(10+i) * 1e8})
-		}
-		feed := newTradeFeed(t, trades)
-		if err := feed.Wait(t.Context(), 0, 0); err != nil {
-			t.Fatal(err)
-		}
-		isMany, last := groups > comparedGroupsMax, strconv.Itoa(1+groups)
-		for _, c := range []struct {
-			args  Args
-			warns bool
-		}{
-			{Args{"select": "sum(qty)", "having": "sum(qty) >= " + strconv.Itoa(9+groups)}, isMany},
-			{Args{"select": "sum(qty)", "top": "1"}, isMany},
-			{Args{"select": "max(qty)", "top": "1"}, false},
-		} {
-			c.args["by"] = "trade"
-			var got Table
-			err := Run(t.Context(), feed, Request{"query", c.args}, &got, Options{})
-			if err != nil || len(got.Rows) != 1 || got.Rows[0][0] != last || (len(got.Notes) > 0) != c.warns {
-				t.Errorf("%v of %d groups: %v, %q, %v", c.args, groups, got.Rows, got.Notes, err)
-			}
+		if !strings.Contains(got, c.want) {
+			t.Errorf("%s of %s with %v: got %q, want %q", c.query, c.stream, c.args, got, c.want)
 		}
 	}
 }

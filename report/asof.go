@@ -26,7 +26,7 @@ are null: aggregates skip them, and comparisons with them do not hold.`
 // asOfParams are the parameters of an as-of join. The others need the first.
 var asOfParams = []Param{
 	{Name: "asof", Type: Stream, Aliased: true, Help: "as-of join with this `name=stream`"},
-	{Name: "on", Type: Fields, Help: "join key `fields`, as in sym or sym=instrument"},
+	{Name: "on", Type: Fields, Help: "join key `fields`, as in sym or sym=instrument (the symbol)"},
 	{Name: "tolerance", check: parsedBy(parseSpan), Help: "maximum age of a match, as a `duration`"},
 	{Name: "asof_offset", Flag: "asof-offset", check: parsedBy(parseShift),
 		Help: "match this `duration` later, as in 5s or -1ms"},
@@ -114,14 +114,14 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 	if err != nil {
 		return inParam("asof-where", err)
 	}
-	if x.args["amendments"] == "apply" {
-		x.surround(source, view)
-	}
+	x.surround(source, view)
+	x.joinBySymbol(j.snapshot)
+	holds = query.And(holds, x.joinedFills(j.snapshot))
 	j.Join = query.Join{Name: strings.TrimSuffix(prefix, "="), Right: x.from(view).Where(holds),
 		On: x.args.list("on"), Texts: left, RightTexts: joinedTexts{right, codes},
 		Offset: parsed(x.args["asof_offset"], parseShift)}
-	for _, note := range timeDoubts(ctx, holds, view.Snapshots, hasRecord(ctx, j.Right)) {
-		x.note("in the joined stream, %s", note)
+	if err := x.checkTimes(ctx, holds, view); err != nil {
+		return err
 	}
 	if x.args.has("tolerance") {
 		j.Tolerance = new(parsed(x.args["tolerance"], parseSpan))
@@ -134,17 +134,34 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 		other := strings.TrimPrefix(cmp.Or(pair.Right, pair.Left), j.Name+".")
 		ourKeys, theirKeys = append(ourKeys, pair.Left), append(theirKeys, other)
 	}
-	x.noteJoinedSides(x.noteAssumedPair(ctx, source, j.snapshot, ourKeys, theirKeys))
-	theirs := x.rolesOf(j.snapshot).Field(roles.Symbol)
-	if _, symbols := j.schema.Member(theirs); symbols && x.hasField(x.sym) && !x.args.has("on") {
-		pair := slices.Compact([]string{x.sym, theirs})
-		x.note("records are joined whatever their symbols; --on %s matches them", strings.Join(pair, "="))
+	if err := x.checkMatchedSides(ctx, source, j.snapshot, ourKeys, theirKeys); err != nil {
+		return err
 	}
 	for i := range view.Snapshots {
 		j.trimmed = j.trimmed || view.Start(i) > 0
 	}
 	x.joined = j
 	return nil
+}
+
+// joinBySymbol makes the symbol the key of a join that names none, unless asof_where chooses the other symbol.
+func (x *execution) joinBySymbol(other *stream.Snapshot) {
+	theirs := x.rolesOf(other).Field(roles.Symbol)
+	_, hasTheirs := other.Schema().Member(theirs)
+	isChosen := x.args.has("on") || mentions(x.args["asof_where"], theirs)
+	if hasTheirs && x.hasField(x.sym) && !isChosen {
+		x.args["on"] = strings.Join(slices.Compact([]string{x.sym, theirs}), "=")
+	}
+}
+
+// joinedFills returns the condition for the fills of a joined stream that also has order events, unless asof_where
+// chooses the kinds.
+func (x *execution) joinedFills(other *stream.Snapshot) query.Pred {
+	r := x.rolesOf(other)
+	if r.Holds().FillKinds == nil || mentions(x.args["asof_where"], r.Field(roles.Kind)) {
+		return query.And()
+	}
+	return hasCode(r, roles.Kind, r.Holds().FillKinds...)
 }
 
 // checkJoinedGaps refuses a joined stream that has lost its first records. The join itself finds the later gaps.

@@ -2,10 +2,12 @@ package report
 
 import (
 	"context"
+	"iter"
 	"math"
 	"slices"
 
 	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/query"
 )
@@ -31,6 +33,8 @@ last bar has not reached the size.
 		{Name: "volume", Help: "end a bar when it reaches this `quantity`, as in 2.5"},
 		{Name: "price", Type: Field, Default: "px", Help: "the `field` with the price"},
 		{Name: "quantity", Type: Field, Help: "the `field` with the quantity (qty if there is one)"},
+		{Name: "order", Suggest: []string{"seq"}, check: oneOf("seq"),
+			Help: "seq: count the trades in the `order` of storing, even if their times go back"},
 		byParam, amendmentsParam,
 	}, RangeParams(), []Param{rawParam}),
 	check: func(a Args) error {
@@ -66,15 +70,15 @@ func bars(ctx context.Context, x *execution) error {
 			x.qty = ""
 		}
 	}
+	if err := x.takeTrades(ctx); err != nil {
+		return err
+	}
 	c, err := bindCandles(x, true)
 	if err != nil {
 		return err
 	}
 	o, err := c.barOptions()
 	if err != nil {
-		return err
-	}
-	if err := x.takeFills(ctx); err != nil {
 		return err
 	}
 	q, err := x.grouped(ctx, c.keys)
@@ -85,16 +89,17 @@ func bars(ctx context.Context, x *execution) error {
 		return err
 	}
 	list, err := q.Bars(ctx, o)
-	if err == nil {
-		err = x.checkBarOrder(list)
+	if err == nil && !x.args.has("order") {
+		err = checkBarOrder(list)
 	}
 	if err != nil {
 		return err
 	}
-	c.amendments.note(ctx, q)
-	x.noteNegativeFills(ctx)
-	x.noteMixedTrades(ctx, o.Quantity)
-	x.noteUnpriced(ctx, o.Price, unpricedLeftOut)
+	endTime := slices.IndexFunc(c.columns, func(column printing.ResultColumn) bool { return column.Name == "end_ts" })
+	end, err := c.withholdDoubts(ctx, q, endTime)
+	if err != nil {
+		return err
+	}
 	p, err := x.begin(c.columns, c.keys)
 	if err != nil {
 		return err
@@ -110,6 +115,27 @@ func bars(ctx context.Context, x *execution) error {
 		if err := p.EndCandle(&bar.Candle, x.w.Write); err != nil {
 			return err
 		}
+	}
+	return end()
+}
+
+// checkBarOrder refuses bars that end before they start.
+func checkBarOrder(bars iter.Seq[query.Bar]) error {
+	forward, backward := 0, 0
+	for bar := range bars {
+		if bar.End > bar.Start {
+			forward++
+		} else if bar.End < bar.Start {
+			backward++
+		}
+	}
+	switch {
+	case backward > forward:
+		return invalid("the newest trades are first, and bars need them in time order; copy them with " +
+			"ledgerctl dump OLD --reverse | ledgerctl append NEW")
+	case backward > 0:
+		return invalid("the trades are not in time order, so %d of the bars would end before they start; "+
+			"--order seq counts them as they are stored", backward)
 	}
 	return nil
 }

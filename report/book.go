@@ -36,8 +36,8 @@ quotes are their sum; --where venue==N selects one venue. If the records
 of one order have different venues, use --ignore-venue.
 
 ` + partialHelp + `
-Orders placed before the stream began are not in the book. Records that refer to
-them are counted on standard error.
+If a venue's events refer to orders from before the stream began, the book is
+incomplete, and ends with an empty row whose note says so.
 
 --save writes all resting orders to a file, and --opening continues from that
 file with the newer records, even if the older ones have been dropped. Both runs
@@ -135,25 +135,62 @@ func bookLevels(ctx context.Context, x *execution, o query.BookOptions) error {
 		return err
 	}
 	x.newAmendmentLog().noteUnapplied(ctx, x.view.Snapshots[0], q)
-	unknown, venues := uint64(0), 0
+	venues := 0
 	for _, b := range books {
-		unknown, venues = unknown+uint64(b.Unknown), max(venues, b.Venues)
+		venues = max(venues, b.Venues)
 	}
 	if venues > 1 {
 		x.note("the levels add up the books of up to %d venues; --where venue==N shows one", venues)
 	}
-	if unknown > 0 {
-		x.note("%s about unknown orders, which may predate the stream",
-			units.Plural(unknown, "record"))
+	isPartial := func(b query.Book) bool { return b.Unknown > 0 && x.holdsVenueEvents(o) }
+	if !slices.ContainsFunc(books, isPartial) {
+		p, err := x.begin(columns, keys)
+		if err != nil {
+			return err
+		}
+		return p.Books(books, len(keys) > 0, x.w.Write)
 	}
-	if unknown > 0 && venues > 1 {
-		x.note("if the records of one order have different venues, use --ignore-venue")
-	}
-	p, err := x.begin(columns, keys)
+	p, err := x.begin(append(columns, noteColumn()), keys)
 	if err != nil {
 		return err
 	}
-	return p.Books(books, len(keys) > 0, x.w.Write)
+	for _, b := range books {
+		err := p.Books([]query.Book{b}, len(keys) > 0, func(row *Row) error {
+			row.Empty()
+			return x.w.Write(row)
+		})
+		if err == nil && isPartial(b) {
+			err = x.writeUnknownOrders(p, b, len(columns), len(keys) > 0)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// holdsVenueEvents is false for requests, among which a cancel of an order that has just traded is ordinary.
+func (x *execution) holdsVenueEvents(o query.BookOptions) bool {
+	has := func(role string) bool { return x.hasField(x.roles().Field(role)) }
+	areRequests := has(roles.Client) && !has(roles.Trade)
+	return o.Records == query.Events || (o.Records == query.RecordsBySchema && !areRequests)
+}
+
+// writeUnknownOrders adds an empty row to a book, which stands for the orders that the stream lacks.
+func (x *execution) writeUnknownOrders(p *printing.Results, b query.Book, columns int, hasSymbol bool) error {
+	if hasSymbol {
+		p.Cell(printing.Whole(b.Instrument))
+	}
+	for p.Row.Len() < columns {
+		p.Row.Empty()
+	}
+	d := doubtf("the book lacks orders: %s about orders that the stream has not added",
+		units.Plural(uint64(b.Unknown), "record"))
+	if b.Venues > 1 {
+		d += "; if the records of one order have different venues, use --ignore-venue"
+	}
+	p.Row.Text(x.doubts.cell(d))
+	return p.End(x.w.Write)
 }
 
 func saveBook(x *execution, c *query.BookCheckpoint) error {

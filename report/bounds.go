@@ -2,9 +2,6 @@ package report
 
 import (
 	"context"
-	"fmt"
-	"math"
-	"slices"
 	"strings"
 
 	"example.com/ledger/internal/roles"
@@ -32,33 +29,27 @@ func (a Args) inZone(name string) (string, error) {
 	return text, nil
 }
 
-// mayNameTimes reports whether some argument may have a time that tz applies to.
-func (a Args) mayNameTimes() bool {
-	hasBound := slices.ContainsFunc([]string{"session", "since", "until"}, a.has)
-	conditions := a["where"] + a["having"] + a["asof_where"]
-	return hasBound || strings.Contains(conditions, "ts") || strings.Contains(a["select"], "if(")
-}
-
 // isCondition is false for the list of aggregates, whose text names the columns and so must stay.
 func (p Param) isCondition() bool { return p.Type == Expression && p.Name != "select" }
 
-// Doubts returns warnings about a selection that is valid, but probably not what was meant. from and to may be nil.
-func (internalAPI) Doubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View, load loader) []string {
-	return rangeDoubts(ctx, c, from, to, v, load, scanExamined)
-}
-
-// scanExamined is how many of the last records are searched for the warnings of a scan, which may want only a few.
-const scanExamined = 1 << 22
-
-// SideDoubts returns the warnings about a condition on the words of a side, a kind or a status.
-func (internalAPI) SideDoubts(ctx context.Context, c Condition, source Source, v *View, load loader) (notes []string) {
+// CheckScan refuses a scan whose condition cannot mean what it says, and returns the notes about its range. from and
+// to may be nil.
+func (internalAPI) CheckScan(ctx context.Context, c Condition, from, to *stream.Seq, source Source, v *View,
+	load loader) (notes []string, _ error) {
+	const examined = 1 << 22 // of the last records, because a scan may want only a few
 	x := &execution{source: source, args: Args{"where": c.Where}, request: ctx, view: v, schema: v.Snapshots[0].Schema(),
 		strings: map[[16]byte]query.Dictionary{streamOf(v): newLazyNames(ctx, load)}}
-	x.noteWords(ctx, scanExamined)
+	err := x.checkSelection(ctx, c, from, to, load)
+	if err == nil {
+		err = x.checkWords(ctx, examined)
+	}
+	if misread := x.checkTimes(ctx, c.inTimes(query.And()), v); misread != nil { // a program may mean a small number
+		notes = append(notes, misread.Error())
+	}
 	for _, e := range x.events {
 		notes = append(notes, e.Note)
 	}
-	return notes
+	return notes, err
 }
 
 // timesIn parses a condition if it may name a time. The read itself reports a mistake.
@@ -72,94 +63,58 @@ func timesIn(ctx context.Context, text string, v *View, load loader) query.Pred 
 	return where
 }
 
-func rangeDoubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View, load loader,
-	examined uint64) []string {
-	var where query.Pred
+// checkRange is checkSelection for a query. Call it before the query changes its arguments.
+func (x *execution) checkRange(ctx context.Context) error {
+	c, err := x.args.Condition(x.schema.Unit())
+	if err != nil {
+		return err
+	}
+	var from, to *stream.Seq
+	if x.args.has("from") {
+		from = new(stream.Seq(x.args.number("from")))
+	}
+	if x.args.has("to") {
+		to = new(stream.Seq(x.args.number("to")))
+	}
+	if err := x.checkTimes(ctx, c.inTimes(query.And()), x.view); err != nil {
+		return err
+	}
+	return x.checkSelection(ctx, c, from, to, x.source.Dictionary)
+}
+
+// checkSelection checks the times of a condition, and tells why a range is empty.
+func (x *execution) checkSelection(ctx context.Context, c Condition, from, to *stream.Seq, load loader) error {
 	if len(c.Where) < longCondition { // a longer one was not typed
-		where = timesIn(ctx, c.Where, v, load)
+		if err := x.checkTimes(ctx, timesIn(ctx, c.Where, x.view, load), x.view); err != nil {
+			return err
+		}
 	}
-	selected := query.From(v.Snapshots...).Where(query.And(c.inTimes(where), lastRecords(v, examined)))
-	if from != nil {
-		selected.Where(query.Ge("seq", *from))
-	}
-	if to != nil {
-		selected.Where(query.Lt("seq", *to))
-	}
-	notes := timeDoubts(ctx, c.inTimes(where), v.Snapshots, hasRecord(ctx, selected))
 	switch {
 	case c.Since == nil || c.Until == nil:
 	case *c.Since == *c.Until:
-		notes = append(notes, "the range is empty, because it ends before --until; for a whole day, give the next date there")
+		x.note("the range is empty, because it ends before --until; for a whole day, give the next date there")
 	case *c.Since > *c.Until:
-		notes = append(notes, "the range is empty, because --since is later than --until; exchange them")
+		x.note("the range is empty, because --since is later than --until; exchange them")
 	}
 	const far = 1000 // a reader may be ahead of a follower by some records
-	switch end := v.Snapshots[0].End(); {
+	switch end := x.view.Snapshots[0].End(); {
 	case from == nil:
 	case *from > end && *from-end > max(far, end/10):
-		notes = append(notes, fmt.Sprintf("--from is a sequence number, and the stream ends at %d; for a time, give --since",
-			end))
+		x.note("--from is a sequence number, and the stream ends at %d; for a time, give --since", end)
 	case to != nil && *from > *to:
-		notes = append(notes, "the range is empty, because --from is above --to; both are sequence numbers")
+		x.note("the range is empty, because --from is above --to; both are sequence numbers")
 	}
-	return notes
+	return nil
 }
 
-// timeDoubts returns the warnings about the times in a condition. selects reports whether the caller's result has
-// a record for which a further condition holds.
-func timeDoubts(ctx context.Context, where query.Pred, snapshots []*stream.Snapshot,
-	selects func(query.Pred) bool) []string {
-	notes := queries.Doubts(ctx, where, snapshots)
-	r := roles.Resolve(snapshots[0].Versions(), snapshots[0].Schema(), nil, nil)
-	for _, field := range queries.ComparedAbsentTimes(where, r) {
-		if selects(query.Eq(field, 0)) {
-			notes = append(notes, fmt.Sprintf("some selected records have no %s, which the filter takes for 1970; "+
-				"to leave them out, add && %[1]s is not null", field))
-		}
+// checkTimes refuses a condition on the records of v that has a number in place of a date, and explains its dates.
+func (x *execution) checkTimes(ctx context.Context, where query.Pred, v *View) error {
+	notes, err := queries.CheckTimes(ctx, where, v.Snapshots)
+	if err != nil {
+		return invalid("%s", bare(err))
 	}
-	return notes
-}
-
-// hasRecord returns a function that reports whether q selects a record for which a further condition holds.
-func hasRecord(ctx context.Context, q *query.Query) func(query.Pred) bool {
-	return func(further query.Pred) bool {
-		search := *q
-		for _, err := range search.OnMissing(func(*stream.DroppedError) {}).Where(further).Limit(1).Rows(ctx, "ts") {
-			return err == nil // the query itself reports an error
-		}
-		return false
-	}
-}
-
-// noteDoubts gives those warnings for a query. Call it before the query changes its arguments.
-func (x *execution) noteDoubts(ctx context.Context) {
-	c, err := x.args.Condition(x.schema.Unit())
-	if err != nil { // the query reports it
-		return
-	}
-	from, to := new(stream.Seq(x.args.number("from"))), new(stream.Seq(x.args.number("to")))
-	if !x.args.has("from") {
-		from = nil
-	}
-	if !x.args.has("to") {
-		to = nil
-	}
-	for _, note := range rangeDoubts(ctx, c, from, to, x.view, x.source.Dictionary, math.MaxUint64) {
+	for _, note := range notes {
 		x.note("%s", note)
 	}
-}
-
-// noteJoinedDoubts gives the warnings about times for a condition that names the joined stream, which noteDoubts cannot
-// parse. Call it after selection.
-func (x *execution) noteJoinedDoubts(ctx context.Context) {
-	if x.joined == nil || !mentions(x.args["where"], x.joined.Name) {
-		return
-	}
-	selects := func(further query.Pred) bool { // only aggregates can use a join
-		r, err := x.selected().OnMissing(func(*stream.DroppedError) {}).Where(further).Run(ctx, query.Min("seq"))
-		return err == nil && r.Len() > 0 && !r.At(0, 0).IsNull()
-	}
-	for _, note := range timeDoubts(ctx, x.holds, x.view.Snapshots, selects) {
-		x.note("%s", note)
-	}
+	return nil
 }

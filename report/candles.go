@@ -8,7 +8,6 @@ import (
 
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
-	"example.com/ledger/internal/text/units"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -26,8 +25,10 @@ volume, volume-weighted average price and record count. The average is rounded
 once, half to even, to four more decimals than the price. All other values are
 exact.
 
-Open and close follow sequence order. If time order would give another candle, a
-note says so; --order time uses ts instead.
+Open and close are the prices of the earliest and the latest record. --order seq
+takes the records as they are stored.
+
+` + mixedHelp + `
 
 --price bid,ask makes candles of the mean of two fields. Without a quantity
 there is no volume. Records without a price are left out: those where it is
@@ -43,7 +44,7 @@ last candle of any group.
 and otherwise at midnight. --offset and --session override both.
 
 --follow prints each candle when a record of a later interval arrives, until
-Ctrl-C. Late records are ignored.
+Ctrl-C. It prints a candle again if a late record or a bust changes it.
 
 ` + symbolHelp + `
 
@@ -67,7 +68,7 @@ from open to close, the wick from low to high, the volume below.
 	Params: groupParams(
 		Param{Name: "price", Type: Fields, Default: "px", Help: "the `field` with the price, or two whose mean it is"},
 		Param{Name: "quantity", Type: Field, Help: "the `field` with the quantity (qty if there is one)"},
-		choice("order", "seq or time: `what` makes a price the first or the last (seq)", "seq", "time"),
+		choice("order", "seq or time: `what` makes a price the first or the last (time)", "seq", "time"),
 		choice("empty", "`how` to print intervals without records: skip, null or carry (skip)", emptyNames...),
 		Param{Name: "running", Type: Bool, Help: "add the volume and the VWAP of each day or session so far"},
 		Param{Name: "follow", Shorthand: "f", Type: Bool, Help: "continue with new candles as they complete"},
@@ -100,12 +101,9 @@ type candleRun struct {
 
 // bindCandles also binds bars, which have more columns.
 func bindCandles(x *execution, isBar bool) (*candleRun, error) {
-	if err := x.askAmounts(); err != nil {
-		return nil, err
-	}
 	prices := x.args.list("price")
 	c := &candleRun{execution: x, amendments: x.newAmendmentLog(), options: query.CandleOptions{
-		Price: prices[0], Quantity: x.args["quantity"], ByTime: x.args["order"] == "time",
+		Price: prices[0], Quantity: x.args["quantity"],
 		Empty: query.Empty(max(0, slices.Index(emptyNames, x.args["empty"]))),
 	}}
 	c.options.Amendments = &c.amendments.AmendmentOptions
@@ -126,7 +124,9 @@ func bindCandles(x *execution, isBar bool) (*candleRun, error) {
 	if err != nil {
 		return nil, invalid("%v; --price and --quantity name the fields", err)
 	}
-	x.noteCodesAsNumbers(c.options.Price, c.options.Other, c.options.Quantity)
+	if err := x.checkNumbers(c.options.Price, c.options.Other, c.options.Quantity); err != nil {
+		return nil, err
+	}
 	if c.keys, err = x.keys(); err != nil {
 		return nil, err
 	}
@@ -175,34 +175,50 @@ func (c *candleRun) compute(ctx context.Context) (*query.Query, iter.Seq[query.C
 		q.MaxGroups(max(1, c.o.MaxGroups/2))
 	}
 	queries.WatchAmendments(q, c.watched)
-	list, err := q.CandlesSeq(ctx, c.options)
-	if err == nil {
-		c.noteNegativeFills(ctx)
-		c.noteMixedTrades(ctx, c.options.Quantity)
+	if !c.args.flag("running") { // whose totals begin with the records of a cut interval
+		c.omitCutIntervals(ctx, q)
 	}
+	isUnordered := !c.args.has("order") && slices.ContainsFunc(c.view.Snapshots, unsorted)
+	c.options.ByTime = c.args["order"] == "time" || isUnordered
+	c.options.Absolute = c.mixesSigns(ctx, c.options.Quantity)
+	list, err := q.CandlesSeq(ctx, c.options)
 	return q, list, err
 }
 
-func candles(ctx context.Context, x *execution) error {
-	c, err := bindCandles(x, false)
+// withholdDoubts is withhold for the candles or bars of q, which has run. time is as in a rowLayout.
+func (c *candleRun) withholdDoubts(ctx context.Context, q *query.Query, time int) (end func() error, _ error) {
+	c.amendments.noteUnapplied(ctx, c.view.Snapshots[0], q)
+	doubts, err := c.tradeDoubts(ctx, c.amendments)
 	if err != nil {
+		return nil, err
+	}
+	unpriced, err := c.unpricedDoubts(ctx, c.options.Price)
+	if err != nil {
+		return nil, err
+	}
+	layout := rowLayout{keys: 1 + len(c.keys), time: time, cumulative: c.args.flag("running") || !c.args.has("every")}
+	return c.withhold(append(doubts, unpriced...), c.columns, layout), nil
+}
+
+func candles(ctx context.Context, x *execution) error {
+	if err := x.takeTrades(ctx); err != nil {
 		return err
 	}
-	if err := x.takeFills(ctx); err != nil {
+	c, err := bindCandles(x, false)
+	if err != nil {
 		return err
 	}
 	if x.args.flag("follow") {
 		return c.follow(ctx)
 	}
 	q, list, err := c.compute(ctx)
-	if err == nil && !x.args.has("order") {
-		err = c.noteOrder(ctx, q, list)
-	}
 	if err != nil {
 		return err
 	}
-	c.amendments.note(ctx, q)
-	x.noteUnpriced(ctx, c.options.Price, unpricedLeftOut)
+	end, err := c.withholdDoubts(ctx, q, 0)
+	if err != nil {
+		return err
+	}
 	running, err := c.beginRunning(ctx)
 	if err != nil {
 		return err
@@ -211,31 +227,8 @@ func candles(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	return c.write(p, list, running)
-}
-
-// noteOrder warns of candles that would differ if open and close were chosen by time.
-func (c *candleRun) noteOrder(ctx context.Context, q *query.Query, list iter.Seq[query.Candle]) error {
-	if !slices.ContainsFunc(c.view.Snapshots, unsorted) {
-		return nil
-	}
-	options := c.options
-	options.ByTime, options.Amendments = true, &query.AmendmentOptions{Mode: c.amendments.Mode}
-	byTime, err := q.OnMissing(nil).CandlesSeq(ctx, options)
-	if err != nil {
+	if err := c.write(p, list, running); err != nil {
 		return err
 	}
-	differ := uint64(0)
-	next, stop := iter.Pull(byTime)
-	defer stop()
-	for candle := range list {
-		if other, ok := next(); ok && (candle.Open.Cmp(other.Open) != 0 || candle.Close.Cmp(other.Close) != 0) {
-			differ++
-		}
-	}
-	if differ > 0 {
-		c.note("records are not in the order of time: %s would open or close at another price with --order time",
-			units.Plural(differ, "candle"))
-	}
-	return nil
+	return end()
 }

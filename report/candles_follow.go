@@ -1,9 +1,16 @@
 package report
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"iter"
 	"maps"
 	"math"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"example.com/ledger/internal/reading/follow"
@@ -15,17 +22,41 @@ import (
 // followPause limits how often the open candles of a plain stream are computed.
 const followPause = 5 * time.Millisecond
 
-// A candleFollower writes an interval's candles once a later interval has a record. For a set it
-// waits one more round, so that other partitions can deliver their records of the interval.
+// printedParam lets a following query continue after a reconnect. It has the time before which the candles are
+// printed, and then the end of each partition at that moment.
+var printedParam = Param{Name: "printed", check: func(text string) error {
+	_, _, err := parsePrinted(text)
+	return err
+}}
+
+func parsePrinted(text string) (before int64, ends []stream.Seq, _ error) {
+	items := strings.Split(text, ",")
+	before, err := strconv.ParseInt(items[0], 10, 64)
+	for _, item := range items[1:] {
+		end, badEnd := strconv.ParseUint(item, 10, 64)
+		ends, err = append(ends, stream.Seq(end)), errors.Join(err, badEnd)
+	}
+	return before, ends, err
+}
+
+// A candleFollower writes an interval's candles once a later interval has a record, and again when a late record
+// changes them. For a set it waits one more round, so that other partitions can deliver their records of the interval.
 type candleFollower struct {
 	*candleRun
-	newest int64        // the start of the newest interval seen
-	ends   []stream.Seq // of the previous round; nil in the first
-	needed []stream.Seq // the newest interval may have records from here on
+	since   string       // the request's argument, which each round replaces
+	printed int64        // the candles before this time are written
+	newest  int64        // the start of the newest interval seen
+	changed int64        // the earliest time of a trade that the round's new amendments change
+	ends    []stream.Seq // of the previous round; nil in the first, unless the query is resumed
+	needed  []stream.Seq // the newest interval may have records from here on
+	begun   bool
 }
 
 func (c *candleRun) follow(ctx context.Context) error {
-	f := &candleFollower{candleRun: c, newest: math.MinInt64}
+	f := &candleFollower{candleRun: c, since: c.args["since"], printed: math.MinInt64, newest: math.MinInt64}
+	if c.args.has(printedParam.Name) {
+		f.printed, f.ends, _ = parsePrinted(c.args[printedParam.Name]) // Definition has checked it
+	}
 	c.amendments.OnAmendment = f.amended
 	pause := followPause
 	if c.view.Partitioned {
@@ -56,71 +87,199 @@ func (c *candleRun) follow(ctx context.Context) error {
 // amended counts each amendment once, although every round finds it again.
 func (f *candleFollower) amended(a query.Amendment) {
 	if a.Stream < len(f.ends) && a.Seq < f.ends[a.Stream] {
+		f.amendments.addDoubt(a) // its candle may only now be complete
 		return
 	}
 	f.amendments.add(a)
-	since, _ := f.args.time("since", f.schema.Unit())
-	// In its first round, a resumed query has only the time to tell which amendments are new.
-	if since != nil && a.Matched && a.TradeTime < *since && (f.ends != nil || a.Time >= *since) {
-		f.amendments.late.add(a)
+	if a.Matched {
+		f.changed = min(f.changed, a.TradeTime)
 	}
 }
 
-// round writes the complete candles, and moves the argument since past them. pending reports that
-// the next round will complete more, even without new records.
-func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
+// candlesFrom computes the candles from the start of an interval on.
+func (f *candleFollower) candlesFrom(ctx context.Context, start int64) (*query.Query, iter.Seq[query.Candle], error) {
+	f.args["since"] = f.since
+	if since, _ := f.args.time("since", f.schema.Unit()); start > math.MinInt64 && (since == nil || start > *since) {
+		f.args["since"] = absolute(start, f.schema.Unit())
+	}
+	return f.compute(ctx)
+}
+
+// firstLate returns the start of the earliest printed interval that the round's new records concern, or f.printed.
+func (f *candleFollower) firstLate(ctx context.Context) (int64, error) {
+	first := min(f.printed, f.changed)
+	for i, snap := range f.view.Snapshots {
+		var from stream.Seq // of a partition that is new
+		if i < len(f.ends) {
+			from = f.ends[i]
+		}
+		late := query.From(snap).Seqs(from, snap.End()).Where(query.Lt("ts", f.printed)).Workers(1)
+		r, err := late.Run(ctx, query.Min("ts"))
+		if err != nil {
+			return 0, err
+		}
+		if ts, found := r.At(0, 0).Int64(); found {
+			first = min(first, ts)
+		}
+	}
+	if first == f.printed {
+		return first, nil
+	}
+	start, _, err := f.args.interval().Bounds(first, f.schema.Unit())
+	return start, err
+}
+
+// revised returns the candles of list, without the printed ones that are still as they were in the previous round. q
+// has computed list.
+func (f *candleFollower) revised(ctx context.Context, q *query.Query, list iter.Seq[query.Candle]) (
+	iter.Seq[query.Candle], error) {
+	pins := make([]stream.Seq, len(f.view.Snapshots))
+	copy(pins, f.ends)
+	earlier, o := *q, f.options
+	queries.Pin(&earlier, pins)
+	queries.WatchAmendments(&earlier, nil)
+	o.Amendments = &query.AmendmentOptions{Mode: f.amendments.Mode}
+	before, err := earlier.Where(query.Lt("ts", f.printed)).Candles(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	placeOf := func(c query.Candle) string { return fmt.Sprintf("%d%q%q", c.Start, c.Keys, c.IDs) }
+	written := map[string]query.Candle{}
+	for _, c := range before {
+		written[placeOf(c)] = c
+	}
+	var changed []query.Candle
+	for c := range list {
+		old, isWritten := written[placeOf(c)]
+		delete(written, placeOf(c))
+		// The running totals need every candle, and one change moves all later ones.
+		if !isWritten || f.args.flag("running") || fmt.Sprint(old) != fmt.Sprint(c) {
+			changed = append(changed, c)
+		}
+	}
+	for _, c := range before {
+		if _, isVoid := written[placeOf(c)]; isVoid { // busts have taken all its trades
+			changed = append(changed, query.Candle{Start: c.Start, Keys: c.Keys, IDs: c.IDs})
+		}
+	}
+	slices.SortStableFunc(changed, func(a, b query.Candle) int { return cmp.Compare(a.Start, b.Start) })
+	return slices.Values(changed), nil
+}
+
+// newestOf returns the start of the newest interval that closes the earlier ones. A single interval in the future is
+// taken for a wrong clock, and closes none.
+func (f *candleFollower) newestOf(list iter.Seq[query.Candle]) int64 {
+	newest, previous := int64(math.MinInt64), int64(math.MinInt64)
+	for c := range list {
+		if c.Start > newest {
+			previous, newest = newest, c.Start
+		}
+	}
+	const skew = time.Minute
+	isFuture := func(ts int64) bool { return ts/f.schema.Unit().PerSecond() > time.Now().Add(skew).Unix() }
+	if isFuture(newest) && !isFuture(previous) {
+		return previous
+	}
+	return newest
+}
+
+// unwritten returns the candles that are not yet written, or not as they are now.
+func (f *candleFollower) unwritten(ctx context.Context) (*query.Query, iter.Seq[query.Candle], error) {
 	for i, from := range f.needed {
 		f.lacksDropped(i, from, math.MaxUint64)
 	}
-	f.watched = f.ends
-	q, list, err := f.compute(ctx)
+	f.watched, f.changed = f.ends, math.MaxInt64
+	q, list, err := f.candlesFrom(ctx, f.printed)
+	if err != nil || f.printed == math.MinInt64 {
+		return q, list, err
+	}
+	late, err := f.firstLate(ctx)
+	if err != nil || late == f.printed {
+		return q, list, err
+	}
+	f.amendments.applied, f.amendments.doubtful = 0, nil // the second run finds them again
+	if q, list, err = f.candlesFrom(ctx, late); err != nil {
+		return nil, nil, err
+	}
+	list, err = f.revised(ctx, q, list)
+	return q, list, err
+}
+
+// round writes the complete candles. pending reports that the next round will complete more, even without new records.
+func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
+	q, list, err := f.unwritten(ctx)
 	if err != nil {
 		return false, err
 	}
-	first, open := f.ends == nil, f.newest
-	if first {
-		f.amendments.noteUnapplied(ctx, f.view.Snapshots[0], q)
-		f.noteUnpriced(ctx, f.options.Price, unpricedLeftOut)
+	if field := f.mixedSymbol(ctx); field != "" {
+		return false, invalid("the stream now has several symbols: start the query again with --by %s", field)
 	}
-	f.amendments.noteCounts()
-	oldest := int64(math.MaxInt64)
-	for c := range list {
-		if oldest = min(oldest, c.Start); c.Start > f.newest {
-			f.newest, f.needed = c.Start, f.ends
-		}
+	open := f.newest
+	if newest := f.newestOf(list); newest > f.newest {
+		f.newest, f.needed = newest, f.ends
 	}
-	if f.ends = f.view.Ends(); first {
+	f.ends = f.view.Ends()
+	if !f.begun {
 		f.needed = f.ends
 	}
-	if first || !f.view.Partitioned {
+	if !f.begun || !f.view.Partitioned {
 		open = f.newest
 	}
-	complete := func(yield func(query.Candle) bool) {
-		list(func(c query.Candle) bool { return c.Start < open && yield(c) })
+	open = max(open, f.printed)
+	hasRows := false
+	for c := range list {
+		hasRows = c.Start < open
+		break
+	}
+	isFirst := !f.begun
+	if err := f.writeBefore(ctx, q, list, open, hasRows); err != nil {
+		return false, err
+	}
+	f.printed = open
+	if isFirst || hasRows || len(f.events) > 0 {
+		f.events = append(f.events, Event{Resume: f.resumption()})
+	}
+	return open < f.newest, f.writeEvents()
+}
+
+// writeBefore releases the view, and writes the candles of q that start before a time.
+func (f *candleFollower) writeBefore(ctx context.Context, q *query.Query, list iter.Seq[query.Candle], open int64,
+	hasRows bool) error {
+	end, err := f.withholdDoubts(ctx, q, 0)
+	if err != nil {
+		return err
 	}
 	var running runningAdder
-	if oldest < open {
+	if hasRows {
 		if running, err = f.beginRunning(ctx); err != nil {
-			return false, err
+			return err
 		}
 	}
 	start := f.printer
-	if first {
+	if !f.begun {
 		start = f.begin
 	}
 	p, err := start(f.columns, f.keys)
 	f.release()
-	if err == nil {
-		err = f.write(p, complete, running)
+	if err = cmp.Or(err, f.refusal); err != nil {
+		return err
 	}
-	if err != nil {
-		return false, err
+	f.begun = true
+	complete := func(yield func(query.Candle) bool) {
+		list(func(c query.Candle) bool { return c.Start < open && yield(c) })
 	}
-	if oldest < open {
-		f.args["since"] = absolute(open, f.schema.Unit())
+	if err := f.write(p, complete, running); err != nil {
+		return err
 	}
-	if first || oldest < open || len(f.events) > 0 {
-		f.events = append(f.events, Event{Resume: maps.Clone(f.args)})
+	return end()
+}
+
+// resumption returns the arguments of a request that continues after the rows so far.
+func (f *candleFollower) resumption() Args {
+	args := maps.Clone(f.args)
+	args["since"], args[printedParam.Name] = f.since, strconv.FormatInt(f.printed, 10)
+	for _, end := range f.ends {
+		args[printedParam.Name] += fmt.Sprint(",", end)
 	}
-	return open < f.newest, f.writeEvents()
+	return args
 }

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"math"
 	"slices"
 
@@ -10,6 +11,7 @@ import (
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
@@ -136,47 +138,43 @@ func variesInOrder(events []query.Event, m schema.Member) bool {
 	return false
 }
 
-// noteExecutionScope warns if a reconciliation can have paired equal ExecIDs of different days or sessions.
-func (x *execution) noteExecutionScope(ctx context.Context, r *query.Reconciliation, left, right *comparedStream) {
-	s, other, used := left, right, func(p query.FieldPair) string { return p.Left }
-	if !holdsExecutions(left.snapshot) {
-		s, other, used = right, left, func(p query.FieldPair) string { return p.Right }
-	}
-	if !holdsExecutions(s.snapshot) {
-		return
-	}
-	for _, role := range []string{"day", "session"} {
-		name := roleName(s.snapshot, role)
-		if slices.ContainsFunc(r.Fields, func(p query.FieldPair) bool { return used(p) == name }) {
+// checkExecutionScope refuses a reconciliation whose key has fills of several days or sessions in one stream, because
+// it may have paired the wrong ones.
+func (x *execution) checkExecutionScope(ctx context.Context, r *query.Reconciliation, left, right *comparedStream) error {
+	for _, s := range []*comparedStream{left, right} {
+		if !holdsExecutions(s.snapshot) {
 			continue
 		}
-		lowest, highest := s.span(ctx, name)
-		if holdsExecutions(other.snapshot) || lowest != highest || role == "day" && exceedOneDay(ctx, s, other) {
-			x.note("the %s is not compared, so fills of different %[1]ss that share an id can be paired; "+
-				"add it to --key, or select one with --where, --since or --until", role)
+		var compared []string
+		for _, pair := range r.Fields {
+			if s == left {
+				compared = append(compared, pair.Left)
+			} else {
+				compared = append(compared, pair.Right)
+			}
+		}
+		for _, role := range []string{"day", "session"} {
+			name := roleName(s.snapshot, role)
+			if name != "" && !slices.Contains(compared, name) && x.variesByKey(ctx, s, compared[:r.Keys], name) {
+				return invalid("in the %s stream, fills of different %ss share an id; add %s to --key, or select one with "+
+					"--where, --since or --until", s.side, role, name)
+			}
 		}
 	}
+	return nil
 }
 
-// span returns the lowest and the highest value of a field among the selected records. If they
-// cannot be read, it returns a wide range, so that the caller warns.
-func (s *comparedStream) span(ctx context.Context, field string) (lowest, highest int64) {
-	r, err := s.query.OnMissing(nil).Run(ctx, query.Min(field), query.Max(field))
-	if err != nil || r.Len() == 0 {
-		return 0, math.MaxInt64
+// variesByKey reports whether some selected fills have the same key, and different values in a field.
+func (x *execution) variesByKey(ctx context.Context, s *comparedStream, keys []string, field string) bool {
+	having, err := query.Scope{Schema: s.schema}.ParseHaving(fmt.Sprintf("min(%s) != max(%[1]s)", field))
+	if err != nil {
+		return false
 	}
-	lowest, _ = r.At(0, 0).Int64()
-	highest, _ = r.At(0, 1).Int64()
-	return lowest, highest
-}
-
-// exceedOneDay reports whether the selected records of the streams span 24 hours or more.
-func exceedOneDay(ctx context.Context, streams ...*comparedStream) bool {
-	var seconds []int64
-	for _, s := range streams {
-		first, last := s.span(ctx, "ts")
-		perSecond := s.schema.Unit().PerSecond()
-		seconds = append(seconds, first/perSecond, last/perSecond)
-	}
-	return slices.Max(seconds)-slices.Min(seconds) >= 24*60*60
+	memory := x.memory.Step()
+	defer memory.Reset()
+	q := *s.query
+	q.OnMissing(func(*stream.DroppedError) {}).Within(memory).MaxGroups(math.MaxInt32)
+	q.Where(hasCode(x.rolesOf(s.snapshot), roles.Kind, shapes.Execute)).Amend(query.AmendmentOptions{})
+	result, err := q.By(keys...).Having(having).Run(ctx, query.Count())
+	return err == nil && result.Len() > 0 // the reconciliation has read the same records
 }

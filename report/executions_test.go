@@ -76,9 +76,8 @@ func TestFollowedCandlesOfExecutions(t *testing.T) {
 	}
 	var got Table
 	err := Run(t.Context(), feed, Request{"candles", Args{"every": "1s", "follow": "1", "raw": "1"}}, &got, Options{})
-	if !errors.Is(err, io.EOF) || len(got.Rows) != 2 || got.Rows[0][5] != "300000000" ||
-		got.Rows[1][5] != "500000000" || len(got.Notes) != 1 || !strings.Contains(got.Notes[0], "1 too late") ||
-		got.Stats.AmendmentsApplied != 1 {
+	if !errors.Is(err, io.EOF) || len(got.Rows) != 3 || got.Rows[0][5] != "300000000" || got.Rows[1][5] != "" ||
+		got.Rows[2][5] != "500000000" || got.Notes != nil || got.Stats.AmendmentsApplied != 2 {
 		t.Errorf("%v, %q, %v", got.Rows, got.Notes, err)
 	}
 }
@@ -116,7 +115,7 @@ func TestFollowedRunningTotals(t *testing.T) {
 			totals = append(totals, strings.TrimSuffix(strings.TrimRight(cell, "0"), "."))
 		}
 	}
-	if want := "10 1 40 4 20 1 7 1"; !errors.Is(err, io.EOF) || strings.Join(totals, " ") != want {
+	if want := "10 1 40 4 10 1 20 1 7 1"; !errors.Is(err, io.EOF) || strings.Join(totals, " ") != want {
 		t.Errorf("%v, %v; want the volumes and averages %s", got.Rows, err, want)
 	}
 }
@@ -157,15 +156,15 @@ func TestWarningsAndRefusalsOfExecutions(t *testing.T) {
 	}{
 		{"monday", "bars", Args{"ticks": "1"}, 1, "!kind"},
 		{"monday", "positions", nil, 1, "!account"},
-		{"monday", "query", Args{"select": "sum(qty)"}, 1, "order events"},
+		{"monday", "query", Args{"select": "sum(qty)"}, 1, "!order events"},
 		{"monday", "query", Args{"select": "sum(qty)", "where": `kind == "execute"`}, 1, "!order events"},
 		{"monday", "book", nil, 0, "only our own orders"},
 		{"monday", "lifecycle", Args{"order": "A", "fills": "trades"}, 0, "its own fills"},
 		{"monday", "lifecycle", Args{"order": "NONE"}, 0, "no ID"},
 		{"both", "lifecycle", Args{"order": "A"}, 3, "2 orders"},
 		{"both", "lifecycle", Args{"order": "A", "where": "day == 1"}, 2, "!orders"},
-		{"busted", "levels", nil, 1, "1 applied to the likeliest"},
-		{"busted", "levels", nil, 1, "1 left out"},
+		{"busted", "levels", nil, 1, "fits several trades"},
+		{"busted", "levels", nil, 1, "finds no trade"},
 		{"legs", "lifecycle", Args{"order": "A"}, 2, "several symbols"},
 		{"legs", "positions", nil, 2, "neither buy nor sell"},
 		{"legs", "positions", Args{"where": "sym == 0"}, 1, "!neither"},
@@ -173,9 +172,9 @@ func TestWarningsAndRefusalsOfExecutions(t *testing.T) {
 		{"trades", "positions", nil, 0, "--role price=FIELD"},
 		{"trades", "levels", nil, 0, "--price names another field"},
 		{"monday", "reconcile", Args{"right": "tuesday"}, 2, "1 missing, 1 extra"},
-		{"monday", "reconcile", Args{"right": "tuesday", "ignore": "day"}, 0, "different days"},
+		{"both", "reconcile", Args{"right": "tuesday", "ignore": "day"}, 0, "different days"},
 		{"monday", "reconcile", Args{"right": "numbers"}, 0, "!different"},
-		{"numbers", "reconcile", Args{"right": "tuesday"}, 0, "different days"},
+		{"numbers", "reconcile", Args{"right": "both"}, 0, "different days"},
 		{"text", "reconcile", Args{"right": "monday"}, 1, "1 differing"},
 		{"monday", "reconcile", Args{"right": "trades"}, 0, "--key exec=FIELD"},
 		{"monday", "reconcile", Args{"right": "trades", "key": "exec=trade"}, 0, "1 equal"},

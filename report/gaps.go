@@ -18,8 +18,8 @@ var gapsQuery = Definition{
 for each reset. previous and next are the numbers on both sides; seq and ts are
 those of the record that has next.
 
-Duplicates and the number 0 are ignored. A late arrival fills its gap. A gap
-that spans records which Ledger has dropped is counted in a note, not listed.
+Duplicates and the number 0 are ignored. A late arrival fills its gap. With
+--partial, a gap that spans dropped records is counted in a note, not listed.
 Records that --where excludes count as missing.
 
 --resets decides whether a lower number starts a new sequence:
@@ -84,8 +84,8 @@ func sequenceGaps(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	if found.Sequences == 0 {
-		x.note("nothing was checked: no selected record has a number above 0 in %s; --field names another field",
+	if found.Sequences == 0 && hasRecord(ctx, *x.from(x.view).Seqs(x.bounds()), x.holds) {
+		return invalid("nothing can be checked: no selected record has a number above 0 in %s; --field names another field",
 			x.args["field"])
 	}
 	if found.Unverified > 0 {

@@ -16,7 +16,8 @@ import (
 const intervalHelp = `Intervals begin at multiples of their length since 1970, weeks on Mondays,
 months and years with the calendar's. --tz sets the time zone of days. --offset
 moves the start of the day, and shorter intervals restart with each day.
---session selects a part of each day, and intervals begin with it.`
+--session selects a part of each day, and intervals begin with it. An interval
+that --since or retention has cut is left out, unless --partial is given.`
 
 const symbolHelp = `If a row belongs to one symbol, through --by sym or a condition such as
 sym == "BTC-USD", px and qty have that symbol's decimals, as in dump. Averages
@@ -83,7 +84,6 @@ func (x *execution) grouped(ctx context.Context, keys []printing.Column) (*query
 	for _, k := range keys {
 		q.By(k.Field.Name)
 	}
-	x.groupByWords(q)
 	x.nulls = map[string]int64{}
 	maps.Copy(x.nulls, x.roles().DeclaredNulls())
 	declared := map[string][]string{} // by the prefix of the stream
@@ -107,8 +107,6 @@ func (x *execution) grouped(ctx context.Context, keys []printing.Column) (*query
 	}
 	if x.args.has("every") {
 		q.EveryInterval(interval)
-	} else if x.args.has("tz") && !x.args.mayNameTimes() {
-		x.note("--tz has no effect without --every, --session or a time to read, except on the times in a table")
 	}
 	return q, nil
 }

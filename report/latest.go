@@ -21,14 +21,15 @@ var latestQuery = Definition{
 	Usage:   "DIR --by FIELDS [flags]",
 	Summary: "Print the latest record of each key",
 	Help: `Print the record with the highest sequence number for each key, in sequence
-order. This is the same as dump --latest-by.
+order. If the newest records are stored first, it takes that with the highest
+ts. This is the same as dump --latest-by.
 
 --where filters the records before the choice, and --having after it. For open
 orders, use ledgerctl orders --open.
 
 Partitions are ordered by ts unless the key includes the partition key.
 
-` + storedAmendmentsHelp + `
+` + netHelp + `
 
 ` + partialHelp,
 	Example: `  ledgerctl latest data/quotes --by sym
@@ -42,8 +43,8 @@ Partitions are ordered by ts unless the key includes the partition key.
 		{Name: "limit", Shorthand: "n", Type: Integer, check: between(0, math.MaxUint64),
 			Help: "print at most `n` records (0: all)"},
 		{Name: "reverse", Shorthand: "r", Type: Bool, Help: "print the last record first"},
-		{Name: "save", Type: Output, Help: "write a cursor for the records after the result to this `file`"},
-		storedAmendmentsParam, partialParam, rawParam,
+		{Name: "save", Type: Output, Help: "take the records as stored, and write a cursor for the later ones to this `file`"},
+		amendmentsParam, partialParam, rawParam,
 	}, RangeParams()...),
 	check: func(a Args) error {
 		switch {
@@ -76,6 +77,10 @@ func blame(param string, err error) error {
 }
 
 func latest(ctx context.Context, x *execution) error {
+	if x.args.flag("save") { // a later bust could not take a record back
+		x.args["amendments"] = "ignore"
+	}
+	x.surround(x.source, x.view)
 	o := query.LatestOptions{
 		Keys: x.args.fieldNames("by"), ByTime: x.args["order"] == "time", PartitionKey: x.partitionKey(),
 	}
@@ -87,14 +92,15 @@ func latest(ctx context.Context, x *execution) error {
 		return err
 	}
 	o.Fields = p.Fields()
-	unprinted, isAmendment := x.amendmentTest()
-	unprinted = slices.DeleteFunc(unprinted, func(m schema.Member) bool { return slices.Contains(o.Fields, m.Name) })
-	for _, m := range unprinted {
-		o.Fields = append(o.Fields, m.Name)
+	if !x.args.has("order") && !x.args.flag("save") && x.isNewestFirst() { // a cursor continues the stored order
+		o.ByTime = true
 	}
 	codes := x.codes(ctx, x.view, x.source.Dictionary)
 	if o.Having, _, err = (Condition{Where: x.args["having"]}).filter(x.schema, codes); err != nil {
 		return blame("having", err)
+	}
+	if err := x.checkTimes(ctx, o.Having, x.view); err != nil {
+		return err
 	}
 	q, err := x.history(ctx)
 	if err != nil {
@@ -103,24 +109,12 @@ func latest(ctx context.Context, x *execution) error {
 	if q.Limit(int(min(x.args.number("limit"), math.MaxInt))); x.args.flag("reverse") {
 		q.Reverse()
 	}
-	amendments := x.amendOnRequest(q)
+	amendments := x.amendRecords(ctx, q)
 	records, err := q.LatestBy(ctx, o)
 	if err != nil {
 		return err
 	}
-	amendments.noteCounts()
-	const effect = "the latest records are printed as stored"
-	if isAmendment != nil && anyRecord(records, isAmendment) { // this saves a second search, and over half of the time
-		x.warnOfStored("the stream", effect)
-	} else {
-		x.noteStored(ctx, "the stream", x.view.Snapshots[0], q, effect,
-			func() bool { return x.areLatestAmended(ctx, *q, o, records, unprinted) })
-	}
-	x.noteUnpriced(ctx, x.px, unpricedAtZero)
-	x.noteHavingDoubts(ctx, *q, o)
-	if !x.args.has("order") {
-		x.noteNewestFirst()
-	}
+	x.withholdRecords(records, amendments.takeDoubts(), o.Keys)
 	if err := x.beginRows(p.Head()); err != nil {
 		return err
 	}
@@ -130,52 +124,66 @@ func latest(ctx context.Context, x *execution) error {
 	return x.writeCursor(records.Positions)
 }
 
-// noteHavingDoubts gives the warnings about times for the condition on the latest records.
-func (x *execution) noteHavingDoubts(ctx context.Context, q query.Query, o query.LatestOptions) {
-	having := o.Having
-	isInResult := func(further query.Pred) bool {
-		memory := x.memory.Step()
-		defer memory.Reset()
-		o.Having = query.And(having, further)
-		records, err := q.Within(memory).Limit(1).LatestBy(ctx, o)
-		return err == nil && records.Len() > 0
+// withholdRecords makes the query's writer a recordWithholder, if a doubt concerns one of the records.
+func (x *execution) withholdRecords(records *query.LatestRecords, doubts []tradeDoubt, keys []string) {
+	w := &recordWithholder{Writer: x.w, log: &x.doubts, keys: keys, doubts: map[int][]doubt{}}
+	symbol, _ := x.schema.Member(x.sym) // without one, each doubt is for any symbol
+	for _, d := range doubts {
+		for i := range records.Len() {
+			record := records.Record(i)
+			isOfSymbol := d.anySymbol || uint64(symbol.Kind.Int(symbol.Bytes(record))) == d.symbol
+			if ts := schema.Time(record); isOfSymbol && d.from <= ts && ts <= d.to {
+				w.doubts[i] = append(w.doubts[i], d.doubt)
+			}
+		}
 	}
-	for _, note := range timeDoubts(ctx, having, x.view.Snapshots, isInResult) {
-		x.note("%s", note)
+	if len(w.doubts) > 0 {
+		x.w = w
 	}
 }
 
-func anyRecord(records *query.LatestRecords, holds func(rec []byte) bool) bool {
-	for i := range records.Len() {
-		if holds(records.Record(i)) {
-			return true
-		}
-	}
-	return false
+// A recordWithholder is a Writer that prints only the key of a record in doubt, and adds the column note.
+type recordWithholder struct {
+	Writer
+	log     *doubtLog
+	keys    []string
+	doubts  map[int][]doubt // by the number of the row
+	columns []Column
+	written int
+	row     Row
 }
 
-// areLatestAmended reports whether the same records are the latest after busts and corrections. They may differ in
-// the unprinted fields.
-func (x *execution) areLatestAmended(ctx context.Context, q query.Query, o query.LatestOptions,
-	stored *query.LatestRecords, unprinted []schema.Member) bool {
-	if stored.Len() > comparedGroupsMax {
-		return false
-	}
-	memory := x.memory.Step()
-	defer memory.Reset()
-	net, err := q.Within(memory).Amend(query.AmendmentOptions{Mode: query.ApplyAmendments}).LatestBy(ctx, o)
-	if err != nil || net.Len() != stored.Len() {
-		return false
-	}
-	for i := range net.Len() {
-		for _, m := range unprinted {
-			copy(m.Bytes(net.Record(i)), m.Bytes(stored.Record(i)))
+// Begin implements Writer.
+func (w *recordWithholder) Begin(columns []Column) error {
+	w.columns = columns
+	return w.Writer.Begin(withNote(columns))
+}
+
+// Write implements Writer.
+func (w *recordWithholder) Write(row *Row) error {
+	doubts := w.doubts[w.written]
+	w.written++
+	w.row.Reset()
+	for i, c := range w.columns {
+		if doubts == nil || slices.Contains(w.keys, c.Name) {
+			w.row.Buf = append(w.row.Buf, row.Cell(i)...)
 		}
-		if !slices.Equal(net.Record(i), stored.Record(i)) {
+		w.row.End()
+	}
+	w.row.Text(w.log.cell(doubts...))
+	return w.Writer.Write(&w.row)
+}
+
+// isNewestFirst reports whether the last record of a partition is older than its first.
+func (x *execution) isNewestFirst() bool {
+	return slices.ContainsFunc(x.view.Snapshots, func(v *stream.Snapshot) bool {
+		if v.Oldest() >= v.End() || !unsorted(v) {
 			return false
 		}
-	}
-	return true
+		first, err := v.Get(nil, v.Oldest())
+		last, lastErr := v.Get(nil, v.End()-1)
+		return err == nil && lastErr == nil && schema.Time(last) < schema.Time(first)
+	})
 }
 
 // beginRows is begin for a query that has its own printer.

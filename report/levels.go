@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"context"
+	"iter"
 	"slices"
 
 	"example.com/ledger/internal/roles"
@@ -21,6 +22,8 @@ var levelsQuery = Definition{
 	Help: `Print the volume traded at each price, in ascending order, for each --by group.
 --tick groups prices into steps, each labeled with its lowest price. --sides
 adds the volumes of buying and selling takers.
+
+` + mixedHelp + `
 
 ` + symbolHelp + `
 
@@ -41,7 +44,6 @@ adds the volumes of buying and selling takers.
 }
 
 func levels(ctx context.Context, x *execution) error {
-	by := x.args.list("by")
 	o := query.LevelOptions{Price: x.args["price"], Quantity: x.args["quantity"]}
 	if x.args.flag("sides") {
 		if err := x.requireRoles(x.view.Snapshots[0], roles.Side); err != nil {
@@ -52,6 +54,10 @@ func levels(ctx context.Context, x *execution) error {
 	if err := cmp.Or(x.askAmounts(), x.checkNamedFields("price", "quantity")); err != nil {
 		return err
 	}
+	if err := x.takeTrades(ctx); err != nil {
+		return err
+	}
+	by := x.args.list("by")
 	columns, keys, err := levelColumns(x, by, o)
 	if err != nil {
 		return err
@@ -61,10 +67,9 @@ func levels(ctx context.Context, x *execution) error {
 			return err
 		}
 	}
-	if err := x.takeFills(ctx); err != nil {
+	if err := x.checkNumbers(o.Price, o.Quantity); err != nil {
 		return err
 	}
-	x.noteCodesAsNumbers(o.Price, o.Quantity)
 	q, err := x.retained(ctx)
 	if err == nil {
 		err = x.checkLevels(ctx, o)
@@ -73,18 +78,32 @@ func levels(ctx context.Context, x *execution) error {
 		return err
 	}
 	amendments := x.newAmendmentLog()
-	o.Amendments = &amendments.AmendmentOptions
+	o.Amendments, o.Absolute = &amendments.AmendmentOptions, x.mixesSigns(ctx, o.Quantity)
 	list, err := q.By(by...).VolumeAtPriceSeq(ctx, o)
 	if err != nil {
 		return err
 	}
-	amendments.note(ctx, q)
-	x.noteMixedTrades(ctx, o.Quantity)
-	x.noteUnpriced(ctx, o.Price, unpricedAtZero)
+	amendments.noteUnapplied(ctx, x.view.Snapshots[0], q)
+	doubts, err := x.tradeDoubts(ctx, amendments)
+	if err != nil {
+		return err
+	}
+	unpriced, err := x.unpricedDoubts(ctx, o.Price)
+	if err != nil {
+		return err
+	}
+	end := x.withhold(append(doubts, unpriced...), columns, rowLayout{keys: len(by) + 1, time: -1})
 	p, err := x.begin(columns, keys)
 	if err != nil {
 		return err
 	}
+	if err := x.writeLevels(p, list, o); err != nil {
+		return err
+	}
+	return end()
+}
+
+func (x *execution) writeLevels(p *printing.Results, list iter.Seq[query.Level], o query.LevelOptions) error {
 	for l := range list {
 		p.Begin(func(key int) query.Value { return l.Keys[key] })
 		p.Keys(l.Keys, l.IDs)

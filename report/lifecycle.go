@@ -241,8 +241,6 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 		}
 	}
 	x.noteNamesakes(events)
-	x.noteUnpricedEvents(events, x.view.Snapshots[0], false)
-	x.noteUnpricedEvents(events, cmp.Or(fillSnapshot, x.view.Snapshots[0]), true)
 	warned := amendments.noteUnapplied(ctx, x.view.Snapshots[0], x.from(x.view))
 	if fills != nil && !warned {
 		amendments.noteUnapplied(ctx, fillSnapshot, fills)

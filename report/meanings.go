@@ -101,17 +101,6 @@ func (x *execution) known(field string, p query.Pred) query.Pred {
 	return query.And(p, query.Ne(field, null))
 }
 
-// noteAssumedSides warns once if the result depends on sides that nothing states, and reports whether they are such.
-func (x *execution) noteAssumedSides(ctx context.Context) bool {
-	if !x.notedSides {
-		if warning := sideWarning(ctx, x.source, x.roles()); warning != "" {
-			x.note("%s", warning)
-			x.notedSides = true
-		}
-	}
-	return x.notedSides
-}
-
 // checkStatedSides refuses to read the integers of a side as Ledger's codes if nothing has stated that.
 func (x *execution) checkStatedSides(ctx context.Context) error {
 	if sideWarning(ctx, x.source, x.roles()) == "" {

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -71,7 +70,7 @@ func (x *execution) retained(ctx context.Context) (*query.Query, error) {
 		default:
 			x.lacks(d)
 		}
-	}), x.lacking
+	}), x.refusal
 }
 
 // lacksDropped calls lacks with a partition's dropped ranges within [from, to).
@@ -90,7 +89,7 @@ func (x *execution) lacks(d *stream.DroppedError) {
 		x.missing(d)
 		return
 	}
-	x.lacking = cmp.Or(x.lacking, incomplete(d))
+	x.refuse(incomplete(d))
 }
 
 func incomplete(d *stream.DroppedError) error {

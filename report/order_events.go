@@ -8,35 +8,24 @@ import (
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
-	"example.com/ledger/stream"
 )
 
-// noteOrderEvents warns that a query takes the order events beside the fills too, unless its condition names the kind.
-func (x *execution) noteOrderEvents(name string, snap *stream.Snapshot, flag, condition string) {
-	r := x.rolesOf(snap)
-	kind := r.Field(roles.Kind)
-	if mentions(condition, kind) || r.Holds().FillKinds == nil {
-		return
-	}
-	x.note(`%s holds order events as well as fills, and all of them count; --%s '%s == "execute"' takes the fills`,
-		name, flag, kind)
-}
-
 // countsOrderEvents reports whether an aggregate takes an amount, such as a price, from a selected record that is no
-// fill. An aggregate that names the kind has chosen its records.
+// fill. A filter, a key or an aggregate that names the kind has chosen its records. Call it after selection.
 func (x *execution) countsOrderEvents(ctx context.Context) bool {
-	if x.roles().Holds().FillKinds == nil {
+	kind := x.roles().Field(roles.Kind)
+	if x.roles().Holds().FillKinds == nil || mentions(x.args["by"], kind) || x.chosenBy(x.condition(ctx), kind) != nil {
 		return false
 	}
 	var counted []query.Pred
 	for _, call := range aggregateCalls(x.args["select"] + " " + x.args["having"]) {
-		if mentions(call, x.roles().Field(roles.Kind)) {
+		if mentions(call, kind) {
 			continue
 		}
 		for _, m := range x.schema.Members() {
 			isAmount := m.Name == x.px || m.Name == x.qty || m.Scale > 0 || m.Kind == schema.I64
 			switch {
-			case !isAmount || m.IsTime() || !mentions(call, m.Name):
+			case !isAmount || m.IsTime() || !mentionsQualified(call, m.Name):
 			case call == "sum("+m.Name+")":
 				counted = append(counted, query.Ne(m.Name, 0))
 			default:

@@ -35,15 +35,3 @@ func (x *execution) fillDoubts(ctx context.Context, where query.Pred) ([]query.F
 	}
 	return queries.FillDoubts(ctx, x.from(x.view).Seqs(x.bounds()).Where(where))
 }
-
-// noteNegativeFills warns of the fills that candles and bars leave out. That warning replaces the warning of mixed
-// signs, and a query that follows gives it once.
-func (x *execution) noteNegativeFills(ctx context.Context) {
-	if !x.takesLastFills || x.notedSigns {
-		return
-	}
-	x.notedSigns = x.hasGroup(ctx, query.And(x.holds, query.Lt(x.qty, 0)), nil, "count() > 0")
-	if x.notedSigns {
-		x.note("the fills with a negative %s are left out", x.qty)
-	}
-}

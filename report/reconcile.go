@@ -149,6 +149,11 @@ func reconcile(ctx context.Context, x *execution) error {
 		return invalid("--key is required: name the fields that identify a record")
 	}
 	amendments.amendBoth(left.query, left.snapshot, right.query, right.snapshot)
+	for _, s := range []*comparedStream{left, right} {
+		if !holdsExecutions(s.snapshot) { // package query compares the net fills of those by itself
+			amendments.amendByDefault(ctx, s.query, s.snapshot)
+		}
+	}
 	r, err := query.Reconcile(ctx, left.query, right.query, query.ReconcileOptions{
 		Keys: x.args.fieldPairs("key"), Fields: x.args.fieldPairs("compare"), Ignore: x.args.fieldNames("ignore"),
 		Left: left.dictionary, Right: right.dictionary, OnAmendment: amendments.add,
@@ -160,19 +165,17 @@ func reconcile(ctx context.Context, x *execution) error {
 	for _, f := range r.Fields {
 		leftNames, rightNames = append(leftNames, f.Left), append(rightNames, f.Right)
 	}
-	x.noteReconciledSides(x.noteAssumedPair(ctx, right.source, right.snapshot, leftNames, rightNames))
+	if err := x.checkMatchedSides(ctx, right.source, right.snapshot, leftNames, rightNames); err != nil {
+		return err
+	}
 	raw := x.args.flag("raw")
 	if err := cmp.Or(left.setPrinter(leftNames, raw), right.setPrinter(rightNames, raw)); err != nil {
 		return err
 	}
-	for _, s := range []*comparedStream{left, right} {
-		if !holdsExecutions(s.snapshot) {
-			x.noteStored(ctx, "the "+s.side+" stream", s.snapshot, s.query, "all records are compared as stored", nil)
-		}
-		x.noteUnpricedIn(ctx, s.snapshot, *s.query, "the "+s.side+" stream has them at the price 0")
-	}
 	amendments.noteCounts()
-	x.noteExecutionScope(ctx, r, left, right)
+	if err := x.checkExecutionScope(ctx, r, left, right); err != nil {
+		return err
+	}
 	x.noteAs(NoteSummary, "%d equal, %d differing, %d missing, %d extra; compared: %s",
 		r.Equal, r.Differing, r.Missing, r.Extra, cmp.Or(strings.Join(leftNames[r.Keys:], ", "), "only the key"))
 	w := &differenceWriter{result: r, left: left, right: right, w: x.w}

@@ -71,14 +71,10 @@ func (x *execution) requireRoles(snap *stream.Snapshot, needed ...string) error 
 	return nil
 }
 
-// askRoles fails if several fields may have a role that the query can do without. Programs rely on the result for a
-// stream whose price and quantity need no guess, so that only gets a warning.
+// askRoles fails if several fields may have a role that the query can do without.
 func (x *execution) askRoles(optional ...string) error {
-	err := x.roles().Check(optional...)
-	if err != nil && (x.px != roles.Price || x.qty != roles.Quantity) {
+	if err := x.roles().Check(optional...); err != nil {
 		return asInvalid(err)
-	} else if err != nil {
-		x.note("the result uses neither field, because %v", err)
 	}
 	return nil
 }
@@ -104,7 +100,9 @@ func (x *execution) bindAccount() error {
 	case x.hasField(account):
 		x.args["taker"] = account
 	case r.IsOneAccount() && !x.args.has("maker"):
-		x.noteRetired(roles.Account)
+		if err := x.checkRetired(roles.Account); err != nil {
+			return err
+		}
 		x.args["taker"] = ""
 	case isStated:
 		return invalid("--role: fills with a taker and a maker cannot be one account")
@@ -114,27 +112,29 @@ func (x *execution) bindAccount() error {
 	return x.checkNamedFields("taker", "maker")
 }
 
-// noteRetired warns that a query merges what a retired field told apart. It is no refusal, because a field is often
-// retired for having only one value, and the result is then right.
-func (x *execution) noteRetired(role string) {
-	if field := x.roles().Retired(role); field != "" {
-		x.note("the field %s was retired, so all records count as one %s; an earlier --schema-version tells them "+
-			"apart, and --role %[2]s= ends this warning", field, roles.Word(role))
+// checkRetired refuses to merge what a retired field told apart.
+func (x *execution) checkRetired(role string) error {
+	field := x.roles().Retired(role)
+	if field == "" {
+		return nil
 	}
+	return invalid("the field %s was retired, so all records would count as one %s; an earlier --schema-version tells "+
+		"them apart; if there is only one, state that: ledgerctl alter DIR --role %[2]s=", field, roles.Word(role))
 }
 
-// noteRivals warns of each role for which a renamed field and an added field compete.
-func (x *execution) noteRivals() {
+// checkRivals refuses a role for which a renamed field and an added field compete.
+func (x *execution) checkRivals() error {
 	r := x.roles()
 	if r.History.Len() == 1 {
-		return
+		return nil
 	}
 	for _, role := range slices.Sorted(maps.Keys(r.All())) {
 		if rival := r.Rival(role); rival != "" {
-			x.note("the %[1]s is read from %[2]s, and not from %[3]s; to choose, run "+
-				"ledgerctl alter DIR --role %[1]s=FIELD", roles.Word(role), r.Field(role), rival)
+			return invalid("the %[1]s may be in %[2]s or in %[3]s; to choose, run ledgerctl alter DIR --role %[1]s=FIELD",
+				roles.Word(role), r.Field(role), rival)
 		}
 	}
+	return nil
 }
 
 // roleChanges is query.FieldChanges, and lists the roles that other fields than the standard ones have, and the stated

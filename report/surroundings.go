@@ -2,6 +2,7 @@ package report
 
 import (
 	"context"
+	"fmt"
 
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -39,7 +40,7 @@ func (x *execution) surround(source Source, v *View) {
 		return
 	}
 	var s surroundings
-	const unapplied = "this is one partition, and the busts and corrections in the others are not applied"
+	const unapplied = "this is one partition, and the others may have its busts and corrections"
 	member, canWiden := source.(memberSource)
 	keyed, knowsKey := source.(KeyedSource)
 	switch {
@@ -47,12 +48,12 @@ func (x *execution) surround(source Source, v *View) {
 	case canWiden && !x.args.flag("follow"):
 		others, err := member.OtherPartitions(x.viewContext())
 		if err != nil {
-			x.note("%s: %v", unapplied, err)
+			x.refuse(fmt.Errorf("%s: %w; --amendments ignore takes the records as stored", unapplied, err))
 		} else if others != nil {
 			s.others, x.cleanup = others, append(x.cleanup, others.Close)
 		}
 	case knowsKey && keyed.PartitionKey() != "":
-		x.note("%s; query the whole set", unapplied)
+		x.refuse(invalid("%s; query the whole set, or give --amendments ignore", unapplied))
 	}
 	if x.around == nil {
 		x.around = map[[16]byte]surroundings{}

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/metafile"
-	"example.com/ledger/internal/roles"
 	"example.com/ledger/stream"
 )
 
@@ -14,11 +13,11 @@ import (
 // record and gives a note. Package store and the clients set it; ledgerctl and HTTP do not offer it.
 const AllowUnknown = "allow_unknown"
 
+// unlistedParams are those of every query that only programs set.
+var unlistedParams = []Param{{Name: AllowUnknown, Type: Bool}, printedParam}
+
 // accepted returns the parameters that a request may have.
-func (d Definition) accepted() []Param {
-	return append(slices.Clip(d.Params), Param{Name: AllowUnknown, Type: Bool},
-		Param{Name: roles.ShowsWords, Type: Bool})
-}
+func (d Definition) accepted() []Param { return slices.Concat(d.Params, unlistedParams) }
 
 // codes returns the strings of a stream for the query's expressions.
 func (x *execution) codes(ctx context.Context, v *View, load loader) *lazyDictionary {

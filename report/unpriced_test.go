@@ -1,9 +1,10 @@
 package report
 
 import (
-	"fmt"
-	"strings"
+	"errors"
 	"testing"
+
+	"example.com/ledger/query"
 )
 
 // Only the second record lacks a price. The last one traded at 0, as a spread may.
@@ -14,24 +15,20 @@ func TestUnpricedExecutions(t *testing.T) {
 		args     Args
 		from, to int
 		want     string
-		note     string
 	}{
-		{"candles", Args{"every": "1h", "to": "3"}, 1, 6, "[[100 100 90 90 11]]", "1; " + unpricedLeftOut},
-		{"candles", Args{"every": "1h", "from": "2"}, 1, 6, "[[90 90 0 0 3]]", ""},
-		{"bars", Args{"ticks": "2", "to": "3"}, 1, 6, "[[100 100 90 90 11]]", "1; " + unpricedLeftOut},
-		{"levels", Args{"to": "3"}, 0, 2, "[[0 5] [90 1] [100 10]]", "1; " + unpricedAtZero},
-		{"query", Args{"select": "min(px)", "to": "3"}, 0, 1, "[[0]]", "1; " + unpricedAsZero},
-		{"query", Args{"select": "min(px)", "where": "px > 0"}, 0, 1, "[[90]]", ""},
-		{"query", Args{"select": "sum(qty)"}, 0, 1, "[[18]]", ""},
-		{"latest", Args{"by": "kind", "to": "2", "columns": "px"}, 0, 1, "[[0]]", "1; " + unpricedAtZero},
-		{"lifecycle", Args{"order": "2"}, 3, 4, "[[0]]", "1; " + unpricedAtZero},
-		{"lifecycle", Args{"order": "4"}, 3, 4, "[[0]]", ""},
+		{"candles", Args{"every": "1h", "to": "3", "partial": "1"}, 1, 6, "[[    ]]"},
+		{"candles", Args{"every": "1h", "to": "3", "where": "px != 0"}, 1, 6, "[[100 100 90 90 11]]"},
+		{"candles", Args{"every": "1h", "from": "2"}, 1, 6, "[[90 90 0 0 3]]"},
+		{"bars", Args{"ticks": "2", "to": "3", "partial": "1"}, 1, 6, "[[    ]]"},
+		{"levels", Args{"to": "3", "partial": "1"}, 0, 2, "[[0 ] [90 ] [100 ]]"},
+		{"query", Args{"select": "min(px), sum(qty)", "to": "3"}, 0, 2, "[[90 16]]"},
+		{"query", Args{"select": "min(px)", "from": "2"}, 0, 1, "[[0]]"},
+		{"query", Args{"select": "sum(qty)"}, 0, 1, "[[18]]"},
 	} {
-		table := j.run(t, c.name, c.args, Options{})
-		wantCells(t, table, c.from, c.to, c.want)
-		notes := fmt.Sprint(table.Notes)
-		if !strings.Contains(notes, c.note) || strings.Contains(notes, "without a price") != (c.note != "") {
-			t.Errorf("%s %v: notes %s", c.name, c.args, notes)
-		}
+		wantCells(t, j.run(t, c.name, c.args, Options{}), c.from, c.to, c.want)
+	}
+	err := Run(t.Context(), j, Request{"query", Args{"select": "min(px)"}}, new(Table), Options{})
+	if !errors.Is(err, query.ErrInvalid) {
+		t.Errorf("a 0 that is both a price and none: %v", err)
 	}
 }

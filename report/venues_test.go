@@ -24,8 +24,8 @@ func TestLifecycleOfVenues(t *testing.T) {
 // Here only executions name a venue.
 func TestBookIgnoringVenues(t *testing.T) {
 	j := newNamedJournal(t, venueFields, "0 7 1 100 10", "2 7 12 100 3")
-	apart := j.run(t, "book", Args{"save": "1"}, Options{})
-	if wantCells(t, apart, 2, 4, "[[10 100]]"); !strings.Contains(fmt.Sprint(apart.Notes), "--ignore-venue") {
+	apart := j.run(t, "book", Args{"save": "1", "partial": "1"}, Options{})
+	if wantCells(t, apart, 2, 4, "[[10 100] [ ]]"); !strings.Contains(fmt.Sprint(apart.Notes), "--ignore-venue") {
 		t.Errorf("notes %q", apart.Notes)
 	}
 	together := j.run(t, "book", Args{"ignore_venue": "1", "save": "1"}, Options{})

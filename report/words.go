@@ -12,8 +12,8 @@ import (
 	"example.com/ledger/stream"
 )
 
-// One word, such as sell, can stand for several stored values. This file decides when a query merges those values, and
-// warns where a word may select other records than the user expects.
+// One word, such as sell, can stand for several stored values. This file refuses a word where the records leave open
+// what it selects, and tells which values it has selected.
 
 // comparesWords reports whether expressions name the field of a role and one of its words.
 func comparesWords(r roles.Resolver, role, text string) bool {
@@ -24,33 +24,39 @@ func comparesWords(r roles.Resolver, role, text string) bool {
 	return slices.ContainsFunc(fieldName.FindAllString(text, -1), isWord)
 }
 
-// noteWords warns if the arguments use words, or group by the side, and a record has a value without a word. It
-// examines up to some number of the last records, and for less than all of them asks no bucket.
-func (x *execution) noteWords(ctx context.Context, examined uint64) {
+// checkWords refuses arguments that use words if a record has a value without a word. It examines up to some number of
+// the last records, and for less than all of them asks no bucket.
+func (x *execution) checkWords(ctx context.Context, examined uint64) error {
 	compared := x.args["where"] + " " + x.args["select"] + " " + x.args["having"]
 	for _, role := range []string{roles.Side, roles.Kind, roles.Status} {
 		r := x.roles()
-		isCompared := comparesWords(r, role, compared)
-		isGrouped := role == roles.Side && slices.Contains(x.args.fieldNames("by"), r.Field(role))
-		if !isCompared && !isGrouped {
+		if !comparesWords(r, role, compared) {
 			continue
 		}
-		if isCompared && role == roles.Side {
-			x.noteAssumedSides(ctx)
+		if role == roles.Side {
+			if err := x.checkStatedSides(ctx); err != nil {
+				return err
+			}
 		}
 		c := r.Codes(role)
-		isPlainChar := !c.IsStated && c.Field.Kind.IsID() && role != roles.Status && isCompared
+		isPlainChar := !c.IsStated && c.Field.Kind.IsID() && role != roles.Status
 		// An import states buy and sell, and stores none too.
-		if isPlainChar || (c.IsStated && (!c.IsStandard || !isImported(ctx, x.source))) {
-			x.noteWordless(ctx, c, examined)
+		listsAll := c.IsStated && (!c.IsStandard || !isImported(ctx, x.source))
+		_, listsOrders := x.args["open"] // an order with such a status has a row with a note
+		isOfRows := role == roles.Status && listsOrders
+		if (isPlainChar || listsAll) && !isOfRows {
+			if err := x.checkWordless(ctx, c, examined); err != nil {
+				return err
+			}
 		}
-		if role == roles.Side && isCompared && c.AreStrings {
+		if role == roles.Side && c.AreStrings {
 			x.noteQuotedSides(ctx, c, compared, examined)
 		}
 	}
+	return nil
 }
 
-// noteQuotedSides warns if a word in quotes selects other strings than itself, and the records make that a guess: they
+// noteQuotedSides tells if a word in quotes selects other strings than itself, and the records make that a guess: they
 // have several strings for the side, or a string that says more than the side.
 func (x *execution) noteQuotedSides(ctx context.Context, sides roles.Codes, compared string, examined uint64) {
 	for _, side := range []shapes.Side{shapes.Buy, shapes.Sell} {
@@ -100,8 +106,8 @@ func lastRecords(v *View, count uint64) query.Pred {
 	return query.Ge("seq", first)
 }
 
-// noteWordless warns of a value without a word among the records that the rest of the condition selects.
-func (x *execution) noteWordless(ctx context.Context, c roles.Codes, examined uint64) {
+// checkWordless refuses a value without a word among the records that the rest of the condition selects.
+func (x *execution) checkWordless(ctx context.Context, c roles.Codes, examined uint64) error {
 	var concerned query.Pred
 	condition, _ := x.args.Condition(x.schema.Unit())
 	codes := &lazyDictionary{ctx: ctx, load: x.source.Dictionary, allowUnknown: true, meanings: x.roles()}
@@ -110,90 +116,35 @@ func (x *execution) noteWordless(ctx context.Context, c roles.Codes, examined ui
 	}
 	concerned = query.And(concerned, lastRecords(x.view, examined))
 	if v, found := x.findValue(ctx, c, query.And(concerned, lacksWord(c))); found {
-		x.note("record %d has the %s %.40q, which has no word, so no word selects it; %s", v.seq, roles.Word(c.Role),
-			v.text, x.remedy(ctx, c))
+		return invalid("record %d has the %s %.40q, which has no word, so no word selects it; %s", v.seq,
+			roles.Word(c.Role), v.text, x.remedy(ctx, c))
 	}
+	return nil
 }
 
-// noteAssumedPair warns if two sides are matched by their words, and one of the streams does not state those words.
-// It returns the sides of both streams, or nil if they are matched by their stored values.
-func (x *execution) noteAssumedPair(ctx context.Context, source Source, other *stream.Snapshot,
-	ours, theirs []string) (own, their *roles.Codes) {
-	own, their = new(x.roles().Codes(roles.Side)), new(x.rolesOf(other).Codes(roles.Side))
+// checkMatchedSides refuses to match two sides by their words if one of the streams does not state those words. It
+// tells if one stream has several values for a side, and the other cannot tell them apart.
+func (x *execution) checkMatchedSides(ctx context.Context, source Source, other *stream.Snapshot,
+	ours, theirs []string) error {
+	own, their := new(x.roles().Codes(roles.Side)), new(x.rolesOf(other).Codes(roles.Side))
 	at := slices.Index(ours, own.Field.Name)
 	if at < 0 || theirs[at] != their.Field.Name || !own.NeedsWords(their) {
-		return nil, nil
+		return nil
 	}
-	x.noteAssumedSides(ctx)
-	if warning := sideWarning(ctx, source, x.rolesOf(other)); warning != "" {
-		x.note("in the other stream, %s", warning)
+	if err := x.checkStatedSides(ctx); err != nil {
+		return err
 	}
-	if own.Field.Kind.IsID() {
-		return nil, nil
-	}
-	return own, their
-}
-
-// noteReconciledSides warns if a stream has several values for a side, and the other stream cannot tell them apart.
-func (x *execution) noteReconciledSides(own, their *roles.Codes) {
-	if own == nil {
-		return
+	if sideWarning(ctx, source, x.rolesOf(other)) != "" {
+		return invalid("the other stream does not state which values of %s mean buy and sell; state that, as in "+
+			"ledgerctl alter DIR --values '%[1]s:{0=buy,1=sell}'", their.Field.Name)
 	}
 	merged := own.MergedWith(their)
 	if merged == nil {
 		merged = their.MergedWith(own)
 	}
-	if merged != nil {
+	if merged != nil && !own.Field.Kind.IsID() {
 		x.note("the sides %.40q and %.40q count as equal: both mean %s, and only one of the streams has both values",
 			merged[0].Text, merged[1].Text, own.Word(merged[0].Code))
 	}
-}
-
-// noteJoinedSides warns if a join matches several stored values with each other, because they mean the same side.
-func (x *execution) noteJoinedSides(own, their *roles.Codes) {
-	if own == nil {
-		return
-	}
-	for _, v := range own.Values {
-		for _, values := range [][]roles.Value{own.With(v.Code), their.With(v.Code)} {
-			if len(values) > 1 {
-				x.note("the join takes the sides %.40q and %.40q as equal, because both mean %s; to join only one of "+
-					"them, select it with --where and --asof-where", values[0].Text, values[1].Text, own.Word(v.Code))
-				return
-			}
-		}
-	}
-}
-
-// groupByWords gives a query that groups by the side one group for each word, if the caller shows the words. Any other
-// caller gets a row for each stored value.
-func (x *execution) groupByWords(q *query.Query) {
-	if !x.args.flag(roles.ShowsWords) || x.args.flag("raw") || !slices.Contains(x.args.fieldNames("by"), x.side) {
-		return
-	}
-	sides := x.roles().Codes(roles.Side)
-	if sides.AreStrings || !sides.HasSynonyms() || x.separatesSynonyms(sides) {
-		return
-	}
-	queries.GroupByWords(q)
-	if !x.notedSynonyms {
-		x.note("one row has all values of %s that mean the same; --raw-values separates them", x.side)
-		x.notedSynonyms = true
-	}
-}
-
-// separatesSynonyms reports whether a filter selects by the stored values of the side. A row for a word would show
-// another value than the one that was asked for.
-func (x *execution) separatesSynonyms(sides roles.Codes) bool {
-	having := x.args["having"]
-	if mentions(having, x.side) && !comparesWords(x.roles(), roles.Side, having) {
-		return true
-	}
-	where := x.conditionOn(x.request, x.side)
-	return slices.ContainsFunc(sides.Values, func(v roles.Value) bool {
-		synonyms := sides
-		synonyms.Values = sides.With(v.Code)
-		passing := x.countPassing(where, synonyms)
-		return passing > 0 && passing < len(synonyms.Values)
-	})
+	return nil
 }

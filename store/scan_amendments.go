@@ -94,7 +94,9 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	for i, snap := range v.Snapshots {
 		s.pinned = append(s.pinned, snap.Position(ends[i]))
 	}
-	s.noteOtherPartitions(ctx, v)
+	if err := s.checkWholeSet(ctx, v); err != nil {
+		return err
+	}
 	q := query.From(v.Snapshots...).Workers(s.workers).Within(s.memory)
 	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments, OnAmendment: s.noteDoubtful()})
 	first := v.Snapshots[0]
@@ -120,21 +122,22 @@ type memberSource interface {
 	OtherPartitions(ctx context.Context) (*report.View, error)
 }
 
-// noteOtherPartitions warns that busts and corrections in the set's other partitions are not applied. That happens if a
-// single partition was opened by its own directory instead of through the set.
-func (s *scanner) noteOtherPartitions(ctx context.Context, v *report.View) {
+// checkWholeSet refuses a partition that was opened by its own directory, if the set's other partitions, which may have
+// its busts and corrections, cannot be found.
+func (s *scanner) checkWholeSet(ctx context.Context, v *report.View) error {
 	member, ok := s.source.(memberSource)
-	if !ok || v.Partitioned || s.request.OnEvent == nil || !canBeAmended(v.Snapshots[0]) {
-		return
+	if !ok || v.Partitioned || !canBeAmended(v.Snapshots[0]) {
+		return nil
 	}
 	others, err := member.OtherPartitions(ctx)
 	if err != nil {
-		s.note(report.NoteAmendments,
-			"this is one partition, and the busts and corrections in the others are not applied: "+
-				err.Error())
-	} else if others != nil {
+		return fmt.Errorf("this is one partition, and the others may have its busts and corrections: %w; "+
+			"--amendments ignore takes the records as stored", err)
+	}
+	if others != nil {
 		others.Close()
 	}
+	return nil
 }
 
 // checkPinned returns an error if the stream has lost records, by a restore or power loss, since findAmendments ran.

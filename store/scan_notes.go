@@ -71,20 +71,28 @@ func (s *scanner) note(kind report.NoteKind, text string) {
 	}
 }
 
-// noteRange warns of problems with the scan's range and condition, such as busts that will not be applied.
-func (s *scanner) noteRange(ctx context.Context, v *report.View) {
+// checkRange refuses a condition that cannot mean what it says, and gives the notes about the scan's records.
+func (s *scanner) checkRange(ctx context.Context, v *report.View) error {
 	r := s.request
-	if r.OnEvent == nil {
-		return
-	}
 	if len(r.Resume) == 0 {
 		c := report.Condition{Where: r.Where, Since: r.Since, Until: r.Until}
-		reports := report.Internal(access.Key{})
-		doubts := reports.Doubts(ctx, c, r.From, r.To, v, s.loader())
-		for _, doubt := range append(doubts, reports.SideDoubts(ctx, c, s.source, v, s.loader())...) {
-			s.note(report.NoteResult, doubt)
+		notes, err := report.Internal(access.Key{}).CheckScan(ctx, c, r.From, r.To, s.source, v, s.loader())
+		if err != nil {
+			return err
+		}
+		for _, note := range notes {
+			s.note(report.NoteResult, note)
 		}
 	}
+	if r.OnEvent != nil {
+		s.noteRecords(ctx, v)
+	}
+	return nil
+}
+
+// noteRecords tells of expired tombstones, and of busts that the scan will not apply.
+func (s *scanner) noteRecords(ctx context.Context, v *report.View) {
+	r := s.request
 	if r.Since != nil && len(r.Resume) == 0 && r.From == nil && r.To == nil && !r.Reverse {
 		expired := func(snap *stream.Snapshot) bool { return expiredSince(ctx, snap, *r.Since) }
 		if slices.ContainsFunc(v.Snapshots, expired) {

@@ -212,8 +212,7 @@ func (s *scanner) resolve(ctx context.Context, v *report.View) error {
 			return err
 		}
 	}
-	s.noteRange(ctx, v)
-	return nil
+	return s.checkRange(ctx, v)
 }
 
 var errLagging = fmt.Errorf("%w: the cursor is ahead of this copy of the stream", stream.ErrRange)

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"math"
 	"slices"
 
 	"example.com/ledger/internal/metafile"
@@ -48,6 +49,17 @@ func (snap *Snapshot) startSince(since int64) Seq {
 		}
 	}
 	return start
+}
+
+// RetainedAfter returns the latest ts of the records that were dropped before Start, or math.MinInt64.
+func (internalAPI) RetainedAfter(snap *Snapshot) int64 {
+	latest, start := int64(math.MinInt64), snap.start()
+	for _, gap := range snap.Dropped() {
+		if gap.To <= start && gap.Reason != metafile.ReasonBefore {
+			latest = max(latest, snap.latestIn(&gap))
+		}
+	}
+	return latest
 }
 
 // GoneBefore reports whether all records of a gap are older than since, so that a read from then on lacks

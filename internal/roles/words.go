@@ -10,10 +10,6 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// ShowsWords is an argument of every query. It is "true" if the caller prints the words of integer sides in place of
-// the stored values. The values of one word then form one group, because their rows would look alike.
-const ShowsWords = "shows_words"
-
 // codedRoles are those whose values have words.
 var codedRoles = []string{Side, Kind, Status}
 

@@ -54,7 +54,7 @@ func TestFollow(t *testing.T) {
 // TestZone: candles of days begin at midnight in the zone that is asked for.
 func TestZone(t *testing.T) {
 	a := newAPI(t, 10)
-	path := "/api/v1/streams/trades/candles?every=1d"
+	path := "/api/v1/streams/trades/candles?every=1d&role=symbol%3D"
 	for zone, want := range map[string]string{"": "2026-10-12T00", "America/New_York": "2026-10-12T04"} {
 		got := a.rows(path + "&tz=" + zone).Rows
 		if len(got) != 1 || got[0]["ts"].(string)[:13] != want {

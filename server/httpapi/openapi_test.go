@@ -34,14 +34,15 @@ var samples = map[string]string{
 	"ignore": "qty", "right_where": "qty > 0",
 	"learn": "id", "time_format": "auto", "date": "2026-10-12", "fold": "later", "decimal": ".", "thousands": "'",
 	"currency": "1", "round": "1", "signed_qty": "0",
-	"exec": "0", "history": "1", "carry": "0", "opening": "account,symbol,quantity,cost\n1,1,2,20",
-	"instruments": "symbol,multiplier\n1,50", "fees": "qty", "lots": "1", "opening_account": "1",
+	"exec": "0", "history": "1", "carry": "0", "flat": "0", "opening": "account,symbol,quantity,cost\n1,1,2,20",
+	"instruments": "symbol,multiplier\n*,50", "fees": "qty", "lots": "1", "opening_account": "1",
 	"day": "2026-10-13", "map": "cost=cost", "open": "1", "state": "0", "running": "1", "changes": "0",
 	"marks": "symbol,price\n1,2", "marks_stream": "orders",
 }
 
 // recordSamples replace samples, and are always sent, for the resources that have them.
 var recordSamples = map[string]url.Values{
+	"bars": {"order": {"seq"}},
 	"latest": {"by": {"sym"}, "having": {"qty > 0"}},
 	"query": {"asof": {"q=trades"}, "on": {"sym"}, "having": {"count() > 0"}, "tolerance": {"1s"},
 		"asof_offset": {"1s"}, "asof_where": {"qty > 0"}, "asof_partial": {"1"}},

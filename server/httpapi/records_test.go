@@ -173,7 +173,7 @@ func TestDropped(t *testing.T) {
 // TestAggregates: candles and groups are those of package query.
 func TestAggregates(t *testing.T) {
 	a := newAPI(t, 10_000)
-	list := a.rows("/api/v1/streams/trades/candles?every=1m")
+	list := a.rows("/api/v1/streams/trades/candles?every=1m&role=symbol%3D")
 	if len(list.Rows) != 167 || list.Rows[0]["open"] != "64000.00" || list.Rows[0]["close"] != "64000.59" ||
 		list.Rows[0]["count"] != 60.0 {
 		t.Errorf("%d candles, the first %v", len(list.Rows), list.Rows[0])

@@ -20,7 +20,7 @@ type numberedFill struct {
 	Side  uint8
 }
 
-func TestUnstatedSidesWarnOnce(t *testing.T) {
+func TestUnstatedSidesAreRefused(t *testing.T) {
 	atEachLocation(t, func(t *testing.T, db *store.Store) {
 		s := createAndOpen(t, db, "s", store.Config{Schema: sidedSchema, Capacity: 16})
 		fills := must(store.BindByName[numberedFill](s))
@@ -29,9 +29,11 @@ func TestUnstatedSidesWarnOnce(t *testing.T) {
 			table := must(s.Query(t.Context(), "positions", report.Args{"where": where}))
 			return table.Rows[0][1], table.Notes
 		}
-		got, notes := position(`side in ["buy", "sell"]`)
-		if got != "-70" || len(notes) != 1 || !strings.Contains(notes[0], "alter DIR --values 'side:{0=buy,1=sell}'") {
-			t.Errorf("unstated: the position is %s, with the notes %q", got, notes)
+		for _, name := range []string{"query", "positions"} {
+			_, err := s.Query(t.Context(), name, report.Args{"where": "side == buy"})
+			if err == nil || !strings.Contains(err.Error(), "alter DIR --values") {
+				t.Errorf("%s of unstated sides: %v", name, err)
+			}
 		}
 		must(s.Alter(t.Context(), stream.Change{Meanings: sides("1", "0")}))
 		if got, notes := position(""); got != "70" || len(notes) != 0 {

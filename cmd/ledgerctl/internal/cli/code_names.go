@@ -1,12 +1,12 @@
 package cli
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -73,15 +73,23 @@ func (q *queryCommand) codeNames(column string) map[string]string {
 	if q.args["select"] != "" && !slices.ContainsFunc(strings.Split(q.args["by"], ","), isKey) {
 		return nil // the user's own heading, as in "count() as kind"
 	}
-	return own(column)
+	if !slices.ContainsFunc(strings.Split(q.args["by"], ","), isKey) || q.Name == "latest" {
+		return own(column)
+	}
+	return withDistinctWords(own(column))
 }
 
-// showsSynonyms reports whether the result is a table with groups, in which two stored sides would have the same word.
-func (q *queryCommand) showsSynonyms(to *app) bool {
-	if q.args["by"] == "" || q.plot || q.format.v.Choose(to.outTerminal) != listing.Table {
-		return false
+// withDistinctWords adds the stored value to each word that several values have, so that their rows differ.
+func withDistinctWords(names map[string]string) map[string]string {
+	counts := map[string]int{}
+	for _, word := range names {
+		counts[word]++
 	}
-	stated, _ := roles.Parse(q.args["role"]) // nil without the flag
-	sides := roles.Resolve(q.queried.Versions(), q.queried.Schema(), nil, stated).Codes(roles.Side)
-	return sides.HasSynonyms() && !sides.AreStrings
+	names = maps.Clone(names)
+	for value, word := range names {
+		if counts[word] > 1 {
+			names[value] = word + " (" + value + ")"
+		}
+	}
+	return names
 }

@@ -81,9 +81,11 @@ func TestFollowCandles(t *testing.T) {
 	expect("0,5,5,5,5,1\n")
 	add(80, 9)
 	add(1, 1) // late: its candle has been printed
+	expect("0,5,5,1,1,2\n")
 	add(130, 7)
 	expect("60000,6,9,6,9,2\n")
 	add(60, 1)
+	expect("60000,1,9,1,9,3\n")
 	add(400, 8)
 	expect("120000,7,7,7,7,1\n")
 	cancel()

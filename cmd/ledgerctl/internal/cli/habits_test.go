@@ -87,12 +87,12 @@ func TestZonesAndYears(t *testing.T) {
 
 func TestDoubtfulBounds(t *testing.T) {
 	w := newHabits(t)
+	w.exits(exitUsage, "write 2020-10-13T09:30:00Z", "query s --since 202010130930")
+	w.exits(exitUsage, "write 2020-10-13", "query s --since 20201013")
 	for _, reading := range []string{"query s ", "dump s "} {
+		w.exits(exitUsage, "write now-90s", reading+"--where ts>90s")
 		w.wantNotes(map[string]string{
-			"query s --since 202010130930":                             "write 2020-10-13T09:30:00Z",
-			reading + "--since 30s":                                    "write now-30s",
-			reading + "--where ts>90s":                                 "write now-90s",
-			reading + "--since 20201013":                               "write 2020-10-13",
+			"dump s --since 30s": "write now-30s",
 			reading + "--where ts==2020-10-13 --tz Asia/Tokyo":         "ts >= 2020-10-13 && ts < 2020-10-14",
 			reading + "--where ts=today":                               "not the whole day",
 			reading + "--where|ts between 2020-10-12 and '2020-10-13'": "write ts < 2020-10-14",

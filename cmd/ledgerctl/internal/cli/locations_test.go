@@ -45,10 +45,10 @@ var flagClasses = map[string]string{
 		groupFlagNames,
 	"candles": "stats memory amendments price quantity order empty plot follow running partial" + groupFlagNames,
 	"levels":  "stats memory amendments price quantity tick sides role by partial output/" + rangeFlagNames,
-	"positions": "stats memory amendments method order taker maker opening/ save/ partial output/ carry instruments/" +
+	"positions": "stats memory amendments method order taker maker opening/ save/ partial output/ carry flat instruments/" +
 		" role day map opening-account fees lots marks/ marks-stream changes offset decimal thousands" + rangeFlagNames,
 	"book": "memory amendments role levels quotes records ignore-venue opening/ save/ partial output/" + rangeFlagNames,
-	"bars": "stats memory amendments role ticks volume price quantity by partial output/" + rangeFlagNames,
+	"bars": "stats memory amendments role order ticks volume price quantity by partial output/" + rangeFlagNames,
 	"lifecycle": "schema-version memory amendments where partial output/ max-staleness order-field fill-field" +
 		" stats role tz exec history state param" + listingFlagNames,
 	"orders": "stats memory amendments role fill-field open limit partial output/" + rangeFlagNames,

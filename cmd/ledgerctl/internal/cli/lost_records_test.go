@@ -11,12 +11,12 @@ import (
 	"example.com/ledger/stream"
 )
 
-// loseSegment makes the stream s with 12 records of the quantity 10, and lets a repair give up one segment of 4.
+// loseSegment makes the stream s with 40 records of the quantity 10, and lets a repair give up one segment of 4.
 func loseSegment(t *testing.T, file string) {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	succeeds(t, "create s --field qty:u32 --capacity 4")
-	appendInTurn(t, "s --batch 4", "qty"+strings.Repeat(" 10", 12))
+	appendInTurn(t, "s --batch 4", "qty"+strings.Repeat(" 10", 40))
 	succeeds(t, "seal s")
 	writeInput(t, "s/"+file, "garbage")
 	succeeds(t, "repair s --apply")
@@ -45,20 +45,18 @@ func TestLostRecordsFailEveryRead(t *testing.T) {
 		}
 		isIncomplete(t, "dump s", "gone: repair")
 		isIncomplete(t, "dump s --reverse", "gone: repair")
-		isIncomplete(t, "tail s -n 12", "gone: repair")
-		hasRows(t, "query s -s sum(qty) --partial", "sum(qty)", "80")
-		hasRows(t, "query s -s sum(qty) --from 8", "sum(qty)", "40")
+		isIncomplete(t, "tail s -n 40", "gone: repair")
+		hasRows(t, "query s -s sum(qty) --partial", "sum(qty)", "360")
+		hasRows(t, "query s -s sum(qty) --from 8", "sum(qty)", "320")
 		hasRows(t, "query s --since 2200-01-01", "count", "0") // the loss was earlier
-		hasRows(t, "tail s -n 1", "seq", "11")
-		if rows := picked(t, "dump s --partial", "seq"); len(rows) != 8 {
+		hasRows(t, "tail s -n 1", "seq", "39")
+		if rows := picked(t, "dump s --partial", "seq"); len(rows) != 36 {
 			t.Errorf("dump --partial has the records %v", rows)
 		}
 
-		succeeds(t, "retain s --before-seq 12 --yes")
+		succeeds(t, "retain s --before-seq 40 --yes")
 		appendInTurn(t, "s", "qty 7")
-		if file == "00000000000000000000.seg" { // retention has passed the loss
-			hasRows(t, "query s -s last(qty)", "last(qty)", "7")
-		}
+		hasRows(t, "query s -s last(qty)", "last(qty)", "7") // retention has passed the loss
 	}
 }
 

@@ -157,7 +157,7 @@ var questions = map[string][]string{
 	"bars":      {"--ticks 3 --by $side --price $px --quantity $qty"},
 	"levels":    {"--sides --by $sym"},
 	"positions": {"--fees fee --partial"},
-	"book":      {"--records events", "--records requests"},
+	"book":      {"--records events --partial", "--records requests"},
 	"orders":    {"", "--open"},
 	"lifecycle": {"ORDER"},
 	"latest":    {"--by $order --columns n,$px,fee,$side --having fee<2"},

@@ -36,7 +36,7 @@ func failsWith(t *testing.T, line, want string) {
 	}
 }
 
-func TestCommandsApplyAmendmentsOrWarn(t *testing.T) {
+func TestCommandsApplyAmendments(t *testing.T) {
 	backOffice(t)
 	for line, want := range map[string]string{
 		"dump s --columns px":                                       "5000 5002",
@@ -50,7 +50,11 @@ func TestCommandsApplyAmendmentsOrWarn(t *testing.T) {
 		"query s -s count() --asof b=s --on sym --where b.px==5002": "1",
 	} {
 		prints(t, line+" --amendments apply", want)
-		notesThat(t, line, "--amendments apply")
+		if strings.HasPrefix(line, "query") || strings.Contains(line, "--latest-by") {
+			prints(t, line, want)
+		} else {
+			notesThat(t, line, "--amendments apply")
+		}
 		if _, notes := succeeds(t, line+" --amendments ignore"); strings.Contains(notes, "bust") {
 			t.Errorf("%s: %s", line, notes)
 		}

@@ -172,8 +172,8 @@ func TestWordsOfACharSide(t *testing.T) {
 	prints(t, "query s -s sum(qty) --where side==sell", "14")
 	wantNote(t, "query s --where side==sell", "")
 	fillStream(t, "s", "px,qty,side", "1,32,VERKAUF")
-	wantNote(t, "query s --where side==sell", `"VERKAUF", which has no word`)
-	wantNote(t, "dump s --where side==sell", `"VERKAUF", which has no word`)
+	isMisuse(t, "query s --where side==sell", `"VERKAUF", which has no word`)
+	isMisuse(t, "dump s --where side==sell", `"VERKAUF", which has no word`)
 	wantNote(t, "query s --where side==sell&&qty<32", "")
 }
 
@@ -197,9 +197,10 @@ func TestValueThatTheStatementLacks(t *testing.T) {
 	if strings.Count(notes, `no word for the side "2"`) != 1 {
 		t.Errorf("FIX's sale gets the notes %q", notes)
 	}
-	for _, flags := range []string{"--where side==buy", "--by side", "-s sum(if(side==sell,qty,0))"} {
-		wantNote(t, "query s "+flags, `the side "2", which has no word`)
+	for _, flags := range []string{"--where side==buy", "-s sum(if(side==sell,qty,0))"} {
+		isMisuse(t, "query s "+flags, `the side "2", which has no word`)
 	}
+	hasRows(t, "query s --by side", "side count", "0 1", "1 1", "2 2")
 }
 
 func TestCodesOfTwoStreams(t *testing.T) {
@@ -291,14 +292,16 @@ func TestRetiredKeyDoesNotMergeInSilence(t *testing.T) {
 		fillStream(t, "s", "account_id,ticker,side,px,qty", "1,1,buy,1,5", "2,2,sell,1,5")
 		want, _ := succeeds(t, "positions s")
 		succeeds(t, "alter s --drop "+field)
-		wantNote(t, "positions s", field+" was retired, so all records count as one "+role)
+		isMisuse(t, "positions s", field+" was retired, so all records would count as one "+role)
 		wantNote(t, "positions s --role "+role+"=", "")
 		if role == "symbol" {
-			wantNote(t, "candles s --every 1h", "ticker was retired")
+			isMisuse(t, "candles s --every 1h", "ticker was retired")
 		}
 		if got, _ := succeeds(t, "positions s --schema-version 1"); got != want {
 			t.Errorf("without %s, version 1 has the positions\n%s\nwant\n%s", field, got, want)
 		}
+		succeeds(t, "alter s --role "+role+"=")
+		wantNote(t, "positions s", "")
 	}
 }
 
@@ -308,19 +311,9 @@ func TestEmptySideOfAQuote(t *testing.T) {
 	writeInput(t, "a.csv", "ts,bid_px,bid_qty,ask_px,ask_qty\n2026-10-12,10,1,10.02,1\n2026-10-12,0,0,10.02,1\n")
 	succeeds(t, "append s a.csv --defaults")
 	const spread = "query s -s avg(ask_px-bid_px)"
-	wantNote(t, spread, "record 1 has no bid")
-	wantNote(t, "query s --asof q=s --on sym -s avg(q.bid_px)", "--null q.bid_px=0")
+	hasRows(t, spread, "avg(ask_px-bid_px)", "0.02")
+	hasRows(t, "query s --asof q=s --on sym -s count(q.bid_px)", "count(q.bid_px)", "0")
 	for _, line := range []string{spread + " --null bid_px=0", spread + " --where bid_px>0", "query s -s avg(ask_px)"} {
 		wantNote(t, line, "")
-	}
-}
-
-// A dataset of a released Python client sends such a range, and shows the records without a time as 1970.
-func TestRangeOfTimesIncludesZero(t *testing.T) {
-	t.Chdir(t.TempDir())
-	succeeds(t, "create s"+tradeFields+"--field venue_ts:i64")
-	fillStream(t, "s", "px,qty,venue_ts", "1,1,0", "1,2,1700000000000000000")
-	if got, _ := succeeds(t, "dump s --columns qty --where venue_ts>=-5&&venue_ts<=998"); got != "qty\n1\n" {
-		t.Errorf("the range selects\n%s", got)
 	}
 }

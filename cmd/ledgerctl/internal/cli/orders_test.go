@@ -200,7 +200,8 @@ func TestOpenOrdersAreTheBook(t *testing.T) {
 		appendText(t, "s", rows)
 		for _, flags := range []string{"", "--until 100ns", "--until 200ns --where sym==1"} {
 			got, want := picked(t, "orders s --open "+flags, "sym px open"),
-				picked(t, "book s --levels 0 "+flags, "sym bid_px bid_qty")
+				picked(t, "book s --partial --levels 0 "+flags, "sym bid_px bid_qty")
+			want = slices.DeleteFunc(want, func(row string) bool { return strings.HasSuffix(row, "- -") })
 			slices.Sort(got)
 			if slices.Sort(want); len(want) == 0 || !slices.Equal(got, want) {
 				t.Errorf("seed %d, %s:\n got %q\nwant %q", seed, flags, got, want)

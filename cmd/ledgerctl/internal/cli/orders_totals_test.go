@@ -151,15 +151,15 @@ func TestNegativeOrderQuantitiesKeepTheCheckOfFills(t *testing.T) {
 	wantNote(t, "positions s", "")
 }
 
-func TestCandlesAndBarsWarnOfNegativeFills(t *testing.T) {
+func TestCandlesAndBarsDoubtNegativeFills(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds(t, createReports+withLastFills)
 	storeReports(t, "9,A,buy,PARTIAL,10,9,4,10,4 9,A,buy,NEW,10,9,0,10,-4")
 	wantNote(t, "bars s --ticks 1", "")
 	wantNote(t, "candles s --every 1d", "")
 	storeReports(t, "9,B,sell,FILLED,10,3,3,10,-3")
-	wantNote(t, "bars s --ticks 1", "negative last_qty are left out")
-	wantNote(t, "candles s --every 1d --where side==sell", "negative last_qty are left out")
+	isIncomplete(t, "bars s --ticks 1", "negative last_qty")
+	isIncomplete(t, "candles s --every 1d --where side==sell", "negative last_qty")
 }
 
 func TestBustInReportsVoidsItsFill(t *testing.T) {

@@ -110,27 +110,27 @@ func TestOneAccountRolls(t *testing.T) {
 	}
 	w.exits(exitIncomplete, "record 1 is from before the period", "positions s --day 2026-10-13 --opening held.csv")
 	w.run("positions s --role symbol= --save netted.json") // as release 7 has saved it
-	w.exits(0, "--opening has no symbols", "positions s --opening netted.json")
+	w.exits(1, "--role symbol= takes", "positions s --opening netted.json")
+	w.run("positions s --opening netted.json --role symbol=")
 	w.exits(1, "fills count differently", "positions s --opening netted.json --role symbol=symbol")
 }
 
-func TestMixingIsNamed(t *testing.T) {
+func TestUnlikeThingsAreNotMixed(t *testing.T) {
 	w := newWorkspace(t)
 	w.load("s", "price:i64 size:i64 ticker:u16 name:u16 desk:u8", "--strings ticker,name",
 		"1s,10,5,A,a,1", "2s,99,1,B,b,1", "3s,98,-1,B,b,2")
 	w.load("nameless", "px:i64 qty:i64 name:u16 side:u8", "--strings name --values side:{0=buy,1=sell}",
 		"1s,10,5,a,0", "2s,99,5,b,1")
 	w.load("ids", "px:i64 qty:i64 symbol:char8 side:u8", "", "1s,10,5,a,0", "2s,99,5,b,1")
+	for _, line := range []string{"candles s --every 1d", "bars s --ticks 2", "levels s --by desk",
+		"query s -s max(price)-min(price)"} {
+		w.exits(0, "ticker,", line)
+	}
+	w.exits(0, "B,98.5", "query s -s vwap(price,size) --by ticker")
+	w.exits(0, "ts,symbol,", "candles ids --every 1d")
+	w.exits(exitUsage, "--role symbol=name", "positions nameless")
+	w.exits(exitUsage, "a different symbol", "positions ids")
 	w.wantNotes(map[string]string{
-		"candles s --every 1d":                         "--by ticker separates",
-		"bars s --ticks 2":                             "--by ticker separates",
-		"levels s --by desk":                           "--by desk,ticker separates",
-		"query s -s max(price)-min(price)":             "--by ticker separates",
-		"query s -s vwap(price,size) --by ticker":      "size has both signs",
-		"candles s --every 1d --by ticker":             "size has both signs",
-		"candles ids --every 1d":                       "--by symbol separates",
-		"positions nameless":                           "--role symbol=name",
-		"positions ids":                                "a different symbol",
 		"positions nameless --role symbol=":            "",
 		"positions nameless --where name=='a'":         "",
 		"query s -s vwap(price,size) --by name,desk":   "",

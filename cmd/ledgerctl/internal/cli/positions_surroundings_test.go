@@ -39,7 +39,7 @@ func TestOnePartitionAppliesTheBustsOfTheOthers(t *testing.T) {
 		parts += out
 	}
 	for _, line := range []string{"positions s/001", "dump s/001 --amendments apply"} {
-		notesThat(t, line, "in the others are not applied")
+		failsWith(t, line, "name it as in NAME@0")
 	}
 	whole, _ := succeeds(t, "positions s")
 	if got, want := totals(t, parts, "quantity"), totals(t, whole, "quantity"); got != want {

@@ -19,7 +19,6 @@ import (
 	"example.com/ledger/importer"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/listing"
-	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
@@ -193,9 +192,6 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 			if w.bar != nil {
 				o.Progress = w.bar.set
 			}
-			if q.showsSynonyms(to) {
-				r.Args[roles.ShowsWords] = "true"
-			}
 			err := s.QueryWith(ctx, r, w, o)
 			if errors.Is(err, report.ErrUndecided) {
 				undecided, err = err, nil
@@ -221,6 +217,9 @@ func (q *queryCommand) explain(names []string, err error) error {
 	case dropped && errors.Is(err, query.ErrIncomplete) && q.Name == "positions" && q.stateIn != "":
 		return &hintedError{lackError{gap}, "the result depends on them; --partial leaves them out, " +
 			"and a CSV as --opening replaces those before --day or --since"}
+	case dropped && errors.Is(err, query.ErrIncomplete) && q.Name == "positions":
+		return &hintedError{lackError{gap}, "the result depends on them; --partial leaves them out, " +
+			"--opening gives the earlier positions, and --flat starts without them"}
 	case dropped && errors.Is(err, query.ErrIncomplete) && strings.HasSuffix(gap.Reason, "joined stream"):
 		return &hintedError{lackError{gap}, "the matches depend on them; --asof-partial leaves them out"}
 	case dropped && errors.Is(err, query.ErrIncomplete):

@@ -60,71 +60,40 @@ func TestRightAnswersAreQuiet(t *testing.T) {
 	}
 }
 
-func TestWrongAnswersKeepTheirNotes(t *testing.T) {
+func TestNotesOfStoredRecordsAndCounts(t *testing.T) {
 	correctedStream(t)
-	const stored, events = "busts or corrections", "order events"
+	const stored = "busts or corrections"
 	for line, want := range map[string]string{
-		`dump s`:                                              stored,
-		`dump s --limit 2`:                                    stored,
-		`dump s --where exec=="E2"`:                           stored,
-		`dump s --where exec=="E6"`:                           stored,
-		`dump s --until 2026-10-12T14:40:00Z`:                 stored,
-		`query s --where kind=="execute"`:                     stored,
-		`latest s --by order`:                                 stored,
-		`latest s --by order --columns px`:                    stored,
-		`latest s --by order --where exec=="E2"`:              stored,
-		`query s -s min(px) --where exec=="E2"`:               stored,
-		`query s -s sum(if(kind=="execute",qty,0))`:           stored,
-		`query s -s sum(qty) --where account=="south"`:        events,
-		`query s -s sum(if(kind=="execute",qty,0))/sum(qty)`:  events,
-		`query s -s count() --by sym --having vwap(px,qty)>1`: events,
-		`positions s --stats`:                                 ": 1 applied",
-		`positions s --stats --where account=="south"`:        ": 0 applied",
-		`orders s --stats --where account=="north"`:           ": 1 applied",
-		`orders s --stats --where account=="south"`:           ": 0 applied",
+		`dump s`:                                       stored,
+		`dump s --limit 2`:                             stored,
+		`dump s --where exec=="E2"`:                    stored,
+		`dump s --where exec=="E6"`:                    stored,
+		`dump s --until 2026-10-12T14:40:00Z`:          stored,
+		`positions s --stats`:                          ": 1 applied",
+		`positions s --stats --where account=="south"`: ": 0 applied",
+		`orders s --stats --where account=="north"`:    ": 1 applied",
+		`orders s --stats --where account=="south"`:    ": 0 applied",
 	} {
 		notesThat(t, line, want)
 	}
 }
 
-func TestLatestWarnsOnlyOfAmendments(t *testing.T) {
+func TestQueriesTakeTheNetFills(t *testing.T) {
 	correctedStream(t)
-	appendText(t, "s", `ts,day,kind,exec,ref,flags,order,account,sym,side,px,qty
-		2026-10-13T14:36:00Z,20261013,cancel,E9,,512,O4,south,BOLT,sell,21,20`)
-	for line := range strings.Lines(`latest s --by order --columns px --amendments ignore
-		latest s --by order --columns px --amendments apply
-		latest s --by order --columns px --where order=="O4"`) {
-		if _, notes := succeeds(t, line); notes != "" {
-			t.Errorf("%s: %s", strings.TrimSpace(line), notes)
-		}
+	for line, want := range map[string]string{
+		`query s --where kind=="execute"`:              "3",
+		`query s -s min(px) --where exec=="E2"`:        "9.90000000",
+		`query s -s sum(if(kind=="execute",qty,0))`:    "170.00000000",
+		`query s -s sum(qty) --where account=="south"`: "70.00000000",
+		`query s -s sum(qty) --where kind=="new"`:      "320.00000000",
+	} {
+		prints(t, line, want)
+		isQuiet(t, line)
 	}
-}
-
-func TestLatestComparesOnlyWhatItPrints(t *testing.T) {
-	t.Chdir(t.TempDir())
-	succeeds(t, "create s --shape trade --durability os")
-	appendText(t, "s --defaults", `ts,trade,flags,sym,px,qty
-		2026-10-12T14:30:00Z,2,1,2,10,5
-		2026-10-12T14:31:00Z,2,256,2,10,4`)
-	const before = "latest s --by sym --until 2026-10-12T14:30:30Z --columns "
-	if _, notes := succeeds(t, before+"px"); notes != "" {
-		t.Error(notes)
-	}
-	notesThat(t, before+"px,flags", "busts or corrections")
-	notesThat(t, before+"qty", "busts or corrections")
-	notesThat(t, "latest s --by sym --columns px", "busts or corrections")
-}
-
-func TestLatestNeedsNoDroppedField(t *testing.T) {
-	for _, field := range []string{"kind", "flags", "ref", "day"} {
-		correctedStream(t)
-		succeeds(t, "alter s --drop "+field)
-		const line = "latest s --by order --columns seq,px"
-		got, _ := succeeds(t, line)
-		if want, _ := succeeds(t, line+" --amendments ignore"); got != want {
-			t.Errorf("without %s, the records are\n%s, want\n%s", field, got, want)
-		}
-	}
+	hasRows(t, `latest s --by order --where order=="O1"`, "exec px", "E2 9.9")
+	hasRows(t, `latest s --by order --where order=="O1" --amendments ignore`, "exec px", "E6 9.9")
+	succeeds(t, "alter s --drop kind")
+	isMisuse(t, "latest s --by order", "kind, which was retired")
 }
 
 func TestFillsAfterAnOpeningAreCarriedIn(t *testing.T) {
@@ -147,7 +116,7 @@ func TestDoubtsConcernTheListedOrders(t *testing.T) {
 	}
 }
 
-// The note must be there exactly if applying the amendments gives other records.
+// The note must be there exactly if applying the amendments gives other records. A query counts the net ones.
 func TestNotesOfRandomAmendments(t *testing.T) {
 	t.Chdir(t.TempDir())
 	random := rand.New(rand.NewPCG(1, 2))
@@ -172,9 +141,9 @@ func TestNotesOfRandomAmendments(t *testing.T) {
 			line := "dump " + name + " --where " + fmt.Sprintf(where, n)
 			stored, notes := succeeds(t, line)
 			net, _ := succeeds(t, line+" --amendments apply")
-			_, ofQuery := succeeds(t, strings.Replace(line, "dump", "query", 1))
-			if differs := stored != net; differs != (notes != "") || differs != (ofQuery != "") {
-				t.Errorf("%s: notes %q and %q\nstored: %s\nnet: %s", line, notes, ofQuery, stored, net)
+			hasRows(t, strings.Replace(line, "dump", "query", 1), "count", fmt.Sprint(strings.Count(net, "\n")-1))
+			if differs := stored != net; differs != (notes != "") {
+				t.Errorf("%s: notes %q\nstored: %s\nnet: %s", line, notes, stored, net)
 			} else if differs {
 				noted++
 			}

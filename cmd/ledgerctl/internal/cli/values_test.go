@@ -197,7 +197,9 @@ func TestPositionsInTimeOrder(t *testing.T) {
 	}
 	w.wantPiped("", "positions newest --opening seq.json", "!another order")
 	w.wantPiped("", "bars newest --ticks 10", "!--reverse")
-	w.wantPiped("", "latest newest --by taker_acct", "--order time")
+	if latest := w.run("latest newest --by taker_acct"); latest != w.run("latest newest --by taker_acct --order time") {
+		t.Errorf("these are not the latest in time:\n%s", latest)
+	}
 
 	add("saved", reversed(rows[:150]))
 	w.run("positions saved --save first.json")
