@@ -203,20 +203,14 @@ func (s *Stream) appendLocked(want uint64, recs []byte, b *numberedBatch) (first
 		}
 		m, e = g.active, b.entriesOrNil()
 	}
-	if s.loan != 0 && s.loan <= g.recalls {
-		return 0, 0, errRecalled
-	}
-	first = g.appended
-	if want != anySeq && want != first {
-		return 0, 0, fmt.Errorf("%w: the next is %d, not %d", ErrSeqMismatch, first, want)
-	}
-	if n == 0 {
-		return first, first, nil
-	}
-	if g.checksTimes {
-		if err := g.info.Retention.CheckTime(schema.Time(recs), s.view.schema.Unit(), g.now); err != nil {
+	if s.loan != 0 || want != anySeq || g.checksTimes {
+		if err := s.checkConditionsLocked(want, recs); err != nil {
 			return 0, 0, err
 		}
+	}
+	first = g.appended
+	if n == 0 {
+		return first, first, nil
 	}
 	placeEntries(e, first)
 	s.stamp(recs, first)
@@ -257,6 +251,20 @@ func (s *Stream) appendLocked(want uint64, recs []byte, b *numberedBatch) (first
 		s.end(m)
 	}
 	return first, end, nil
+}
+
+// checkConditionsLocked refuses a batch for the reasons that only some handles, calls and streams have.
+func (s *Stream) checkConditionsLocked(want uint64, recs []byte) error {
+	g := s.engine
+	switch {
+	case s.loan != 0 && s.loan <= g.recalls:
+		return errRecalled
+	case want != anySeq && want != g.appended:
+		return fmt.Errorf("%w: the next is %d, not %d", ErrSeqMismatch, g.appended, want)
+	case g.checksTimes && len(recs) > 0:
+		return g.info.Retention.CheckTime(schema.Time(recs), s.view.schema.Unit(), g.now)
+	}
+	return nil
 }
 
 // placeEntries gives the producers' batches of an append their sequence numbers.
