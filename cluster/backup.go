@@ -51,8 +51,8 @@ type BackupOptions struct {
 	// Stale copies the last checkpoint without asking the node or reading its log. It needs neither a
 	// quorum nor write access to root, but the backup may lack acknowledged records.
 	Stale bool
-	// Adopt and Anew have the same meaning as in stream.BackupOptions. The owner of a backup is a cluster.
-	Adopt, Anew bool
+	// Adopt and StartOver have the same meaning as in stream.BackupOptions. The owner of a backup is a cluster.
+	Adopt, StartOver bool
 }
 
 const backupWaitDefault = 15 * time.Second
@@ -78,7 +78,7 @@ func Backup(ctx context.Context, root, dest string) (BackupReport, error) {
 // BackupWith is Backup with options. Errors besides: ErrOption.
 func BackupWith(ctx context.Context, root, dest string, o BackupOptions) (BackupReport, error) {
 	folder := filepath.Join(root, nodeDir)
-	if !o.Anew {
+	if !o.StartOver {
 		if err := contents.CheckMounted(dest, []string{folder}, stream.ErrNotFound); err != nil {
 			return BackupReport{}, err
 		}

@@ -74,7 +74,7 @@ func TestBackupNoticesAnEmptyDestination(t *testing.T) {
 		_, err = Backup(b.ctx, b.dirs[0], dest)
 		b.is(err, stream.ErrNotFound)
 	}
-	_, err = BackupWith(b.ctx, b.dirs[0], dest, BackupOptions{Anew: true})
+	_, err = BackupWith(b.ctx, b.dirs[0], dest, BackupOptions{StartOver: true})
 	b.ok(err)
 	_, err = Backup(b.ctx, b.dirs[0], dest)
 	b.ok(err)

@@ -48,12 +48,12 @@ func BackupWith(ctx context.Context, dir, dest string, o stream.BackupOptions) (
 		return nil, fmt.Errorf("ledger: backup: %w", contents.NodeStream(dir, stream.ErrOption))
 	}
 	folder := filepath.Join(Dir(dir, 0), metafile.Consumers)
-	if !o.Anew {
+	if !o.StartOver {
 		if err := contents.CheckMounted(dest, []string{folder}, stream.ErrNotFound); err != nil {
 			return nil, fmt.Errorf("ledger: backup of %s: %w", dir, err)
 		}
 	}
-	o.Anew = true // the share is mounted
+	o.StartOver = true // the share is mounted
 	// With only the partitions' locks, each of two jobs could fail at another partition.
 	if err := stream.Internal(access.Key{}).MakeDirs(disk.OS(), filepath.Clean(dest)); err != nil {
 		return nil, fmt.Errorf("ledger: backup to %s: %w", dest, err)

@@ -43,7 +43,8 @@ type BackupReport struct {
 //
 // The copy is read-only, and belongs to the directory that it was made from. A restored or copied stream is refused
 // with ErrExists, as is one that lacks the copy's last records: see BackupOptions.Adopt. If an earlier copy is missing
-// from dest, the error is ErrNotFound: see BackupOptions.Anew. The stream of a cluster's node is refused with ErrOption.
+// from dest, the error is ErrNotFound: see BackupOptions.StartOver. The stream of a cluster's node is refused with
+// ErrOption.
 //
 // When it returns nil the copy is on disk, and every segment of it was read back and
 // checked, those that were there already too. One that was damaged is copied again, as
@@ -74,8 +75,9 @@ type BackupOptions struct {
 	// Adopt makes the stream the owner of the copy. Set it for one run after a restore, a move or a rollback, and never
 	// in a drill. If the copy has records that the stream lacks, both histories are kept: see BackupReport.Older.
 	Adopt bool
-	// Anew begins a new copy where an earlier one is missing. Without it, that is taken for a share that is not mounted.
-	Anew bool
+	// StartOver begins a new copy where an earlier one is missing. Without it, that is taken for a share that is not
+	// mounted.
+	StartOver bool
 }
 
 // BackupWith is Backup with a choice.
@@ -84,7 +86,7 @@ func BackupWith(ctx context.Context, dir, dest string, o BackupOptions) (BackupR
 		return BackupReport{}, fmt.Errorf("ledger: backup of %s: %w: %s is the stream itself or lies in it", dir, ErrOption, dest)
 	}
 	folder := filepath.Join(dir, metafile.Consumers)
-	if !o.Anew {
+	if !o.StartOver {
 		if err := backupcontents.CheckMounted(dest, []string{folder}, ErrNotFound); err != nil {
 			return BackupReport{}, fmt.Errorf("ledger: backup of %s: %w", dir, err)
 		}

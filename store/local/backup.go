@@ -13,8 +13,8 @@ import (
 
 // BackupOptions configure Backup.
 type BackupOptions struct {
-	// Quick, Adopt and Anew have the same meaning as in stream.BackupOptions.
-	Quick, Adopt, Anew bool
+	// Quick, Adopt and StartOver have the same meaning as in stream.BackupOptions.
+	Quick, Adopt, StartOver bool
 	// Order lists streams to copy first. List a derived stream before its input, so that the copy has no output without
 	// its input. Backup orders package replay's streams itself, if the replay uses Snapshots or the default Consumer.
 	Order []string
@@ -44,7 +44,7 @@ func Backup(ctx context.Context, dir, dest string, o BackupOptions) error {
 		}
 		return err
 	}
-	options := stream.BackupOptions{Quick: o.Quick, Adopt: o.Adopt, Anew: o.Anew}
+	options := stream.BackupOptions{Quick: o.Quick, Adopt: o.Adopt, StartOver: o.StartOver}
 	b := dirbackup.Backup{Dir: dir, Dest: dest, First: o.Order, Options: options, Copy: copyOne, Note: o.OnNote}
 	return b.Run(ctx)
 }

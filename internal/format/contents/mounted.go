@@ -26,7 +26,8 @@ func CheckMounted(dest string, folders []string, kind error) error {
 		return nil
 	}
 	return Refuse("the backup to "+dest+" is refused, because an earlier backup is missing from "+lost+"; mount its "+
-		"share; to begin a new backup there, run ledgerctl backup or cluster backup with --anew, or set Anew in Go", kind)
+		"share; to begin a new backup there, run ledgerctl backup or cluster backup with --start-over, or set "+
+		"StartOver in Go", kind)
 }
 
 // holdsCopy reports whether dir has anything of a backup. A mount point may have other files. A directory that cannot

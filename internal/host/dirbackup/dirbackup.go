@@ -103,7 +103,7 @@ func (b Backup) Run(ctx context.Context) error {
 		return err
 	}
 	defer end()
-	b.Options.Anew = true // the share is mounted
+	b.Options.StartOver = true // the share is mounted
 	return b.copyInRounds(ctx)
 }
 
@@ -114,7 +114,7 @@ func (b Backup) check(ctx context.Context) error {
 		return err
 	}
 	live := survey(ctx, b.Dir, names)
-	if _, err := live.order(names, b.First, nil); err != nil || b.Options.Anew {
+	if _, err := live.order(names, b.First, nil); err != nil || b.Options.StartOver {
 		return err
 	}
 	folders := []string{b.Dir} // all the streams of the last backup may have been removed

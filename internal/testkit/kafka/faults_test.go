@@ -168,7 +168,7 @@ func (r *relay) killLeader() {
 
 // restore takes the mirror back to its last backup, which is empty at first, and makes the next backup.
 func (r *relay) restore() {
-	r.ctl("backup server0/mirror next/mirror --anew")
+	r.ctl("backup server0/mirror next/mirror --start-over")
 	r.server.Nodes[0].Kill()
 	r.Fail(os.RemoveAll(filepath.Join(r.Dir, "server0", "mirror")))
 	r.ctl("restore backup server0")

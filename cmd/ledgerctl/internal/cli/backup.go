@@ -49,7 +49,7 @@ as after a rollback. If that directory is the one in service, pass --adopt once.
 Records that only the backup has are then kept in .older beside it.
 
 If an earlier backup is missing from DEST, its share may not be mounted, and the
-run fails. --anew begins a new backup there.`,
+run fails. --start-over begins a new backup there.`,
 		Example: `  ledgerctl backup data/fills /mnt/backup/fills
   ledgerctl verify /mnt/backup/fills
   ledgerctl backup data /mnt/backup/data`,
@@ -78,15 +78,15 @@ run fails. --anew begins a new backup there.`,
 	})
 	cmd.Flags().BoolVar(&o.Quick, "quick", false, "do not verify segments that are already in the backup")
 	cmd.Flags().BoolVar(&o.SelfContained, "self-contained", false, "also copy the records that are only in the bucket")
-	addDestinationFlags(cmd, &o.Adopt, &o.Anew)
+	addDestinationFlags(cmd, &o.Adopt, &o.StartOver)
 	cmd.Flags().StringSliceVar(&order, "order", nil, "copy this `list` of streams in order, outputs before their inputs")
 	return cmd
 }
 
 // addDestinationFlags adds the flags that overrule the refusal of a backup's destination.
-func addDestinationFlags(cmd *cobra.Command, adopt, anew *bool) {
+func addDestinationFlags(cmd *cobra.Command, adopt, startOver *bool) {
 	cmd.Flags().BoolVar(adopt, "adopt", false, "become the owner of DEST, after a restore; never in a drill")
-	cmd.Flags().BoolVar(anew, "anew", false, "begin a new backup if an earlier one is missing from DEST")
+	cmd.Flags().BoolVar(startOver, "start-over", false, "begin a new backup if an earlier one is missing from DEST")
 }
 
 // holdsStreams reports whether dir is no stream or set itself, and contains some, or has had them.

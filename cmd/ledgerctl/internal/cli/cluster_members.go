@@ -227,7 +227,7 @@ backup belongs to one cluster.`,
 	})
 	cmd.Flags().Var(wait, "wait", "how long a running node may take to catch up (15s)")
 	cmd.Flags().BoolVar(&o.Stale, "stale", false, "copy the last checkpoint, without asking the node")
-	addDestinationFlags(cmd, &o.Adopt, &o.Anew)
+	addDestinationFlags(cmd, &o.Adopt, &o.StartOver)
 	cmd.MarkFlagsMutuallyExclusive("wait", "stale")
 	return cmd
 }

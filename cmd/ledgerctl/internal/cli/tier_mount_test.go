@@ -47,7 +47,7 @@ func TestBackupRefusesAnEmptyDestination(t *testing.T) {
 		w.tierSays(0, "", "backup -q a mnt/tuesday")
 		w.unmount("mnt")
 		w.tierSays(1, "mount its share", "backup -q a mnt/wednesday")
-		w.tierSays(1, "with --anew", "backup -q a mnt/monday")
-		w.tierSays(0, "", "backup -q a mnt/monday --anew")
+		w.tierSays(1, "with --start-over", "backup -q a mnt/monday")
+		w.tierSays(0, "", "backup -q a mnt/monday --start-over")
 	}
 }

@@ -213,23 +213,23 @@ func TestOneAdoptionAfterTheRestoreOfOneStream(t *testing.T) {
 
 func TestBackupRefusesAnUnmountedShare(t *testing.T) {
 	t.Parallel()
-	jobs := map[string]func(s *scene, dest string, anew bool) error{
-		"directory": func(s *scene, dest string, anew bool) error {
-			return local.Backup(t.Context(), s.root, dest, local.BackupOptions{Anew: anew})
+	jobs := map[string]func(s *scene, dest string, startOver bool) error{
+		"directory": func(s *scene, dest string, startOver bool) error {
+			return local.Backup(t.Context(), s.root, dest, local.BackupOptions{StartOver: startOver})
 		},
-		"rotating streams": func(s *scene, dest string, anew bool) error {
+		"rotating streams": func(s *scene, dest string, startOver bool) error {
 			check(errors.Join(s.removeFrom(s.root, "fills"), os.RemoveAll(filepath.Join(s.root, "orders"))))
 			s.createIn(s.root, "fills")
-			return local.Backup(t.Context(), s.root, dest, local.BackupOptions{Anew: anew})
+			return local.Backup(t.Context(), s.root, dest, local.BackupOptions{StartOver: startOver})
 		},
-		"stream": func(s *scene, dest string, anew bool) error {
+		"stream": func(s *scene, dest string, startOver bool) error {
 			dir := filepath.Join(s.root, "fills")
-			_, err := stream.BackupWith(t.Context(), dir, dest, stream.BackupOptions{Anew: anew})
+			_, err := stream.BackupWith(t.Context(), dir, dest, stream.BackupOptions{StartOver: startOver})
 			return err
 		},
-		"set": func(s *scene, dest string, anew bool) error {
+		"set": func(s *scene, dest string, startOver bool) error {
 			dir := filepath.Join(s.root, "orders")
-			_, err := partition.BackupWith(t.Context(), dir, dest, stream.BackupOptions{Anew: anew})
+			_, err := partition.BackupWith(t.Context(), dir, dest, stream.BackupOptions{StartOver: startOver})
 			return err
 		},
 	}
