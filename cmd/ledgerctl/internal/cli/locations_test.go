@@ -73,7 +73,7 @@ var flagClasses = map[string]string{
 	"stat": "tz versions max-staleness" + listingFlagNames, "segments": "tz max-staleness" + listingFlagNames,
 	"inspect": "format no-escape", "verify": "format no-escape against/ pubkey/ skip-tiered",
 	"repair": "apply from/ format no-escape" + signingFlagNames, "rm": "yes",
-	"backup":       "quick self-contained order adopt anew",
+	"backup":       "quick self-contained order adopt start-over",
 	"restore":      "dry-run stream thin only-listed endpoint region path-style format no-escape",
 	"tier status":  "format no-escape",
 	"tier restore": "endpoint region path-style stream salvage thin", "tier verify": "deep orphans",
@@ -85,7 +85,7 @@ var flagClasses = map[string]string{
 
 	"index":          "integers rebuild off",
 	"struct":         "language name strings schema-version",
-	"cluster backup": "wait stale adopt anew",
+	"cluster backup": "wait stale adopt start-over",
 
 	"snapshots list": "format no-escape", "snapshots discard": "yes",
 
