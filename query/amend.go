@@ -96,6 +96,9 @@ type Amendment struct {
 	// trade was not found, it holds for the amendment itself.
 	Selected  bool
 	TradeTime int64 // if Matched
+	// TradeSymbol is the stored symbol of the trade, if it is Matched and that field is a number. The record of an
+	// amendment may have only a part of the symbol.
+	TradeSymbol uint64
 	// Cleared lists the fields, among those that the query reads, that a correction has changed to 0. Its record
 	// cannot tell whether the sender has only omitted them.
 	Cleared string
@@ -112,6 +115,7 @@ type amender struct {
 	from, to uint64       // the query's sequence numbers
 	pinned   []stream.Seq // if not nil, replaces to in each snapshot
 	flags    int
+	symbol   schema.Member   // its Name is empty if there is none
 	trade    schema.Member   // holds a trade's id
 	roles    *executionRoles // nil unless the stream holds executions
 	identity []int           // the columns that all records of a trade agree in
@@ -257,13 +261,14 @@ func (a *amender) bind(fields []string, identity ...string) error {
 	a.filter, a.groups = &Filter{s: s, t: p.where}, map[tradeKey]int{}
 	a.from, a.to = p.seqs()
 	a.flags, _ = amendmentFlags(s)
+	a.symbol = a.q.role(roles.Symbol)
 	if err := a.q.checkRetired(identity...); err != nil {
 		return err
 	}
 	for _, name := range identity {
 		a.identity = append(a.identity, a.q.columnsOf(a.q.role(name))...)
 	}
-	used := p.where.columns(append([]int{a.flags}, a.identity...))
+	used := p.where.columns(slices.Concat([]int{a.flags}, a.identity, a.q.columnsOf(a.symbol)))
 	for id := range s.NumFields() {
 		if slices.Contains(used, id) || slices.Contains(fields, s.MemberOf(id).Name) {
 			a.needed = append(a.needed, id)
@@ -348,6 +353,9 @@ func (a *amender) apply(trade *tradeRecord, amendments []tradeRecord, ambiguous 
 		}
 		if current = nil; trade != nil {
 			m.TradeTime = schema.Time(trade.rec)
+			if a.symbol.Name != "" && !a.symbol.Kind.IsID() {
+				m.TradeSymbol = uint64(storedBits(a.q.s, version, a.symbol.Index))
+			}
 			if a.onMatched != nil {
 				a.onMatched(m, slices.Clone(r.rec), trade)
 			}

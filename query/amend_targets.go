@@ -19,7 +19,7 @@ import (
 //	4  Tuesday  13:00  O1     7 ACME at 12     fitsDespiteRecord: it is later than the bust, but clocks differ
 //	5  Monday   09:00  O2     7 ACME at 12     fitsOnlyID
 //	6  Monday   09:00  O1     100 ACME at 10   fitsDespiteValues: only if it was corrected to the bust's values
-//	7  Tuesday  13:00  O2     7 ACME at 12     fitsNot: it is later, and the order does not vouch for it
+//	7  Tuesday  13:00  O2     7 ACME at 12     the same: O1 may have replaced O2
 //
 // The bust voids the first of them that exists, and keeps only its best candidate during the search. Its own day is
 // searched first, because nothing fits better than the same order there.
@@ -40,7 +40,7 @@ func (l *chainLink) fit(t *chainLink) int {
 	sameOrder, sameDay := t.order == l.order, t.day == l.day
 	isUnusual := !l.canFollow(t)
 	switch {
-	case isUnusual && !l.orderVouchesFor(t):
+	case isUnusual && !l.orderVouchesFor(t) && !l.dayVouchesFor(t):
 		return fitsNot
 	case l.doubtsValuesOf(t):
 		return fitsDespiteValues
@@ -116,6 +116,12 @@ func (l *chainLink) orderVouchesFor(t *chainLink) bool {
 	return t.day == l.day
 }
 
+// dayVouchesFor reports whether t is a fill of the amendment's day and symbol. An ExecID is unique within a day, and
+// many amendments have the time of their trade, by another clock or with fewer digits than the fill has.
+func (l *chainLink) dayVouchesFor(t *chainLink) bool {
+	return t.flags == 0 && t.day == l.day && t.sym == l.sym
+}
+
 func (l *chainLink) isBust() bool { return l.flags&shapes.FlagBust != 0 }
 
 // contradicts reports whether l is a bust that states both another price and another quantity than t has. Many busts
@@ -143,8 +149,8 @@ func (l *chainLink) prefers(x, y *chainLink) bool {
 func (l *chainLink) fitsAnySymbol() bool { return l.capture && l.sym == 0 }
 
 // A choice is the best target so far. It is ambiguous if only time decided it, or if the record contradicts the
-// amendment. Another order may be the one that was replaced, but also a stranger with the ID of a fill from a day
-// that the stream lacks.
+// amendment. Another order is the one that was replaced, but on another day and with other values it may also be a
+// stranger with the ID of a fill from a day that the stream lacks.
 type choice struct {
 	link      *chainLink
 	fit       int
@@ -168,7 +174,9 @@ func (c *choice) consider(l, t *chainLink) {
 	}
 	if fit > c.fit || l.prefers(t, c.link) {
 		otherOrder := t.order != l.order && t.order != "" && l.order != ""
-		*c = choice{link: t, fit: fit, ambiguous: otherOrder || !l.canFollow(t)}
+		keepsValue := l.side == t.side && (l.px == t.px || l.qty == t.qty)
+		mayBeStranger := otherOrder && t.day != l.day && !l.quotes(t) && !keepsValue
+		*c = choice{link: t, fit: fit, ambiguous: mayBeStranger || (!l.canFollow(t) && !l.dayVouchesFor(t))}
 		return
 	}
 	if t.place() == c.link.place() || l.prefers(c.link, t) {

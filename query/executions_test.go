@@ -112,7 +112,8 @@ func naiveBest(all []shapes.Execution, a shapes.Execution, doubted func(shapes.E
 		quoted := a.Flags == shapes.FlagBust && a.Px == e.Px && a.Qty == e.Qty
 		rank := []int64{int64(4*bit(e.Order == a.Order) + 2*bit(e.Day == a.Day)), int64(bit(quoted)), e.TS, int64(i)}
 		if e.Sym != a.Sym || e.TS > a.TS || e.Flags == shapes.FlagBust {
-			if e.Order != a.Order || e.Day > a.Day || e.Day < a.Day && e.Sym != a.Sym {
+			isOfDay := e.Flags == 0 && e.Day == a.Day && e.Sym == a.Sym
+			if !isOfDay && (e.Order != a.Order || e.Day > a.Day || e.Day < a.Day && e.Sym != a.Sym) {
 				continue
 			}
 			rank[0] = 1
@@ -254,7 +255,7 @@ func TestAmendmentsWithTheTimeOfTheirTrade(t *testing.T) {
 		"an earlier time":     {[]shapes.Execution{first, report(4, "B", "A", correct, 30)}, 30, true},
 		"another symbol":      {[]shapes.Execution{otherSymbol}, 0, true},
 		"a part of a symbol":  {[]shapes.Execution{partOfSymbol}, 40, true},
-		"another order":       {[]shapes.Execution{otherOrder}, 40, true},
+		"another order":       {[]shapes.Execution{otherOrder}, 40, false},
 		"a bust's ID reused":  {[]shapes.Execution{namesake, nextDay}, 40, false},
 	} {
 		list := append(c.amendments, fill)

@@ -55,9 +55,6 @@ func (internalAPI) Pin(q *Query, ends []stream.Seq) {
 // WatchLostFees makes Positions call visit for each memo whose fee belongs to no fill.
 func (internalAPI) WatchLostFees(q *Query, visit func(stream.Seq)) { q.onLostFee = visit }
 
-// BookUnpriced makes Positions book a fill whose price is null at 0. The caller must withhold the money.
-func (internalAPI) BookUnpriced(q *Query) { q.booksUnpriced = true }
-
 // UseFileEnds tells Positions where imported files end, if it asks. The times across such an end show no direction.
 func (internalAPI) UseFileEnds(q *Query, ends func(snapshot int) []stream.Seq) { q.fileEnds = ends }
 
@@ -125,9 +122,17 @@ func (internalAPI) Split(f *Filter, fields ...string) (named, others Pred, exact
 	return f.t.on(cols).pred(), f.t.on(rest).pred(), exact
 }
 
-// CutStart removes from a condition the lower bounds that it demands of some numeric fields, such as ts. earlier holds
-// for the records below any of those. A 0 stands for no value in a stored field, and stays excluded.
-func (internalAPI) CutStart(f *Filter, fields ...string) (widened, earlier Pred, found bool) {
+// A periodStart is a condition without the lower bounds of its period.
+type periodStart struct {
+	Widened   Pred
+	Earlier   Pred // holds for the records below any of those bounds
+	HasStart  bool // there was such a bound
+	HasPeriod bool // some part of the condition compares a field of the period with constants
+}
+
+// CutStart removes from a condition the lower bounds that it demands of some fields, such as ts. Strings have no order,
+// and so no bound. A 0 stands for no value in a stored field, and stays excluded.
+func (internalAPI) CutStart(f *Filter, d Dictionary, fields ...string) (start periodStart) {
 	where := f.t
 	var below []*tree
 	for _, name := range fields {
@@ -135,32 +140,26 @@ func (internalAPI) CutStart(f *Filter, fields ...string) (widened, earlier Pred,
 		if err != nil {
 			continue
 		}
+		start.HasPeriod = start.HasPeriod || f.t.bounds(c.id)
 		least := domain(c.kind).lo
 		if c.id >= 0 {
 			least = order(1, c.kind.Signed())
 		}
 		allowed, isBounded := where.conjunct(c.id)
-		if !isBounded || allowed.hull().lo <= least {
+		if !isBounded || d.Has(name) || allowed.hull().lo <= least {
 			continue
 		}
 		before := set{{least, allowed.hull().lo - 1}}
 		below = append(below, leaf(c.id, c.kind, before))
 		where = combine(opAnd, []*tree{where.without(c.id), leaf(c.id, c.kind, allowed.or(before))})
 	}
-	return where.pred(), combine(opOr, below).pred(), below != nil
+	start.Widened, start.Earlier, start.HasStart = where.pred(), combine(opOr, below).pred(), below != nil
+	return start
 }
 
-// BoundsAny reports whether some part of a condition compares one of some fields with constants.
-func (internalAPI) BoundsAny(f *Filter, fields ...string) bool {
-	var bounds func(t *tree) bool
-	bounds = func(t *tree) bool {
-		isField := func(name string) bool {
-			c, err := lookup(f.s, name, 0)
-			return err == nil && c.id == t.col
-		}
-		return (t.op == opIn && slices.ContainsFunc(fields, isField)) || slices.ContainsFunc(t.kids, bounds)
-	}
-	return bounds(f.t)
+// bounds reports whether some part of t compares a column with constants.
+func (t *tree) bounds(col int) bool {
+	return (t.op == opIn && t.col == col) || slices.ContainsFunc(t.kids, func(k *tree) bool { return k.bounds(col) })
 }
 
 // FirstTime returns a ts before which f holds for no record.

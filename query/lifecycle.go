@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -201,6 +202,9 @@ func events(ctx context.Context, q *Query, named Pred, o LifecycleOptions, fill 
 				Price: q.recordField(rec, px), Quantity: q.recordField(rec, qty), Record: rec,
 				Amendment: &m, trade: trade.place()})
 		}
+	}
+	if o.History && q.netsReports(cmp.Or(o.Amendments, new(AmendmentOptions)).Mode) {
+		o.Amendments = &AmendmentOptions{Mode: IgnoreAmendments} // each report is an event, with the total after it
 	}
 	amended, err := a.run(ctx, o.Amendments, memberNames(q.s))
 	if err != nil {

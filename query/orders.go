@@ -24,7 +24,7 @@ type OrderOptions struct {
 	Since, Until *int64
 	// To, if not nil, hides the records from that sequence number on. With a stream of fills, To causes ErrInvalid.
 	To *stream.Seq
-	// Open selects only the orders that are known to be open. Closed orders are then not kept in memory.
+	// Open selects only the orders that are open or may be. Closed orders are then not kept in memory.
 	Open bool
 	// Events, if not nil, selects the orders with these events, which come from Lifecycle with the History option.
 	Events []Event
@@ -52,6 +52,7 @@ type Order struct {
 	Entry, FirstFill, Last        Value  // times, in the stream's unit
 	Status                        string // pending, open, partial, filled, cancelled, rejected, expired or unknown
 	Notes                         []string
+	IsUndecided                   bool  // the status is unknown, or a value is null for a reason that Notes gives
 	Events                        []int // indexes in OrderOptions.Events
 }
 
@@ -60,11 +61,7 @@ type OrderList struct {
 	// All yields the orders, sorted by their first record. Each Order is valid until the next is yielded. All still
 	// works after the snapshots are closed.
 	All iter.Seq[*Order]
-	// Notes counts the selected orders that have each note. Unknown counts the orders that may or may not be open. Both
-	// include the orders that OrderOptions.Open omits because their status is unknown.
-	//
-	// Notes also counts omitted orders of the last trading day that seem closed but may be open: a later report was
-	// ignored as stale, or the report that closed the order may belong to another order.
+	// Notes counts the selected orders that have each note. Unknown counts those that may or may not be open.
 	Notes   map[string]int
 	Unknown int
 	// Strays counts the references from fills to orders that are not in the stream. When a filter or option selects
@@ -92,9 +89,6 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 	if err == nil {
 		err = r.findSuspects(ctx)
 	}
-	if err == nil && o.Open {
-		err = r.learnLastTime(ctx)
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -105,6 +99,9 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 	}
 	if err == nil {
 		err = r.finish()
+	}
+	if err == nil && r.isReports {
+		err = r.settleBustedRests(ctx)
 	}
 	if err != nil {
 		return nil, err
@@ -155,9 +152,8 @@ type orderRun struct {
 	matches      recordSet   // the records that match the filter (nil means all); an order needs one to be selected
 	alternatives []recordSet // the matching records of each condition that OR or NOT combines with a state test
 	eventPlaces  map[eventPlace][]int
-	isSearch     bool  // the run only groups records into orders, for Lifecycle
-	lastTime     int64 // the time of the last record; set only with OrderOptions.Open
-	isUnordered  bool  // a pass has failed with errReportsUnordered, so later passes sort the records by time
+	isSearch     bool // the run only groups records into orders, for Lifecycle
+	isUnordered  bool // a pass has failed with errReportsUnordered, so later passes sort the records by time
 
 	// These two fields select the orders of a list of doubts. nil selects all.
 	concerns  *tree                // holds for some record of each such order
@@ -168,7 +164,6 @@ type orderRun struct {
 	waiting    []orderEvent // fills that have been read but not yet applied
 	forgetting *forgetting  // nil if the pass keeps all orders
 	fillCounts fillCounts
-	overruled  int         // the number of orders omitted as closed although a later report disagreed
 	row        testedOrder // scratch space for orderRun.selects, reused for each order
 	preview    struct {
 		state orderState
@@ -236,6 +231,9 @@ func (r *orderRun) finish() error {
 	for s := range r.all {
 		r.settle(s, math.MaxUint32)
 		isOneDay = isOneDay && s.day == r.states.at(1).day && s.source == r.states.at(1).source
+	}
+	if r.holdsStates {
+		r.doubtFollowed()
 	}
 	if !r.isReports || isOneDay {
 		return nil

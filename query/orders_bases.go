@@ -1,6 +1,7 @@
 package query
 
 import (
+	"container/heap"
 	"slices"
 
 	"example.com/ledger/internal/format/fixrecord"
@@ -85,14 +86,19 @@ func (n *netFill) precedes(other moment) bool {
 	return n.ts < other.ts
 }
 
+// mayPrecede reports whether the bust or correction n may have taken effect before a report.
+func (n *netFill) mayPrecede(report moment) bool {
+	isStoredBefore := n.stream == report.stream && n.seq < report.seq
+	return n.ts <= report.ts || (isStoredBefore && n.earliest <= report.ts)
+}
+
 // The method at returns the minimum and maximum quantity that the fill may have had at the time of a report. The two
 // differ if it is unclear whether the fill was busted or corrected before or after the report, for example because the
 // timestamps are equal. Callers accept the whole range, to avoid a false warning.
 func (f amendedFill) at(report moment) (least, most int64) {
 	least = f.qty
 	for net := f.net; net != nil; net = net.before {
-		isStoredBefore := net.stream == report.stream && net.seq < report.seq
-		if net.ts <= report.ts || (isStoredBefore && net.earliest <= report.ts) {
+		if net.mayPrecede(report) {
 			least, most = min(least, net.qty), max(most, net.qty)
 		}
 		if net.ts < report.ts && net.precedes(report) {
@@ -105,19 +111,85 @@ func (f amendedFill) at(report moment) (least, most int64) {
 // filledAt returns the order's filled quantity at the time of a report. A fill whose bust or correction may have come
 // either before or after the report counts with its smallest quantity.
 func (s *orderState) filledAt(report moment) int64 {
-	filled := s.filled
-	for _, fill := range s.more.amended {
+	filled, unqueued := s.filled, s.more.amended
+	if len(unqueued) > unqueuedAmendmentsMax {
+		if s.more.queue == nil {
+			s.more.queue = new(amendmentQueue)
+		}
+		s.more.queue.advance(s.more.amended, report)
+		filled, unqueued = filled+s.more.queue.excess, s.more.queue.chains
+	}
+	for _, fill := range unqueued {
 		least, _ := fill.at(report)
 		filled += least - fill.net.qty
 	}
 	return filled
 }
 
+// unqueuedAmendmentsMax is the number of amended fills up to which each report of an order examines them all.
+const unqueuedAmendmentsMax = 64
+
+// An amendmentQueue lets the reports of an order, which come by time, examine only the amendments that are due.
+type amendmentQueue struct {
+	taken         int           // how many of the order's amended fills the queue has
+	excess        int64         // their quantity so far, less their final quantity
+	byTime, bySeq dueAmendments // those that a bust or correction will still reduce
+	chains        []amendedFill // those with several amendments, which have no single moment
+}
+
+func (q *amendmentQueue) advance(amended []amendedFill, report moment) {
+	for _, fill := range amended[q.taken:] {
+		if fill.net.before != nil {
+			q.chains = append(q.chains, fill)
+			continue
+		}
+		change := fill.qty - fill.net.qty
+		q.excess += change
+		if change > 0 {
+			heap.Push(&q.byTime, dueAmendment{fill.net.ts, fill.net, &change})
+			heap.Push(&q.bySeq, dueAmendment{int64(fill.net.seq), fill.net, &change})
+		}
+	}
+	q.taken = len(amended)
+	for _, due := range []*dueAmendments{&q.byTime, &q.bySeq} {
+		for len(*due) > 0 && (*(*due)[0].change == 0 || (*due)[0].net.mayPrecede(report)) {
+			change := heap.Pop(due).(dueAmendment).change
+			q.excess, *change = q.excess-*change, 0
+		}
+	}
+}
+
+type dueAmendment struct {
+	key    int64
+	net    *netFill
+	change *int64 // by which it reduces its fill; 0 once either heap has yielded it
+}
+
+// dueAmendments is a heap.Interface.
+type dueAmendments []dueAmendment
+
+func (h dueAmendments) Len() int           { return len(h) }
+func (h dueAmendments) Less(i, j int) bool { return h[i].key < h[j].key }
+func (h dueAmendments) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
+func (h *dueAmendments) Push(x any)        { *h = append(*h, x.(dueAmendment)) }
+
+func (h *dueAmendments) Pop() any {
+	last := (*h)[len(*h)-1]
+	*h = (*h)[:len(*h)-1]
+	return last
+}
+
 // wasReducedBefore reports whether a bust or correction reduced a fill after the order's last report and before e.
 func (s *orderState) wasReducedBefore(e *orderEvent) bool {
-	return s.more != nil && slices.ContainsFunc(s.more.amended, func(f amendedFill) bool {
-		return f.net.qty < f.qty && !f.net.precedes(moment{s.decided, s.last}) && f.net.precedes(e.moment())
-	})
+	if s.more == nil {
+		return false
+	}
+	for _, f := range slices.Backward(s.more.amended) { // most concern a recent fill
+		if f.net.qty < f.qty && !f.net.precedes(moment{s.decided, s.last}) && f.net.precedes(e.moment()) {
+			return true
+		}
+	}
+	return false
 }
 
 // settleAmendment applies the order status that was reported with the last bust or correction.

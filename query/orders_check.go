@@ -86,7 +86,11 @@ func (q *Query) findReportEdits(ctx context.Context) (*reportEdits, error) {
 		all.omitted, all.busts = append(all.omitted, f.edits.omitted...), append(all.busts, f.edits.busts...)
 		return nil
 	}
-	if err := r.examineSuspects(ctx, where.on(r.columnsOf(r.scope)).pred(), examine); err != nil {
+	fixed := r.scope // the fields that no record of an order changes
+	if r.own.names[2].words == 0 {
+		fixed = append(slices.Clip(fixed), roles.Order)
+	}
+	if err := r.examineSuspects(ctx, where.on(r.columnsOf(fixed)).pred(), examine); err != nil {
 		return nil, err
 	}
 	return all, r.readBustedFills(ctx, all.busts)
@@ -248,7 +252,6 @@ func (r *orderRun) settleChecked(s *orderState) (reason string, lacking int64) {
 		return "bust without its fill", 0
 	case s.notes&noteSurplus != 0 && s.filled < stored:
 		return noteSurplus.text(), 0
-	case r.isReports && s.continuesUnnamedOrder(s.filled-stored):
 	case s.notes&noteUnstored != 0 && s.filled > stored:
 		return noteUnstored.text(), s.filled - stored
 	case r.holdsStates && s.more.fills.hasUnsureRepeat:

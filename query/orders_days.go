@@ -5,7 +5,6 @@ import (
 
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/shapes"
-	"example.com/ledger/stream"
 )
 
 // Many venues do not report that a day order has expired, so expiry must be inferred. A record with a later date proves
@@ -16,6 +15,8 @@ import (
 type sessionDays struct {
 	last         uint32 // the last day with any record, as YYYYMMDD
 	secondTraded uint32 // the second to last day with fills
+	previous     uint32 // the day with records before the last
+	hasPaused    bool   // an hour without records lies between those two days, so a session has ended
 	hasOnlyFills bool   // the session reports nothing but fills, so a cancellation would go unseen
 }
 
@@ -50,37 +51,42 @@ func (r *orderRun) learnDays(ctx context.Context, session int64) error {
 	}
 	events := Not(oneOf(r.q.codes(roles.Kind), uint8(shapes.Execute), uint8(shapes.Memo)))
 	hasEvents, err := r.hasRecord(ctx, And(Eq(r.own.members[ofSource].Name, session), events))
-	r.days[session] = sessionDays{max(last, lastTraded), secondTraded, !hasEvents}
+	if err != nil {
+		return err
+	}
+	days := sessionDays{last: max(last, lastTraded), secondTraded: secondTraded, hasOnlyFills: !hasEvents}
+	if days.previous, err = lastDay(Lt(day, days.last)); err != nil {
+		return err
+	}
+	days.hasPaused, err = r.pausesBetween(ctx, session, days.previous, days.last)
+	r.days[session] = days
 	return err
 }
 
-func (r *orderRun) learnLastTime(ctx context.Context) error {
-	for _, v := range r.q.snapshots() {
-		one := *r.q
-		one.v, one.several = v, nil
-		q := r.upToEnd(&one).OnMissing(func(*stream.DroppedError) {}).Reverse().Limit(1)
+// pausesBetween reports whether a session has no record for an hour between two days.
+func (r *orderRun) pausesBetween(ctx context.Context, session int64, earlier, later uint32) (bool, error) {
+	if earlier == 0 {
+		return false, nil
+	}
+	var times [2]int64
+	for i, day := range []uint32{earlier, later} {
+		ofDay := And(Eq(r.own.members[ofSource].Name, session), Eq(r.own.members[ofDay].Name, day))
+		q := r.upToEnd(r.q).Where(ofDay).Limit(1)
+		if day == earlier {
+			q.Reverse()
+		}
 		for rows, err := range q.storedRows(ctx, "ts") {
 			if err != nil {
-				return err
+				return false, err
 			}
-			r.lastTime = max(r.lastTime, rows.Bits(0)[0])
+			times[i] = rows.Bits(0)[0]
 		}
 	}
-	return nil
-}
-
-// isOfLastDay reports whether s has a record on the last trading day. Only execution reports store the day, so other
-// streams use the UTC date.
-func (r *orderRun) isOfLastDay(s *orderState) bool {
-	if r.isReports {
-		return s.day >= r.days[s.source].last
-	}
-	perDay := secondsPerDay * r.perSecond
-	return s.lastEvent/perDay >= r.lastTime/perDay
+	return times[1]-times[0] >= secondsPerHour*r.perSecond, nil
 }
 
 // settleDay expires an open order if its TimeInForce or expiry date has passed by the given day (YYYYMMDD). If the
-// expiry is only likely, the order stays open and gets a warning note. This is rule 5 in orders_rules.go.
+// expiry is only likely, the order gets a note, or the status unknown. This is rule 5 in orders_rules.go.
 func (t *orderTable) settleDay(s *orderState, now uint32) {
 	if s.isOver() {
 		return
@@ -106,6 +112,9 @@ func (t *orderTable) settleDay(s *orderState, now uint32) {
 		s.notes |= noteDayPassed
 	case isStated && days.last > lastDay: // a later day has begun, but the order may still be valid
 		s.notes |= noteDayPassed
+		if days.hasPaused || lastDay < days.previous { // otherwise the session has only crossed midnight
+			s.unsure |= unsureStatus
+		}
 	case days.secondTraded > lastDay: // no TimeInForce was stated, and two later days have had fills
 		s.notes |= noteLapsed
 	}

@@ -69,6 +69,9 @@ func (l *doubtList) add(f *orderRun, isSought func(*orderState) bool) error {
 		if reason == "" || s.order == 0 || !s.isSelected || !isSought(s) {
 			continue
 		}
+		if f.isReports && s.continuesUnnamedOrder(lacking) {
+			continue
+		}
 		d := FillDoubt{Order: f.nameOfOrder(s), Reason: reason, Side: s.side, From: s.entry, To: s.lastEvent,
 			Account: f.storedKey(ofAccount, s.account), Symbol: f.storedKey(ofSymbol, s.sym)}
 		if lacking > 0 && !s.hasStart {

@@ -35,6 +35,7 @@ type fallenState struct {
 
 	resemblesBust bool // the first report with a lower total left the price and quantity unchanged
 	isRest        bool // the report that last restarted the total had the remaining quantity as its OrderQty
+	isNeverLate   bool // a report that restarted the total cannot be a late one
 	isProven      bool // the reports show that the drop is real
 }
 
@@ -75,7 +76,9 @@ func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 	f := more.fall
 	f.countTotal(r, more.endsWithZero)
 	if s.lowersTotal(f.report, r) {
-		if r.filled == 0 && !f.report.hasEnded() && e.terms().differFrom(f.terms) { // a replacement restarts the total
+		mayBeReplacement := e.terms().differFrom(f.terms) || r.isPartial // no report is partly filled with 0 otherwise
+		if r.filled == 0 && !f.report.hasEnded() && mayBeReplacement {   // a replacement restarts the total
+			f.isNeverLate = f.isNeverLate || r.isPartial
 			f.base, f.restartTerms = f.base+f.report.filled, e.terms()
 			f.isRest = e.qty == f.report.leaves && s.hasStart && e.terms() != more.entryTerms
 			f.isProven = f.isProven || (f.isRest && r.isPartial)
@@ -125,6 +128,29 @@ func (s *orderState) adoptFall() bool {
 	more.fall, more.hasFallen = nil, true
 	s.notes &^= noteOverruled | noteRenewed
 	return true
+}
+
+// doubtFall marks the cells in which the order would differ if a drop in its filled total, which nothing has proven or
+// refuted, were real. It must run before the base is added to the order's report.
+func (s *orderState) doubtFall() {
+	more, f := s.more, s.more.fall
+	if s.notes&noteOverruled == 0 && !f.isNeverLate {
+		return
+	}
+	kept, fallen := more.report, f.report
+	if more.base+kept.filled != f.base+fallen.filled {
+		s.unsure |= unsureFilled
+	}
+	bothHaveEnded := kept.hasEnded() && kept.status == fallen.status
+	if !bothHaveEnded && (s.unsure != 0 || kept.status != fallen.status || kept.leaves != fallen.leaves) {
+		s.unsure |= unsureStatus
+	}
+	if f.terms != s.terms() {
+		s.unsure |= unsureTerms
+	}
+	if s.unsure != 0 {
+		s.notes |= noteOverruled
+	}
 }
 
 // mayHaveRestarted reports whether a report with filled total 0, which was treated as stale, may really have been a

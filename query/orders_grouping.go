@@ -156,6 +156,9 @@ func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderCla
 			differsInBoth := differ(e.account, s.account) && differ(e.sym, s.sym)
 			if differsInBoth || e.deniesFillsOf(s) {
 				s.notes |= noteNamesake | markUnsureID
+				if e.kind == shapes.Cancel || e.kind == shapes.Expire { // the end may be that of the other order
+					s.unsure |= unsureStatus
+				}
 			}
 			return orderClaim{s, c.isToday, true}
 		}
@@ -298,7 +301,8 @@ func (e *orderEvent) hasClientOf(c orderClaim, s *orderState) bool {
 		// report's OrderID was then only a placeholder, such as -1.
 		isPending := c.isToday && other.hasStart && !other.isAccepted && other.filled == 0 && other.ending == 0
 		isAnswer := isPending && e.kind == shapes.New && !e.terms().differFrom(other.terms())
-		return isAnswer || (!differ(e.order, other.order) && (c.isToday || e.continues(other)))
+		isReplacement := e.kind == shapes.Replace && e.prior == 0 && other.awaitsReplacement(e, c)
+		return isAnswer || isReplacement || (!differ(e.order, other.order) && (c.isToday || e.continues(other)))
 	case !c.isToday: // a ClOrdID from an earlier day does not link two orders
 		return false
 	case s.client == e.client: // s has this ClOrdID itself, so the other order only shares it
@@ -312,6 +316,12 @@ func (e *orderEvent) hasClientOf(c orderClaim, s *orderState) bool {
 	return isRequest || !differ(cmp.Or(e.order, s.order), other.order)
 }
 
+// awaitsReplacement reports whether e, a replacement that names no earlier ID, answers a request for s. The pending
+// report of that request has had the OrderID of s and the ClOrdID of e. c is the match by that ClOrdID.
+func (s *orderState) awaitsReplacement(e *orderEvent, c orderClaim) bool {
+	return c.isToday && s.isAccepted && s.client != e.client && e.side == s.side && !s.isOver()
+}
+
 // continues reports whether e belongs to s, an order that used one of e's IDs on an earlier day.
 func (e *orderEvent) continues(s *orderState) bool {
 	switch {
@@ -320,15 +330,25 @@ func (e *orderEvent) continues(s *orderState) bool {
 	case e.skipsClientOf(s) && e.hasLessThan(s) && !e.hasRestOf(s):
 		// The ClOrdID does not match, and neither CumQty nor LeavesQty matches the order's fills.
 		return false
+	case s.isOver() && e.isOppositeTo(s) && e.flags&shapes.FlagImplied == 0:
+		return false
 	case !e.opens(): // a report that cannot start an order, such as a fill, continues s
 		return true
 	case e.flags&fixrecord.Working != 0: // the order is still working, as when the venue rejects a duplicate
 		return true
 	}
-	// A first report on a later day usually starts a new order with reused IDs. But some venues acknowledge an order
-	// again each morning, after reporting it as done for the day.
-	isWaiting := s.notes&noteDoneForDay != 0 && s.ending == 0
-	return isWaiting && e.order == s.order && e.client == s.client && e.sym == s.sym && e.qty == s.qty
+	// A first report on a later day usually starts a new order with reused IDs. But an order that lasts may be
+	// acknowledged again each morning, and a request to change it need not name its ClOrdID.
+	if e.order != s.order || e.sym != s.sym || e.qty != s.qty || s.ending != 0 {
+		return false
+	}
+	hasSameTotal := e.CumQty == s.knownFilled() || s.notes&markAmended != 0
+	isUnchanged := e.side == s.side && e.px == s.px && hasSameTotal
+	isLasting := s.notes&markLasting != 0 && !s.isOver() && isUnchanged
+	if e.kind == shapes.Pending && isLasting {
+		return true
+	}
+	return e.client == s.client && (isLasting || s.notes&noteDoneForDay != 0)
 }
 
 // skipsClientOf reports whether e refers to a ClOrdID other than that of s, as if a replacement were missing.

@@ -15,10 +15,6 @@ func (r *orderRun) list() *OrderList {
 	for s := range r.all {
 		_, open := r.statusOf(s)
 		isExcluded := r.o.Open && open == 0
-		if isExcluded {
-			r.countOverruled(s)
-			r.countMixed(l, s)
-		}
 		s.isSelected = !isExcluded && r.selects(s)
 		if !s.isSelected {
 			continue
@@ -28,12 +24,6 @@ func (r *orderRun) list() *OrderList {
 		}
 		if open == openUnknown {
 			l.Unknown++
-			s.isSelected = !r.o.Open
-		}
-	}
-	if r.overruled > 0 {
-		for note := range noteOverruled.all {
-			l.Notes[note] += r.overruled
 		}
 	}
 	l.All = func(yield func(*Order) bool) {
@@ -47,25 +37,6 @@ func (r *orderRun) list() *OrderList {
 	return l
 }
 
-// countOverruled counts the closed order s as possibly open if a later report of s was ignored as stale. Only selected
-// orders of the last trading day count. s must be in its final state.
-func (r *orderRun) countOverruled(s *orderState) {
-	if s.notes&noteOverruled != 0 && r.isOfLastDay(s) && r.selects(s) {
-		r.overruled++
-	}
-}
-
-// countMixed adds a warning to l.Notes if the closed order s may really be two orders with one ID, one still open.
-func (r *orderRun) countMixed(l *OrderList, s *orderState) {
-	const mixed = noteNamesake | markUnsureID
-	if s.notes&mixed != mixed || !r.isOfLastDay(s) || !r.selects(s) {
-		return
-	}
-	for note := range noteNamesake.all {
-		l.Notes[note]++
-	}
-}
-
 func (r *orderRun) statusOf(s *orderState) (status string, open int64) {
 	if r.holdsStates {
 		return s.reportedStatus()
@@ -74,7 +45,7 @@ func (r *orderRun) statusOf(s *orderState) (status string, open int64) {
 }
 
 func (s *orderState) knowsFills() bool {
-	return s.notes&(noteNoFills|noteLegs|noteShrunk) == 0 && s.filled != unreported
+	return s.notes&(noteNoFills|noteLegs|noteShrunk) == 0 && s.filled != unreported && s.unsure&unsureFilled == 0
 }
 
 // describe writes the state of s into o, and returns o.
@@ -101,8 +72,9 @@ func (r *orderRun) describe(o *Order, s *orderState) *Order {
 	o.SymbolText = r.own.texts[ofSymbol].appendText(o.SymbolText[:0], s.sym)
 	o.SourceText = r.own.texts[ofSource].appendText(o.SourceText[:0], s.source)
 	field(&o.Source, ofSource, s.source, true)
-	field(&o.Price, ofPrice, s.px, s.px != 0)
-	number(&o.Quantity, s.qty, r.qtyScale, s.qty > 0)
+	knowsTerms := s.unsure&unsureTerms == 0
+	field(&o.Price, ofPrice, s.px, s.px != 0 && knowsTerms)
+	number(&o.Quantity, s.qty, r.qtyScale, s.qty > 0 && knowsTerms)
 	status, open := r.statusOf(s)
 	o.Status = status
 	number(&o.Open, open, r.qtyScale, open >= 0)
@@ -120,6 +92,8 @@ func (r *orderRun) describe(o *Order, s *orderState) *Order {
 	number(&o.Entry, s.entry, 0, s.hasStart)
 	number(&o.Last, s.lastEvent, 0, true)
 	number(&o.FirstFill, s.firstFill, 0, hasPrices && s.firstFill != math.MaxInt64 && s.notes&noteUnstored == 0)
+	lacksAverage := s.notes&(noteUnpriced|noteUnstored|noteSurplus|noteLegs|noteShrunk) != 0 && o.Average.IsNull()
+	o.IsUndecided = status == "unknown" || s.unsure != 0 || lacksAverage
 	o.Notes = o.Notes[:0]
 	if s.notes&notesPrinted != 0 {
 		o.Notes = slices.AppendSeq(o.Notes, s.notes.all)

@@ -85,10 +85,6 @@ func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, b
 	if err != nil {
 		return nil, false, err
 	}
-	overruled := 0
-	for _, f := range firsts {
-		overruled += f.overruled
-	}
 	if c == nil {
 		all, err := r.pass(ctx, (*orderRun).silenceGaps)
 		return all, true, err
@@ -109,7 +105,7 @@ func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, b
 			for s := range second.all {
 				s.isSelected = s.isSelected && s.isCandidate()
 			}
-			second.strays, second.fillCounts, second.overruled = nil, counts, overruled
+			second.strays, second.fillCounts = nil, counts
 			return second, isComplete, nil
 		}
 		second.mem.Reset()
@@ -225,9 +221,6 @@ func (r *orderRun) forgetLateReports(ctx context.Context) error {
 		for _, number := range s.more.events {
 			// Keep the entry with the order's first record: without it, each later report would look like a new order.
 			isLate[number] = r.firsts[number] != check.firsts[s.number]
-			if isLate[number] {
-				r.states.at(uint32(number)).notes |= s.notes & noteOverruled
-			}
 		}
 	}
 	return r.forget(func(s *orderState) bool { return !isLate[s.number] })
@@ -257,14 +250,7 @@ func (r *orderRun) forgetNamesakes(c *candidates) error {
 // forget evicts the orders for which keep returns false, and renumbers the rest.
 func (r *orderRun) forget(keep func(*orderState) bool) error {
 	before := r.count
-	keepOrCount := func(s *orderState) bool {
-		isKept := keep(s)
-		if !isKept && s.notes&noteOverruled != 0 {
-			r.countOverruled(r.settled(s))
-		}
-		return isKept
-	}
-	err := r.keepOnly(keepOrCount, r.waiting, r.strays)
+	err := r.keepOnly(keep, r.waiting, r.strays)
 	r.forgetting.forgotten += int(before - r.count)
 	return err
 }

@@ -33,12 +33,16 @@ func (r stateReport) hasEnded() bool { return r.status > roles.StatusOpen }
 
 // A stateHistory holds the facts that an order keeps from its earlier states.
 type stateHistory struct {
-	fills        heldFills    // the order's fills and busts; empty unless state records have LastQty
-	fall         *fallenState // the state if a drop in the filled total was real; nil while no drop is in doubt
-	entryTerms   orderTerms   // the price and quantity in the order's first record
-	hasFallen    bool         // a drop in the filled total was proven real, so later drops are trusted too
-	endsWithZero bool         // a final report had a filled total of 0
-	charged      int64        // the bytes charged to the memory budget, to be credited back on eviction
+	fills        heldFills     // the order's fills and busts; empty unless state records have LastQty
+	fall         *fallenState  // the state if a drop in the filled total was real; nil while no drop is in doubt
+	laterTerms   []orderTerms  // those of its other records, where they differ
+	entryTerms   orderTerms    // the price and quantity in the order's first record
+	hasFallen    bool          // a drop in the filled total was proven real, so later drops are trusted too
+	endsWithZero bool          // a final report had a filled total of 0
+	renewal      unsureCells   // what is in doubt because the report that renewed the order may only be late
+	earlier      *stateHistory // of the ended order with the same ID, while the reports of this one may be late ones of that
+	isFollowed   bool          // this order or another has such a doubt after the last record
+	charged      int64         // the bytes charged to the memory budget, to be credited back on eviction
 }
 
 // charge counts bytes of an order's history against the memory budget.
@@ -344,15 +348,35 @@ func (t *orderTable) applyState(s *orderState, e *orderEvent) {
 	case t.isOutdated(s, e, meaning):
 		decides = false
 	default:
+		before, isSameDay := more.report, !t.isOnLaterDay(s, e)
 		t.followFall(s, e)
 		decides = !s.adoptFall() && s.joinReport(*r)
+		if decides {
+			s.followRenewal(before, e, isSameDay)
+		}
 	}
 	s.entry = min(s.entry, e.ts)
 	s.hasStart = s.hasStart || r.filled == 0
+	t.keepTerms(s, e)
 	more.endsWithZero = more.endsWithZero || (r.hasEnded() && r.filled == 0)
 	if decides {
 		s.accept(e)
 		s.qty = cmp.Or(e.qty, s.qty)
+	}
+}
+
+// followRenewal keeps the doubt about an order that is open again on the day of its end. With the times of arrival, a
+// late report looks the same. A further fill ends the doubt.
+func (s *orderState) followRenewal(before stateReport, e *orderEvent, isSameDay bool) {
+	more := s.more
+	switch {
+	case more.report.hasEnded(), more.report.filled > before.filled:
+		more.renewal = 0
+	case before.hasEnded() && isSameDay, more.renewal != 0:
+		more.renewal |= unsureStatus
+		if e.terms().differFrom(s.terms()) {
+			more.renewal |= unsureTerms
+		}
 	}
 }
 
@@ -381,6 +405,12 @@ func (t *orderTable) settleState(s *orderState) {
 	hasItsFills := t.hasLastFills && s.more.captured.filled == s.more.base+r.filled
 	if s.mayHaveRestarted() && !hasItsFills {
 		s.notes |= noteOverruled
+	}
+	if f := s.more.fall; f != nil && (!hasItsFills || f.isNeverLate) {
+		s.doubtFall()
+	}
+	if !r.hasEnded() {
+		s.unsure |= s.more.renewal
 	}
 	if base := s.more.base; base > 0 && r.filled != unreported {
 		r.filled += base
@@ -424,6 +454,8 @@ func (s *orderState) reportedStatus() (status string, open int64) {
 	switch {
 	case r.status == statusEnded:
 		return "unknown", 0
+	case s.unsure&unsureStatus != 0:
+		return "unknown", openUnknown
 	case r.hasEnded():
 		return roles.StatusWord(r.status), 0
 	case s.notes&notesUnknown != 0:

@@ -17,7 +17,8 @@ import (
 //  3. An order that has ended stays closed, unless a bust, a replacement or a renewal reopens it.
 //  4. Quantities take precedence over the status, and timestamps only break ties.
 //  5. Only a report or a stated TimeInForce or expiry date ends an order: see orderTable.settleDay.
-//  6. If rule 2 or 3 overrules a report with a later timestamp and sequence number, the order gets a note.
+//  6. If rule 2 or 3 overrules a report with a later timestamp and sequence number, the order gets a note. In states,
+//     which tell no bust from a late report, the cells that depend on the choice are empty.
 //
 // This file implements rules 2, 3, 4 and 6, for order states and for execution reports. To fix a wrong result, change a
 // rule or add a note. Do not add a special case.
@@ -70,10 +71,16 @@ func (s *orderState) joinReport(r stateReport) (decides bool) {
 	case old.ignores(r):
 		mayRenew := r.status == 0 && old.status != roles.StatusFilled // an unknown status may mean the order reopened
 		s.noteDoubt(mayRenew, false)
+		if mayRenew && s.more.stateHistory != nil {
+			s.unsure |= unsureStatus
+		}
 	default:
 		isOverruled := !decides || hasLess
 		confirms := decides && r.filled >= old.filled
 		s.noteDoubt(isOverruled, confirms)
+		if confirms {
+			s.unsure &^= unsureStatus
+		}
 	}
 	return decides
 }
@@ -170,7 +177,7 @@ func (r *reportRank) place(s *orderState, e *orderEvent, known int64) {
 		r.isBehind = hasLess
 	case s.notes&markAmended != 0:
 		// After a bust or correction a lower CumQty may be genuine. Call it stale only if e's time is unreliable.
-		hasFalseTime := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0 || e.ts == s.last
+		hasFalseTime := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0 || e.ts == s.last || !isStoredLater
 		lacksFills := s.more == nil || r.cumQty < s.filledAt(e.moment()) // no bust or correction explains the CumQty
 		isOvertaken := e.kind == shapes.Execute && r.cumQty == known && !isStoredLater && s.notes&markLeaves != 0 &&
 			s.more.surplus == 0

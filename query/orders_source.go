@@ -76,6 +76,7 @@ type orderSource struct {
 	qtyFactor  int64        // the multiplier that converts a quantity to the result's decimal scale
 	amends     bool
 	amended    map[recordPlace]*netFill
+	amendedIDs []string                  // the stored OrderID of each bust in executions
 	byExec     map[dayExec]*netFill      // amended fills by day and ExecID, so that a re-sent fill is amended too
 	texts      [orderNumbers]*textColumn // the code tables of account, symbol and source, if stored as text or UUIDs
 
@@ -212,6 +213,7 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 	}
 	s.amends = options.Mode != IgnoreAmendments && (s.q.holdsExecutions() || s.q.applies(options.Mode))
 	s.amended, s.byExec = map[recordPlace]*netFill{}, map[dayExec]*netFill{}
+	s.amendedIDs = nil
 	px, qty, exec := s.members[ofPrice], s.members[ofQuantity], s.q.role("exec")
 	a := &amender{q: s.q}
 	for _, v := range s.q.snapshots() {
@@ -229,6 +231,9 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 			tooLarge = cmp.Or(tooLarge, rescale(&net.qty, s.qtyFactor, m.Seq))
 		}
 		s.amended[trade.place()] = net
+		if order := s.names[0].Member; s.run.isReports && m.Bust && order.Kind.IsID() {
+			s.amendedIDs = append(s.amendedIDs, string(order.Bytes(rec)))
+		}
 		s.byExec[dayExec{uint32(numberOf(s.members[ofDay], trade.rec)), textOf(exec, trade.rec)}] = net
 	}
 	_, err := a.run(ctx, &options, []string{px.Name, qty.Name})

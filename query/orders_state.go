@@ -102,7 +102,17 @@ type orderState struct {
 	sidePlace            uint16 // roles.Codes.Place of the side, for filters; 0 if the stream uses standard codes
 	hasStart, isAccepted bool
 	isSelected           bool
+	unsure               unsureCells
 }
+
+// unsureCells are the parts of an order's row in which two readings of its records differ.
+type unsureCells uint8
+
+const (
+	unsureStatus unsureCells = 1 << iota // and the open quantity
+	unsureFilled
+	unsureTerms // the price and the quantity
+)
 
 // rareOrderState has the fields that most orders do not need.
 type rareOrderState struct {
@@ -113,10 +123,11 @@ type rareOrderState struct {
 	unreduced        int64 // quantity that has traded, but that the feed has not yet removed from the book
 	events           []int // indexes in OrderOptions.Events, or the order's numbers in findOpen's first pass
 	amended          []amendedFill
-	former           []tableName // the IDs that the order has given up in a replacement, or lost to other orders
-	report           stateReport // the order's merged state, if the records have state fields
-	sinceReport      int64       // the quantity filled in the stream of fills since the last state record
-	matched          uint64      // bit i is set if a record of the order is in orderRun.alternatives[i]
+	queue            *amendmentQueue // nil while amended is short
+	former           []tableName     // the IDs that the order has given up in a replacement, or lost to other orders
+	report           stateReport     // the order's merged state, if the records have state fields
+	sinceReport      int64           // the quantity filled in the stream of fills since the last state record
+	matched          uint64          // bit i is set if a record of the order is in orderRun.alternatives[i]
 }
 
 func (t *orderTable) rare(s *orderState) *rareOrderState {
@@ -403,6 +414,8 @@ func (s *orderState) status() (status string, open int64) {
 		doubts &^= noteNoStart | noteNoFills
 	}
 	switch {
+	case s.unsure&unsureStatus != 0:
+		return "unknown", openUnknown
 	case isUsedUp && s.filled >= s.qty, s.ending == shapes.Execute:
 		return "filled", 0
 	case s.ending == shapes.Reject:

@@ -1,6 +1,10 @@
 package query
 
-import "example.com/ledger/internal/roles"
+import (
+	"slices"
+
+	"example.com/ledger/internal/roles"
+)
 
 // This file decides which order a record belongs to, when each record holds its order's whole state.
 
@@ -40,6 +44,10 @@ func (t *orderTable) orderOfState(e *orderEvent) *orderState {
 	if mayBeLate {
 		s.notes |= noteNamesake
 		t.inheritFills(s, earlier)
+		if !t.isOnLaterDay(earlier, e) {
+			s.more.earlier = earlier.more.stateHistory
+			earlier.notes |= markUnsureID
+		}
 	}
 	t.give(t.ids, e.order, s, e)
 	if e.client != 0 {
@@ -102,5 +110,35 @@ func (t *orderTable) hasOtherSizeOrSide(s *orderState, e *orderEvent) bool {
 		f.isProven = true
 		return false
 	}
-	return e.terms() != more.entryTerms || t.isOnLaterDay(s, e)
+	return !s.hasHadTerms(e) || t.isOnLaterDay(s, e)
+}
+
+// hasHadTerms reports whether an earlier record of the order had the price and the quantity of e.
+func (s *orderState) hasHadTerms(e *orderEvent) bool {
+	return e.terms() == s.more.entryTerms || slices.Contains(s.more.laterTerms, e.terms())
+}
+
+// keepTerms remembers the terms that a record has given an order, up to a number that most orders stay below.
+func (t *orderTable) keepTerms(s *orderState, e *orderEvent) {
+	const termsMax = 16
+	if len(s.more.laterTerms) < termsMax && !s.hasHadTerms(e) {
+		s.more.laterTerms = append(s.more.laterTerms, e.terms())
+		t.charge(s, 2*footprint[orderTerms]())
+	}
+}
+
+// doubtFollowed gives the status unknown to an open order whose records may be late ones of an ended order, and to
+// that order. Only one of the two rows may be true.
+func (t *orderTable) doubtFollowed() {
+	for s := range t.all {
+		if s.more.earlier != nil && !s.more.report.hasEnded() {
+			s.more.earlier.isFollowed, s.more.isFollowed = true, true
+		}
+	}
+	for s := range t.all {
+		if s.more.isFollowed {
+			s.unsure |= unsureStatus
+			s.notes |= noteNamesake
+		}
+	}
 }

@@ -52,6 +52,8 @@ type PositionOptions struct {
 	// Opening are the positions to begin with; the records before its Seq are not
 	// read. With FIFO they need their Lots.
 	Opening *Opening
+	// Unpriced books a fill whose price is null at 0, so that the quantities have it. Its position's money is then wrong.
+	Unpriced bool
 	// Lots asks for the open lots of each position, which FIFO needs to go on.
 	Lots bool
 	// Amendments configures busts and corrections. nil selects the defaults.
@@ -114,7 +116,7 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 		o.Taker = cmp.Or(q.role("account").Name, "account")
 	}
 	fills := q.trades().valued(defaultTo(o.Quantity, q.field(roles.Quantity)))
-	if !q.booksUnpriced {
+	if !o.Unpriced {
 		fills = fills.valued(defaultTo(o.Price, q.field(roles.Price)))
 	}
 	p, err := fills.oneBudget().newPositionRun(o)

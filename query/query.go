@@ -58,17 +58,16 @@ type Query struct {
 
 // surroundings are what a query's caller knows beyond its snapshots. internalAPI describes them. All are optional.
 type surroundings struct {
-	names         Dictionary
-	others        []*stream.Snapshot
-	othersOpened  []stream.Seq
-	fileEnds      func(snapshot int) []stream.Seq
-	bystanders    *Filter
-	onBystander   func(Amendment)
-	pins          []stream.Seq
-	onLostFee     func(stream.Seq)
-	stated        roles.Stated
-	booksUnpriced bool
-	reports       *reportEdits
+	names        Dictionary
+	others       []*stream.Snapshot
+	othersOpened []stream.Seq
+	fileEnds     func(snapshot int) []stream.Seq
+	bystanders   *Filter
+	onBystander  func(Amendment)
+	pins         []stream.Seq
+	onLostFee    func(stream.Seq)
+	stated       roles.Stated
+	reports      *reportEdits
 }
 
 const (

@@ -160,8 +160,8 @@ func aggregate(ctx context.Context, x *execution) error {
 	amendments := x.amendRecords(ctx, q)
 	if x.addsUpReports() {
 		q.Amend(amendments.AmendmentOptions)
-	} else if !x.roles().Holds().HasLastFill {
-		x.noteSummedOrders(ctx)
+	} else if err := x.checkSummedOrders(ctx); err != nil {
+		return err
 	}
 	if x.args.has("top") || x.args.has("having") { // most groups do not become rows
 		q.MaxGroups(math.MaxInt32)

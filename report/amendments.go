@@ -34,13 +34,13 @@ var (
 // An amendmentLog turns the amendments that a query finds into notes and statistics.
 type amendmentLog struct {
 	query.AmendmentOptions
-	x                             *execution
-	executions                    bool
-	busted                        bool // a selected trade was
-	applied                       int
-	unmatched, ambiguous          amendmentCount
-	cleared, moved, beforeOpening amendmentCount
-	doubtful                      []query.Amendment
+	x                    *execution
+	executions           bool
+	busted               bool // a selected trade was
+	applied              int
+	unmatched, ambiguous amendmentCount
+	cleared, moved       amendmentCount
+	doubtful             []query.Amendment
 }
 
 type amendmentCount struct {
@@ -87,12 +87,6 @@ func (l *amendmentLog) addDoubt(a query.Amendment) {
 	}
 }
 
-// note reports what q did with amendments.
-func (l *amendmentLog) note(ctx context.Context, q *query.Query) {
-	l.noteUnapplied(ctx, l.x.view.Snapshots[0], q)
-	l.noteCounts()
-}
-
 func (l *amendmentLog) reportApplied() {
 	if l.applied > 0 {
 		l.x.events = append(l.x.events, Event{Stats: &Stats{AmendmentsApplied: l.applied}})
@@ -132,12 +126,15 @@ func (l *amendmentLog) takeDoubts() (doubts []tradeDoubt) {
 	return doubts
 }
 
-// symbolOf returns the symbol in the record of an amendment. isUnknown means that any symbol may be concerned.
+// symbolOf returns the symbol of an amendment's trade. isUnknown means that any symbol may be concerned.
 func (l *amendmentLog) symbolOf(a query.Amendment) (symbol uint64, isUnknown bool) {
 	x := l.x
 	m, ok := x.schema.Member(x.sym)
 	if !ok || m.Kind.IsID() || a.Stream >= len(x.view.Snapshots) || x.joined != nil {
 		return 0, true
+	}
+	if a.Matched {
+		return a.TradeSymbol, a.Moved
 	}
 	record, err := x.view.Snapshots[a.Stream].Get(nil, a.Seq)
 	if err != nil {
@@ -165,7 +162,6 @@ func (l *amendmentLog) noteCounts() {
 	note(&l.cleared, "set "+l.cleared.example.Cleared+" to 0, although the sender may only have omitted the value")
 	note(&l.moved, "moved the fill to another symbol")
 	note(&l.unmatched, "left out, because the trade is unknown or was dropped")
-	note(&l.beforeOpening, "not applied to a fill from before --opening; correct the statement unless it reflects them")
 }
 
 // ofSelectedOrders returns the log for a list of orders. That query amends the fills of all orders, and applies its

@@ -10,7 +10,6 @@ import (
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
-	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -73,6 +72,10 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 			columns = append(columns, textColumn(name))
 		}
 	}
+	inLegs := x.ordersInLegs(events)
+	if len(inLegs) > 0 {
+		columns = append(columns, noteColumn())
+	}
 	kinds := x.roles().Codes(roles.Kind)
 	p, err := x.begin(columns, nil)
 	if err != nil {
@@ -85,9 +88,16 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 		p.Time(e.Time)
 		p.Row.Text(cmp.Or(printing.AmendmentName(e), printing.KindName(&kinds, e.Record)))
 		p.Row.Uint(uint64(e.Seq))
+		var doubts []doubt
+		if inLegs[e.Order] {
+			e.Filled, doubts = query.Value{}, []doubt{"the fills have several symbols; --where selects one"}
+		}
 		p.Cells(e.Price, e.Quantity, e.Filled)
 		for _, id := range ids {
 			p.Row.Text(id(e.Record))
+		}
+		if len(inLegs) > 0 {
+			p.Row.Text(x.doubts.cell(doubts...))
 		}
 		if err := p.End(x.w.Write); err != nil {
 			return err
@@ -96,7 +106,7 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 	return nil
 }
 
-// noteOrders warns if the events are those of several orders, or may be.
+// noteOrders tells if the events are those of no order, or of several.
 func (x *execution) noteOrders(events []query.Event) {
 	snap := x.view.Snapshots[0]
 	day, _ := snap.Versions().Member(x.schema, "day")
@@ -117,25 +127,24 @@ func (x *execution) noteOrders(events []query.Event) {
 		x.note("%d orders have this id, and are listed one after the other; --where selects one by %s, %s or %s",
 			orders, day.Name, roleName(snap, "session"), cmp.Or(roleName(snap, "order"), "order"))
 	}
-	if sym, ok := x.schema.Member(x.sym); ok && variesInOrder(events, sym) {
-		x.note("records of several symbols count as one order, and filled adds them up; --where selects one by %s",
-			sym.Name)
-	}
-	if variesInOrder(events, day) {
-		x.note("records of several days count as one order; if the id was reused, --where %s==N shows one day",
-			day.Name)
-	}
 }
 
-// variesInOrder reports whether two events of one order differ in a field.
-func variesInOrder(events []query.Event, m schema.Member) bool {
-	for i := 1; i < len(events); i++ {
-		before, e := events[i-1], events[i]
-		if e.Order == before.Order && !slices.Equal(m.Bytes(e.Record), m.Bytes(before.Record)) {
-			return true
+// ordersInLegs returns the orders whose fills have several symbols, so that their sum is no quantity of the order.
+func (x *execution) ordersInLegs(events []query.Event) map[int]bool {
+	sym, hasSymbol := x.schema.Member(x.sym)
+	kinds := x.roles().Codes(roles.Kind)
+	firsts, inLegs := map[int][]byte{}, map[int]bool{}
+	for _, e := range events {
+		if !hasSymbol || e.Amendment != nil || kinds.In(e.Record) != int64(shapes.Execute) {
+			continue
+		}
+		if firsts[e.Order] == nil {
+			firsts[e.Order] = sym.Bytes(e.Record)
+		} else if !slices.Equal(firsts[e.Order], sym.Bytes(e.Record)) {
+			inLegs[e.Order] = true
 		}
 	}
-	return false
+	return inLegs
 }
 
 // checkExecutionScope refuses a reconciliation whose key has fills of several days or sessions in one stream, because

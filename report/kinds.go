@@ -13,19 +13,17 @@ import (
 	"example.com/ledger/shapes"
 )
 
-const tradesHelp = `In a stream of a venue's order events, select the trades with --where 'kind in
-["execute", "print"]'. Executions of hidden orders have the kind print.
-In the shape execution, and where the stream states its kinds, only fills count,
-without any flag.`
+const tradesHelp = `In a stream of order events, only the kinds execute and print count, unless
+--where lists others. Executions of hidden orders have the kind print.`
 
-// takeFills prepares a query that takes each record for a trade. It leaves out the other events where the stream states
-// their kinds, refuses the states of orders, and warns where it cannot tell. Call it before selection.
+// takeFills prepares a query that takes each record for a trade. It leaves out the other events where their kinds are
+// known, and refuses records that may be no fills. Call it before selection.
 func (x *execution) takeFills(ctx context.Context) error {
 	h := x.roles().Holds()
 	x.takesFills = true
 	if !h.IsStated && x.roles().OmitsStatus() {
-		x.note("the program's type has a status that is not stored, so the records may be states of orders, but each " +
-			"counts as a fill; if each is one, state that: ledgerctl alter DIR --holds fills")
+		return invalid("the program's type has a status that is not stored, so the records may be states of orders; " +
+			confirmFills)
 	}
 	switch {
 	case x.holdsExecutions():
@@ -37,14 +35,36 @@ func (x *execution) takeFills(ctx context.Context) error {
 	case h.IsStated && h.What == schema.HoldsFills:
 		return nil
 	case h.What != schema.HoldsOrders:
-		x.noteMixedKinds(ctx)
-		x.noteRepeatedOrders(ctx, h.Unrelated)
-		return nil
+		if err := x.checkKinds(ctx); err != nil {
+			return err
+		}
+		return x.checkRepeatedOrders(ctx, h.Unrelated)
 	case h.HasLastFill:
 		x.takesLastFills = true
 		return x.readFills(ctx)
 	}
 	return x.checkStates(ctx, h)
+}
+
+const (
+	confirmFills  = "if each record is a fill, state that: ledgerctl alter DIR --holds fills"
+	askWhatIsHeld = "state what the records are: ledgerctl alter DIR --holds fills, or ledgerctl alter DIR --holds orders"
+)
+
+// fillKinds returns the kinds that a query of fills takes, or nil for all records. A shape and plain words need no
+// statement.
+func (x *execution) fillKinds() []uint8 {
+	r := x.roles()
+	h := r.Holds()
+	if h.FillKinds != nil || h.What != roles.HoldsEvents || !x.takesFills {
+		return h.FillKinds
+	}
+	kinds := r.Codes(roles.Kind)
+	areWords := kinds.AreStrings || kinds.Field.Kind.IsID()
+	if r.HasShape(kinds.Field.Name) || (areWords && len(kinds.With(uint8(shapes.Execute))) > 0) {
+		return []uint8{uint8(shapes.Execute), uint8(shapes.Print)}
+	}
+	return nil
 }
 
 // A guardedSelection has the records that a guard tests.
@@ -87,12 +107,13 @@ func (x *execution) exceedsTotals(ctx context.Context, records query.Pred) bool 
 	return x.hasGroup(ctx, query.And(records, query.Ne(x.qty, 0)), keys, isTooMuch)
 }
 
-// selectsFills reports whether the orders' totals prove that a filter has selected only fills.
+// selectsFills reports whether the orders' totals prove that the selected records are all fills.
 func (x *execution) selectsFills(ctx context.Context, s guardedSelection) bool {
 	r := x.roles()
 	filled, hasFilled := x.schema.Member(r.Field(roles.Filled))
 	hasTotals := hasFilled && !filled.Kind.IsID() && x.hasField(r.Field(roles.Order)) && x.hasField(x.qty)
-	if !hasTotals || !x.args.has("where") || x.args.flag("follow") {
+	isAllStates := r.Holds().IsStated && !x.args.has("where")
+	if !hasTotals || isAllStates || x.args.flag("follow") {
 		return false
 	}
 	isCounted := query.And(query.Gt(x.qty, 0), x.known(filled.Name, query.Gt(filled.Name, 0)))
@@ -108,21 +129,52 @@ func (x *execution) checkStates(ctx context.Context, h roles.Holding) error {
 	countsTwice := !areFills && x.countsOrdersTwice(ctx, s)
 	isCertain := h.IsStated && !mentions(x.args["where"], h.Fields...)
 	switch {
-	case isChosen && countsTwice:
-		x.noteMixedKinds(ctx)
-		x.note("the filter selects open orders too, and each of their records counts as a fill")
+	case countsTwice, isCertain && !areFills:
+		return invalid("the stream holds the states of orders, so one order would count as several fills; %s; %s",
+			seeFilled, confirmFills)
 	case isChosen, areFills:
-		x.noteMixedKinds(ctx)
 		if x.omitsPartialFills(ctx, s) {
-			x.note("the filter omits the states of partly filled orders; %s", seeFilled)
+			return invalid("the filter omits the states of partly filled orders; %s; %s", seeFilled, confirmFills)
 		}
-	case isCertain, countsTwice:
-		return invalid("the stream holds the states of orders, so one order would count as several fills; %s; "+
-			"if each record is a fill, state that: ledgerctl alter DIR --holds fills", seeFilled)
+		x.noteHiddenExecutions(ctx, s)
+		return nil
 	case x.showsStates(ctx, h):
-		x.note("%s", h.Warning())
-	default:
-		x.noteRepeatedOrders(ctx, h.Fields)
+		return x.checkStatuses(ctx, h, s)
+	}
+	return x.checkRepeatedOrders(ctx, h.Fields)
+}
+
+// checkStatuses refuses records whose fields suggest order events, if a status is not that of a fill or an ID repeats.
+func (x *execution) checkStatuses(ctx context.Context, h roles.Holding, s guardedSelection) error {
+	r := x.roles()
+	for _, field := range h.Fields {
+		if field == r.Field(roles.Filled) || field == r.Field(roles.Leaves) {
+			continue
+		}
+		c := r.CodesIn(field, roles.Status)
+		others := query.And(s.records, hasValue(c), query.Not(withCode(c, roles.StatusFilled)))
+		for _, value := range x.valuesWhere(ctx, c, others) {
+			if !roles.SayFill([]string{value}) {
+				return invalid("a record has %.40q in %s, so it may be no fill; select the fills with --where, or %s",
+					value, field, askWhatIsHeld)
+			}
+		}
+	}
+	if x.repeatsOrders(ctx, s.records) {
+		return invalid("an order's ID repeats beside the field %s; %s", h.Fields[0], askWhatIsHeld)
+	}
+	unfilled := map[string]string{r.Field(roles.Filled): "%s < " + x.qty, r.Field(roles.Leaves): "%s > 0"}
+	for _, field := range h.Fields {
+		if unfilled[field] == "" {
+			continue
+		}
+		isUnfilled, err := query.ParseWhere(x.schema, fmt.Sprintf(unfilled[field], field))
+		if err != nil { // the field is no number
+			continue
+		}
+		if seq, _, found := x.findLast(ctx, query.And(s.records, isUnfilled), "ts"); found {
+			return invalid("by its field %s, record %d may be an order that is not filled; %s", field, seq, askWhatIsHeld)
+		}
 	}
 	return nil
 }
@@ -263,22 +315,21 @@ func (x *execution) repeatsOrders(ctx context.Context, records query.Pred) bool 
 	return ok && x.hasGroup(ctx, query.And(hasID(order), records), []string{order.Name}, "count() > 1")
 }
 
-// noteRepeatedOrders warns if an order's ID repeats beside a status whose strings tell nothing about orders. A trade's
-// ID says that the records are fills, and so does a status that is always "filled".
-func (x *execution) noteRepeatedOrders(ctx context.Context, statuses []string) {
+// checkRepeatedOrders refuses an order's ID that repeats beside a status whose strings tell nothing about orders. A
+// trade's ID says that the records are fills, and so does a status that is always "filled".
+func (x *execution) checkRepeatedOrders(ctx context.Context, statuses []string) error {
 	r := x.roles()
 	if len(statuses) == 0 || !x.hasField(r.Field(roles.Order)) || x.hasField(r.Field(roles.Trade)) {
-		return
+		return nil
 	}
 	saysFills := func(field string) bool { return roles.SayFill(x.heldValues(ctx, r.CodesIn(field, roles.Status))) }
 	if slices.ContainsFunc(statuses, saysFills) || !x.repeatsOrders(ctx, x.guarded(ctx).records) {
-		return
+		return nil
 	}
-	x.note("an order's ID repeats beside the field %s, and every record counts as a fill; state what the records are: "+
-		"ledgerctl alter DIR --holds fills, or ledgerctl alter DIR --holds orders", statuses[0])
+	return invalid("an order's ID repeats beside the field %s; %s", statuses[0], askWhatIsHeld)
 }
 
-// showsStates reports whether the warning of h applies. It does not if the text of the char fields is not about orders.
+// showsStates reports whether the fields of h may be about orders. They are not if the text of the char fields says so.
 func (x *execution) showsStates(ctx context.Context, h roles.Holding) bool {
 	showsEvents := func(field string) bool {
 		c := x.roles().CodesIn(field, roles.Status)
@@ -292,7 +343,7 @@ func (x *execution) isFill() query.Pred {
 	if x.takesLastFills {
 		return query.Ne(x.qty, 0)
 	}
-	if kinds := x.roles().Holds().FillKinds; kinds != nil {
+	if kinds := x.fillKinds(); kinds != nil {
 		return hasCode(x.roles(), roles.Kind, kinds...)
 	}
 	return query.And()
@@ -304,11 +355,11 @@ func (x *execution) onlyFills(where query.Pred) query.Pred {
 	if x.takesLastFills {
 		return query.And(where, x.isFill())
 	}
-	if !x.takesFills || x.holdsExecutions() || x.roles().Holds().FillKinds == nil {
+	if !x.takesFills || x.holdsExecutions() || x.fillKinds() == nil {
 		return where
 	}
 	fills := x.roles().Codes(roles.Kind)
-	fills.Values = fills.With(x.roles().Holds().FillKinds...)
+	fills.Values = fills.With(x.fillKinds()...)
 	if mentions(x.args["where"], fills.Field.Name) {
 		f, _ := x.filter(where) // the query reports a mistake
 		if x.chosenBy(f, fills.Field.Name) != nil || x.countPassing(f, fills) == 0 {
@@ -318,52 +369,69 @@ func (x *execution) onlyFills(where query.Pred) query.Pred {
 	return query.And(where, x.isFill())
 }
 
-// noteMixedKinds warns if orders count as trades, or if hidden executions are left out.
-func (x *execution) noteMixedKinds(ctx context.Context) {
+// checkKinds is takeFills for a stream with a field of kinds that it does not state.
+func (x *execution) checkKinds(ctx context.Context) error {
 	kind := x.roles().Field(roles.Kind)
 	if !x.hasField(kind) {
+		return nil
+	}
+	s := x.guarded(ctx)
+	if x.chosenBy(s.filter, kind) != nil {
+		x.noteHiddenExecutions(ctx, s)
+		return nil
+	}
+	isTrade := hasCode(x.roles(), roles.Kind, shapes.Execute, shapes.Print)
+	if x.fillKinds() != nil && !mentions(x.args["where"], kind) {
+		if _, _, hasTrade := x.findAnywhere(ctx, isTrade, "ts"); hasTrade || x.args.flag("follow") {
+			return nil
+		}
+	}
+	if seq, _, found := x.findLast(ctx, query.And(s.records, query.Not(isTrade)), "ts"); found {
+		return invalid("by its field %s, record %d is not known to be a trade; select the trades with --where, or "+
+			"state the kinds: ledgerctl alter DIR --values '%[1]s:{VALUE=execute}'; %[3]s", kind, seq, confirmFills)
+	}
+	return nil
+}
+
+// noteHiddenExecutions tells that a filter of kinds leaves out the executions of hidden orders.
+func (x *execution) noteHiddenExecutions(ctx context.Context, s guardedSelection) {
+	kinds := x.roles().Codes(roles.Kind)
+	passes := func(word shapes.Kind) bool {
+		only := kinds
+		only.Values = kinds.With(uint8(word))
+		return x.countPassing(s.filter, only) > 0
+	}
+	if kinds.Field.Name == "" || s.filter == nil || !passes(shapes.Execute) || passes(shapes.Print) {
 		return
 	}
-	advice := "--where '" + kind + ` in ["execute", "print"]' takes a venue's trades, hidden ones included`
-	s := x.guarded(ctx)
-	passes := func(word shapes.Kind) bool {
-		kinds := x.roles().Codes(roles.Kind)
-		kinds.Values = kinds.With(uint8(word))
-		return x.countPassing(s.filter, kinds) > 0
-	}
-	mayHave := func(p query.Pred) bool {
-		if x.args.flag("follow") || !x.roles().Codes(roles.Kind).IsStandard {
-			return true
-		}
-		_, _, found := x.findLast(ctx, p, "ts")
-		return found
-	}
-	switch {
-	case x.chosenBy(s.filter, x.roles().Holds().Fields...) == nil:
-		isOther := query.Not(hasCode(x.roles(), roles.Kind, shapes.Execute, shapes.Print))
-		if mayHave(query.And(isOther, s.records)) {
-			x.note("these are the prices of all kinds of records; %s", advice)
-		}
-	case s.filter != nil && passes(shapes.Execute) && !passes(shapes.Print):
-		_, others, _ := queries.Split(s.filter, kind)
-		if mayHave(query.And(hasCode(x.roles(), roles.Kind, shapes.Print), others)) {
-			x.note("the kind execute does not include hidden executions; %s", advice)
-		}
+	_, others, _ := queries.Split(s.filter, kinds.Field.Name)
+	_, _, found := x.findLast(ctx, query.And(hasCode(x.roles(), roles.Kind, shapes.Print), others), "ts")
+	if found || x.args.flag("follow") {
+		x.note("the kind execute does not include hidden executions; without --where on %s, they count too",
+			kinds.Field.Name)
 	}
 }
 
-// noteSummedOrders warns if aggregates add up the quantities of a stream that seems to hold the states of orders.
-func (x *execution) noteSummedOrders(ctx context.Context) {
+// checkSummedOrders refuses aggregates that add up the quantities of a stream that seems to hold the states of orders.
+func (x *execution) checkSummedOrders(ctx context.Context) error {
 	selected := x.args["select"] + " " + x.args["having"]
 	if !mentions(selected, x.qty) || !mentions(selected, "sum", "vwap", "notional") {
-		return
+		return nil
 	}
 	h := x.roles().Holds()
-	if h.Warning() == "" || mentions(selected+" "+x.args["by"], h.Fields...) {
-		return
+	if h.What != schema.HoldsOrders || h.HasLastFill || mentions(selected+" "+x.args["by"], h.Fields...) {
+		return nil
 	}
 	s := x.guarded(ctx)
-	if x.chosenBy(s.filter, h.Fields...) == nil && !x.selectsFills(ctx, s) && x.showsStates(ctx, h) {
-		x.note("%s", h.Warning())
+	if x.chosenBy(s.filter, h.Fields...) != nil || x.selectsFills(ctx, s) || !x.showsStates(ctx, h) {
+		return nil
 	}
+	if !h.IsStated {
+		return x.checkStatuses(ctx, h, s)
+	}
+	if x.repeatsOrders(ctx, s.records) {
+		return invalid("the stream holds the states of orders, so a sum would count an order several times; select "+
+			"or group by its status; %s", seeFilled)
+	}
+	return nil
 }

@@ -106,8 +106,8 @@ func (x *execution) setIDFields(o *query.LifecycleOptions, fills *stream.Snapsho
 			o.FillFields = []string{theirs.Name}
 			return nil
 		}
-		x.note("the fills are left out, because they have none of the fields %s; "+
-			"--fill-field names the field that holds the id", strings.Join(usualFillFields, ", "))
+		return invalid("the fills have none of the fields %s; --fill-field names the field that holds the id",
+			strings.Join(usualFillFields, ", "))
 	}
 	return nil
 }
@@ -140,20 +140,13 @@ func (x *execution) orderName(o query.LifecycleOptions) (string, error) {
 	return "", invalid("%.40q is no order's number, which is a whole number from 0", id)
 }
 
-// noteNamesakes warns if the records of the stream of orders are those of several orders, or may be.
+// noteNamesakes tells that the events are those of several orders, as with one ID at several venues.
 func (x *execution) noteNamesakes(events []query.Event) {
-	field, hasVenue := x.schema.Member("venue")
-	venues, orders := map[string]bool{}, 0
+	orders := 0
 	for _, e := range events {
 		orders = max(orders, e.Order+1)
-		if hasVenue && !e.Fill {
-			venues[string(field.Bytes(e.Record))] = true
-		}
 	}
-	if len(venues) > 1 {
-		x.note("%d venues have records with this id, which may be different orders; --where venue==N shows one",
-			len(venues))
-	} else if orders > 1 {
+	if orders > 1 {
 		x.note("%d orders have this id, and are listed one after the other; --where selects one", orders)
 	}
 }
@@ -167,7 +160,7 @@ func lifecycle(ctx context.Context, x *execution) error {
 		return asInvalid(err)
 	}
 	if err := new(x.roles().Codes(roles.Kind)).Check(); err != nil {
-		x.note("executions may not be recognized: %v", err)
+		return asInvalid(err)
 	}
 	amendments := x.newAmendmentLog()
 	o := query.LifecycleOptions{Amendments: &amendments.AmendmentOptions, Exec: x.args.flag("exec"),
@@ -235,7 +228,7 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 	}
 	kinds := x.roles().Codes(roles.Kind)
 	isUnlisted := func(e query.Event) bool { return !e.Fill && !kinds.IsStandard && kinds.In(e.Record) == 0 }
-	if kinds.Check() == nil && slices.ContainsFunc(events, isUnlisted) { // lifecycle has warned of a dictionary
+	if slices.ContainsFunc(events, isUnlisted) {
 		if err := x.checkCodes(ctx, query.Pred{}, roles.Kind); err != nil {
 			return err
 		}
@@ -271,7 +264,7 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 func (l *amendmentLog) lifecycle(ctx context.Context, orders, fills *query.Query, order uint64,
 	o query.LifecycleOptions) ([]query.Event, error) {
 	events, err := query.Lifecycle(ctx, orders, fills, order, o)
-	if err != nil || len(events) > 0 || !l.busted {
+	if err != nil || len(events) > 0 || (!l.busted && !l.x.netsReports()) {
 		return events, err
 	}
 	o.History, o.Amendments = true, &query.AmendmentOptions{Mode: l.Mode}

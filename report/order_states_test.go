@@ -130,8 +130,8 @@ func TestDoubtfulStates(t *testing.T) {
 		{ts: 1, order: 6, qty: 100, filled: 30, status: venuePartial},
 	}, []string{"status", "filled"})
 	columns := []string{"order", "filled", "open", "avg_px", "status", "note"}
-	alone := j.run(t, "orders", Args{}, Options{})
-	want := []string{"1,99,0,,filled,", "2,0,100,,open,renewed", "3,0,,,unknown,unclear event", "4,30,70,,partial,",
+	alone := j.run(t, "orders", Args{"partial": "true"}, Options{})
+	want := []string{"1,99,0,,filled,", "2,0,,,unknown,renewed", "3,0,,,unknown,unclear event", "4,30,70,,partial,",
 		"5,30,70,,partial,", "6,30,70,,partial,"}
 	if got := cells(alone, columns...); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
@@ -145,7 +145,7 @@ func TestDoubtfulStates(t *testing.T) {
 	o := Options{Open: func(context.Context, string) (Source, error) { return fills, nil }}
 	want = []string{"1,99,0,10.0000,filled,", want[1], want[2], "4,30,70,10.0000,partial,",
 		"5,30,70,,partial,some fills missing", "6,100,0,17.0000,filled,"}
-	if got := cells(j.run(t, "orders", Args{"fills": "fills"}, o), columns...); !slices.Equal(got, want) {
+	if got := cells(j.run(t, "orders", Args{"fills": "fills", "partial": "true"}, o), columns...); !slices.Equal(got, want) {
 		t.Errorf("with fills: got %q, want %q", got, want)
 	}
 }
@@ -157,9 +157,6 @@ func TestStatesWithTheLastFill(t *testing.T) {
 	table := j.run(t, "orders", Args{"where": "order_qty == 100"}, Options{})
 	if got := cells(table, "px", "qty", "filled", "open"); !slices.Equal(got, []string{"12,100.0,40.5,59.5"}) {
 		t.Errorf("got %q", got)
-	}
-	if !strings.Contains(cmp.Or(table.Notes...), "--holds orders") {
-		t.Errorf("the guess is not shown: %q", table.Notes)
 	}
 }
 
@@ -180,7 +177,7 @@ func TestAverageOfTheFillsInStates(t *testing.T) {
 		"corrected":  {[][]int64{entry, first, {3, 1, 12, 100, 400, 115, 40}}, ""},
 		"no price":   {[][]int64{entry, {2, 1, 12, 100, 400, 0, 40}}, ""},
 	} {
-		table := fillTimed(t, fields, c.states...).run(t, "orders", Args{}, Options{})
+		table := fillTimed(t, fields, c.states...).run(t, "orders", Args{"partial": "true"}, Options{})
 		average, firstFill := cells(table, "avg_px")[0], cells(table, "first_fill_ts")[0]
 		if strings.TrimRight(average, "0") != c.want || (firstFill == "") != (c.want == "") {
 			t.Errorf("%s: the average is %q and the first fill %q, want %q", name, average, firstFill, c.want)
@@ -195,17 +192,13 @@ func TestSignedOrdersAreRefusedWithTheRemedy(t *testing.T) {
 	}
 }
 
-// Programs rely on the result for a stream whose status Ledger cannot read.
 func TestOrdersBesideAnUnknownStatus(t *testing.T) {
 	j := fill(t, "order:u32 px:i32 qty:i32 status:u8", []int64{1, 10, 100, 0}, []int64{2, 10, 50, 3})
 	fills := fill(t, "order:u32 px:i32 qty:i32", []int64{1, 10, 40})
 	o := Options{Open: func(context.Context, string) (Source, error) { return fills, nil }}
-	table := j.run(t, "orders", Args{"fills": "fills", "open": "true"}, o)
-	if got := cells(table, "order", "open"); !slices.Equal(got, []string{"1,60", "2,50"}) {
-		t.Errorf("got %q", got)
-	}
-	if !strings.Contains(strings.Join(table.Notes, ""), "status:{0=WORD,3=WORD}") {
-		t.Errorf("no note asks for every word: %q", table.Notes)
+	err := Run(t.Context(), j, Request{"orders", Args{"fills": "fills", "open": "true"}}, new(Table), o)
+	if err == nil || !strings.Contains(err.Error(), "status:{0=WORD,3=WORD}") {
+		t.Errorf("no refusal asks for every word: %v", err)
 	}
 }
 

@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
-	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -34,7 +32,7 @@ of the order's records.`,
   ledgerctl orders data/executions --where status==cancelled`,
 	Params: append([]Param{
 		fillsParam, fillFieldParam,
-		{Name: "open", Type: Bool, Help: "print only the orders that can still trade"},
+		{Name: "open", Type: Bool, Help: "print only the orders that can still trade, or may"},
 		{Name: "limit", Shorthand: "n", Type: Integer, check: between(0, 1<<63),
 			Help: "print at most `n` orders (0: all)"},
 		amendmentsParam, partialParam, rawParam,
@@ -55,6 +53,9 @@ func orders(ctx context.Context, x *execution) error {
 		if err := x.view.CheckSequenceRange(); err != nil {
 			return err
 		}
+	}
+	if err := x.checkOrderMeanings(ctx); err != nil {
+		return err
 	}
 	amendments := x.newAmendmentLog()
 	o := query.LifecycleOptions{Amendments: &amendments.AmendmentOptions}
@@ -121,10 +122,11 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	}
 	traded := cmp.Or(fills, x.view)
 	columns := x.orderColumns(traded.Snapshots[0])
+	var amended map[string]doubt
 	if events == nil {
 		amendments.noteUnapplied(ctx, traded.Snapshots[0], x.from(traded))
-		amendments.ofSelectedOrders(ctx, holds).noteCounts()
-		x.noteOrderList(ctx, list, o.Open)
+		amended = amendments.ofSelectedOrders(ctx, holds).doubtsByOrder()
+		x.noteOrderList(ctx, list)
 	} else {
 		columns = append(columns, textColumn("events"))
 	}
@@ -136,7 +138,11 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	}
 	left := x.args.number("limit")
 	for order := range list.All {
-		printOrder(p, order)
+		if d, isDoubted := amended[string(order.IDText)]; isDoubted {
+			order.Filled, order.Open, order.Average = query.Value{}, query.Value{}, query.Value{}
+			order.Status, order.IsUndecided, order.Notes = "unknown", true, append(order.Notes, string(d))
+		}
+		x.printOrder(p, order)
 		if events != nil {
 			p.Row.Text(strings.Trim(fmt.Sprint(order.Events), "[]"))
 		}
@@ -151,51 +157,73 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	return nil
 }
 
-func (x *execution) noteOrderList(ctx context.Context, list *query.OrderList, onlyOpen bool) {
-	if x.roles().HoldsStates() {
-		x.noteStates(ctx, list)
-	} else if !x.hasField(x.roles().Field(roles.Kind)) {
-		x.note("the stream has no field kind, so each record enters an order, and none cancels one")
-		if r := x.roles(); r.HasUnknownStatuses() {
-			x.note("the list ignores the status; %s", x.remedy(ctx, r.Codes(roles.Status)))
+// doubtsByOrder returns the doubts about amendments by the OrderID in their records. In a stream that does not hold
+// executions, an amendment names no order, so doubtsByOrder only counts the doubts in a note.
+func (l *amendmentLog) doubtsByOrder() map[string]doubt {
+	x := l.x
+	order, hasOrder := x.schema.Member(x.roles().Field(roles.Order))
+	if !l.executions || !hasOrder || !order.Kind.IsID() {
+		l.noteCounts()
+		return nil
+	}
+	byOrder := map[string]doubt{}
+	for _, a := range slices.Clone(l.doubtful) {
+		l.doubtful = []query.Amendment{a}
+		doubts := l.takeDoubts()
+		if a.Stream >= len(x.view.Snapshots) || len(doubts) == 0 {
+			continue
+		}
+		if record, err := x.view.Snapshots[a.Stream].Get(nil, a.Seq); err == nil { // the query has just read it
+			byOrder[string(order.AppendID(nil, order.Bytes(record)))] = doubts[0].doubt
 		}
 	}
-	var counts []string
-	for _, note := range slices.Sorted(maps.Keys(list.Notes)) {
-		counts = append(counts, fmt.Sprintf("%s (%d)", note, list.Notes[note]))
+	l.reportApplied()
+	return byOrder
+}
+
+// checkOrderMeanings refuses a stream in which nothing is known to tell what has become of an order. A role that is
+// stated to have no field ends the refusal.
+func (x *execution) checkOrderMeanings(ctx context.Context) error {
+	r := x.roles()
+	lacks := func(role string) bool { return !x.hasField(r.Field(role)) && r.Field(role) != "" }
+	if !r.HoldsStates() {
+		if lacks(roles.Kind) && r.HasUnknownStatuses() {
+			return invalid("the statuses are not understood; %s", x.remedy(ctx, r.Codes(roles.Status)))
+		}
+		if lacks(roles.Kind) {
+			return invalid("no field is known to tell an order from its cancellation; state it: ledgerctl alter DIR " +
+				"--role kind=FIELD or --role status=FIELD, or --role kind= if each record enters an order")
+		}
+		return nil
 	}
-	if counts != nil {
-		x.note("orders with a note: %s", strings.Join(counts, ", "))
+	if err := r.Check(roles.Status, roles.Filled, roles.Leaves); err != nil {
+		return asInvalid(err)
 	}
+	if lacks(roles.Filled) && lacks(roles.Leaves) && !x.args.has("fills") {
+		return invalid("no field is known to have the filled or the remaining quantity, so a partly filled order " +
+			"would count as untouched; state it: ledgerctl alter DIR --role filled=FIELD or --role leaves=FIELD, " +
+			"or --role filled= if there is none")
+	}
+	return nil
+}
+
+// noteOrderList tells what would fill the empty cells of a list.
+func (x *execution) noteOrderList(ctx context.Context, list *query.OrderList) {
 	if list.Notes["fills missing"] > 0 {
 		x.note("the stream has no fills; if another stream has them, name that too")
 	}
-	if list.Notes["some fills missing"] > 0 {
-		x.note("where some fills are missing, filled is the sender's CumQty; positions lack those fills")
-	}
-	if list.Unknown > 0 && onlyOpen {
-		x.note("the list of open orders leaves out %s with the status unknown",
-			units.Plural(uint64(list.Unknown), "order"))
-	}
-	if list.Notes["same ID as another order"] > 0 && onlyOpen {
-		x.note("where orders have the same ID, the list of open ones may lack one; compare the list of all orders")
-	}
 	if list.Strays > 0 {
-		x.note("fills of orders that the stream lacks are left out: %d", list.Strays)
+		x.note("fills of orders that the stream lacks: %d", list.Strays)
 	}
-}
-
-// noteStates tells what a list from the states of orders has guessed, and which status it could not read.
-func (x *execution) noteStates(ctx context.Context, list *query.OrderList) {
 	r := x.roles()
-	if h := r.Holds(); !h.IsStated && !h.HasLastFill {
-		x.note("because of the field %s, each record counts as the whole state of its order; confirm that: "+
-			"ledgerctl alter DIR --holds orders", h.Fields[0])
+	if !r.HoldsStates() {
+		return
 	}
-	if err := r.Check(roles.Status, roles.Filled, roles.Leaves); err != nil {
-		x.note("the result uses neither field, because %v", err)
+	quantity := r.Field(r.OfOrder(roles.Quantity))
+	if quantity != "" && !x.hasField(quantity) && !x.hasField(r.Field(roles.Leaves)) {
+		x.note("no field is known to have the order's quantity, so qty and open are empty; state it: " +
+			"ledgerctl alter DIR --role order_quantity=FIELD")
 	}
-	x.noteMissingAmounts()
 	statuses := r.Codes(roles.Status)
 	if statuses.Field.Name == "" || list.Notes["unclear event"]+list.Notes["later report overruled"] == 0 {
 		return
@@ -203,23 +231,6 @@ func (x *execution) noteStates(ctx context.Context, list *query.OrderList) {
 	if seq, value, found := x.findUnlisted(ctx, statuses, query.Pred{}); found {
 		x.note("record %d has the status %.40q, which leaves its order in doubt; %s", seq, value,
 			x.remedy(ctx, statuses))
-	}
-}
-
-// noteMissingAmounts warns if the states of orders lack a quantity that the list needs. A role that is stated to have
-// no field ends the warning.
-func (x *execution) noteMissingAmounts() {
-	r := x.roles()
-	has := func(role string) bool { return x.hasField(r.Field(role)) }
-	lacks := func(role string) bool { return !has(role) && r.Field(role) != "" }
-	if lacks(r.OfOrder(roles.Quantity)) && !has(roles.Leaves) {
-		x.note("no field is known to have the order's quantity, so qty and open are empty; state it: " +
-			"ledgerctl alter DIR --role order_quantity=FIELD")
-	}
-	if lacks(roles.Filled) && lacks(roles.Leaves) && !x.args.has("fills") {
-		x.note("no field is known to have the filled or the remaining quantity, so a partly filled order may " +
-			"count as untouched; state it: ledgerctl alter DIR --role filled=FIELD or --role leaves=FIELD, " +
-			"or --role filled= if there is none")
 	}
 }
 
@@ -266,7 +277,7 @@ func (x *execution) orderColumns(traded *stream.Snapshot) (columns []printing.Re
 	return append(columns, field("venue"), textColumn("note"))
 }
 
-func printOrder(p *printing.Results, o *query.Order) {
+func (x *execution) printOrder(p *printing.Results, o *query.Order) {
 	p.Begin(func(int) query.Value { return o.Symbol })
 	p.Row.Buf = append(p.Row.Buf, o.IDText...) // of the text and the value, one is empty
 	p.Cell(o.ID)
@@ -280,5 +291,9 @@ func printOrder(p *printing.Results, o *query.Order) {
 	p.Cells(o.Entry, o.FirstFill, o.Last)
 	p.Row.Buf = append(p.Row.Buf, o.SourceText...)
 	p.Cell(o.Source)
-	p.Row.Text(strings.Join(o.Notes, "; "))
+	note := strings.Join(o.Notes, "; ")
+	if o.IsUndecided {
+		note = x.doubts.cell(doubt(cmp.Or(note, "no report has the order's quantity or how it ended")))
+	}
+	p.Row.Text(note)
 }

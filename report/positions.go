@@ -251,7 +251,7 @@ func (r *positionsRun) describeRules() {
 	o := &r.options
 	*o = query.PositionOptions{Taker: r.args["taker"], Maker: r.args["maker"], Fee: r.args["fees"],
 		Lots: r.args.flag("save") || r.args.flag("lots"), ByTime: r.args["order"] != "seq",
-		Order: new(query.FillOrder), Amendments: &r.amendments.AmendmentOptions}
+		Unpriced: true, Order: new(query.FillOrder), Amendments: &r.amendments.AmendmentOptions}
 	if r.hasField(r.side) {
 		o.Side = r.side
 	}
@@ -347,7 +347,6 @@ func (r *positionsRun) bindOpening(ctx context.Context) (err error) {
 
 func (r *positionsRun) informQuery(ctx context.Context, q *query.Query) {
 	r.useFileEnds(ctx, q)
-	queries.BookUnpriced(q)
 	queries.WatchLostFees(q, func(seq stream.Seq) { r.lostFees = append(r.lostFees, seq) })
 }
 
@@ -429,7 +428,8 @@ func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], e
 	r.keepSavedDoubts()
 	r.noteFillOrder(*r.options.Order)
 	r.noteUnnamedMakers(ctx, r.names.accountNames, r.options.Opening)
-	r.amendments.note(ctx, q)
+	r.amendments.noteUnapplied(ctx, r.view.Snapshots[0], q)
+	r.doubtAmendments()
 	if !r.args.flag("save") {
 		return list, nil
 	}

@@ -180,6 +180,26 @@ func (r *positionsRun) doubtOrders(ctx context.Context) error {
 	return err
 }
 
+// doubtAmendments adds the doubts about busts and corrections. A later query does not read those records again.
+func (r *positionsRun) doubtAmendments() {
+	for _, d := range r.amendments.takeDoubts() {
+		if d.anySymbol {
+			d.symbol = anyCode
+		}
+		r.withhold(positionDoubt{Account: anyCode, Symbol: d.symbol, Cells: allCells, Reason: d.doubt, IsLasting: true})
+	}
+}
+
+// doubtStatement doubts the positions in the symbol of an amendment whose fill a statement stands for.
+func (r *positionsRun) doubtStatement(a query.Amendment) {
+	symbol, isUnknown := r.amendments.symbolOf(a)
+	if isUnknown {
+		symbol = anyCode
+	}
+	r.withhold(positionDoubt{Account: anyCode, Symbol: symbol, Cells: allCells, IsLasting: true,
+		Reason: doubtf("record %d amends a fill from before --opening, which may not reflect that", a.Seq)})
+}
+
 // keepSavedDoubts adds the doubts of the opening that this query cannot find again.
 func (r *positionsRun) keepSavedDoubts() {
 	if r.saved == nil || r.saved.Basis == nil {
@@ -210,7 +230,7 @@ func (r *positionsRun) doubtsToSave(list iter.Seq[query.Position]) []positionDou
 	}
 	for _, key := range slices.SortedFunc(maps.Keys(kept), compareKeys) {
 		for _, d := range kept[key] {
-			if key.account == anyCode && d.Cells&tradesCell == 0 { // each query judges its symbols anew
+			if key.account == anyCode && d.Cells&tradesCell == 0 { // each query judges its symbols again
 				continue
 			}
 			if d.Cells&tradesCell != 0 { // the quantity of missing fills is not saved
@@ -280,7 +300,7 @@ func (r *positionsRun) judge(p query.Position) (v verdict) {
 	if len(r.doubted) == 0 {
 		return v
 	}
-	for _, key := range [...]positionKey{keyOf(p), {anyCode, p.Instrument}, {p.Account, anyCode}} {
+	for _, key := range [...]positionKey{keyOf(p), {anyCode, p.Instrument}, {p.Account, anyCode}, {anyCode, anyCode}} {
 		for _, d := range r.doubted[key] {
 			cells := r.printedCells(p, d)
 			if cells == 0 {

@@ -19,7 +19,7 @@ import (
 
 const lateFillReason = "record %d is from before the period but was stored in it, so the statement may lack it"
 
-// watchLateRecords doubts the positions with late fills, and makes q count the late amendments.
+// watchLateRecords doubts the positions with late fills, and makes q find the late amendments.
 func (r *positionsRun) watchLateRecords(ctx context.Context, q *query.Query) error {
 	parts, err := r.split(r.holds, r.names.accountNames)
 	isWhole := parts.allFills && r.args.number("from") == 0
@@ -49,7 +49,7 @@ func (r *positionsRun) watchLateRecords(ctx context.Context, q *query.Query) err
 			tradeTime = a.TradeTime
 		}
 		if tradeTime <= start.time && (isStoredLater || a.Time > start.time) {
-			r.amendments.beforeOpening.add(a)
+			r.doubtStatement(a)
 		}
 	})
 	return nil

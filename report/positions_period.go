@@ -83,19 +83,18 @@ func (r *positionsRun) selectPositions(ctx context.Context) (*query.Query, error
 	if err != nil {
 		return nil, err
 	}
-	numbers := slices.DeleteFunc(r.periodFields(), r.names.Has)
-	widened, earlier, hasStart := queries.CutStart(where, numbers...)
-	if hasStart && r.args.flag("save") {
+	start := queries.CutStart(where, r.names.accountNames, r.periodFields()...)
+	if start.HasStart && r.args.flag("save") {
 		return nil, invalid("--save cannot keep the period of --where: give --since or --day, or start --flat")
 	}
-	if hasStart {
-		r.selected, r.carried = widened, append(r.carried, earlier)
-		r.holds = query.And(r.onlyFills(widened), r.before(r.end))
+	if start.HasStart {
+		r.selected, r.carried = start.Widened, append(r.carried, start.Earlier)
+		r.holds = query.And(r.onlyFills(start.Widened), r.before(r.end))
 		q = r.from(r.view).Seqs(r.bounds()).Where(r.holds)
 		if r.args.flag("partial") {
 			q.OnMissing(r.missing)
 		}
-	} else if r.omitsEarlierFills(ctx) {
+	} else if start.HasPeriod && r.omitsEarlierFills(ctx, where) {
 		return nil, invalid("--where leaves out earlier fills, so a sale of an earlier purchase would look like a " +
 			"short position; give the start as --since or --day, or confirm that with --flat")
 	}
@@ -198,12 +197,8 @@ func (x *execution) findStart(ctx context.Context, period query.Pred) (periodSta
 
 // omitsEarlierFills reports whether the argument where leaves out earlier fills by a field of the period. Its
 // errors are those that the query will report.
-func (r *positionsRun) omitsEarlierFills(ctx context.Context) bool {
-	f, err := r.filter(r.selected)
-	if err != nil || !queries.BoundsAny(f, r.periodFields()...) {
-		return false
-	}
-	_, others, _ := queries.Split(f, r.periodFields()...)
+func (r *positionsRun) omitsEarlierFills(ctx context.Context, where *query.Filter) bool {
+	_, others, _ := queries.Split(where, r.periodFields()...)
 	start, err := r.findStart(ctx, query.And(r.selected, r.isFill()))
 	if err != nil || start.time == math.MaxInt64 {
 		return false

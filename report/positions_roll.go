@@ -316,7 +316,7 @@ func (r *positionsRun) reviewStatement(ctx context.Context, o opening) error {
 	queries.WatchAmendments(q, start.seqs)
 	queries.WatchUnselected(q, f, func(a query.Amendment) {
 		if a.Seq >= seqAt(start.seqs, a.Stream) {
-			r.amendments.beforeOpening.add(a)
+			r.doubtStatement(a)
 		}
 	})
 	for _, err := range q.OnMissing(func(*stream.DroppedError) {}).Limit(1).Rows(ctx, "ts") {

@@ -115,8 +115,9 @@ func TestWriterHoldsNothing(t *testing.T) {
 		j.held++
 		return ctx, 1, func() { j.held-- }, nil
 	}}
-	required := map[string]Args{"candles": {"every": "1s"}, "positions": {"taker": "account"},
-		"bars":      {"ticks": "5"},
+	required := map[string]Args{"candles": {"every": "1s", "role": "kind="}, "levels": {"role": "kind="},
+		"positions": {"taker": "account", "role": "kind="}, "bars": {"ticks": "5", "role": "kind="},
+		"orders":    {"partial": "true"},
 		"lifecycle": {"order": "3"}, "latest": {"by": "sym"}, "gaps": {"field": "qty"},
 		"reconcile": {"right": "same", "key": "order", "compare": "px=qty"}}
 	o.Open = func(context.Context, string) (Source, error) { return j, nil }
@@ -132,7 +133,8 @@ func TestWriterHoldsNothing(t *testing.T) {
 				maps.Copy(args, required[d.Name])
 				args[p.Name] = value
 				err := Run(t.Context(), j, Request{d.Name, args}, w, o)
-				if err != nil && !errors.As(err, new(*ArgumentError)) && !errors.Is(err, ErrState) || j.held != 0 {
+				isExpected := errors.As(err, new(*ArgumentError)) || errors.Is(err, ErrState) || errors.Is(err, ErrUndecided)
+				if (err != nil && !isExpected) || j.held != 0 {
 					t.Errorf("%s %v: %v, with %d resources held", d.Name, args, err, j.held)
 				}
 			}
@@ -142,8 +144,8 @@ func TestWriterHoldsNothing(t *testing.T) {
 
 func TestOpeningAheadOfQueryIsRefused(t *testing.T) {
 	j := newJournal(t, 100)
-	state := j.run(t, "positions", Args{"taker": "account", "save": "1"}, Options{}).State
-	r := Request{"positions", Args{"taker": "account", "opening": string(state), "to": "50"}}
+	state := j.run(t, "positions", Args{"taker": "account", "save": "1", "role": "kind="}, Options{}).State
+	r := Request{"positions", Args{"taker": "account", "opening": string(state), "to": "50", "role": "kind="}}
 	if err := Run(t.Context(), j, r, new(Table), Options{}); !errors.Is(err, ErrState) {
 		t.Errorf("got %v", err)
 	}

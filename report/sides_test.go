@@ -10,9 +10,9 @@ func TestOwnSideCodesAreRefused(t *testing.T) {
 	// 1 buys and 2 sells. The last record is a cancel whose side was never set.
 	j := newNamedJournal(t, "kind order taker_acct px qty side", "1 1 7 10 100 1", "1 2 7 11 30 2", "3 1 7 0 0 0")
 	for _, r := range []Request{
-		{"positions", nil},
+		{"positions", Args{"role": "kind="}},
 		{"positions", Args{"where": "kind == 1 && side in [1, 2]"}},
-		{"levels", Args{"sides": "true"}},
+		{"levels", Args{"sides": "true", "role": "kind="}},
 		{"book", nil},
 		{"book", Args{"quotes": "true"}},
 	} {
@@ -21,7 +21,7 @@ func TestOwnSideCodesAreRefused(t *testing.T) {
 			t.Errorf("%v: %v", r, err)
 		}
 	}
-	wantCells(t, j.run(t, "positions", Args{"where": "side in [0, 1]"}, Options{}), 1, 2, "[[-100]]")
+	wantCells(t, j.run(t, "positions", Args{"where": "side in [0, 1]", "role": "kind="}, Options{}), 1, 2, "[[-100]]")
 }
 
 func TestUnknownSideEmptiesItsPosition(t *testing.T) {

@@ -12,7 +12,7 @@ const venueFields = "venue order kind px qty side"
 func TestLifecycleOfVenues(t *testing.T) {
 	j := newNamedJournal(t, venueFields, "1 7 1 100 10", "2 7 1 100 5", "1 7 12 100 3", "2 7 12 100 1")
 	if notes := j.run(t, "lifecycle", Args{"order": "7"}, Options{}).Notes; !strings.Contains(fmt.Sprint(notes),
-		"2 venues") {
+		"2 orders") {
 		t.Errorf("notes %q", notes)
 	}
 	one := j.run(t, "lifecycle", Args{"order": "7", "where": "venue == 2"}, Options{})

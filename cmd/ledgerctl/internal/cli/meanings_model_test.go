@@ -158,7 +158,7 @@ var questions = map[string][]string{
 	"levels":    {"--sides --by $sym"},
 	"positions": {"--fees fee --partial"},
 	"book":      {"--records events --partial", "--records requests"},
-	"orders":    {"", "--open"},
+	"orders":    {"--partial", "--open --partial"},
 	"lifecycle": {"ORDER"},
 	"latest":    {"--by $order --columns n,$px,fee,$side --having fee<2"},
 	"gaps":      {"--field n"},

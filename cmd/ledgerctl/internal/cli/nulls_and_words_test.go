@@ -230,9 +230,9 @@ func TestFilterKeepsTheGuardOfStates(t *testing.T) {
 		for _, where := range []string{"status!=cancelled", "filled>=0", "status==filled||qty>0"} {
 			wantRefusal(t, "holds the states of orders", "positions", dir, "--where", where)
 		}
-		prints(t, "positions "+dir+" --where status==filled", "0,100,100.00,0.00,100,0,1")
-		wantNote(t, "positions "+dir+" --where status==open||status==filled", "selects open orders too")
-		wantNote(t, "query "+dir+" -s sum(qty) --where status!=cancelled", "counts as a fill")
+		failsWith(t, "positions "+dir+" --where status==filled", "omits the states of partly filled orders")
+		failsWith(t, "positions "+dir+" --where status==open||status==filled", "holds the states of orders")
+		failsWith(t, "query "+dir+" -s sum(qty) --where status!=cancelled", "orders")
 	}
 	succeeds(t, "create events"+tradeFields+"--field side:u8 --field kind:u8 --values kind:{1=limit,2=execute,3=cancel}")
 	fillStream(t, "events", "side,px,qty,kind", "buy,1,100,1", "buy,1,40,2", "buy,1,60,3")
@@ -241,9 +241,9 @@ func TestFilterKeepsTheGuardOfStates(t *testing.T) {
 }
 
 func TestStatusesThatAreNotOfOrders(t *testing.T) {
-	for _, c := range []struct{ field, first, second, note string }{
+	for _, c := range []struct{ field, first, second, refusal string }{
 		{"status:u8", "settled", "pending", ""}, {"state:u8", "NY", "CA", ""}, {"state:char8", "NY", "CA", ""},
-		{"status:u8", "open", "filled", "suggests order events"}, {"state:char8", "N", "F", "suggests order events"},
+		{"status:u8", "open", "filled", "may be no fill"}, {"state:char8", "N", "F", "may be no fill"},
 	} {
 		t.Chdir(t.TempDir())
 		name, _, _ := strings.Cut(c.field, ":")
@@ -252,8 +252,13 @@ func TestStatusesThatAreNotOfOrders(t *testing.T) {
 		writeInput(t, "a.csv", "ts,order,side,px,qty,"+name+"\n2026-10-12,1,buy,1,1,"+c.first+
 			"\n2026-10-12,2,buy,1,2,"+c.second+"\n")
 		succeeds(t, "append s a.csv"+learn)
-		wantNote(t, "positions s", c.note)
-		wantNote(t, "query s -s sum(qty)", c.note)
+		for _, line := range []string{"positions s", "query s -s sum(qty)"} {
+			if c.refusal == "" {
+				wantNote(t, line, "")
+			} else {
+				failsWith(t, line, c.refusal)
+			}
+		}
 	}
 }
 

@@ -101,7 +101,7 @@ func TestOrdersNoticeMissingFills(t *testing.T) {
 			succeeds(t, "import s day.log -p fix")
 		}
 		hasRows(t, "orders s", "status filled open avg_px", lossy...)
-		notesThat(t, "orders s", "some fills missing")
+		withholds(t, "orders s", "some fills missing")
 
 		writeInput(t, "all.log", strings.Join(v.kept[:], "")+v.lost)
 		succeeds(t, "import s all.log -p fix")
@@ -125,8 +125,7 @@ func TestCumQtyDoesNotRestoreAmendedFills(t *testing.T) {
 		writeInput(t, "a.log", log.String())
 		succeeds(t, "create s --shape execution --capacity 16 --durability os")
 		succeeds(t, "import s a.log -p fix")
-		hasRows(t, "orders s", "filled avg_px", want)
-		notesThat(t, "orders s", "CumQty not amended")
+		hasRows(t, "orders s", "filled avg_px note", want+" reopened by amendment; CumQty not amended")
 	}
 }
 

@@ -104,8 +104,11 @@ func TestPositionsTakeFillsBesideAFilledQuantity(t *testing.T) {
 			succeeds(t, stateFields+"--field qty:i64 --field "+c.field)
 			name, _, _ := strings.Cut(c.field, ":")
 			appendInTurn(t, "s", "order_id,price,qty,"+name+" "+c.records)
+			if !strings.Contains(t.Name(), "total_after") { // only those totals prove that the records are fills
+				failsWith(t, "positions s", "--holds fills")
+				succeeds(t, "alter s --holds fills")
+			}
 			hasRows(t, "positions s", "quantity", "100")
-			notesThat(t, "positions s", "every record counts as a fill")
 		})
 	}
 }
@@ -127,19 +130,19 @@ func TestNewWordsForAStatus(t *testing.T) {
 	succeeds(t, stateFields+"--field qty:i64 --field cum_qty:i64 --field status:u8")
 	appendInTurn(t, "s --learn status", `order_id,qty,cum_qty,status 1,9,0,NEW 1,9,4,PARTIALLY_FILLED 2,9,0,NEW 2,9,0,HELD
 		3,9,9,SETTLED 4,9,0,CANCELED 4,9,0,ARCHIVED`)
-	hasRows(t, "orders s --open", "order open", "1 5")
-	hasRows(t, "orders s", "status", "partial", "unknown", "filled", "cancelled")
-	notesThat(t, "orders s --open", "ARCHIVED=WORD,HELD=WORD,SETTLED=WORD}")
+	hasRows(t, "orders s --open", "order open", "1 5", "2 -", "4 -")
+	hasRows(t, "orders s", "status", "partial", "unknown", "filled", "unknown")
+	notesThat(t, "orders s --open --partial", "ARCHIVED=WORD,HELD=WORD,SETTLED=WORD}")
 	succeeds(t, "alter s --values status:{NEW=open,PARTIALLY_FILLED=open,CANCELED=cancelled}")
-	notesThat(t, "orders s --open", "ARCHIVED=WORD,HELD=WORD,SETTLED=WORD}")
+	notesThat(t, "orders s --open --partial", "ARCHIVED=WORD,HELD=WORD,SETTLED=WORD}")
 }
 
 func TestAStatusWithoutAWordAfterAnEndIsADoubt(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds(t, stateFields+"--field qty:i64 --field cum_qty:i64 --field status:u8")
 	appendInTurn(t, "s --learn status", "order_id,qty,cum_qty,status 1,9,0,NEW 1,9,0,CANCELED 1,9,0,LIVING")
-	hasRows(t, "orders s", "status note", "cancelled later report overruled")
-	notesThat(t, "orders s --open", "LIVING=WORD}")
+	hasRows(t, "orders s", "status note", "unknown later report overruled")
+	notesThat(t, "orders s --open --partial", "LIVING=WORD}")
 }
 
 func TestStatesWithOnlyTheRest(t *testing.T) {

@@ -261,7 +261,7 @@ func TestRulesOfOrdersByExample(t *testing.T) {
 		"open 0 100 -, open 0 100 -":     {entry, "12 55=T|37=O1|11=C1|150=0|39=0|14=0|151=100"},
 		"filled 100 0 -":                 {"12 1=a|" + entry[3:], fill + "1=b|39=2|32=100|14=100|151=0"},
 		"filled 100 0 LeavesQty differs": {entry, fill + "39=1|32=100|14=100|151=0"},
-		"cancelled 0 0 same ID as another order": {"12 1=a|" + entry[3:],
+		"unknown 0 - same ID as another order": {"12 1=a|" + entry[3:],
 			"12 1=b|55=T|37=O1|11=C1|150=4|39=4|14=0|151=0"},
 		"open 0 100 renewed": {entry, "12 " + order + "150=4|39=4|14=0|151=0",
 			"12 " + order + "150=I|39=0|14=0|151=100"},
@@ -337,10 +337,9 @@ func TestAReverseSplitIsNoLateReport(t *testing.T) {
 	hasRows(t, "lifecycle s O1 --state", "qty px status open", "10 100 unknown -")
 }
 
-func TestOpenOrdersWarnOfAnEndThatMayBeAnothers(t *testing.T) {
+func TestOpenOrdersIncludeAnEndThatMayBeAnothers(t *testing.T) {
 	importOrderLog(t, "12 1=a|55=S|37=O1|11=C1|150=0|39=0|14=0|151=100", "12 1=b|55=T|37=O1|11=C1|150=4|39=4|14=0|151=0")
-	hasRows(t, "orders s --open", "order")
-	notesThat(t, "orders s --open", "the list of open ones may lack one")
+	withholds(t, "orders s --open", "same ID as another order")
 }
 
 func TestOnlyAStatedDurationEndsAnOrder(t *testing.T) {
@@ -355,7 +354,7 @@ func TestOnlyAStatedDurationEndsAnOrder(t *testing.T) {
 	}
 	importOrderLog(t, reports...)
 	hasRows(t, `orders s --where sym=="S"`, "status note", "open may have lapsed", "expired day has passed", "open -",
-		"expired day has passed", "open day has passed", "open -", "expired start missing; day has passed")
+		"expired day has passed", "unknown day has passed", "open -", "expired start missing; day has passed")
 	hasRows(t, `dump s --where order=="4"||order=="7"`, "flags ref", "128 CumQty: 0 151=100 432=20261013",
 		"0 CumQty: 30 151=70 59=0")
 }
@@ -384,4 +383,57 @@ func TestKeptTotalsAreNoDifferenceBetweenReleases(t *testing.T) {
 		succeeds(t, "append "+name+" "+name+".csv --defaults")
 	}
 	notesThat(t, "reconcile old new --key exec", "2 equal, 0 differing")
+}
+
+func TestOrdersContinueWithoutTheirEarlierIDs(t *testing.T) {
+	const entry = "12 55=S|37=O1|11=C1|150=0|39=0|14=0|151=100|59=1"
+	for name, reports := range map[string][]string{
+		"acknowledged again": {entry, "13" + entry[2:], "13 55=S|37=O1|11=C1|150=F|39=2|32=100|31=10|14=100|151=0"},
+		"replaced without OrigClOrdID": {entry, "13 55=S|37=O1|11=C2|150=E|39=E|14=0|151=100",
+			"13 55=S|37=O2|11=C2|150=5|39=0|14=0|151=100", "13 55=S|37=O2|11=C2|150=F|39=2|32=100|31=10|14=100|151=0"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			importOrderLog(t, reports...)
+			hasRows(t, "orders s", "status filled", "filled 100")
+		})
+	}
+}
+
+func TestBustWithAnEarlierTimeAfterAReplacement(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds(t, "create s --shape execution --capacity 16 --durability os")
+	appendText(t, "s", `ts,kind,exec,ref,flags,order,client,prior,px,qty 1s,new,E1,,0,O1,C1,,10,100
+		2500ms,execute,E2,,0,O1,C1,,10,40 3s,replace,E3,,0,O2,C2,C1,10,100 2s,execute,E4,E2,512,O2,C2,,10,40
+		4s,execute,E5,,0,O2,C2,,10,100`)
+	hasRows(t, "orders s", "status filled note", "filled 100 -")
+	hasRows(t, "positions s", "quantity", "100")
+	wantNote(t, "positions s", "")
+}
+
+func TestSessionShowsWhetherABustedQuantityWorks(t *testing.T) {
+	for leaves, want := range map[string]string{"90": "open 100", "50": "open 60"} {
+		var reports []string
+		for i, id := range []string{"37=O1|11=C1", "37=O2|11=C2"} {
+			order := "12 55=S|" + id
+			reports = append(reports, order+"|150=0|39=0|14=0|151=100", order+"|150=F|39=1|32=40|31=10|14=40|151=60",
+				fmt.Sprintf("%s|150=H|32=40|31=10|19=E%d", order, 3*i+2))
+		}
+		importOrderLog(t, append(reports, "12 55=S|37=O2|11=C2|150=F|39=1|32=10|31=10|14=10|151="+leaves)...)
+		hasRows(t, `orders s --where order=="O1"`, "status open", want)
+	}
+}
+
+func TestManyBustsInOneOrder(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds(t, "create s --shape execution --capacity 1024 --durability os")
+	rows, ts := "ts,kind,exec,ref,flags,order,px,qty 1s,new,N,,0,O1,10,1000", 1
+	for i := range 300 { // every other fill is busted before the next
+		rows += fmt.Sprintf(" %ds,execute,E%d,14=%d,0,O1,10,1", ts+1, i, i/2+1+i%2)
+		if i%2 == 1 {
+			rows += fmt.Sprintf(" %ds,execute,B%d,E%[2]d,512,O1,10,1", ts+2, i)
+		}
+		ts += 2
+	}
+	appendText(t, "s", rows)
+	hasRows(t, "orders s", "filled open avg_px note", "150 850 10 reopened by amendment")
 }

@@ -19,6 +19,9 @@ import (
 // picked returns some columns of a command's rows, with numbers in their shortest form and - for an empty cell.
 func picked(t *testing.T, line, columns string) (rows []string) {
 	t.Helper()
+	if strings.HasPrefix(line, "orders ") || strings.Contains(line, "--state") { // withholds tests the exit code
+		line += " --partial"
+	}
 	out, _ := succeeds(t, line)
 	table, err := csv.NewReader(strings.NewReader(out)).ReadAll()
 	if err != nil {
@@ -146,7 +149,7 @@ func TestFiltersSelectWholeOrders(t *testing.T) {
 		7s,execute,E7,O2,C2,,0,11,10,1,0 8s,execute,E8,O4,C4,,1,11,10,1,0`)
 	first, second, third := "O2 C2 40 9.5 partial", "O3 C3 20 10 cancelled", "O4 C4 10 11 unknown"
 	for flags, want := range map[string][]string{
-		"": {first, second, third}, "--open": {first}, "-n 2": {first, second}, `--where client=="C1"`: {first},
+		"": {first, second, third}, "--open": {first, third}, "-n 2": {first, second}, `--where client=="C1"`: {first},
 		"--where account!=1": {second}, "--where qty>60": {first}, `--where kind=="cancel"&&account==2`: {second},
 		"--since 7s": {first, third}, "--from 6": {first, third}, "--to 2": {"O1 C1 30 9 partial"}, "--where seq<0": nil,
 	} {
@@ -155,7 +158,7 @@ func TestFiltersSelectWholeOrders(t *testing.T) {
 	hasRows(t, "orders s --raw-values", "entry_ts first_fill_ts last_ts", "1000000000 2000000000 7000000000",
 		"4000000000 5000000000 6000000000", "- 8000000000 8000000000")
 	hasRows(t, "lifecycle s C1 --state", "order open events", "O2 40 0 1 2 3")
-	notesThat(t, "orders s --open", "leaves out 1 order")
+	withholds(t, "orders s --open", "start missing")
 	failsWith(t, "orders s --memory 1KiB", "memory")
 
 	appendText(t, "s", `ts,kind,exec,order,prior,px,qty,session,flags 10s,new,E1,O9,,5,7,2,0 10s,new,E1,O9,,5,7,3,0
@@ -172,7 +175,7 @@ func TestOrdersWithFillsApart(t *testing.T) {
 	appendText(t, "f --learn order_id", "ts,order_id,price,size 1s,B,9.999,1.5 5s,C,10,4 7s,A,10,5 8s,Z,1,1")
 	hasRows(t, "orders o f", "order qty filled open avg_px status", "A 5 5 0 10 filled", "B 5 1.5 0 9.999 cancelled",
 		"C 6 4 2 10 partial")
-	notesThat(t, "orders o f", "left out: 1")
+	notesThat(t, "orders o f", "lacks: 1")
 	hasRows(t, "orders o -n 1", "filled open status note", "- - unknown fills missing")
 	failsWith(t, "orders o f --to 2", "--until")
 	succeeds(t, "retain f --keep-records 1")
@@ -202,6 +205,7 @@ func TestOpenOrdersAreTheBook(t *testing.T) {
 			got, want := picked(t, "orders s --open "+flags, "sym px open"),
 				picked(t, "book s --partial --levels 0 "+flags, "sym bid_px bid_qty")
 			want = slices.DeleteFunc(want, func(row string) bool { return strings.HasSuffix(row, "- -") })
+			got = slices.DeleteFunc(got, func(row string) bool { return strings.HasSuffix(row, " -") }) // unknown
 			slices.Sort(got)
 			if slices.Sort(want); len(want) == 0 || !slices.Equal(got, want) {
 				t.Errorf("seed %d, %s:\n got %q\nwant %q", seed, flags, got, want)

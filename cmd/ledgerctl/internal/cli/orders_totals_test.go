@@ -39,7 +39,7 @@ func TestLowerTotalsInStates(t *testing.T) {
 	const entry, partial = "9,A,buy,NEW,10,100,0 ", "9,A,buy,PARTIAL,10,100,70 "
 	const filled = "9,A,buy,FILLED,10,100,100 "
 	for name, c := range map[string]struct{ reports, want string }{
-		"late or busted": {entry + partial + entry, "partial 70 30 later report overruled"},
+		"late or busted": {entry + partial + entry, "unknown - - later report overruled"},
 		"bust before the end": {entry + partial + "9,A,buy,PARTIAL,10,100,20 9,A,buy,CANCELED,10,100,20",
 			"cancelled 20 0 -"},
 		"bust of the whole order": {entry + filled + "9,A,buy,CANCELED,10,100,0", "cancelled 0 0 -"},
@@ -51,14 +51,21 @@ func TestLowerTotalsInStates(t *testing.T) {
 		"restart":           {entry + partial + "9,A,buy,NEW,11,30,0 9,A,buy,PARTIAL,11,30,20", "partial 90 10 -"},
 		"restart with more": {entry + partial + "9,A,buy,NEW,11,50,0 9,A,buy,FILLED,11,50,50", "filled 120 0 -"},
 		"restart in doubt": {entry + partial + "9,A,buy,NEW,11,200,0 9,A,buy,PARTIAL,11,200,80",
-			"partial 80 120 later report overruled"},
+			"unknown - - later report overruled"},
 		"pending cancellation":  {entry + partial + "9,A,buy,PENDING_CANCEL,10,100,70", "partial 70 30 -"},
 		"pending after the end": {entry + "9,A,buy,CANCELED,10,100,0 9,A,buy,PENDING_CANCEL,10,100,0", "cancelled 0 0 -"},
 		"next day":              {entry + filled + "33,A,buy,NEW,10,100,0", "filled 100 0 -|open 0 100 -"},
 		"next day, rejected":    {entry + filled + "33,A,buy,REJECTED,11,100,0", "filled 100 0 -|rejected 0 0 -"},
 		"renewal":               {entry + "9,A,buy,EXPIRED,10,100,0 33,A,buy,NEW,10,100,0", "open 0 100 renewed"},
 		"late across midnight": {"23.99,A,buy,FILLED,10,100,100 24,A,buy,NEW,10,100,0",
-			"filled 100 0 later report overruled"},
+			"unknown - - later report overruled"},
+		"restart with a fill": {entry + partial + "9,A,buy,PARTIAL,10,100,0 9,A,buy,FILLED,10,100,100",
+			"filled - 0 later report overruled"},
+		"late or renewed": {"9,A,buy,CANCELED,10,100,0 " + entry, "unknown 0 - renewed"},
+		"late or another order": {filled + "9,A,buy,NEW,11,50,0",
+			"unknown 100 - same ID as another order|unknown 0 - same ID as another order"},
+		"repeated replacement": {entry + "9,A,buy,NEW,11,50,0 9,A,buy,CANCELED,12,70,5 9,A,buy,NEW,11,50,0",
+			"cancelled 5 0 later report overruled"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
@@ -67,16 +74,6 @@ func TestLowerTotalsInStates(t *testing.T) {
 			hasRows(t, "orders s", "status filled open note", strings.Split(c.want, "|")...)
 		})
 	}
-}
-
-func TestEndedOrdersOfEarlierDaysLeaveTheWarning(t *testing.T) {
-	t.Chdir(t.TempDir())
-	succeeds(t, createReports)
-	storeReports(t, "9,A,buy,FILLED,10,100,100 9,A,buy,NEW,10,100,0")
-	wantNote(t, "orders s --open", "later report overruled")
-	storeReports(t, "33,B,buy,NEW,10,100,0")
-	wantNote(t, "orders s --open", "")
-	hasRows(t, "orders s", "note", "later report overruled", "-")
 }
 
 func TestStatesWithOnePlaceholderAreSeveralOrders(t *testing.T) {
@@ -99,7 +96,7 @@ func TestMissingAmountsOfOrdersAreWarnedOf(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds(t, stateFields+"--field qty:i64 --field rest:i64 --field status:u8")
 	appendInTurn(t, "s --learn status", "order_id,qty,rest,status 1,100,40,OPEN")
-	notesThat(t, "orders s", "--role leaves=FIELD")
+	failsWith(t, "orders s", "--role leaves=FIELD")
 	succeeds(t, "alter s --role leaves=rest")
 	hasRows(t, "orders s --open", "qty filled open", "100 60 40")
 }
@@ -301,5 +298,5 @@ func TestRestartUnderNewOrderIDOnLaterDayHasNote(t *testing.T) {
 	}
 	writeInput(t, "a.log", log.String())
 	succeeds(t, "import s a.log -p fix --skip-checks")
-	notesThat(t, "orders s", "same ID as another order")
+	hasRows(t, "orders s", "note", "start missing; same ID as another order")
 }

@@ -276,8 +276,12 @@ func checkOpenOrders(t *testing.T, line string, withNotes bool) {
 	if withNotes {
 		columns += " note"
 	}
-	isClosed := func(row string) bool { return strings.HasPrefix(row, "0 ") || strings.HasPrefix(row, "- unknown") }
+	isClosed := func(row string) bool { return strings.HasPrefix(row, "0 ") }
 	got, want := picked(t, line+" --open --memory 1MiB", columns), slices.DeleteFunc(picked(t, line, columns), isClosed)
+	if !withNotes { // which order has an end in doubt can depend on the forgotten ones too
+		isUnknown := func(row string) bool { return strings.HasPrefix(row, "- unknown") }
+		got, want = slices.DeleteFunc(got, isUnknown), slices.DeleteFunc(want, isUnknown)
+	}
 	without := func(rows, others []string) []string {
 		return slices.DeleteFunc(slices.Clone(rows), func(row string) bool { return slices.Contains(others, row) })
 	}

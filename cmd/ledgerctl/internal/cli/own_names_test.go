@@ -67,10 +67,10 @@ func TestRenamedFieldsGiveEqualResults(t *testing.T) {
 		asStandard := strings.NewReplacer(append(standard, "@", "a")...).Replace
 		asOwn := strings.NewReplacer(append(own, "@", "b")...).Replace
 		for _, as := range []func(string) string{asStandard, asOwn} {
-			w.load(as("@"), as(fields), as("--strings SYM,ACCOUNT --values SIDE:{0=buy,1=sell}"), rows...)
+			w.load(as("@"), as(fields), as("--strings SYM,ACCOUNT --values SIDE:{0=buy,1=sell} --holds fills"), rows...)
 		}
 		for _, line := range lines {
-			line += " --amendments apply"
+			line += " --amendments apply --partial"
 			want, got := w.run(asStandard(line)), w.run(asOwn(line)+strings.Join(stated, ""))
 			if strings.Contains(line, "--by") { // a key is named as it was given
 				want = strings.Replace(want, "sym", asOwn("SYM"), 1)

@@ -44,7 +44,7 @@ func TestPositionsOfATradingDay(t *testing.T) {
 		failsWith(t, next+file, "do not follow from the stream")
 	}
 	for _, line := range []string{next + "custodian.json", day + "custodian.csv"} {
-		notesThat(t, line, "1 not applied to a fill from before --opening")
+		withholds(t, line, "amends a fill from before --opening")
 	}
 }
 

@@ -115,9 +115,9 @@ func TestPeriodsSayWhatTheyLeaveOut(t *testing.T) {
 	prints(t, tuesday+` --where sym=="DORMANT"`, "A,DORMANT,1,5,0,0,0,0")
 	add(on(12, "B2,E2,512,O2,,X,buy,10,50,0")) // with the time of its trade
 	for _, flags := range []string{"", ` --where account=="A"`} {
-		notesThat(t, tuesday+flags, "1 not applied to a fill from before --opening")
+		withholds(t, tuesday+flags, "amends a fill from before --opening")
 	}
-	notesThat(t, "positions s --where day==20261013 --opening o.csv", "before --opening")
+	withholds(t, "positions s --where day==20261013 --opening o.csv", "before --opening")
 	for _, line := range []string{tuesday + ` --where account=="B"`, `positions s --where day==20261012&&sym=="X"`} {
 		_, notes := succeeds(t, line)
 		if strings.Contains(notes, "before --opening") || strings.Contains(notes, "flat") {
@@ -125,8 +125,7 @@ func TestPeriodsSayWhatTheyLeaveOut(t *testing.T) {
 		}
 	}
 	succeeds(t, "retain s --before 2026-10-13 --yes")
-	prints(t, tuesday+` --where sym=="X"`, "A,X,110,1100,80,0,40,1")
-	notesThat(t, tuesday, "before --opening")
+	withholds(t, tuesday, "before --opening")
 	failsWith(t, "positions s --since 2026-10-12 --opening o.csv", "are gone")
 }
 

@@ -13,11 +13,10 @@ func TestCorrectionsChangeWhatTheyState(t *testing.T) {
 	const dump = "dump s --amendments apply --columns account,sym,side,px,fee"
 	prints(t, dump, "B,ESZ6,0,7,0.00")
 	notesThat(t, dump, "sets fee to 0")
-	notesThat(t, "positions s --fees fee", "set fee to 0")
+	withholds(t, "positions s --fees fee", "E2 in record 2")
 	add(on(12, "E4,E3,256,O1,,NQZ6,buy,7,10,1"))
-	prints(t, `positions s --where sym=="NQZ6"`, "B,NQZ6,10,70,0,10,0,1")
-	prints(t, `positions s --where sym=="ESZ6"`, "")
-	notesThat(t, "positions s", "1 moved")
+	prints(t, dump, "B,NQZ6,0,7,1.00")
+	withholds(t, "positions s", "E3 in record 3")
 }
 
 func TestOnePartitionAppliesTheBustsOfTheOthers(t *testing.T) {

@@ -110,7 +110,7 @@ func TestDoubtsConcernTheListedOrders(t *testing.T) {
 	correctedStream(t)
 	appendText(t, "s", `ts,day,kind,exec,ref,flags,order,account,sym,side,px,qty
 		2026-10-13T15:00:00Z,20261013,execute,E9,E0,512,O1,north,ACME,buy,10,5`)
-	notesThat(t, `orders s --where account=="north"`, "1 left out")
+	withholds(t, `orders s --where account=="north"`, "finds no trade")
 	if _, notes := succeeds(t, `orders s --where account=="south"`); notes != "" {
 		t.Error(notes)
 	}

@@ -31,7 +31,7 @@ func TestGuardsTestTheSelectedRecords(t *testing.T) {
 	prints(t, "positions states --where filled==qty", "0,100,100.00,0.00,100,0,1")
 	wantNote(t, "positions states --where filled==qty", "")
 	appendStates(t, "states", "2,sell,1,40,10,partial", "2,sell,1,40,20,partial")
-	wantNote(t, "positions states --where filled==qty", "omits the states of partly filled orders")
+	failsWith(t, "positions states --where filled==qty", "omits the states of partly filled orders")
 	wantRefusal(t, "holds the states of orders", "positions", "states", "--where", "filled>0")
 }
 
@@ -44,7 +44,7 @@ func TestRepeatedOrderBesideAnUnknownStatus(t *testing.T) {
 		writeInput(t, "a.csv",
 			"ts,order,side,px,qty,status\n2026-10-12,1,buy,1,5,ACTIVE\n2026-10-12,1,buy,1,5,CLOSED\n")
 		succeeds(t, "append s a.csv"+learn)
-		wantNote(t, "positions s", "an order's ID repeats beside the field status")
+		failsWith(t, "positions s", "an order's ID repeats beside the field status")
 		succeeds(t, "alter s --holds fills")
 		wantNote(t, "positions s", "")
 	}

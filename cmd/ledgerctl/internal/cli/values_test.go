@@ -111,7 +111,7 @@ func TestSidesAreRightOrRefused(t *testing.T) {
 		" --map action=side:text", "")
 	w.wantPiped("", "positions other", "!no field side")
 
-	w.run("create old" + fillFields + " --field kind:u8 --field order:u64")
+	w.run("create old" + fillFields + " --field kind:u8 --field order:u64 --holds fills")
 	d, err := dictionary.Open("old")
 	w.check(err)
 	_, err = d.Learn("old", "side", "BUY")
