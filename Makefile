@@ -298,7 +298,7 @@ race-others: ## the other packages that start goroutines: the server, queries, i
 .PHONY: test-portable test-windows test-32 test-32-quick test-arm64 test-arm64-quick
 
 test-portable: ## test-invariants with the code of macOS in place of Linux's own, and a Mac's long TMPDIR
-	$(FAST) .ci/long-tmpdir $(TIER) -short -tags invariants,portable -timeout 20m $(or $(PKG),$(CORE) ./control)
+	$(FAST) .ci/long-tmpdir $(TIER) -short -tags invariants,portable -timeout 20m $(or $(PKG),$(CORE) ./control ./store/internal/restart)
 
 test-windows: ## the core's short tier as Windows programs; needs Debian's wine, wine64 and binutils-mingw-w64-x86-64
 	$(FAST) .ci/wine $(TIER) -short -exec wine -timeout 30m $(or $(PKG),$(CORE))

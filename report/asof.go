@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -219,6 +220,7 @@ func (x *execution) openOther(ctx context.Context, param, name string) (Source, 
 	if err == nil {
 		x.cleanup = append(x.cleanup, v.Close)
 		x.useNames(source, v)
+		err = x.checkConfirmed(v, math.MaxUint64)
 	}
 	return source, v, err
 }

@@ -73,6 +73,20 @@ func (x *execution) retained(ctx context.Context) (*query.Query, error) {
 	}), x.refusal
 }
 
+// checkConfirmed fails if a crashed writer may have acknowledged records below to that the view does not show.
+func (x *execution) checkConfirmed(v *View, to stream.Seq) error {
+	for _, snap := range v.Snapshots {
+		switch err := snap.Unconfirmed(); {
+		case err == nil, to <= snap.End(), x.args.flag("follow"):
+		case x.args.flag("partial"):
+			x.note("%v", err)
+		default:
+			return fmt.Errorf("%w: %w", query.ErrIncomplete, err)
+		}
+	}
+	return nil
+}
+
 // lacksDropped calls lacks with a partition's dropped ranges within [from, to).
 func (x *execution) lacksDropped(partition int, from, to stream.Seq) {
 	for _, d := range x.view.Snapshots[partition].Dropped() {

@@ -2,11 +2,13 @@ package store
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"slices"
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
 )
@@ -46,4 +48,15 @@ func (s *scanner) lacks(snap *stream.Snapshot, partition int, gap *stream.Droppe
 		return false
 	}
 	return !streams.GoneBefore(snap, gap, s.since)
+}
+
+// findUnconfirmed notes that acknowledged records may follow the end of the scan. A scan that follows waits for them.
+func (s *scanner) findUnconfirmed(v *report.View) {
+	s.unconfirmed = nil
+	for _, snap := range v.Snapshots {
+		reachesEnd := s.request.To == nil || *s.request.To > snap.End()
+		if err := snap.Unconfirmed(); err != nil && reachesEnd && !s.request.Follow {
+			s.unconfirmed = fmt.Errorf("%w: %w", query.ErrIncomplete, err)
+		}
+	}
 }

@@ -53,6 +53,7 @@ type scanner struct {
 	since       int64        // the earliest ts that the request selects: see bindTimes
 	isTimeRange bool         // the request limits ts at either end
 	starts      []stream.Seq // by partition, if the request has no range: where the records may begin
+	unconfirmed error        // ends the scan: see findUnconfirmed
 
 	examined, total int64
 	workers         int // how many goroutines may read in parallel now
@@ -95,8 +96,11 @@ func (s *scanner) run(ctx context.Context) error {
 		case s.request.Follow:
 			err = s.await(ctx)
 		default:
-			return nil
+			return s.unconfirmed
 		}
+	}
+	if err == nil && (s.request.Reverse || s.request.Last != nil) { // the scan has reached its limit, but not the end
+		return s.unconfirmed
 	}
 	return err
 }
@@ -188,6 +192,7 @@ func (s *scanner) resolve(ctx context.Context, v *report.View) error {
 	r := s.request
 	s.cursor = slices.Clone(r.Resume)
 	s.bindTimes(ctx, v)
+	s.findUnconfirmed(v)
 	if len(s.cursor) == 0 {
 		s.beginAtStart(v)
 	}

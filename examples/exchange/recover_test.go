@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -57,12 +58,23 @@ func TestFillsLostInTheMiddle(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	hole := metafile.Drop{From: fillsCapacity, To: 2 * fillsCapacity, Reason: metafile.ReasonLoss, At: time.Now()}
+	segments, err := filepath.Glob(filepath.Join(fills, "*.seg"))
+	if err != nil || len(segments) < 3 {
+		t.Fatal(segments, err)
+	}
+	first := func(path string) uint64 {
+		seq, err := strconv.ParseUint(strings.TrimSuffix(filepath.Base(path), ".seg"), 10, 64)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return seq
+	}
+	hole := metafile.Drop{From: first(segments[1]), To: first(segments[2]), Reason: metafile.ReasonLoss, At: time.Now()}
 	drops, err := metafile.Drops{ID: metafile.FormatID(info.ID)}.Add(hole).Encode()
 	if err == nil {
 		err = os.WriteFile(filepath.Join(fills, metafile.DropsFile), drops, 0o640)
 	}
-	if err := errors.Join(err, os.Remove(filepath.Join(fills, "00000000000000004096.seg"))); err != nil {
+	if err := errors.Join(err, os.Remove(segments[1])); err != nil {
 		t.Fatal(err)
 	}
 	if got := endState(t, program(t, exitFine, args...)); got != want {

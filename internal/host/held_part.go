@@ -81,7 +81,7 @@ func (l *member) view() (View, error) {
 	if l.d.life.Err() != nil || l.reader != nil {
 		return l.reader, context.Cause(l.d.life)
 	}
-	r, err := stream.OpenReaderWith(l.info.Dir, stream.ReadOptions{Remote: l.bucket})
+	r, err := stream.OpenReaderWith(l.info.Dir, stream.ReadOptions{Remote: l.bucket, UpTo: stream.Confirmed})
 	if err != nil {
 		return nil, err
 	}

@@ -5,7 +5,7 @@ import signal
 from concurrent.futures import ThreadPoolExecutor
 
 import ledger_client
-from harness import PATIENCE, ServerTest, free_address, until
+from harness import PATIENCE, ServerTest, until
 
 
 class TokenFileTest(ServerTest):
@@ -14,7 +14,7 @@ class TokenFileTest(ServerTest):
         file.write_text("desk\n")
         with (
             self.assertLogs("ledger_client") as logged,
-            ledger_client.connect([server.wire, free_address()], token_file=file, timeout=PATIENCE) as client,
+            ledger_client.connect([server.wire, server.wire], token_file=file, timeout=PATIENCE) as client,
             ThreadPoolExecutor() as pool,
         ):
             file.write_text("renewed\n")

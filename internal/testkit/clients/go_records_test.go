@@ -95,7 +95,7 @@ func ensureTyped(ctx context.Context, db *store.Store, name, schemaText string) 
 type typed[T any] struct{ store.Typed[T] }
 
 func ensureAs[T any](ctx context.Context, db *store.Store, name string) (goStream, error) {
-	t, err := store.Ensure[T](ctx, db, name, store.Config{})
+	t, err := store.Ensure[T](ctx, db, name, store.Config{AnyDurability: true})
 	return typed[T]{t}, err
 }
 

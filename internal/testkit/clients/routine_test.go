@@ -83,9 +83,13 @@ func renewedCertificate(s *suite) {
 	n.serve()
 	a.expect(a.deliver(producer, order(1, "")), "ok")
 
-	absent := ports.Reserve(s)
+	other := s.newNode()
+	other.settings.Key = key
+	other.serve()
+	absent := other.settings.Address
 	a.ok("connect", location+","+absent, adminToken, "3000", trusted)
 	handle := a.orders()
+	other.kill()
 	n.kill()
 	renew()
 	a.says(a.ask(batch("append", handle, order(2, ""))...), "certifica", n.settings.Address, absent)

@@ -36,13 +36,16 @@ func TestValueTable(t *testing.T) {
 	ctx := t.Context()
 	db := must(connect.Open(ctx, t.TempDir(), connect.Options{}))
 	defer func() { mustSucceed(db.Close()) }()
+	// Ensure creates no stream for such words, but opens one.
+	spellings := parseSchema("ns side:u8 kind:u8 px:i64:2 id:char8 sym:u16:dict")
+	mustSucceed(db.Create(ctx, "s", store.Config{Schema: spellings, Durability: stream.Os}))
 	typed := must(store.Ensure[goSpellings](ctx, db, "s", store.Config{Durability: stream.Os}))
-	const seconds = 1_791_815_400 // a typed integer is never converted
+	const at = 1_791_815_400e9
 	for _, v := range vectors("values.tsv") {
 		if len(v) < 5 || v[0] == "venue_ts:i64" { // a time in Go is no text
 			continue
 		}
-		value := goSpellings{TS: seconds, Side: "0", Kind: "0", Px: "0"}
+		value := goSpellings{TS: at, Side: "0", Kind: "0", Px: "0"}
 		*value.member(v[0]) = must(url.PathUnescape(v[1]))
 		got, want := "refused", v[3]
 		if _, err := typed.Append(ctx, []goSpellings{value}); err == nil {
@@ -54,7 +57,7 @@ func TestValueTable(t *testing.T) {
 		if v[2] == "refused" || slices.Contains(strings.Fields(v[len(v)-1]), "go") {
 			want = "refused"
 		}
-		if got != want || value.TS != seconds {
+		if got != want || value.TS != at {
 			t.Errorf("go differs: %q gives %s at %d", v, got, value.TS)
 		}
 	}

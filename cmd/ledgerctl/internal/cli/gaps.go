@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"errors"
+
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/internal/metafile"
@@ -31,4 +33,13 @@ func (a *app) passGap(f *recordFlags, gap *stream.DroppedError) error {
 		return nil
 	}
 	return &hintedError{lackError{gap}, "--partial leaves them out"}
+}
+
+// passUnconfirmed returns a scan's error, unless the flags accept the lack of a crashed writer's last records.
+func (a *app) passUnconfirmed(f *recordFlags, err error) error {
+	if !f.partial || !errors.Is(err, stream.ErrUnconfirmed) {
+		return err
+	}
+	a.note("ledgerctl: %s", oneLine(err))
+	return nil
 }

@@ -121,6 +121,7 @@ func (a *app) printRecords(ctx context.Context, s *store.Stream, r store.ScanReq
 		} else if err == nil && r.Follow && (records.Cursor.Remaining() == 0 || s.Partitions() > 0) {
 			err = errors.Join(p.Flush(), a.out.Flush())
 		}
+		err = a.passUnconfirmed(f, err)
 		switch gap, dropped := errors.AsType[*stream.DroppedError](err); {
 		case dropped:
 			if err := a.passGap(f, gap); err != nil {
