@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -81,7 +82,8 @@ func (d download) copyRange(ctx context.Context) (*report.View, error) {
 		}
 		v.Snapshots, records = append(v.Snapshots, snap), records+c.Records
 	}
-	d.d.note("fetched %d records (%s) of %s", records, units.FormatSize(records*int64(d.d.schema.Width())), d.name)
+	size := units.FormatSize(records * int64(d.d.schema.Width()))
+	d.d.client.inform(fmt.Sprintf("fetched %d records (%s) of %s", records, size, d.name))
 	return v, nil
 }
 

@@ -87,6 +87,15 @@ func (c *Client) explain(err error) error {
 	return outageError{fmt.Errorf("%w: %s", err, reasons)}
 }
 
+// inform passes on a note that is no warning. It does not reach slog's default logger.
+func (c *Client) inform(text string) {
+	if c.o.OnNote != nil {
+		c.o.OnNote(text)
+	} else if c.o.Logger != nil {
+		c.log.Info(text)
+	}
+}
+
 // warn is the one path of the client's warnings.
 func (c *Client) warn(text string) {
 	switch {

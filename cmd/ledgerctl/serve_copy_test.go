@@ -102,7 +102,7 @@ func TestServeCopies(t *testing.T) {
 		{"query", fills, "--from", "5", "--to", "8", "--select", "count(),min(seq),max(seq)"},
 		{"query", fills, "--from", "99"},
 		{"query", fills, "--where", `sym == "btc" && px > 2.00`, "--since", "6ns"},
-		{"candles", fills, "--every", "5ns", "--by", "sym"},
+		{"candles", fills, "--every", "5ns", "--by", "sym", "--partial"},
 		{"levels", fills, "--sides"},
 		{"positions", fills},
 		{"positions", fills, "--partial"},
@@ -142,7 +142,7 @@ func TestServeCopies(t *testing.T) {
 		}
 		want = append(want, a)
 	}
-	if failures != 6 { // those that reach the dropped records, without --partial
+	if failures != 7 { // those that reach the dropped records, without --partial
 		t.Errorf("%d verbs fail in the directory", failures)
 	}
 	s := startServe(t, root)

@@ -41,6 +41,8 @@ type HoldsSummary struct {
 	Fields  []string `json:"fields,omitempty"`
 	Fills   string   `json:"fills,omitempty"` // the condition that selects the fills
 	Warning string   `json:"warning,omitempty"`
+	// LastFills is the condition that selects the reports with a fill, once amendments are applied.
+	LastFills string `json:"last_fills,omitempty"`
 }
 
 // Summary returns all meanings. isImported is called only if the sides would need a warning.
@@ -78,6 +80,9 @@ func (r Resolver) summarizeHolds() HoldsSummary {
 	}
 	if words != nil {
 		s.Fills = fmt.Sprintf("%s in [%s]", r.Field(Kind), strings.Join(words, ", "))
+	}
+	if h.HasLastFill {
+		s.LastFills = r.Field(Quantity) + " != 0"
 	}
 	return s
 }

@@ -396,6 +396,33 @@ static void queries(void) {
     FAILS(LEDGER_ARGUMENT, "selct", ledger_query(s, "query", LEDGER_OPTIONS("selct=count()"), &rows, &columns, &e));
 }
 
+/* A correction of a trade that the stream lacks leaves the sum undecided. */
+static void undecided_query(void) {
+    typedef struct {
+        uint64_t seq;
+        int64_t ts;
+        uint64_t trade;
+        int32_t qty;
+        uint32_t flags;
+    } fill;
+    static const ledger_field fields[] = {
+        LEDGER_FIELD(fill, seq, "u64"), LEDGER_FIELD(fill, ts, "i64"),    LEDGER_FIELD(fill, trade, "u64"),
+        LEDGER_FIELD(fill, qty, "i32"), LEDGER_FIELD(fill, flags, "u32"),
+    };
+    static const ledger_layout layout = LEDGER_LAYOUT(fill, "ns", fields);
+    ledger_handle s = OK(ledger_ensure(open_store(), "fills", &layout, LEDGER_OPTIONS("durability=os"), &e));
+    fill correction = {.ts = 1, .trade = 9, .qty = 5, .flags = 256};
+    OK(ledger_append(s, &correction, sizeof correction, 1, NULL, 0, &e));
+    size_t rows, columns;
+    const char *const *arguments = LEDGER_OPTIONS("select=sum(qty)");
+    FAILS(LEDGER_INCOMPLETE, "finds no trade", ledger_query(s, "query", arguments, &rows, &columns, &e));
+    const char *const *partial = LEDGER_OPTIONS("select=sum(qty)", "partial=true");
+    ledger_handle result = OK(ledger_query(s, "query", partial, &rows, &columns, &e));
+    CHECK(rows == 1 && columns == 2);
+    OK(ledger_cell(result, 0, 0, text, sizeof text, &e));
+    CHECK(strcmp(text, "") == 0);
+}
+
 static ledger_handle shared;
 
 static void *wait_for_record(void *result) {
@@ -467,7 +494,7 @@ int main(int argc, char **argv) {
     static const test_case cases[] = {
         CASE(round_trip), CASE(empty_stream), CASE(handles), CASE(null_pointers), CASE(sizes), CASE(options),
         CASE(layouts), CASE(ids), CASE(symbols), CASE(producers), CASE(sets), CASE(cursors), CASE(consumers),
-        CASE(queries), CASE(close_during_wait), CASE(close_during_appends),
+        CASE(queries), CASE(undecided_query), CASE(close_during_wait), CASE(close_during_appends),
     };
     return run_cases(cases, COUNT(cases), argc > 1 ? argv[1] : NULL);
 }

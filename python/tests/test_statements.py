@@ -71,6 +71,30 @@ class StatementTest(ServerTest):
         got, want = (self.client.sql(fills.format(name)).rows for name in ("without_kind", "reports"))
         self.assertEqual(got, want)
 
+    def test_net_fills_of_a_programs_reports(self) -> None:
+        s = self.create("order:u64 last_qty:u32 last_px:i64:2 cum_qty:u32 leaves_qty:u32")
+        s.append([(1, 7, 0, 0, 0, 10), (2, 7, 4, 5, 4, 6), (3, 7, 4, 5, 4, 6), (4, 7, 6, 5, 10, 0)])
+        with warnings.catch_warnings():
+            warnings.simplefilter("error", lc.LedgerWarning)
+            self.assertEqual(self.client.sql(f"select count(*), sum(last_qty) from net_fills.{s.name}").rows, [(2, 10)])
+        self.assertWarnsRegex(lc.LedgerWarning, "net_fills", self.client.sql, f"select sum(last_qty) from {s.name}")
+
+    def test_an_empty_side_of_a_quote_has_no_price(self) -> None:
+        s = self.create("bid_px:i64:2 bid_qty:u32 ask_px:i64:2 ask_qty:u32")
+        s.append([(1, 0, 0, 3, 1), (2, 0, 5, 0, 0)])
+        got = self.client.sql(f"select bid_px, ask_px from {s.name} order by seq")
+        self.assertEqual(got.rows, [(None, 3), (0, None)])
+
+    def test_an_undecided_result_fails_with_its_rows(self) -> None:
+        s = self.create("sym:u16 qty:u32 trade:u64 flags:u32")
+        s.append([(1, "A", 5, 1, 0), (2, "B", 7, 2, 0), (3, "A", 100, 9, 256)])
+        with self.assertRaisesRegex(lc.IncompleteError, "finds no trade") as caught:
+            s.query("query", select="sum(qty)", by="sym")
+        self.assertEqual([row[:2] for row in caught.exception.result.rows], [("A", None), ("B", 7)])
+        with self.assertWarnsRegex(lc.LedgerWarning, "finds no trade"):
+            partial = s.query("query", select="sum(qty)", by="sym", partial=True)
+        self.assertEqual(partial.rows, caught.exception.result.rows)
+
     def test_a_missing_string_is_null_in_every_table(self) -> None:
         s = self.create("sym:u16 account:u16 side:u8 px:i64:2 qty:u32", SIDES)
         s.append([(1, "A", 1, 0, 10, 3), (2, None, 1, 0, 10, 3)])
@@ -93,15 +117,17 @@ class StatementTest(ServerTest):
             self.client.sql("select sum(qty) from reports where kind = 'execute'")
         self.assertEqual(caught.filename, __file__)
 
-    def test_a_time_range_with_dropped_records_warns(self) -> None:
+    def test_a_time_range_with_dropped_records_fails(self) -> None:
         s = self.create("n:u32", "--capacity=1024")
         for start in 0, 1024, 2048:
             s.append([(n * 10**9, n) for n in range(start, start + 1024)], raw=True)
         self.ctl("seal", self.url(s.name))
         self.ctl("retain", self.url(s.name), "--before-seq=1024", "--yes")
         count = f"select count(*) from {s.name} where ts >= '1970-01-01 {{}}:00Z'"
-        self.assertWarnsRegex(lc.LedgerWarning, "time range is incomplete", self.client.sql, count.format("00:10"))
-        self.assertIn("time range is incomplete", self.command(self.url(""), count.format("00:10")).stderr)
+        self.assertRaisesRegex(lc.GapError, "are missing", self.client.sql, count.format("00:10"))
+        self.assertIn("are missing", self.command(self.url(""), count.format("00:10")).stderr)
+        with self.assertWarns(lc.LedgerWarning):
+            self.assertEqual(self.client.sql(count.format("00:10"), partial=True).rows, [(3072 - next(s.read())["n"],)])
         self.assertEqual(self.client.sql(count.format("00:20")).rows, [(3072 - 1200,)])
         self.assertEqual(self.client.sql(f"select n from {s.name} order by ts limit 1").rows, [(next(s.read())["n"],)])
 

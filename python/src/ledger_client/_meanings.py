@@ -62,6 +62,7 @@ class Holds:
     fields: tuple[str, ...] = ()  # by which a filter can select the fills
     fills: str = ""  # a filter that does
     warning: str = ""
+    last_fills: str = ""  # a filter that selects a program's reports of fills, once amendments are applied
 
 
 def words_in(metadata: Mapping[bytes, bytes]) -> dict[str, dict[str, str]]:
@@ -83,6 +84,7 @@ class Meanings:
             tuple(holds.get("fields", ())),
             holds.get("fills", ""),
             holds.get("warning", ""),
+            holds.get("last_fills", ""),
         )
         # A field that only has a usual name, such as direction, keeps its numbers: programs compute with them.
         self.codes = {

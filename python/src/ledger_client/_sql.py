@@ -158,13 +158,14 @@ class _Tables:
             else:
                 source.on_scan = self._scanned.setdefault(name, []).append
             table = Dataset(source, snapshot, None)
-        if schema == "main":
+        columns = "*" if schema in _QUERIES else _without_absent_quotes(stream)
+        if schema == "main" and columns == "*":
             self._db.register(name, table)
             return
         registered = f"{schema} of {name}"
         self._db.register(registered, table)
         self._db.execute(f"create schema if not exists {schema}")
-        self._db.execute(f"create view {schema}.{_quoted(name)} as from {_quoted(registered)}")
+        self._db.execute(f"create view {schema}.{_quoted(name)} as select {columns} from {_quoted(registered)}")
 
     def _pin(self, name: str) -> tuple[Stream, Snapshot]:
         if name not in self._pinned:
@@ -189,7 +190,11 @@ class _Tables:
             adds_quantities = has_sums and meanings.field_of("qty") in source.fields_read
             if source.fields_read.intersection(holds.fields) or not (is_net or adds_quantities):
                 continue
-            if holds.warning:
+            if holds.last_fills:
+                if not is_net:
+                    text = "it holds reports, whose repeats and busts count"
+                    warned[source.name, f"{text}; {_NET_FILLS}.{source.name} has the net fills"] = None
+            elif holds.warning:
                 warned[source.name, holds.warning] = None
             elif holds.fills and not is_net and self._has_order_events(source.name, holds.fills):
                 text = "it holds order events as well as fills, and all of them count"
@@ -250,6 +255,8 @@ def _scan_options(schema: str, stream: Stream) -> dict[str, Any]:
     holds = stream._target.meanings.holds
     if holds.fills:
         return {**options, "where": holds.fills}
+    if holds.last_fills:
+        return {"amendments": "apply", "where": holds.last_fills}
     if holds.stated and holds.what == "orders":
         raise UnsupportedError(
             f"{stream.name} holds the states of orders, and no fills; if each record is one, state that: "
@@ -264,6 +271,17 @@ def _scan_options(schema: str, stream: Stream) -> dict[str, Any]:
             f'{stream.name} no longer has the field kind, which tells its fills: use dataset(amendments="apply")'
         )
     return {"amendments": "apply", "where": 'kind == "execute"'}
+
+
+def _without_absent_quotes(stream: Stream) -> str:
+    """Returns the columns of a table. As in queries, a side of a quote with neither price nor quantity has no price."""
+    names = stream.schema.names
+    prices = [
+        f"if({side}_px = 0 and {side}_qty = 0, null, {side}_px) as {side}_px"
+        for side in ("bid", "ask")
+        if f"{side}_px" in names and f"{side}_qty" in names
+    ]
+    return f"* replace ({', '.join(prices)})" if prices else "*"
 
 
 def _for_sql(result: Any, named: dict[str, Codes], dictionary: Dictionary, symbol: str) -> Any:

@@ -74,16 +74,13 @@ async function readJSON(res, answerMiB) {
   throw new RangeError(`The result is larger than ${answerMiB} MiB: ask for fewer rows, or use ledgerctl.`);
 }
 
-// get returns an answer in JSON: get('streams'), get('streams/fills/candles', {every: '1m'}).
+// get returns an answer in JSON: get('streams/fills/candles', {every: '1m'}).
 export async function get(path, params = {}, signal, answerMiB = usualMiB) {
-  // A screen shows the age of its node, so it works without a quorum. Lists of records show their gaps in place.
+  // A screen shows its node's age, gaps and empty cells.
   const shown = path.startsWith('streams/') ? { max_staleness: 'any' } : {};
-  if (/^streams\/[^/]+\/records$/.test(path)) shown.gaps = 'skip';
+  if (/^streams\/[^/]+\/(records|candles)$/.test(path)) shown.gaps = 'skip';
   const ask = (more) => request(`api/v1/${path}${query({ ...shown, ...params, ...more })}`, { signal });
-  const res = await ask().catch((err) => {
-    if (err.code !== 'undecided') throw err;
-    return ask({ partial: 1 }); // the empty cells have a note, and the result has a warning
-  });
+  const res = await ask().catch((err) => (err.code === 'undecided' ? ask({ partial: 1 }) : Promise.reject(err)));
   return { ...(await readJSON(res, answerMiB)), notes: [...notes(res), ...staleNotes(res)] };
 }
 

@@ -106,8 +106,7 @@ export class Chart {
     const range = { since: edge(-candlesShown), until: around && edge(candlesAround) };
     const isCut = Date.parse(range.since) > Date.parse(query.since ?? this.oldest);
     if (query.since > range.since) range.since = query.since;
-    const params = { every, where, running: 1, gaps: 'skip', ...range };
-    const response = await get(streamPath(this.name, 'candles'), params, this.signal);
+    const response = await get(streamPath(this.name, 'candles'), { every, where, running: 1, ...range }, this.signal);
     if (this.query !== query) return; // another choice was made meanwhile
     const { rows } = response;
     this.warnings.set('candles', response);
@@ -163,8 +162,7 @@ export class Chart {
     if (query.around) return;
     if (!this.last || this.stale) return this.load(query);
     const since = new Date(this.last * 1000).toISOString();
-    const params = { ...query, since, running: 1, gaps: 'skip' };
-    const response = await get(streamPath(this.name, 'candles'), params, this.signal);
+    const response = await get(streamPath(this.name, 'candles'), { ...query, since, running: 1 }, this.signal);
     if (query !== this.query || this.signal.aborted) return;
     // A warning about earlier updates still holds.
     if (response.gaps.length || response.notes.length) this.warnings.set('new candles', response);

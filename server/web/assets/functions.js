@@ -1,6 +1,6 @@
 // The query screen's list of functions, and its example.
 
-import { holdsExecutions, isID } from './codes.js';
+import { isID } from './codes.js';
 import { address, facts as list, h } from './dom.js';
 import { fieldFor, holdsOf } from './roles.js';
 
@@ -32,7 +32,6 @@ function exampleFor(facts) {
   const { what, fills } = holdsOf(facts);
   const hasAmounts = hasNumber(px) && hasNumber(qty);
   const holdsFills = hasAmounts && what === 'fills';
-  if (holdsExecutions(fields)) return { select, where: fills, ...by, amendments: 'apply' };
   if (hasAmounts && fills) return { select, where: fills, ...by };
   return { select: holdsFills ? select : 'count(), min(ts), max(ts)', ...by };
 }

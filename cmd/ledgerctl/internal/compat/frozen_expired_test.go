@@ -125,7 +125,8 @@ func TestFrozenBucketCatalogue(t *testing.T) {
 	p.remove("signed/index")
 	p.expectFailure(byID, "bucket")
 
-	const byTime = "dump signed --columns seq --since 1700000690s"
+	// That release did not store the times of expired records, so they may lie in any range.
+	const byTime = "dump signed --columns seq --since 1700000690s --partial"
 	const byPrice = "dump signed --columns seq --where px>200"
 	p.expect(byTime, lines("seq", 690, stored, strconv.Itoa))
 	p.expect(byPrice, "seq\n")

@@ -50,7 +50,9 @@ var changes = []operation{
 			return r
 		}},
 	{name: "follow-candles", group: followGroup, changes: true,
-		cli: func(c *cell) result { return c.follow("candles $S $FRESH -f --every 1s", len(c.model.live())-1) },
+		cli: func(c *cell) result {
+			return c.follow("candles $S $FRESH -f --every 1s --role symbol=", len(c.model.live())-1)
+		},
 		check: func(c *cell, r result) {
 			rs := c.model.live()
 			c.equal(r, candles(rs[:len(rs)-1], 1))

@@ -26,6 +26,7 @@ var withoutPython = []struct{ rows, reason string }{
 	{`follow-spin`, "the client reads from a server, which can spin itself"},
 	{`append-producer`, "the client numbers the batches of the row append itself"},
 	{`query-(csv|jsonl|csv-skip)`, "these are formats of HTTP"},
+	{`refused-gap`, "the rows positions, book and lifecycle show that refusal"},
 	{`export|import.*|backup|migrate|repair|inspect|tier`, "these work on files"},
 	{`stat|segments|verify|retain.*|seal|create.*|alter.*|rm`, "the client does not administer streams"},
 	{`ids-(files|refused-settings|migrate|import-dedupe)`, "these work on files or administer streams"},

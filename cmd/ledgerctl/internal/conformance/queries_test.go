@@ -40,19 +40,24 @@ var queries = slices.Concat([]operation{
 		check: unlessGapped("are gone", computed(totals))},
 	{name: "query-csv-skip", group: queryGroup, http: get(totalsRoute + "&format=csv&gaps=skip"),
 		check: computed(totals)},
-	{name: "candles", group: queryGroup, cli: command("candles $S $FRESH --every 1m"), http: get("/candles?every=1m"),
-		api:    ask("candles", "every=1m"),
-		python: askPython("candles", "every=1m"),
+	{name: "candles", group: queryGroup, cli: command("candles $S $FRESH --every 1m --role symbol="),
+		http:   get("/candles?every=1m&" + noSymbol),
+		api:    ask("candles", "every=1m&"+noSymbol),
+		python: askPython("candles", "every=1m&"+noSymbol),
 		check:  computed(func(rs []record) table { return candles(rs, 60) })},
-	{name: "levels", group: queryGroup, cli: command("levels $S $FRESH"), http: get("/levels"),
-		api:    ask("levels", ""),
-		python: askPython("levels", ""),
+	{name: "levels", group: queryGroup, cli: command("levels $S $FRESH --role symbol="),
+		http:   get("/levels?" + noSymbol),
+		api:    ask("levels", noSymbol),
+		python: askPython("levels", noSymbol),
 		check:  computed(levels)},
 },
 	history("positions", "--taker account", "/positions?taker=account", "taker=account"),
 	history("book", "--levels 3", "/book?levels=3", "levels=3"),
 	history("lifecycle", "60", "/orders/60?format=json", "order=60"),
 )
+
+// noSymbol makes a query take all instruments together, as the model does.
+const noSymbol = "role=symbol%3D"
 
 func computed(want func([]record) table) func(*cell, result) {
 	return func(c *cell, r result) {

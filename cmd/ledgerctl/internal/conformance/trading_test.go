@@ -7,9 +7,10 @@ import (
 )
 
 var trading = []operation{
-	{name: "bars", group: queryGroup, cli: command("bars $S $FRESH --ticks 25 --amendments ignore"),
-		http: get("/bars?ticks=25&amendments=ignore"), api: ask("bars", "ticks=25&amendments=ignore"),
-		python: askPython("bars", "ticks=25&amendments=ignore"),
+	{name: "bars", group: queryGroup, cli: command("bars $S $FRESH --ticks 25 --amendments ignore --role symbol="),
+		http:   get("/bars?ticks=25&amendments=ignore&" + noSymbol),
+		api:    ask("bars", "ticks=25&amendments=ignore&"+noSymbol),
+		python: askPython("bars", "ticks=25&amendments=ignore&"+noSymbol),
 		check:  computed(tickBars)},
 	{name: "book-opening", group: queryGroup,
 		cli: func(c *cell) result {

@@ -307,7 +307,7 @@ final class UniqueKeys {
                     records += batch.size();
                     visit.accept(batch);
                 } catch (GapException e) {
-                    continue;
+                    // The reader goes on after the gap.
                 }
             }
         }

@@ -284,6 +284,20 @@ class ServerTest {
     }
 
     @Test
+    void undecidedResultFailsWithItsRows() throws IOException, InterruptedException {
+        ctl("create", "undecided", "--field qty:i32 --field trade:u64 --field flags:u32");
+        LedgerStream<Map<String, Object>> stream = ledger.open("undecided");
+        Schema schema = stream.schema();
+        Batch correction = new Batch(schema);
+        correction.add(1).put(schema.field("qty"), 5).put(schema.field("trade"), 9).put(schema.field("flags"), 256);
+        stream.append(correction);
+        IncompleteException e =
+                assertThrows(IncompleteException.class, () -> stream.query("query", Map.of("select", "sum(qty)")));
+        assertEquals(null, e.result().rows().get(0).get("sum(qty)"));
+        assertEquals(e.result().rows(), stream.query("query", Map.of("select", "sum(qty)", "partial", "true")).rows());
+    }
+
+    @Test
     void cursorOfEveryRecord() {
         LedgerStream<Tick> s = ledger.ensure("cursors", Tick.class, UNSYNCED.partitions(3, "n"));
         assertEquals(12, s.appendByKey(ticks(0, 12)).stream().mapToInt(Appended::count).sum());
