@@ -331,7 +331,8 @@ func (s *orderState) cumQtyOf(e *orderEvent) int64 {
 		implied += s.more.beyond
 	}
 	repeatsFill := e.kind == shapes.Execute && e.CumQty == e.qty && e.Quantity != 0 && implied%e.qty == 0
-	if implied > e.CumQty && (implied == s.filled || repeatsFill) {
+	mayLackBusted := s.notes&markAmended != 0 // at some venues a busted quantity is neither filled nor left
+	if implied > e.CumQty && (implied == s.filled || (repeatsFill && !mayLackBusted)) {
 		return implied
 	}
 	return e.CumQty
