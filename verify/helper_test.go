@@ -123,6 +123,9 @@ func (k kind) makeIn(parent string) (dir string) {
 		}
 		must2(st.Append(records(s, at, fits)))
 		must2(st.Append(records(s, at+fits, n-fits)))
+		if at == 0 {
+			settle(st) // with both journals ready, they take turns, so that one keeps the last sealed segment
+		}
 		if k.early && at+n == 12 {
 			check(st.Seal())
 		}
