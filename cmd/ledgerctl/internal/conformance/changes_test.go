@@ -51,7 +51,7 @@ var changes = []operation{
 		}},
 	{name: "follow-candles", group: followGroup, changes: true,
 		cli: func(c *cell) result {
-			return c.follow("candles $S $FRESH -f --every 1s --role symbol=", len(c.model.live())-1)
+			return c.follow("candles $S $FRESH -f --every 1s --role symbol= --where kind==1", len(c.model.live())-1)
 		},
 		check: func(c *cell, r result) {
 			rs := c.model.live()

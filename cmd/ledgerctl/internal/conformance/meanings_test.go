@@ -171,7 +171,9 @@ func venueEvents(seed int) *encoding {
 		e.add(last)
 	}
 	e.queries = append(slices.Clone(tradingQueries), `book levels=0`, `book quotes=true`,
-		`query by={sym} select=avg({px}),min({px}),count({px})`, `dump columns=ts,{px}`)
+		// Without the kinds, query takes only the fills where they are stated, and all events of the shape.
+		`query by={sym} select=avg({px}),min({px}),count({px}) where={kind}in[limit,execute,reduce,cancel]`,
+		`dump columns=ts,{px}`)
 	return e
 }
 

@@ -40,15 +40,15 @@ var queries = slices.Concat([]operation{
 		check: unlessGapped("are gone", computed(totals))},
 	{name: "query-csv-skip", group: queryGroup, http: get(totalsRoute + "&format=csv&gaps=skip"),
 		check: computed(totals)},
-	{name: "candles", group: queryGroup, cli: command("candles $S $FRESH --every 1m --role symbol="),
-		http:   get("/candles?every=1m&" + noSymbol),
-		api:    ask("candles", "every=1m&"+noSymbol),
-		python: askPython("candles", "every=1m&"+noSymbol),
+	{name: "candles", group: queryGroup, cli: command("candles $S $FRESH --every 1m --role symbol= --where kind==1"),
+		http:   get("/candles?every=1m&" + allTrades),
+		api:    ask("candles", "every=1m&"+allTrades),
+		python: askPython("candles", "every=1m&"+allTrades),
 		check:  computed(func(rs []record) table { return candles(rs, 60) })},
-	{name: "levels", group: queryGroup, cli: command("levels $S $FRESH --role symbol="),
-		http:   get("/levels?" + noSymbol),
-		api:    ask("levels", noSymbol),
-		python: askPython("levels", noSymbol),
+	{name: "levels", group: queryGroup, cli: command("levels $S $FRESH --role symbol= --where kind==1"),
+		http:   get("/levels?" + allTrades),
+		api:    ask("levels", allTrades),
+		python: askPython("levels", allTrades),
 		check:  computed(levels)},
 },
 	history("positions", "--taker account", "/positions?taker=account", "taker=account"),
@@ -56,8 +56,8 @@ var queries = slices.Concat([]operation{
 	history("lifecycle", "60", "/orders/60?format=json", "order=60"),
 )
 
-// noSymbol makes a query take all instruments together, as the model does.
-const noSymbol = "role=symbol%3D"
+// allTrades makes a query take the records of all symbols as trades, as the model does.
+const allTrades = "role=symbol=&where=kind==1"
 
 func computed(want func([]record) table) func(*cell, result) {
 	return func(c *cell, r result) {

@@ -7,10 +7,11 @@ import (
 )
 
 var trading = []operation{
-	{name: "bars", group: queryGroup, cli: command("bars $S $FRESH --ticks 25 --amendments ignore --role symbol="),
-		http:   get("/bars?ticks=25&amendments=ignore&" + noSymbol),
-		api:    ask("bars", "ticks=25&amendments=ignore&"+noSymbol),
-		python: askPython("bars", "ticks=25&amendments=ignore&"+noSymbol),
+	{name: "bars", group: queryGroup,
+		cli:    command("bars $S $FRESH --ticks 25 --amendments ignore --role symbol= --where kind==1"),
+		http:   get("/bars?ticks=25&amendments=ignore&" + allTrades),
+		api:    ask("bars", "ticks=25&amendments=ignore&"+allTrades),
+		python: askPython("bars", "ticks=25&amendments=ignore&"+allTrades),
 		check:  computed(tickBars)},
 	{name: "book-opening", group: queryGroup,
 		cli: func(c *cell) result {
