@@ -19,6 +19,7 @@ class ArithmeticTest(ServerTest):
             for scales in (0, 0), (2, 0), (2, 3), (8, 8):
                 fields = f"a:{kind}:{scales[0]} b:{rng.choice(KINDS)}:{scales[1]} side:u8".replace(":0", "")
                 s = client.create(f"{kind}_{scales[0]}_{scales[1]}", fields, durability="os", capacity=64)
+                self.ctl("alter", self.url(s.name), "--values=side:{0=buy,1=sell}")
                 # Each sum exceeds a narrow kind, and still fits 64 bits.
                 a, b = (field.limits for field in s.schema.fields[:2])
                 stored = [
@@ -84,6 +85,7 @@ class ArithmeticTest(ServerTest):
     def test_results_have_declared_types(self) -> None:
         client = self.connect()
         s = client.create("typed", "sym:u16 account:u16 side:u8 px:i64:8 qty:i64:3 fee:i64:2", unit="us")
+        self.ctl("alter", self.url(s.name), "--values=side:{0=buy,1=sell}")
         s.append([(1, "WHOLE", 1, 0, 5000, 1, 1), (2, "FINE", 1, 0, "1.08437123", "0.125", "0.01")])
         quotes = client.create("quoted", "sym:u16 bid:i64:6")
         quotes.append([(0, "WHOLE", 4999), (1, "FINE", "1.08")])

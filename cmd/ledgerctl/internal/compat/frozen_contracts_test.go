@@ -25,8 +25,8 @@ func TestFrozenThirdReading(t *testing.T) {
 		"ES 202612,10,50000,0,1\nBOND,1000,995,0,1\nACME,7,84,0,1\nNQ 202612,2,40000,0,1\nBOLT,200,4000,0,2\n")
 	for _, logs := range []string{"second.fix", "first.fix second.fix --again"} {
 		p.run("import executions --preset fix " + logs)
-		p.expectTable("positions executions", columns+
-			"ES 202612,6,30000,4,2\nBOND,1000,995,0,1\nACME,7,84,0,1\nNQ 202612,2,40000,0,1\nBOLT,300,6000,0,3\n"+
+		p.expectTable("positions executions --partial", columns+
+			"ES 202612,6,30000,4,2\nBOND,1000,995,0,1\nACME,7,84,0,1\nNQ 202612,2,40000,0,1\nBOLT,,,,\n"+
 			"NOTE,1000,1005,0,1\nNQ 20261218,1,20001,0,1\n")
 	}
 	p.run("verify executions")

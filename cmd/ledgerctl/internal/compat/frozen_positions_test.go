@@ -16,7 +16,9 @@ const frozenPositions = "745f641c-positions"
 
 const (
 	feeColumns = "ts,account,sym,side,px,qty,fee\n"
-	savedFills = "2026-10-13T15:00:00Z,alice,ACME,buy,10,100,5\n2026-10-13T15:00:01Z,alice,ACME,sell,12,40,1\n"
+	// The streams of earlier releases may leave their sides unstated, which positions refuses.
+	statedSides = " --values side:{0=buy,1=sell}"
+	savedFills  = "2026-10-13T15:00:00Z,alice,ACME,buy,10,100,5\n2026-10-13T15:00:01Z,alice,ACME,sell,12,40,1\n"
 )
 
 // warnings returns the standard error of a command that must succeed.
@@ -34,6 +36,7 @@ func (p program) warnings(line string) string {
 func TestFrozenPositionsWithFeesAndNames(t *testing.T) {
 	longtest.SlowSequential(t)
 	p := unpack(t, frozenPositions)
+	p.run("alter fills" + statedSides)
 	// The names dave and BOLT take the codes that carol and ZINC have in the file.
 	p.pipe(feeColumns+`2026-10-14T15:00:00Z,dave,BOLT,buy,7,1,0.5
 2026-10-14T15:00:01Z,carol,ZINC,sell,110,4,2
@@ -57,9 +60,11 @@ func TestFrozenPositionsKnowTheirBasis(t *testing.T) {
 	longtest.SlowSequential(t)
 	p := unpack(t, frozenPositions)
 	const positions = "positions --fees fee --opening "
-	text := p.warnings(positions + "fees.json fills")
-	if _, others, _ := strings.Cut(text, "\n"); others != "" || !strings.Contains(text, "side is not stated") {
-		t.Errorf("the same lineage and names give the warnings %s, want only the one about the side", text)
+	p.expectFailure(positions+"fees.json fills", "side")
+	p.run("alter fills" + statedSides)
+	p.run("alter earlier" + statedSides)
+	if text := p.warnings(positions + "fees.json fills"); text != "" {
+		t.Errorf("the same lineage and names give the warnings %s", text)
 	}
 
 	// The restored copy gets records with the same bytes, but the code of alice stands for bob.
@@ -67,9 +72,7 @@ func TestFrozenPositionsKnowTheirBasis(t *testing.T) {
 	p.expectFailure(positions+"fees.json earlier", "rewound")
 
 	p.pipe(feeColumns+"2026-10-12T15:00:00Z,carol,ZINC,buy,100,10,3\n", "append fills --learn account,sym", 0)
-	if text := p.warnings(positions + "named.json fills"); !strings.Contains(text, "statement") {
-		t.Errorf("a fill that the statement may include gives the warning %q", text)
-	}
+	p.expectFailure(positions+"named.json fills", "statement")
 }
 
 // In partition 0 of set, alice has bought 7 for 10, and bob 2 for 11. Partition 1 has the bust of his fill. Unless the
@@ -111,6 +114,7 @@ func TestFrozenFeeMapping(t *testing.T) {
 func TestFrozenPositionsWithAZone(t *testing.T) {
 	longtest.Sequential(t)
 	p := unpack(t, "1c7f03e6-zones")
+	p.run("alter fills" + statedSides)
 	p.expectTable("positions fills --day 2026-10-14 --opening tuesday.json",
 		"account,sym,quantity,cost,realised,trades\nalice,ACME,1,11,23,1\n")
 }

@@ -163,6 +163,7 @@ func TestFrozenPositions(t *testing.T) {
 	p := unpack(t, "a7945b9-progress")
 	p.run("retain source --before-seq 256 --yes") // only the saved positions account for these
 	p.exercise("source", 256)
+	p.run("alter source" + statedSides)
 	got := p.run("positions source --opening positions.json --raw-values")
 	// Account and symbol repeat every 12 records, always on the same side.
 	for pair := range 12 {

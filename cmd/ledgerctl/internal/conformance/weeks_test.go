@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -68,11 +69,8 @@ func (c *cell) hasAmounts(what string, r result, columns string, want amounts) {
 	}
 }
 
-var (
-	revisionNote = regexp.MustCompile(`changed for "(\w+)" in "(\w+)": .* net_realised by (\S+)`)
-	// The sender loses nothing, so any other note of an import is false.
-	trueNote = regexp.MustCompile(`--instruments|symbol,multiplier|ESZ6,50|its copy is stored as a memo`)
-)
+// The sender loses nothing, so any other note of an import is false.
+var trueNote = regexp.MustCompile(`--instruments|symbol,multiplier|ESZ6,50|its copy is stored as a memo`)
 
 func (c *cell) rollWeek(seed uint64) {
 	s := &weekSender{Rand: rand.New(rand.NewPCG(seed, 104)), dailyIDs: seed%3 > 0, counter: map[string]int{}}
@@ -113,11 +111,18 @@ func (c *cell) rollWeek(seed uint64) {
 		for key, n := range amountsOf(rolled, "net_realised") {
 			net.add(key, n)
 		}
-		for _, match := range revisionNote.FindAllStringSubmatch(notes, -1) {
-			n, _ := new(big.Rat).SetString(match[3])
-			net.add(match[1]+" "+match[2]+" net_realised", n)
+		for _, row := range rolled.rows {
+			for _, column := range []string{"net_revised", "net_skipped"} { // present only if not zero
+				if n, ok := new(big.Rat).SetString(row[column]); ok {
+					net.add(row["account"]+" "+row["sym"]+" net_realised", n)
+				}
+			}
 		}
 		if first == "" {
+			// Only an opening can be revised.
+			rolled.columns = slices.DeleteFunc(rolled.columns, func(column string) bool {
+				return strings.HasSuffix(column, "revised") || strings.HasSuffix(column, "skipped")
+			})
 			c.equal(c.must(daily), rolled.table)
 			printed, err := parseCSV(c.save("lots.csv", daily+lots+" --lots"))
 			c.hasAmounts("by lots", result{table: printed, err: err}, trueColumns, want)
