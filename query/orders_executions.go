@@ -24,6 +24,7 @@ type statedTotals struct {
 	base           int64  // the quantity that was filled before a replacement restarted CumQty at 0
 	expiry         uint32 // the expiry date (YYYYMMDD) of an order that is good beyond one day; 0 if unknown
 	isExpiryUnsure bool   // a later report without an expiry date may have extended the order
+	hasOwnAmended  bool   // a fill that is not a copy was busted or corrected
 	amendment      *netFill
 }
 
@@ -383,7 +384,10 @@ func (t *orderTable) applyReportedFill(s *orderState, e *orderEvent) {
 	if e.net != nil {
 		s.notes |= markAmended
 		more := t.rare(s)
-		more.amended = append(more.amended, amendedFill{e.qty, e.net})
+		if !e.isCopy() || !more.hasOwnAmended { // a repeat of the order's own fill must not count that fill again
+			more.amended = append(more.amended, amendedFill{e.qty, e.net})
+		}
+		more.hasOwnAmended = more.hasOwnAmended || !e.isCopy()
 		if more.amendment == nil || !e.net.precedes(more.amendment.moment) {
 			more.amendment = e.net
 		}
