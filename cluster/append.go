@@ -167,7 +167,7 @@ func (l *listed) batch(recs []byte, o AppendOptions) (command.Command, error) {
 		return c, fmt.Errorf("%w: %d records; the stream's limit is %d", stream.ErrBatchTooLarge,
 			count, min(l.batchMax, BatchBytesMax/width))
 	}
-	if err := l.policy.CheckTime(schema.Time(recs), sent.Unit(), time.Now); err != nil {
+	if err := l.policy.CheckTimes(recs, sent, time.Now); err != nil {
 		return c, err
 	}
 	if o.At != nil {

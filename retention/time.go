@@ -9,9 +9,26 @@ import (
 
 const secondsOf1970 = 365 * 24 * 60 * 60
 
-// CheckTime returns schema.ErrRange if ts is in 1970, and MaxAge would drop its record at once. Such a time is unset, or
-// counts a larger unit than the stream does. CheckTime calls now only for such a time.
-func (p Policy) CheckTime(ts int64, unit schema.Unit, now func() time.Time) error {
+// CheckTimes returns schema.ErrRange if a batch has times in 1970, which MaxAge would drop at once. Such a time is unset,
+// or counts a larger unit than the stream does. CheckTimes calls now only for such a time.
+//
+// Retention drops a segment by its latest time, and a batch has at most the records of two segments. So the batch's
+// share of any segment includes its first, its middle or its last record, and no other needs a look.
+func (p Policy) CheckTimes(batch []byte, s *schema.Schema, now func() time.Time) error {
+	width := s.Width()
+	if len(batch) <= width {
+		return p.checkTime(schema.Time(batch), s.Unit(), now)
+	}
+	count := len(batch) / width
+	for _, i := range [...]int{0, count / 2, count - 1} {
+		if err := p.checkTime(schema.Time(batch[i*width:]), s.Unit(), now); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p Policy) checkTime(ts int64, unit schema.Unit, now func() time.Time) error {
 	if uint64(ts) >= secondsOf1970*uint64(unit.PerSecond()) || p.MaxAge == 0 {
 		return nil
 	}

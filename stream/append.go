@@ -262,7 +262,7 @@ func (s *Stream) checkConditionsLocked(want uint64, recs []byte) error {
 	case want != anySeq && want != g.appended:
 		return fmt.Errorf("%w: the next is %d, not %d", ErrSeqMismatch, g.appended, want)
 	case g.checksTimes && len(recs) > 0:
-		return g.info.Retention.CheckTime(schema.Time(recs), s.view.schema.Unit(), g.now)
+		return g.info.Retention.CheckTimes(recs, s.view.schema, g.now)
 	}
 	return nil
 }

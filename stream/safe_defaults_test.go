@@ -30,8 +30,13 @@ func TestMaxAgeRefusesATimeInAnotherUnit(t *testing.T) {
 			t.Errorf("the ts %d: %v, and the stream ends at %d", ts, err, s.Cursors().Appended)
 		}
 	}
-	succeeds(t, appendAt(now.UnixNano()), appendAt(now.AddDate(-10, 0, 0).UnixNano()))
-	succeeds(t, s.SetRetention(retention.Policy{}), appendAt(now.UnixMilli()), s.SetRetention(month))
+	batch := make([]byte, 3*stampSchema.Width())
+	schema.PutTime(batch, now.UnixNano())
+	if _, _, err := s.Append(batch); !errors.Is(err, ErrRange) {
+		t.Errorf("a batch whose first time alone is right: %v, want ErrRange", err)
+	}
+	noError(t, errors.Join(appendAt(now.UnixNano()), appendAt(now.AddDate(-10, 0, 0).UnixNano())))
+	noError(t, errors.Join(s.SetRetention(retention.Policy{}), appendAt(now.UnixMilli()), s.SetRetention(month)))
 	if err := appendAt(now.UnixMilli()); !errors.Is(err, ErrRange) {
 		t.Errorf("after the policy is set again: %v, want ErrRange", err)
 	}
@@ -41,7 +46,7 @@ func TestReserveSurvivesAPowerCut(t *testing.T) {
 	d, s := onSim(t, Sealed, 4)
 	put(t, s, 1)
 	cut := d.Cut(func(int) int { return 0 })
-	succeeds(t, s.Close())
+	noError(t, s.Close())
 	if e, err := cut.FS().Stat("/s/" + metafile.Reserve); err != nil || e.Size != reserveSize {
 		t.Fatalf("the reserve has %d bytes: %v", e.Size, err)
 	}
@@ -65,7 +70,7 @@ func TestStreamsShareNoChannelOfABubble(t *testing.T) {
 		if end := s.Cursors().Durable; end != 160 {
 			t.Errorf("%d records are durable, want 160", end)
 		}
-		succeeds(t, s.Close())
+		noError(t, s.Close())
 	}
 	for range 3 {
 		synctest.Test(t, appendTogether)

@@ -42,7 +42,7 @@ var samples = map[string]string{
 
 // recordSamples replace samples, and are always sent, for the resources that have them.
 var recordSamples = map[string]url.Values{
-	"bars": {"order": {"seq"}},
+	"bars":   {"order": {"seq"}},
 	"latest": {"by": {"sym"}, "having": {"qty > 0"}},
 	"query": {"asof": {"q=trades"}, "on": {"sym"}, "having": {"count() > 0"}, "tolerance": {"1s"},
 		"asof_offset": {"1s"}, "asof_where": {"qty > 0"}, "asof_partial": {"1"}},

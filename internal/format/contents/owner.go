@@ -6,11 +6,13 @@ package contents
 import (
 	"errors"
 	"io/fs"
+	"math/rand/v2"
 	"path/filepath"
 	"slices"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // ErrNotOwner matches the refusal of a directory that has to adopt the backup first.
@@ -111,16 +113,35 @@ func lastCopied(dir string) (last metafile.Lineage) {
 			last = l
 		}
 	}
+	if isUnopenedCopy(firstPartOf(dir)) { // its first writer would have begun such a lineage
+		return metafile.Lineage{ID: rand.Uint64() | 1, Cause: metafile.CauseCopy}
+	}
 	return last
+}
+
+// isUnopenedCopy reports whether the stream in dir was copied after its last writer had opened it.
+func isUnopenedCopy(dir string) bool {
+	path := filepath.Join(dir, metafile.CursorFile)
+	page, err := streamdir.Read(disk.OS(), path, streamdir.SmallMax)
+	if _, isValid, _ := metafile.DecodeCursors(page); err != nil || !isValid || len(page) < metafile.CursorSize {
+		return false
+	}
+	origin, written := disk.Origin(disk.OS(), path), metafile.DecodeSession(page).Origin
+	return origin != 0 && written != 0 && origin != written
+}
+
+// firstPartOf returns dir, or the directory of its partition 0.
+func firstPartOf(dir string) string {
+	if first := filepath.Join(dir, firstPartition); has(disk.OS(), first) {
+		return first
+	}
+	return dir
 }
 
 // dropsOf returns the drops of the stream in dir, or of its partition 0.
 func dropsOf(dir string) (metafile.Drops, error) {
-	fsys := disk.OS()
-	if has(fsys, filepath.Join(dir, firstPartition)) {
-		dir = filepath.Join(dir, firstPartition)
-	}
-	drops, err := ReadDrops(fsys, dir)
+	dir = firstPartOf(dir)
+	drops, err := ReadDrops(disk.OS(), dir)
 	if errors.Is(err, fs.ErrNotExist) && IsStream(dir) { // a stream that has lost and dropped nothing
 		return drops, nil
 	}

@@ -34,7 +34,7 @@ func CheckWritable(fsys disk.FS, dir string) error {
 	if err := CheckNoBackup(store); err != nil {
 		return err
 	}
-	if isMarkedCopy(fsys, dir) {
+	if isMarkedCopy(fsys, dir) && !isFormerBackup(fsys, store) {
 		return refuseWriter(wholeOf(fsys, dir))
 	}
 	return CheckRestored(store)
@@ -48,6 +48,18 @@ func CheckNoBackup(root string) error {
 		return nil
 	}
 	return refuseWriter(root)
+}
+
+// isFormerBackup reports whether a writer has opened a stream that the backup in root lists. The backup is then in
+// service as a whole, also with its quiet streams.
+func isFormerBackup(fsys disk.FS, root string) bool {
+	listed, _ := Read(root) // without a list, root is no backup
+	for name := range listed.Streams {
+		if Opened(fsys, filepath.Join(root, name)) {
+			return true
+		}
+	}
+	return false
 }
 
 func refuseWriter(backup string) error {

@@ -11,7 +11,6 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/retention"
-	"example.com/ledger/schema"
 	"example.com/ledger/store"
 )
 
@@ -52,7 +51,7 @@ func readAll(ctx context.Context, in io.Reader, s *store.Stream, o records.Optio
 		if err = source.Next(record); err != nil {
 			break
 		}
-		if err := policy.CheckTime(schema.Time(record), s.Schema().Unit(), time.Now); err != nil {
+		if err := policy.CheckTimes(record, s.Schema(), time.Now); err != nil {
 			return fmt.Errorf("line %d: %w", source.Line(), err)
 		}
 	}

@@ -20,15 +20,7 @@ import (
 	"example.com/ledger/tier/bucket"
 )
 
-func newRestore(a *app) *cobra.Command {
-	var o restore.Options
-	var f bucketFlags
-	var l listFlags
-	dryRun := false
-	cmd := a.verb(&cobra.Command{
-		Use:   "restore SOURCE... DEST [flags]",
-		Short: "Restore all streams of a store from backups and buckets",
-		Long: `Rebuild the directory DEST, from which a server or a new cluster can start. A
+const restoreHelp = `Rebuild the directory DEST, from which a server or a new cluster can start. A
 SOURCE is the backup of a directory, a cluster or one stream, or the URL of a
 bucket. The buckets that a backup's streams name are read too, except with
 --only-listed.
@@ -44,7 +36,17 @@ interruption. It names whatever it cannot restore, restores the rest, and exits
 with 1, or with 3 after corruption.
 
 The restored streams do not own their backup until you run ledgerctl backup
---adopt. A tiered stream uploads nothing until you run ledgerctl tier adopt.`,
+--adopt. A tiered stream uploads nothing until you run ledgerctl tier adopt.`
+
+func newRestore(a *app) *cobra.Command {
+	var o restore.Options
+	var f bucketFlags
+	var l listFlags
+	dryRun := false
+	cmd := a.verb(&cobra.Command{
+		Use:   "restore SOURCE... DEST [flags]",
+		Short: "Restore all streams of a store from backups and buckets",
+		Long:  restoreHelp,
 		Example: `  ledgerctl restore /mnt/backup/data data --dry-run
   ledgerctl restore /mnt/backup/data s3://archive/venue data --thin
   ledgerctl restore /mnt/backup/data recovered --stream fills`,

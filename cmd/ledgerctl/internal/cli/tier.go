@@ -62,15 +62,7 @@ func (f *bucketFlags) add(cmd *cobra.Command) {
 // withOff are the flags that tier set --off accepts.
 var withOff = []string{"off", "yes", "evidence-key", "anchor", "anchor-cmd"}
 
-func newTierSet(a *app) *cobra.Command {
-	var f bucketFlags
-	var s tier.Settings
-	var cmd *cobra.Command
-	off, yes, tail := false, false, time.Duration(0)
-	cmd = a.verb(&cobra.Command{
-		Use:   "set DIR URL [flags]",
-		Short: "Set or remove a stream's bucket",
-		Long: `Set the bucket for a stream's sealed segments: s3://BUCKET/PREFIX or
+const tierSetHelp = `Set the bucket for a stream's sealed segments: s3://BUCKET/PREFIX or
 file:///DIRECTORY. The command checks that the bucket supports conditional
 writes, which Ledger requires. For the bucket that the stream already has, it
 changes only the settings that you name.
@@ -89,7 +81,17 @@ unless tier expire --keep-days has erased them.
 records unreadable prints a warning, and asks for confirmation on a terminal.
 
 A bucket that has lost what was stored in it, such as the mount point of a share
-that is not mounted, is refused. --yes starts a new archive there.`,
+that is not mounted, is refused. --yes starts a new archive there.`
+
+func newTierSet(a *app) *cobra.Command {
+	var f bucketFlags
+	var s tier.Settings
+	var cmd *cobra.Command
+	off, yes, tail := false, false, time.Duration(0)
+	cmd = a.verb(&cobra.Command{
+		Use:   "set DIR URL [flags]",
+		Short: "Set or remove a stream's bucket",
+		Long:  tierSetHelp,
 		Example: `  ledgerctl tier set data/fills s3://archive/venue --region eu-central-1
   ledgerctl tier set data/fills file:///mnt/archive --keep-days 2555`,
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -219,10 +221,10 @@ func tierStatusColumns(partitioned bool) []listing.Column {
 func newTierUpload(a *app) *cobra.Command {
 	return a.streamVerb(&cobra.Command{
 		Use:   "upload DIR",
-		Short: "Upload new sealed segments",
-		Long: `Upload the sealed segments that are not in the bucket yet. The writer can keep
-running, and an interrupted upload keeps its progress. To include the active
-segment, run ledgerctl seal first.`,
+		Short: "Upload new records",
+		Long: `Upload the sealed segments that are not in the bucket yet, and then the unsealed
+records, unless the tier has --tail-every 0. The writer can keep running, and an
+interrupted upload keeps its progress.`,
 		Example: "  ledgerctl tier upload data/fills",
 	}, func(ctx context.Context, args []string) error {
 		var bar *progress
@@ -237,6 +239,9 @@ segment, run ledgerctl seal first.`,
 			}
 			bar = a.progress("bytes", stats.Bytes, true)
 			r, err := a.uploadTier(ctx, t)
+			if err == nil && t.settings.TailSeconds > 0 && !isReplica(t.dir) { // a cluster's leader ships the tail
+				r.End, err = t.ShipTail(ctx)
+			}
 			bar.end()
 			if r.Segments > 0 || err == nil {
 				a.note(t.label+"uploaded %s, %s; the bucket has the records below %d",
@@ -258,8 +263,8 @@ func newTierAdopt(a *app) *cobra.Command {
 		Use:   "adopt DIR [flags]",
 		Short: "Make this copy of a stream the bucket's owner",
 		Long: `Make this copy of a stream the only one that writes to the bucket. Run this
-after you restore a stream or promote a backup. The previous owner is fenced: it
-can no longer upload or drop segments.
+after you restore a stream. The previous owner is fenced: it can no longer
+upload or drop segments.
 
 A copy from cp needs this command while the original is still in its place. A
 directory that has moved uploads without it, but needs it before it can shorten

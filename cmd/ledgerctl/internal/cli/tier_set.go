@@ -74,7 +74,7 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 	case replicated:
 		a.note("%s: the leader uploads sealed segments; every node needs access to the bucket", location)
 	default:
-		a.note("%s: sealed segments go to the bucket with ledgerctl tier upload, or while ledgerctl serve runs",
+		a.note("%s: records go to the bucket with ledgerctl tier upload, or while ledgerctl serve runs",
 			location)
 	}
 	return a.applyKeepDays(ctx, location, raised)

@@ -130,6 +130,14 @@ func TestDrillCannotDisplaceProduction(t *testing.T) {
 		"restore": func(s *scene, drill string) { s.restore(Options{Backups: []string{s.backup}, Dest: drill}) },
 		"Go":      func(s *scene, drill string) { check(local.Restore(s.t.Context(), s.backup, drill)) },
 		"bucket":  func(s *scene, drill string) { s.restore(Options{Buckets: []tier.Settings{s.bucket}, Dest: drill}) },
+		"restore of release 11": func(s *scene, drill string) { // a backup's files, without its mark or a new lineage
+			dir := filepath.Join(drill, "fills")
+			check(sim.Copy(disk.OS(), dir, disk.OS(), filepath.Join(s.backup, "fills")))
+			drops := must(contents.ReadDrops(disk.OS(), dir))
+			drops.Source = nil
+			check(os.WriteFile(filepath.Join(dir, metafile.DropsFile), must(drops.Encode()), 0o600))
+			s.appendTo(dir, 1)
+		},
 		"copy": func(s *scene, drill string) {
 			check(sim.Copy(disk.OS(), drill, disk.OS(), s.root))
 			if disk.Origin(disk.OS(), filepath.Join(drill, "fills", metafile.CursorFile)) == 0 {
@@ -189,6 +197,41 @@ func TestDrillCannotDisplaceProduction(t *testing.T) {
 }
 
 // The adoption comes before the first writer, which begins another lineage.
+func TestUnopenedCopyCannotRemoveAStreamFromTheBackup(t *testing.T) {
+	t.Parallel()
+	s, drill := newScene(t), t.TempDir()
+	s.createIn(s.root, "fills")
+	s.appendTo(filepath.Join(s.root, "fills"), 5)
+	s.saveAll()
+	check(sim.Copy(disk.OS(), drill, disk.OS(), s.root))
+	if disk.Origin(disk.OS(), filepath.Join(drill, "fills", metafile.CursorFile)) == 0 {
+		t.Skip("this system does not tell a file from its copy")
+	}
+	check(s.removeFrom(drill, "fills"))
+	s.createIn(drill, "fills")
+	before := filesIn(s.backup)
+	err := s.backUpFrom(drill, local.BackupOptions{})
+	if !errors.Is(err, contents.ErrNotOwner) || !maps.Equal(filesIn(s.backup), before) {
+		t.Errorf("the drill's backup gives %v", err)
+	}
+}
+
+// An earlier release could serve a backup, and opened only the streams that got records.
+func TestFormerBackupKeepsItsQuietStreams(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	for _, name := range []string{"busy", "quiet"} {
+		s.createIn(s.root, name)
+		s.appendTo(filepath.Join(s.root, name), 5)
+	}
+	s.saveAll()
+	check(os.RemoveAll(filepath.Join(s.backup, "busy")))
+	check(os.Rename(filepath.Join(s.root, "busy"), filepath.Join(s.backup, "busy")))
+	if err := contents.CheckWritable(disk.OS(), filepath.Join(s.backup, "quiet")); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestOneAdoptionAfterTheRestoreOfOneStream(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
