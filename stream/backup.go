@@ -240,20 +240,6 @@ func (b *backup) run(dir string) error {
 	return b.lastFiles(imports, positions, uint64(n.End()))
 }
 
-// lastFiles stores the files that must not be ahead of the copy's records, which reach end.
-func (b *backup) lastFiles(imports []byte, positions []metafile.Consumer, end uint64) error {
-	if err := streamdir.WriteSchemas(b.fsys, b.dest, b.info.ID, b.info.Versions()); err != nil {
-		return err
-	}
-	if err := b.sidecar(metafile.ImportsFile, imports); err != nil {
-		return err
-	}
-	if err := b.consumers(positions, end); err != nil {
-		return err
-	}
-	return errors.Join(b.damaged...)
-}
-
 // fixEnd decides where the copy ends.
 func (b *backup) fixEnd(n *Snapshot) {
 	if b.replica != nil {

@@ -106,3 +106,17 @@ func (b *backup) bucket() error {
 	}
 	return disk.Replace(b.fsys, filepath.Join(b.dest, name), disk.Content(note))
 }
+
+// lastFiles stores the files that must not be ahead of the copy's records, which reach end.
+func (b *backup) lastFiles(imports []byte, positions []metafile.Consumer, end uint64) error {
+	if err := streamdir.WriteSchemas(b.fsys, b.dest, b.info.ID, b.info.Versions()); err != nil {
+		return err
+	}
+	if err := b.sidecar(metafile.ImportsFile, imports); err != nil {
+		return err
+	}
+	if err := b.consumers(positions, end); err != nil {
+		return err
+	}
+	return errors.Join(b.damaged...)
+}
