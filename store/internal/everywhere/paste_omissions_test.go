@@ -30,7 +30,7 @@ func TestUnlistedFieldsLoseNoValue(t *testing.T) {
 		Paper struct{ Ticker, Venue string }
 		Legs  struct{ Near, Far int }
 		Raw   []byte `ledger:"-"`
-		cache int
+		cache int //nolint:unused // Ensure must name this field
 		_     int
 	}
 	tags := map[string]string{"At": "ts", "Size": "qty", "Paper.Ticker": "sym,dict", "Legs": "-"}
