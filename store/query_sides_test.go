@@ -17,6 +17,7 @@ type sidedState[Side any] struct {
 	Order, Px, Qty int64
 	Side           Side
 	Status         string `ledger:"status,dict"`
+	CumQty         int64
 }
 
 // venueSide has FIX's codes.
@@ -29,7 +30,7 @@ func TestOrdersGiveATypeItsOwnSides(t *testing.T) {
 	db := must(local.Open(t.TempDir(), local.Options{OnNote: func(note string) { notes = append(notes, note) }}))
 	defer db.Close()
 	orders := must(store.Ensure[sidedState[venueSide]](t.Context(), db, "orders", store.Config{Capacity: 1024}))
-	must(orders.Append(t.Context(), []sidedState[venueSide]{{time.Now(), 1, 10, 5, 1, "NEW"}}))
+	must(orders.Append(t.Context(), []sidedState[venueSide]{{time.Now(), 1, 10, 5, 1, "NEW", 0}}))
 	notes = nil
 	own := must(store.Query[struct{ Side venueSide }](t.Context(), orders.Stream(), "orders", nil))
 	standard := must(store.Query[struct{ Side shapes.Side }](t.Context(), orders.Stream(), "orders", nil))
@@ -66,7 +67,7 @@ func TestOrdersHaveTheSidesOfTheStruct(t *testing.T) {
 	type named struct{ Side venueSide }
 	type standard struct{ Side shapes.Side }
 	now := time.Now()
-	stored := []state{{now, 1, 10, 5, 1, "NEW"}, {now, 2, 11, 5, 2, "NEW"}}
+	stored := []state{{now, 1, 10, 5, 1, "NEW", 0}, {now, 2, 11, 5, 2, "NEW", 0}}
 	checkSides(t, stored, flagged{true}, flagged{false})
 	checkSides(t, stored, signed{1}, signed{-1})
 	checkSides(t, stored, lettered{"B"}, lettered{"A"})
@@ -79,19 +80,21 @@ func TestOrdersHaveTheSidesOfTheStruct(t *testing.T) {
 		Order, Px, Qty int64
 		Side           int8   `ledger:"side,buy=1,sell=-1"`
 		Status         string `ledger:"status,dict"`
+		CumQty         int64
 	}
-	checkSides(t, []signedState{{now, 1, 10, 5, 1, "NEW"}, {now, 2, 11, 5, -1, "NEW"}}, plain{0}, plain{1})
+	checkSides(t, []signedState{{now, 1, 10, 5, 1, "NEW", 0}, {now, 2, 11, 5, -1, "NEW", 0}}, plain{0}, plain{1})
 
 	type worded struct {
 		TS             time.Time
 		Order, Px, Qty int64
 		Side           string `ledger:"side,dict"`
 		Status         string `ledger:"status,dict"`
+		CumQty         int64
 	}
 	type word struct {
 		Side string `ledger:"side,dict"`
 	}
-	words := []worded{{now, 1, 10, 5, "BUY", "NEW"}, {now, 2, 11, 5, "SELL", "NEW"}}
+	words := []worded{{now, 1, 10, 5, "BUY", "NEW", 0}, {now, 2, 11, 5, "SELL", "NEW", 0}}
 	checkSides(t, words, word{"BUY"}, word{"SELL"})
 	checkSides(t, words, flagged{true}, flagged{false})
 }

@@ -180,9 +180,7 @@ func (s *Stream) beginLineage(d *dirState) error {
 	var id [8]byte
 	_, _ = rand.Read(id[:]) // never fails
 	l := metafile.Lineage{ID: binary.LittleEndian.Uint64(id[:]) | 1, From: d.plan.Next, At: s.now().UTC()}
-	known := d.drops.Lineages
-	isRestored := d.session == nil && len(known) > 0 && known[len(known)-1].Cause == metafile.CauseRestore
-	if !isRestored && d.isCopy(s.fsys) { // a restore has begun the lineage that tells it from the original
+	if d.session != nil && d.isCopy(s.fsys) { // a restore leaves no cursors page, and begins a lineage of its own
 		l.Cause = metafile.CauseCopy
 	}
 	// Recovery turns some lost records into a gap. A reader that has passed them would never see it.

@@ -73,7 +73,10 @@ func crashes(t *testing.T, mode stream.Durability, layout segment.Layout, sector
 			return nil
 		})
 		for err == nil {
-			n := 1 + rng.IntN(2*capacity)
+			n := 1 + rng.IntN(capacity)
+			if rng.IntN(8) == 0 { // rarely, because a batch above the capacity is synced, and then nothing is lost
+				n += capacity
+			}
 			_, _, err = st.Append(records(s, next, n))
 			next += n
 			switch rng.IntN(8) {

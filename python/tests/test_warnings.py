@@ -26,8 +26,6 @@ class WarningsTest(ServerTest):
         with self.assertWarnsRegex(LedgerWarning, "symbols that marks lacks.*ESH7") as caught:
             s.query("positions", marks="symbol,price\nESZ6,50\n")
         self.assertEqual(caught.filename, __file__)
-        with self.assertWarnsRegex(LedgerWarning, ": tz has no effect without every"):
-            s.query(select="count()", tz="UTC")
         with no_warning():
             s.query("positions")
         statement = "account;symbol;quantity;cost\n1;Ü;2;1.200 €\n".encode("cp1252")

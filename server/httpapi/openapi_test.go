@@ -9,10 +9,12 @@ import (
 	"mime"
 	"net/http"
 	"net/url"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
+	"example.com/ledger/schema"
 	"example.com/ledger/server"
 )
 
@@ -37,7 +39,7 @@ var samples = map[string]string{
 	"exec": "0", "history": "1", "carry": "0", "flat": "0", "opening": "account,symbol,quantity,cost\n1,1,2,20",
 	"instruments": "symbol,multiplier\n*,50", "fees": "qty", "lots": "1", "opening_account": "1",
 	"day": "2026-10-13", "map": "cost=cost", "open": "1", "state": "0", "running": "1", "changes": "0",
-	"marks": "symbol,price\n1,2", "marks_stream": "orders",
+	"marks": "symbol,price\n1,2", "marks_stream": "fills",
 }
 
 // recordSamples replace samples, and are always sent, for the resources that have them.
@@ -56,6 +58,7 @@ var recordSamples = map[string]url.Values{
 func TestDescription(t *testing.T) {
 	root := newRoot(t, 10)
 	newOrders(t, root)
+	newOrdersAs(t, filepath.Join(root, "fills"), &schema.Meanings{Holds: schema.HoldsFills})
 	_, signed := enableEvidence(t, root)
 	recordSamples["proof"] = url.Values{"seq": {"3"}, "against": {signed.String()}}
 	a := serveRoot(t, root, server.RegistryOptions{}, Options{Access: server.TokenAccess(token)})
@@ -75,9 +78,11 @@ func TestDescription(t *testing.T) {
 				}
 				a.t = t
 				name := "trades"
-				if strings.Contains(path, "/book") || strings.Contains(path, "/orders") ||
-					strings.Contains(path, "/positions") {
+				if strings.Contains(path, "/book") || strings.Contains(path, "/orders") {
 					name = "orders"
+				}
+				if strings.Contains(path, "/positions") {
+					name = "fills"
 				}
 				path := strings.NewReplacer("{stream}", name, "{order}", "1", "{consumer}", "risk").Replace(path)
 				a.operation(doc, strings.ToUpper(method), path, o.(object))
@@ -101,8 +106,12 @@ func (a *api) operation(doc object, method, path string, op object) {
 	if strings.HasSuffix(path, "/positions") {
 		base.Set("taker", "order")
 	}
+	if strings.HasSuffix(path, "/orders") {
+		base.Set("partial", "1") // the stream has no fills
+	}
 	if strings.HasSuffix(path, "/orders/1") {
-		base.Set("fills", "trades") // which fill_field needs
+		base.Set("fills", "trades")
+		base.Set("fill_field", "qty")
 	}
 	if strings.HasSuffix(path, "/bars") {
 		base.Set("ticks", "2")
@@ -146,7 +155,8 @@ func (a *api) operation(doc object, method, path string, op object) {
 			values.Set("every", "1d")
 		}
 		for k, v := range base {
-			if k != name && name != "volume" { // volume replaces ticks
+			isReplaced := k == name || (k == "ticks" && name == "volume")
+			if !isReplaced {
 				values[k] = v
 			}
 		}
@@ -168,7 +178,8 @@ func (a *api) answer(doc, op object, method, path, body string, header ...string
 	content, ok := op["responses"].(object)["200"].(object)["content"].(object)[kind].(object)
 	want := header[len(header)-1]
 	if res.StatusCode != http.StatusOK || !ok || want != "*/*" && kind != want {
-		a.t.Errorf("%s %s: %s with %s, want %s", method, path, res.Status, kind, want)
+		start, _ := io.ReadAll(io.LimitReader(res.Body, 300))
+		a.t.Errorf("%s %s: %s with %s, want %s: %s", method, path, res.Status, kind, want, start)
 		return
 	}
 	if kind != typeJSON {

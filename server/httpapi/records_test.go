@@ -234,8 +234,12 @@ func TestQuotes(t *testing.T) {
 // the first.
 func newOrders(t *testing.T, root string) {
 	t.Helper()
-	s, err := stream.Create(filepath.Join(root, "orders"),
-		stream.Options{Schema: shapes.OrderSchema(), Durability: stream.Os})
+	newOrdersAs(t, filepath.Join(root, "orders"), nil)
+}
+
+func newOrdersAs(t *testing.T, dir string, meanings *schema.Meanings) {
+	t.Helper()
+	s, err := stream.Create(dir, stream.Options{Schema: shapes.OrderSchema(), Durability: stream.Os, Meanings: meanings})
 	if err != nil {
 		t.Fatal(err)
 	}

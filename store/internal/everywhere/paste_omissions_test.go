@@ -1,6 +1,7 @@
 package everywhere
 
 import (
+	"errors"
 	"go/parser"
 	"regexp"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -30,7 +32,7 @@ func TestUnlistedFieldsLoseNoValue(t *testing.T) {
 		Paper struct{ Ticker, Venue string }
 		Legs  struct{ Near, Far int }
 		Raw   []byte `ledger:"-"`
-		cache int //nolint:unused // Ensure must name this field
+		cache int    //nolint:unused // Ensure must name this field
 		_     int
 	}
 	tags := map[string]string{"At": "ts", "Size": "qty", "Paper.Ticker": "sym,dict", "Legs": "-"}
@@ -180,7 +182,7 @@ func TestAdviceTakesNoMachineryForAStatus(t *testing.T) {
 	}
 }
 
-func TestPositionsWarnOfAnOmittedStatus(t *testing.T) {
+func TestPositionsRefuseAnOmittedStatus(t *testing.T) {
 	type Trade struct {
 		TS          time.Time
 		OrderID     int
@@ -213,13 +215,16 @@ func TestPositionsWarnOfAnOmittedStatus(t *testing.T) {
 
 	orders := must(store.Ensure[order](t.Context(), db, "orders", store.Config{Capacity: 16}))
 	roundTrip(t, orders, order{trade, "NEW"}, order{trade, "FILLED"})
-	wantPosition(t, must(db.Open(t.Context(), "orders", store.OpenOptions{})), 10)
-	wantNotes(t, *notes, "a status that is not stored")
+	reader := must(db.Open(t.Context(), "orders", store.OpenOptions{}))
+	_, err := store.Query[struct{ Quantity float64 }](t.Context(), reader, "positions", nil)
+	if _, isRefused := errors.AsType[*report.ArgumentError](err); !isRefused || !strings.Contains(err.Error(), "--holds") {
+		t.Errorf("the positions give %v", err)
+	}
 
 	added := &schema.Change{Add: []schema.NewField{{Field: schema.Field{Name: "status", Kind: schema.U32}}}}
 	must(orders.Stream().Alter(t.Context(), stream.Change{Schema: added}))
 	must(store.Ensure[later](t.Context(), db, "orders", store.Config{}))
-	wantNotes(t, *notes, "a status that is not stored", "--role status=status")
+	wantNotes(t, *notes, "--role status=status")
 }
 
 // quotient is a decimal type, which keeps its text.

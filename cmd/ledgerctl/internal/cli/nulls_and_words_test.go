@@ -133,7 +133,8 @@ func TestNullsAreNeverPrinted(t *testing.T) {
 	}
 	prints(t, "book a", "1,1,1,10.00,,,")
 	for where, want := range map[string]string{"account==0&&px>0": "\n1,,0,", "account==-1": "\n2,,,"} {
-		if out, _ := succeeds(t, "orders a --where "+where); !strings.Contains(out, want) || strings.Count(out, "\n") != 2 {
+		out, _ := succeeds(t, "orders a --partial --where "+where)
+		if !strings.Contains(out, want) || strings.Count(out, "\n") != 2 {
 			t.Errorf("orders where %s: %s", where, out)
 		}
 	}

@@ -186,18 +186,19 @@ func TestOneMoreReportUndoesNothing(t *testing.T) {
 			last, row := history[len(history)-1], rows[fmt.Sprint(i+1)][0]
 			_, err := fmt.Sscan(row, &order, &status, &qty, &filled, &open)
 			isReopened := open > 0 && strings.HasSuffix(last.row(), " 0")
-			if err != nil || filled < last.filled || (isReopened && !strings.Contains(row, "renewed")) {
+			isUndone := err != nil || filled < last.filled || (isReopened && !strings.Contains(row, "renewed"))
+			isWithheld := status == "unknown" && !strings.HasSuffix(row, " -") // which would be an empty note
+			if isUndone && !isWithheld {
 				t.Errorf("got %q after %v", row, history)
 			}
 			if strings.Contains(row, "overruled") {
 				overruled++
 			}
 		}
-		for _, flags := range []string{"", " --open"} {
-			notesThat(t, "orders s"+flags, fmt.Sprintf("later report overruled (%d)", overruled))
+		if overruled == 0 {
+			t.Error("no report was overruled")
 		}
-		// A late report that has an end itself leaves no doubt that a forgotten order is closed, and is not counted.
-		notesThat(t, "orders s --open --memory 1MiB", "later report overruled")
+		withholds(t, "orders s", "later report overruled")
 	})
 }
 

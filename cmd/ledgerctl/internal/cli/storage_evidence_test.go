@@ -71,7 +71,7 @@ func TestEvidenceWarnsOfAShortRestore(t *testing.T) {
 	for _, flags := range []string{"", "--partitions 2 --key sym"} {
 		w := signedWorkspace(t, flags)
 		url := w.bucketURL("bucket")
-		w.run("tier set s"+withKey, url)
+		w.run("tier set s --tail-every 0"+withKey, url)
 		w.run("tier upload s")
 		if code, _, errs := command(t, "tier", "restore", url, "whole"); code != 0 || strings.Contains(errs, "signed") {
 			t.Errorf("a complete restore: exit code %d: %s", code, errs)

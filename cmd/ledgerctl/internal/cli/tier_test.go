@@ -159,7 +159,7 @@ func TestImportAfterPartialRestore(t *testing.T) {
 		const file = " f.csv --preset csv --time-column time --key id"
 		w.run("create s --field id:u32 --capacity 4 --durability os " + flags)
 		w.run("import s" + file)
-		w.setTier("s")
+		w.run("tier set s --tail-every 0", w.bucketURL("bucket"))
 		w.run("tier upload s")
 		w.run("tier restore", w.bucketURL("bucket"), "r")
 		w.tierSays(1, "--dedupe appends the missing rows", "import r/s"+file)

@@ -15,7 +15,7 @@ func TestFrozenOrderStates(t *testing.T) {
 	p := unpack(t, "1c7f03e6-states")
 	p.run("import executions first.fix")
 	p.expectTable("dump executions", "flags,ref\n0,\n33554432,\n0,\n67108864,\n0,\n0,CumQty: 30\n")
-	p.expectTable("orders executions", "client,filled,open\nO1,0,100\nO2,40,0\nO3,30,0\n")
+	p.expectTable("orders executions --partial", "client,filled,open\nO1,0,100\nO2,40,0\nO3,30,0\n")
 }
 
 // The first file was imported with --map qty=lots. An inference would take the column quantity.
@@ -49,8 +49,8 @@ func TestFrozenOrderExpiry(t *testing.T) {
 	p.run("import executions first.fix")
 	p.expectTable("dump executions", "ref\nCumQty: 0 151=100 432=20261013\nCumQty: 40 151=60 59=0\n"+
 		"CumQty: 30 151=70 59=1\nCumQty: 0 151=100 432=20261020\n")
-	p.expectTable("orders executions", "client,note\nO1,day has passed\nO2,start missing; day has passed\n"+
-		"O3,start missing\nO4,\n")
+	p.expectTable("orders executions --partial", "client,note\nO1,day has passed\n"+
+		"O2,start missing; day has passed\nO3,start missing\nO4,\n")
 }
 
 // The stream remembers that the column venue was constant, and the column remark empty.

@@ -51,7 +51,8 @@ var queries = slices.Concat([]operation{
 		python: askPython("levels", allTrades),
 		check:  computed(levels)},
 },
-	history("positions", "--taker account", "/positions?taker=account", "taker=account"),
+	history("positions", "--taker account --where kind==1", "/positions?taker=account&where=kind%3D%3D1",
+		"taker=account&where=kind==1"),
 	history("book", "--levels 3", "/book?levels=3", "levels=3"),
 	history("lifecycle", "60", "/orders/60?format=json", "order=60"),
 )

@@ -518,7 +518,7 @@ func (v *versioned) consumer() {
 func TestStateAcrossChange(t *testing.T) {
 	c := &cell{t, &fixture{site: site{location: directory}, data: plain, base: t.TempDir()}}
 	c.start()
-	queries := map[string]string{"positions": "positions $S --taker account", "book": "book $S"}
+	queries := map[string]string{"positions": "positions $S --taker account --where kind==1", "book": "book $S"}
 	for name, line := range queries {
 		c.must(line + " --save $TMP/" + name)
 	}

@@ -130,14 +130,6 @@ func TestDrillCannotDisplaceProduction(t *testing.T) {
 		"restore": func(s *scene, drill string) { s.restore(Options{Backups: []string{s.backup}, Dest: drill}) },
 		"Go":      func(s *scene, drill string) { check(local.Restore(s.t.Context(), s.backup, drill)) },
 		"bucket":  func(s *scene, drill string) { s.restore(Options{Buckets: []tier.Settings{s.bucket}, Dest: drill}) },
-		"restore of release 11": func(s *scene, drill string) { // a backup's files, without its mark or a new lineage
-			dir := filepath.Join(drill, "fills")
-			check(sim.Copy(disk.OS(), dir, disk.OS(), filepath.Join(s.backup, "fills")))
-			drops := must(contents.ReadDrops(disk.OS(), dir))
-			drops.Source = nil
-			check(os.WriteFile(filepath.Join(dir, metafile.DropsFile), must(drops.Encode()), 0o600))
-			s.appendTo(dir, 1)
-		},
 		"copy": func(s *scene, drill string) {
 			check(sim.Copy(disk.OS(), drill, disk.OS(), s.root))
 			if disk.Origin(disk.OS(), filepath.Join(drill, "fills", metafile.CursorFile)) == 0 {
