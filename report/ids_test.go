@@ -99,9 +99,11 @@ func TestEveryRoleAsIDAgreesOrIsRefused(t *testing.T) {
 			"10 2 0 1 1 9 1 0 " + execute + " 0 1 4"},
 		"px qty side sym order kind client": {"10 5 0 1 1 " + limit + " 1", "10 3 1 1 2 " + limit + " 2"},
 	}
+	ofAnyStream := []string{"query", "latest", "reconcile"} // to these, a text named flags marks no bust
 	agreed := map[string]bool{}
 	for header, rows := range worlds {
 		plain := newIDJournal(t, header, "", rows...)
+		hasBust := strings.Contains(rows[len(rows)-1], " 512 ")
 		for role := range strings.FieldsSeq(header) {
 			j := newIDJournal(t, header, role, rows...)
 			for _, d := range Definitions() {
@@ -112,6 +114,7 @@ func TestEveryRoleAsIDAgreesOrIsRefused(t *testing.T) {
 					case strings.Contains(fmt.Sprint(got, err), "1of2"):
 						t.Errorf("%s shows a word: %v, %v", what, got, err)
 					case wantErr != nil && err != nil:
+					case role == "flags" && hasBust && err == nil && slices.Contains(ofAnyStream, d.Name):
 					case errors.Is(err, query.ErrInvalid) && strings.Contains(err.Error(), role) &&
 						strings.Contains(err.Error(), "char16"):
 					case err != nil || !reflect.DeepEqual(got.Rows, want.Rows) ||

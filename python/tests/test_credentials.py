@@ -21,7 +21,7 @@ class TokenFileTest(ServerTest):
             server.kill()
             server.start()
             listed = pool.submit(client.streams)
-            until(lambda: "does not accept the new token yet" in logged.output[-1])
+            until(lambda: any("does not accept the new token yet" in line for line in logged.output))
             (self.home / "access").write_text(f"desk sha256:{hashlib.sha256(b'renewed').hexdigest()} read *\n")
             assert server.process
             server.process.send_signal(signal.SIGHUP)

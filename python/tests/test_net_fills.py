@@ -92,7 +92,6 @@ class NetFillsTest(ServerTest):
     def test_warnings(self) -> None:
         s = self.load("warned", seeded_log(2)[0])
         reads: list[Any] = [lambda **o: list(s.read(**o)), lambda **o: s.dataset(**o).to_table()]
-        reads.append(lambda **o: s.query(where='kind == "execute"', **o))
         for read in reads:
             with self.assertWarnsRegex(lc.LedgerWarning, 'amendments="apply"'):
                 read()

@@ -55,7 +55,10 @@ class Ranges:
                 filters["until"] = values.stop if values.stop < field.limits.stop else None
             elif values != field.limits and field is not PARTITION and field.name != "seq":
                 low, high = (to_decimal(value, field.scale) for value in (values.start, values.stop - 1))
-                conditions.append(f"{field.name} >= {low:f} && {field.name} <= {high:f}")
+                condition = f"{field.name} >= {low:f} && {field.name} <= {high:f}"
+                if field.is_time and 0 in values:  # an absent time is in no range, but the table shows it as 1970
+                    condition = f"({condition} || {field.name} == 0)"
+                conditions.append(condition)
         if conditions and not any(c.name[0].isdigit() for c in self._columns.all):  # a number could name such a field
             filters["where"] = " && ".join(conditions[:_CONDITIONS_MAX])
         return filters
