@@ -106,12 +106,12 @@ func (x *execution) checkStatedSides(ctx context.Context) error {
 	if sideWarning(ctx, x.source, x.roles()) == "" {
 		return nil
 	}
-	example := "0=buy,1=sell"
-	if held := x.heldValues(ctx, x.roles().Codes(roles.Side)); len(held) > 0 {
+	sides, example := x.roles().Codes(roles.Side), "0=buy,1=sell"
+	if held := x.heldValues(ctx, sides); len(held) > 0 {
 		example = strings.Join(held, "=WORD,") + "=WORD"
 	}
 	return invalid("the stream does not state which values of %s mean buy and sell; state that: "+
-		"ledgerctl alter DIR --values '%[1]s:{%s}', or in Go with a tag such as buy=1,sell=0", x.side, example)
+		"ledgerctl alter DIR --values '%[1]s:{%s}', or in Go with a tag such as buy=1,sell=0", sides.Field.Name, example)
 }
 
 // checkCodes refuses sides or kinds whose meaning is unknown, and values that a statement omits. Only the records for

@@ -12,12 +12,14 @@ class TokenFileTest(ServerTest):
     def test_client_has_the_new_token_before_the_server(self) -> None:
         server, file = self.servers[0], self.home / "own.token"
         file.write_text("desk\n")
+        second = self.proxy(server.wire)
         with (
             self.assertLogs("ledger_client") as logged,
-            ledger_client.connect([server.wire, server.wire], token_file=file, timeout=PATIENCE) as client,
+            ledger_client.connect([server.wire, second.address], token_file=file, timeout=PATIENCE) as client,
             ThreadPoolExecutor() as pool,
         ):
             file.write_text("renewed\n")
+            second.close()
             server.kill()
             server.start()
             listed = pool.submit(client.streams)

@@ -124,7 +124,7 @@ fn derived_rows_and_typed_options() -> Result<()> {
 
     let sides = |options| fills.scan_with(options)?.map(|row| Ok(row?.side.0)).collect::<Result<Vec<_>>>();
     assert_eq!(sides(ScanOptions::new())?, Vec::from_iter(0..=255));
-    assert_eq!(sides(ScanOptions::new().filter("side == ? || px > ?", &[&Side::SELL, &"2.54"]))?, [1, 255]);
+    assert_eq!(sides(ScanOptions::new().filter("side == ? || px > ?", &[&Side::SELL.0, &"2.54"]))?, [1, 255]);
     assert_eq!(sides(ScanOptions::new().filter("side == ?", &[&Side(77)]))?, [77]);
     assert_eq!(sides(ScanOptions::new().from(3).to(9).reverse(true).limit(2))?, [8, 7]);
     assert_eq!(sides(ScanOptions::new().since(3).until(5))?, [3, 4]);

@@ -73,13 +73,10 @@ func TestUnsavedAndLostKeys(t *testing.T) {
 		o := store.ProducerOptions{Unique: "id", Window: 500, Takeover: true}
 		orders := s.orders(s.db, "s", store.Config{})
 		must(orders.Append(s.ctx, rawOrders(1000, 1)))
-		for i, ts := range []int64{1499, 1500} {
-			s.dropAll(orders.Stream())
-			must(s.gateway("s", "east", o).Append(s.ctx, rawOrders(ts, 2+i)))
-			if notes := s.notes.Load(); notes != 1 {
-				s.Errorf("%d warnings at %d, want 1", notes, ts)
-			}
-		}
+		s.dropAll(orders.Stream()) // without a declared window, so the keys are not saved
+		wantError(s.T, failure(s.gateway("s", "east", o).Append(s.ctx, rawOrders(1499, 2))), store.ErrKeysGone)
+		must(s.gateway("s", "east", o).Append(s.ctx, rawOrders(1500, 3)))
+		s.dropAll(orders.Stream())
 		if s.kind != "directory" {
 			return
 		}
@@ -92,9 +89,9 @@ func TestUnsavedAndLostKeys(t *testing.T) {
 					s.Errorf("repaired: %v", repaired)
 				}
 			})
-			wantError(s.T, failure(s.gateway("s", "east", o).Append(s.ctx, rawOrders(1998, 9))), store.ErrKeysGone)
+			wantError(s.T, failure(s.gateway("s", "east", o).Append(s.ctx, rawOrders(1999, 9))), store.ErrKeysGone)
 		}
-		must(s.gateway("s", "east", o).Append(s.ctx, rawOrders(1999, 9)))
+		must(s.gateway("s", "east", o).Append(s.ctx, rawOrders(2000, 9)))
 	})
 }
 

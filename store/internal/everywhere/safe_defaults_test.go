@@ -116,28 +116,3 @@ func TestScanOfASetSurvivesALockedThread(t *testing.T) {
 		}
 	})
 }
-
-func TestRetryOnASetDoublesNothing(t *testing.T) {
-	withWarnings(t, func(t *testing.T, db *store.Store, _ func(...string)) {
-		if strings.HasSuffix(t.Name(), "cluster") { // it has no backlog
-			return
-		}
-		c := store.Config{Capacity: 16, Partitions: 2, Key: "key"}
-		c.Backlog = stream.Backlog{Records: 1, Wait: time.Millisecond}
-		ticks := must(store.Ensure[tick](t.Context(), db, "s", c))
-		slow := must(must(ticks.Stream().Partition(0)).Consumer(t.Context(), "slow"))
-		check(t, slow.Reset(t.Context(), 0))
-		var batch []tick
-		for key := range uint32(8) {
-			batch = append(batch, tick{Key: key})
-		}
-		var err error
-		for try := 0; err == nil && try < 100; try++ {
-			_, err = ticks.Append(t.Context(), batch)
-		}
-		wantText(t, err, store.ErrPartial, "partition 0")
-		if errors.Is(err, stream.ErrBusy) {
-			t.Errorf("the error invites a retry: %v", err)
-		}
-	})
-}

@@ -146,7 +146,7 @@ func TestWriterSeesEachDrop(t *testing.T) {
 }
 
 // While two gateways are open, a server that saves no keys drops their records, and is then upgraded.
-func TestUpgradeWarnsOpenGateways(t *testing.T) {
+func TestOpenGatewaysNoticeKeysThatAnEarlierWriterDropped(t *testing.T) {
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		s.orders(s.db, "s", store.Config{})
@@ -162,10 +162,7 @@ func TestUpgradeWarnsOpenGateways(t *testing.T) {
 		check(s.T, older.Close())
 		s.restart()
 		for n, p := range gateways {
-			must(p.Append(s.ctx, rawOrders(1001, 5+n)))
-		}
-		if notes := s.notes.Load(); notes != 2 {
-			s.Errorf("%d warnings, want one for each gateway", notes)
+			wantError(s.T, failure(p.Append(s.ctx, rawOrders(1001, 5+n))), store.ErrKeysGone)
 		}
 	}, "server")
 }

@@ -268,8 +268,8 @@ func TestQueryIntoStructs(t *testing.T) {
 		Last    time.Time
 		Venue   time.Time
 	}
-	args := report.Args{"by": "account", "select": "count(), sum(qty), sum(px*qty) as value, vwap(px,qty), " +
-		"max(px) as high, max(ts) as last, max(venue_ts) as venue"}
+	args := report.Args{"by": "account", "role": "symbol=", "select": "count(), sum(qty), sum(px*qty) as value, " +
+		"vwap(px,qty), max(px) as high, max(ts) as last, max(venue_ts) as venue"}
 	atEachLocation(t, func(t *testing.T, db *store.Store) {
 		ctx, rng := t.Context(), rand.New(rand.NewPCG(3, 4))
 		fills := must(store.Ensure[brokerFill](ctx, db, "fills", store.Config{Capacity: 64}))

@@ -275,7 +275,8 @@ func TestUniqueAfterRetention(t *testing.T) {
 		must(later.Append(s.ctx, rawOrders(1200, 400)))
 		o.AllowGaps = true
 		must(s.gateway("s", "careless", o).Append(s.ctx, rawOrders(1200, 500)))
-		must(s.gateway("s", "whole", store.ProducerOptions{Unique: "id"}).Append(s.ctx, rawOrders(1200, 4)))
+		o.Window = 0
+		must(s.gateway("s", "whole", o).Append(s.ctx, rawOrders(1200, 600)))
 	})
 }
 
@@ -314,29 +315,6 @@ func TestUniqueInCopiesAfterRetention(t *testing.T) {
 			must(p.Append(s.ctx, rawOrders(1500, 1)))
 		}
 	}, "directory")
-}
-
-func TestUniqueWithoutWindowWarnsOfGaps(t *testing.T) {
-	t.Parallel()
-	producerSites(t, func(s *producerSite) {
-		wantNotes := func(want int, when string) {
-			if notes := int(s.notes.Load()); notes != want {
-				s.Errorf("%d warnings %s, want %d", notes, when, want)
-			}
-		}
-		o := store.ProducerOptions{Unique: "id"}
-		orders := s.orders(s.db, "s", store.Config{})
-		east := s.gateway("s", "east", o)
-		s.fillAndRetain(orders, east)
-		wantNotes(0, "while all keys were checked")
-		must(east.Append(s.ctx, rawOrders(1200, 1)))
-		wantNotes(1, "after a deleted key was stored again")
-		s.gateway("s", "west", o)
-		wantNotes(2, "after another producer has opened")
-		o.AllowGaps = true
-		must(s.gateway("s", "careless", o).Append(s.ctx, rawOrders(1200, 2)))
-		wantNotes(2, "with AllowGaps")
-	}, "directory", "server")
 }
 
 // The window of a late record reaches beyond the keys that the producer has read, into records that go while it is open.
@@ -425,10 +403,8 @@ func TestUniqueInGrowingSet(t *testing.T) {
 		if notes := s.notes.Load(); notes != 0 {
 			s.Errorf("%d warnings for a key that decides the partition", notes)
 		}
-		must(must(set.Partition(0)).OpenProducer(s.ctx, "by ID", store.ProducerOptions{Unique: "id", AllowGaps: true}))
-		if notes := s.notes.Load(); notes != 1 {
-			s.Errorf("%d warnings for a key that several partitions may get, want 1", notes)
-		}
+		_, err := must(set.Partition(0)).OpenProducer(s.ctx, "by ID", store.ProducerOptions{Unique: "id"})
+		wantError(s.T, err, stream.ErrOption) // several partitions may get that key
 	})
 }
 

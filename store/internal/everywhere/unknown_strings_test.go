@@ -16,7 +16,7 @@ type sidedFill struct {
 	TS      int64
 	Sym     string `ledger:"sym,dict=u8"`
 	Account string `ledger:"account,dict=u8"`
-	Side    uint8
+	Side    uint8  `ledger:"side,buy=0,sell=1"`
 	Px, Qty int64
 }
 
