@@ -92,7 +92,8 @@ func TestBlotterOfOrderStates(t *testing.T) {
 		schema.Field{Name: "px", Kind: schema.I32}, schema.Field{Name: "qty", Kind: schema.I32},
 		schema.Field{Name: "status", Kind: schema.U8})
 	must(t, err)
-	s, err := stream.Create(filepath.Join(root, "states"), stream.Options{Schema: fields, Durability: stream.Os})
+	s, err := stream.Create(filepath.Join(root, "states"), stream.Options{Schema: fields, Durability: stream.Os,
+		Meanings: &schema.Meanings{Roles: map[string]string{"filled": ""}}})
 	must(t, err)
 	d, err := dictionary.Of(s)
 	must(t, err)

@@ -133,7 +133,8 @@ func TestPositionsSortedAndInCurrencies(t *testing.T) {
 	b.shows(".rows td:nth-child(2)", "ACME|BOLT")
 	b.wait(`document.activeElement.id === 'sort-cost'`)
 	b.submit("where", "seq > 1")
-	b.wait(`[...document.querySelectorAll('.warn')].some((p) => p.textContent.endsWith('like a short position'))`)
+	// The filter begins a period in which 150 are bought, and the earlier 100 are carried into it.
+	b.wait(`['150', '250'].every((n) => [...document.querySelectorAll('.rows td')].some((c) => c.textContent === n))`)
 }
 
 // A table that scrolls sideways shows a column's values whole or not at all.

@@ -58,7 +58,7 @@ func TestWarningsOfBookAndTape(t *testing.T) {
 	})
 	b := open(t, browser(t), serve(t, root), 1280)
 	b.goTo("#/events", tapeReady)
-	b.mentions(".warnings", "busts and corrections")
+	b.mentions(".warnings", "the bust of trade 7 in record 0 finds no trade")
 	b.goTo("#/orders/book", `document.querySelector('.link')`)
 	b.mentions(".warnings", "1 record about unknown orders")
 	b.check("book-warnings")

@@ -13,8 +13,8 @@ import {
 } from './vendor/lightweight-charts.js';
 
 const candlesShown = 1440; // a day of minutes
-const candlesAround = 60; // on each side of the time that the tape jumped to
-const refresh = 1000; // ms between two requests for new candles
+const candlesAround = 60; // on each side of a jump's time
+const refresh = 1000; // ms between requests
 const seconds = { s: 1, m: 60, h: 3600, d: 86400 };
 export const toSeconds = (every) => Number(every.slice(0, -1)) * seconds[every.at(-1)];
 
@@ -108,7 +108,7 @@ export class Chart {
     if (query.since > range.since) range.since = query.since;
     const response = await get(streamPath(this.name, 'candles'), { every, where, running: 1, ...range }, this.signal);
     if (this.query !== query) return; // another choice was made meanwhile
-    const { rows } = response;
+    const rows = response.rows.filter((r) => r.close);
     this.warnings.set('candles', response);
     this.warnings.set('new candles', {});
     this.warnings.set('range', { notes: isCut ? [cutNote(range.since)] : [] });
@@ -166,7 +166,7 @@ export class Chart {
     if (query !== this.query || this.signal.aborted) return;
     // A warning about earlier updates still holds.
     if (response.gaps.length || response.notes.length) this.warnings.set('new candles', response);
-    for (const r of response.rows) {
+    for (const r of response.rows.filter((c) => c.close)) {
       const p = this.points(r);
       this.candles.update(p.candle);
       this.volume.update(p.volume);

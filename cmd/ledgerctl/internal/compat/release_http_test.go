@@ -74,8 +74,8 @@ func TestReleaseResponses(t *testing.T) {
 			observe(line, "", http.StatusOK)
 		}
 		for path, d := range map[string]detail{
-			"/fills/records?limit=5&": values, "/fills/candles?every=5m&": values, "/fills/query?by=sym&": values,
-			"/orders/book?": values, "/orders/orders/2?": values,
+			"/fills/records?limit=5&": values, "/fills/candles?every=5m&by=sym&": values,
+			"/fills/query?by=sym&": values, "/orders/book?": values, "/orders/orders/2?": values,
 			"/fills/segments?": shape, "/fills/journals?": shape, "/fills/consumers?": shape,
 		} {
 			line := "GET " + streams + path + "format="

@@ -4,7 +4,10 @@ package compat
 
 import (
 	"bufio"
+	"errors"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -106,12 +109,21 @@ func TestReleaseCluster(t *testing.T) {
 // leader, comes last in it, so that clients are redirected.
 func startCluster(t *testing.T, paths []string, flags string) (nodes []server, url string) {
 	var first string
+	var secret []byte
 	for _, path := range paths {
 		host, address := newProgram(t, path), ports.Reserve(t)
+		secretFile := filepath.Join(host.dir, "data", ".cluster", "secret")
 		if first == "" {
 			first = address
 			host.run("cluster create data --node " + address)
+			secret, _ = os.ReadFile(secretFile) // release 11 creates none
 		} else {
+			if secret != nil { // each program has a home of its own, so a join finds no copy there
+				err := errors.Join(os.MkdirAll(filepath.Dir(secretFile), 0o700), os.WriteFile(secretFile, secret, 0o600))
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
 			host.run("cluster join data --node " + address + " --member " + first)
 		}
 		s := host.serve("data --election-timeout 2s --wire " + ports.Reserve(t) + flags)

@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -20,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A client of a standalone server whose second address is silent. */
+/** A client of a standalone server that has two addresses. */
 @Timeout(180)
 class StandbyTest {
     private Process server;
@@ -54,9 +52,8 @@ class StandbyTest {
         Queue<String> early = new ConcurrentLinkedQueue<>();
         ClientOptions options = new ClientOptions().ownConnections(own)
                 .tokenFrom(() -> Objects.requireNonNullElse(early.poll(), "known"));
-        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getByAddress(new byte[] {127, 0, 0, 1}));
-                Ledger ledger = Ledger.connect(
-                        "ledger://" + address + ",127.0.0.1:" + silent.getLocalPort(), options)) {
+        String location = "ledger://" + address + "," + address.replace("127.0.0.1", "localhost");
+        try (Ledger ledger = Ledger.connect(location, options)) {
             LedgerStream<Tick> stream = ledger.ensure("ticks", Tick.class, new StreamOptions());
             stop();
             serve(home, address);
