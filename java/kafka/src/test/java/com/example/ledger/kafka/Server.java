@@ -110,13 +110,15 @@ final class Server {
 
     /** Saves a directory below data, which may be that of one partition. */
     void backUp(String dir) throws Exception {
-        finish("backup data/" + dir + " backup/" + dir);
+        finish("backup --adopt data/" + dir + " backup/" + dir);
     }
 
     void restore(String dir) throws Exception {
         kill();
         Files.move(home.resolve("data/" + dir), Files.createTempDirectory(home, "lost").resolve("stream"));
-        finish("backup backup/" + dir + " data/" + dir);
+        Path restored = Files.createTempDirectory(home, "restored");
+        finish("restore backup/" + dir + " " + restored.getFileName());
+        Files.move(restored.resolve(Path.of(dir).getFileName()), home.resolve("data/" + dir));
         start();
     }
 
