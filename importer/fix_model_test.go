@@ -78,7 +78,8 @@ func (s site) shrinkIfShort() {
 
 func (s site) holdsFills(want []string) {
 	s.Helper()
-	got := s.columns("session day exec qty")
+	isState := func(record string) bool { return strings.Contains(record, ",,") } // a status came before its fills
+	got := slices.DeleteFunc(s.columns("session day exec qty"), isState)
 	slices.Sort(got)
 	if !slices.Equal(got, want) {
 		s.Fatalf("%d fills, want %d:\n%q\n%q", len(got), len(want), got, want)

@@ -14,7 +14,7 @@ import (
 // slice returns the tags of the nth equal fill of an order that has one ExecID and one time for all.
 func slice(n int) string { return fmt.Sprintf("%s17=E|14=%d00|52=20261012-12:00:00", noon, n) }
 
-// Only what a record lacks tells these fills apart. One import counts them. Separate ones print a rule that does.
+// Only what a record lacks tells these fills apart. One import counts them. Separate ones need --again, or a rule.
 func TestFIXFillsThatOnlyTheirReportsTellApart(t *testing.T) {
 	longtest.Slow(t)
 	for name, fills := range map[string][]string{
@@ -25,18 +25,14 @@ func TestFIXFillsThatOnlyTheirReportsTellApart(t *testing.T) {
 			first, second := reports(fills[0]), reports(fills[1])
 			s := smallSite(t)
 			s.load(direct, importer.Options{}, first)
-			notes := s.load(served, importer.Options{}, second)
-			rule := printedRule.FindStringSubmatch(notes)
-			if rule == nil {
-				t.Fatalf("no rule in %q", notes)
-			}
+			s.load(served, importer.Options{}, second)
 			for range 2 {
 				s.load(direct, importer.Options{Again: true}, second, first)
 				s.holdsPositions(twoFills)
 			}
 			s = smallSite(t)
 			for _, log := range []string{second, first, "\n" + second} {
-				s.load(direct, s.rules(rule[1]), log)
+				s.load(direct, s.rules("shared-ids"), log)
 			}
 			s.holdsPositions(twoFills)
 		})

@@ -145,7 +145,8 @@ var senderHabits = []habit{
 	{name: "status only", log: reports("20=3|150=1|14=100", "20=3|150=2|14=200", "20=3|150=2|14=200"), want: twoFills,
 		ordered: true},
 	{name: "status of a known fill", log: reports("14=100", "150=I|14=100"), want: oneFill},
-	{name: "status beside fills", log: reports("14=100", "150=I|14=200"), want: twoFills, advised: true, ordered: true},
+	{name: "status beside fills", log: reports("14=100", "150=I|14=200"), want: twoFills, rules: "read status",
+		ordered: true},
 	{name: "a group of fills", want: ",ACME,3,50", log: reports("150=I|1362=1|1363=F1|1364=10|1365=1",
 		"150=I|1362=2|1363=F1|1364=10|1365=1|1363=F2|1364=20|1365=2")},
 	{name: "an average price", log: reports("17=|31=|6=10|14=100"), want: oneFill},
@@ -155,7 +156,7 @@ var senderHabits = []habit{
 	{name: "a short reference", log: reports("17=7:TN01", "17=7:TN02", "150=H|19=TN01"), want: oneFill},
 
 	{name: "stopped", log: reports("39=7|14=100", "39=1|14=100", "39=7|14=200", "39=2|14=200"), want: twoFills},
-	{name: "confirmed", log: reports("14=100", "14=100", "14=200", "14=200"), want: twoFills, advised: true,
+	{name: "confirmed", log: reports("14=100", "14=100", "14=200", "14=200"), want: twoFills, rules: "confirms-fills",
 		ordered: true},
 	{name: "failover", want: oneFill, log: reports(noon, noon, noon, noon+"49=W|17=E1|97=Y", noon+"49=W|17=E2|97=Y",
 		"49=W|150=H|19=E1", "49=W|150=H|19=E3")},
@@ -329,7 +330,7 @@ func TestFIXOriginalReading(t *testing.T) {
 		t.Errorf("notes: %s", notes)
 	}
 	s.holdsPositions(twoFills)
-	rules := ""
+	rules := "read status\n"
 	for _, rule := range printedRule.FindAllStringSubmatch(notes, -1) {
 		rules += rule[1] + "\n"
 	}

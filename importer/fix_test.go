@@ -164,13 +164,8 @@ var fixRepeats = []fixCase{
 
 var fixNotes = []fixCase{
 	{name: "a gap", log: reports("", "34=5"), note: `"V>D" lacks 2 to 4 before line 2`},
-	{name: "a missing fill", log: reports("14=100", "14=300", "150=4|14=300"),
-		note: "CumQty: 1 (order O of 20261012 has fills of 200 and CumQty 300)"},
-	{name: "a missing first fill", log: reports("14=200"), note: "fills of 100 and CumQty 200"},
-	{name: "a fill under two IDs", log: reports("14=100", "14=100"), note: "fills of 200 and CumQty 100"},
 	{name: "a late fill", log: reports("14=100", "14=300|39=2", "14=200|43=Y|122=20261012-14:30:01.5")},
 	{name: "amended fills", log: reports("14=100", "150=G|19=E1|32=40|14=40", "14=140", "150=H|19=E2|14=100", "14=200")},
-	{name: "a bust hides nothing", log: reports("14=200", "150=H|19=E1|14=100"), note: "fills of 100 and CumQty 200"},
 	{name: "a new OrderID", log: reports("14=100", "150=5|37=P|41=C|14=100", "37=P|14=200")},
 	{name: "an OrderID of the day before", log: reports("14=100", "14=100|75=20261013", "14=200|75=20261014")},
 	{name: "a resend before its original", note: "on another day: 1",
@@ -336,20 +331,6 @@ func TestFIXImportBesideALiveFeed(t *testing.T) {
 	})
 	if stored := s.columns("exec"); fed < 5 || len(stored) != 50+fed {
 		t.Errorf("%d records after %d live ones", len(stored), fed)
-	}
-}
-
-// The check of CumQty includes the fills of earlier imports.
-func TestFIXCumQtyAcrossImports(t *testing.T) {
-	s := site{T: t, root: t.TempDir()}
-	for _, step := range []struct{ report, note string }{
-		{"17=1|14=100", ""}, {"17=2|14=200", ""}, {"17=4|14=400", "fills of 300 and CumQty 400"},
-		{"17=1|14=500|60=20261013-14:00:00", ""},
-	} {
-		_, notes, err := s.importLogs(direct, importer.Options{}, reports(step.report))
-		if err != nil || !strings.Contains(notes, step.note) || (notes == "") != (step.note == "") {
-			t.Errorf("%s: %q, %v", step.report, notes, err)
-		}
 	}
 }
 

@@ -93,9 +93,6 @@ func (h *History) addFill(d *tradingDay, rec []byte, r *Report, hashed *hashes, 
 	h.noteCopy(original, &t)
 	h.pair(original, &t)
 	d.trades.addWithID(&t)
-	if original.exec == t.exec && original.cumQty == 0 { // it may be another slice with that ExecID
-		h.suspect(d, rec, r, hashed.order)
-	}
 }
 
 // copyBit returns the bit of trade.copies that a copy uses up, or 0 if a fill can have any number of such copies.

@@ -9,8 +9,8 @@
 //
 // The second remembers what came before, also in other files and in the stream:
 //
-//   - a History admits each execution once (repeats.go), makes memos of copies (copies.go), and compares the fills
-//     with the sender's CumQty (cumqty.go). It drops a fill only on proof, and prints a rule for each doubt;
+//   - a History admits each execution once (repeats.go), and makes memos of copies (copies.go). It drops a fill only
+//     on proof, and prints a rule for each doubt;
 //   - Sequences finds the messages that the logs lack.
 //
 // The package knows no data dictionary. It finds the entries of a repeating group by their first tag.

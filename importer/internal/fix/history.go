@@ -1,7 +1,6 @@
 package fix
 
 import (
-	"bytes"
 	"hash/maphash"
 	"iter"
 	"slices"
@@ -15,8 +14,6 @@ import (
 type Stream interface {
 	// Day yields the records of Layout.DayFilter, each valid until the next. ts is the time of a report of that day.
 	Day(day Day, ts int64) iter.Seq2[[]byte, error]
-	// Since yields the records from the date of a day on for which a filter holds.
-	Since(day Day, filter string) iter.Seq2[[]byte, error]
 	// HasBefore reports whether there is a record from before a day.
 	HasBefore(day Day) (bool, error)
 	// Session returns the name of a session's code, or "".
@@ -53,9 +50,7 @@ type History struct {
 	pairings pairings         // of the rules
 	links    map[uint64]*link // by two sessions
 
-	doubts    Doubts
-	uncounted statusTally // of the evicted days
-	short     int         // their suspects
+	doubts Doubts
 }
 
 // A tradingDay has the hashes of the executions of one day.
@@ -71,16 +66,13 @@ type tradingDay struct {
 	hasUnsure  bool                         // one of the fills may belong to another day
 	changed    bool                         // a record has been admitted
 
-	trades    trades
-	loaded    int32                     // how many of the trades came from the stream
-	routes    map[uint32]*routes        // by session
-	previous  map[uint32]Day            // by session: its trading day before this one
-	spilled   hashtable.Table[struct{}] // the OrderIDs with fills whose quantity was lost when the day was evicted
-	late      executions                // stored resends of the next days
-	uncounted map[uint64]uncounted      // by order
-	suspects  map[uint64]int64          // by order: see History.suspect
-	earlier   map[uint64]int64          // by order: see History.earlierFills
-	unproven  hashtable.Table[struct{}] // the lots and ExecIDs of the stored copies that lack proof
+	trades   trades
+	loaded   int32                     // how many of the trades came from the stream
+	routes   map[uint32]*routes        // by session
+	previous map[uint32]Day            // by session: its trading day before this one
+	spilled  hashtable.Table[struct{}] // the OrderIDs with fills whose quantity was lost when the day was evicted
+	late     executions                // stored resends of the next days
+	unproven hashtable.Table[struct{}] // the lots and ExecIDs of the stored copies that lack proof
 }
 
 // NewHistory returns a history that begins with the records of a stream. If live, stream also yields the admitted
@@ -107,9 +99,10 @@ func (h *History) Close() error {
 // After ErrOtherValues it can be called again.
 func (h *History) Admit(rec []byte, r *Report) (Verdict, error) {
 	verdict, err := h.admit(rec, r)
-	if err != nil || !r.Status || verdict == First {
+	if err != nil || verdict == First || (!r.Status && !r.exceedsFills) {
 		return verdict, err
 	}
+	r.exceedsFills = r.exceedsFills || (verdict == Uncounted && r.totals.CumQty > 0)
 	r.StateOnly = h.admitState(h.days[0], rec, r)
 	if !r.StateOnly {
 		return verdict, nil
@@ -163,20 +156,14 @@ func (h *History) admit(rec []byte, r *Report) (Verdict, error) {
 func (h *History) add(today *tradingDay, rec []byte, r *Report, hashed *hashes, e *execution) {
 	today.executions.add(e)
 	today.changed = true
-	isFill := r.Kind == shapes.Execute && r.Flags&amendmentFlags == 0
-	if isFill {
+	if r.Kind == shapes.Execute && r.Flags&amendmentFlags == 0 {
 		h.addFill(today, rec, r, hashed, e)
 	}
 	if r.sharesID && r.Copy == nil {
 		h.noteSharedID(today, rec, r, hashed.order)
 	}
 	h.orders.add(rec, r, hashed.order, today)
-	h.relieve(today, rec, hashed.order)
 	h.addToView(today, rec, hashed.order)
-	if isFill && bytes.Equal(h.exec.Bytes(rec), h.order.Bytes(rec)) {
-		// The order's earlier fills have this ExecID too. A later import could take them for this one.
-		h.suspect(today, rec, r, hashed.order)
-	}
 }
 
 // MayHaveAdmitted reports whether a record that someone else has appended may be of an execution that the History
@@ -217,29 +204,26 @@ func (h *History) AddStored(rec []byte) {
 		return
 	}
 	from := h.days[i].trades.count
-	order := h.addStored(h.days[i], rec)
+	h.addStored(h.days[i], rec)
 	h.pairStored(h.days[i], from)
-	if total := h.orders.totals.Find(order); total != nil {
-		total.ignored = true // the record has no CumQty, and the day's load may have counted it
-	}
 }
 
-// addStored adds a record of the stream to its day, unless that has it, and returns the hash of its order.
-func (h *History) addStored(d *tradingDay, rec []byte) (order uint64) {
+// addStored adds a record of the stream to its day, unless that has it.
+func (h *History) addStored(d *tradingDay, rec []byte) {
 	hashed := h.hash(rec)
 	if h.spill == nil {
 		if _, there := d.records.Put(maphash.Bytes(h.seed, rec)); there {
-			return hashed.order
+			return
 		}
 	}
 	e := h.executionOf(rec, &hashed)
 	e.stored = true
 	if Day(h.get(rec, &h.day)) != d.day {
 		d.late.add(&e)
-		return hashed.order
+		return
 	}
 	if h.addStoredFee(d, rec, &e) {
-		return hashed.order
+		return
 	}
 	d.executions.add(&e)
 	stored, _ := d.stored.Put(hashed.order)
@@ -254,7 +238,6 @@ func (h *History) addStored(d *tradingDay, rec []byte) (order uint64) {
 		t.isCopy = true
 		d.trades.add(t, idOf(&h.prior, rec))
 	}
-	return hashed.order
 }
 
 func (e *execution) verdict() Verdict {
@@ -313,11 +296,9 @@ func (h *History) makeRoom(next Day) error {
 
 func (h *History) evict(d *tradingDay) error {
 	h.days = slices.DeleteFunc(h.days, func(other *tradingDay) bool { return other == d })
-	if d.executions.count == 0 && len(d.uncounted) == 0 {
+	if d.executions.count == 0 {
 		return nil
 	}
-	h.tallyStatus(&h.uncounted, d)
-	h.short += len(d.suspects)
 	h.orders.forget(d.day)
 	if h.spill == nil {
 		return nil
@@ -327,8 +308,7 @@ func (h *History) evict(d *tradingDay) error {
 }
 
 func (h *History) load(day Day, ts int64) (*tradingDay, error) {
-	d := &tradingDay{day: day, routes: map[uint32]*routes{}, previous: map[uint32]Day{},
-		uncounted: map[uint64]uncounted{}, suspects: map[uint64]int64{}, earlier: map[uint64]int64{}}
+	d := &tradingDay{day: day, routes: map[uint32]*routes{}, previous: map[uint32]Day{}}
 	for rec, err := range h.stream.Day(day, ts) {
 		if err != nil {
 			return nil, err
@@ -347,5 +327,5 @@ func (h *History) load(day Day, ts int64) (*tradingDay, error) {
 
 // Notes returns what the user should know about the reports so far.
 func (h *History) Notes() []string {
-	return slices.Concat(h.doubts.Notes(), h.statusNotes(), h.shortNotes(), h.orders.notes())
+	return slices.Concat(h.doubts.Notes(), h.orders.notes())
 }

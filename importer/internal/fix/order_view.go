@@ -95,11 +95,20 @@ func (v *orderView) isChangedBy(r *Report, ts int64) bool {
 	return max(ts, r.sentAt) > v.last && v.quantity != t.CumQty+t.Leaves
 }
 
-// admitState decides about a status report that is no new fill. It reports whether that is stored, as a memo.
+// exceedsFills reports whether the CumQty of a repeat is more than the records of its order show. Older records may
+// lack their CumQty, and then say nothing about the fills of earlier days.
+func (h *History) exceedsFills(d *tradingDay, rec []byte, r *Report, order uint64) bool {
+	v := h.viewOf(d, rec, order)
+	isKnown := !v.isAmended && (v.stated > 0 || !d.hasOlder)
+	return r.hasTotals() && isKnown && r.totals.CumQty > max(v.filled, v.stated)
+}
+
+// admitState decides about a status report or a repeat that is no new fill. It reports whether that is stored, as a
+// memo.
 func (h *History) admitState(d *tradingDay, rec []byte, r *Report) bool {
 	isNamed := h.hasOrderID(rec) || !isEmpty(h.client.Bytes(rec))
 	isOfPart := r.precedesEntry || r.Flags&shapes.FlagImplied != 0
-	if !r.showsState || isOfPart || !isNamed || !h.holdsCopies() {
+	if (!r.showsState && !r.exceedsFills) || isOfPart || !isNamed || !h.holdsCopies() {
 		return false
 	}
 	order := h.hash(rec).order
@@ -109,7 +118,7 @@ func (h *History) admitState(d *tradingDay, rec []byte, r *Report) bool {
 	v := h.viewOf(d, rec, order)
 	// An earlier reading gave a status no record, and a repeated import must add none unless an order is wrong without.
 	isAbsent := *v == orderView{} && !d.hasOlder
-	if isAbsent && r.olderReading {
+	if isAbsent && r.olderReading && !r.exceedsFills {
 		return false
 	}
 	if !v.isChangedBy(r, schema.Time(rec)) {

@@ -23,8 +23,8 @@ import (
 //
 // A record has no CumQty and no originator. So if the stream has only 1, it could as well be the record of 3. The first
 // report that fits a record claims it, and supplies those tags. A log with 1 and 3 thus appends one fill, in either
-// order, and nothing the next time. A log with only 3 appends nothing, and leaves the order short of its CumQty. A note
-// then prints the rule shared-ids, with which records keep both tags.
+// order, and nothing the next time. A log with only 3 appends a memo with its CumQty, by which queries find that the
+// order lacks a fill. With the rule shared-ids, records keep both tags.
 
 // ErrOtherValues means that a trade has the IDs of an earlier one and not its values, and that nothing else tells them
 // apart.
@@ -283,7 +283,7 @@ func (h *History) checkDropped(d *tradingDay, rec []byte, s *repeatSearch, known
 		h.doubtRepeats()
 		return
 	}
-	h.suspect(d, rec, s.Report, order)
+	s.exceedsFills = h.exceedsFills(d, rec, s.Report, order)
 }
 
 func (h *History) doubtRepeats() {

@@ -94,6 +94,7 @@ type Report struct {
 	ofGroup       bool // it is one of the fills or legs of an execution report
 	rebuilt       bool // it may have other tags than the first report of its fill
 	retransmitted bool // it has only PossDupFlag, and the time of its original
+	exceedsFills  bool // it is no new fill, and its CumQty is more than the records of its order show
 	sharesID      bool // History.Admit has found an execution with its identity
 }
 

@@ -110,6 +110,9 @@ func (q *sequence) fill(from, to int64) {
 	}
 }
 
+// examplesMax is how many gaps a note names.
+const examplesMax = 5
+
 // settle makes the first n gaps of a sequence final.
 func (s *Sequences) settle(q *sequence, n int) {
 	for _, g := range q.gaps[:n] {

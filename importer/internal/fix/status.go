@@ -1,18 +1,8 @@
 package fix
 
-import (
-	"fmt"
-
-	"example.com/ledger/shapes"
-)
+import "example.com/ledger/shapes"
 
 // Most senders repeat an order's last fill in a status report, but some report their fills in no other way.
-
-// An uncounted is a status report that has shown more than the fills of its order. They may still arrive.
-type uncounted struct {
-	filled int64
-	sender string
-}
 
 // filled returns the quantity of an order's known fills.
 func (h *History) filled(d *tradingDay, order uint64) int64 {
@@ -52,7 +42,6 @@ func (h *History) judgeStatus(d *tradingDay, rec []byte, r *Report, hashed *hash
 	if h.filled(d, hashed.order) >= shown || d.spilled.Find(hashed.orderID) != nil || !r.ShowsFill && d.hasOlder {
 		return Skipped
 	}
-	d.uncounted[hashed.order] = uncounted{max(shown, d.uncounted[hashed.order].filled), r.habits.sender}
 	return Uncounted
 }
 
@@ -64,31 +53,4 @@ func (h *History) repeatsFill(d *tradingDay, t trade) bool {
 		}
 	}
 	return false
-}
-
-// statusTally counts the orders whose status reports show more than their fills.
-type statusTally struct {
-	orders int
-	sender string // of one
-}
-
-func (h *History) tallyStatus(tally *statusTally, d *tradingDay) {
-	for order, shown := range d.uncounted {
-		if h.filled(d, order) < shown.filled {
-			tally.orders++
-			tally.sender = max(tally.sender, shown.sender)
-		}
-	}
-}
-
-func (h *History) statusNotes() []string {
-	tally := h.uncounted
-	for _, d := range h.days {
-		h.tallyStatus(&tally, d)
-	}
-	if tally.orders == 0 {
-		return nil
-	}
-	return []string{fmt.Sprintf("orders whose status reports show fills that are not counted on that day: %d; "+
-		"if the sender reports new fills as a status, %s", tally.orders, advice(tally.sender, "read status"))}
 }

@@ -141,11 +141,6 @@ func (s storedDays) Day(day fix.Day, ts int64) iter.Seq2[[]byte, error] {
 	return s.im.scanStored(s.ctx, request)
 }
 
-// Since implements fix.Stream.
-func (s storedDays) Since(day fix.Day, filter string) iter.Seq2[[]byte, error] {
-	return s.im.scanStored(s.ctx, store.ScanRequest{Since: new(s.timeOf(day.Start())), Where: filter})
-}
-
 // HasBefore implements fix.Stream.
 func (s storedDays) HasBefore(day fix.Day) (bool, error) {
 	if s.im.removed.dropped.any {
