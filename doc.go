@@ -123,18 +123,18 @@
 //	query       filters, aggregates and joins
 //	retention   the policies that drop old segments
 //	verify      checks and repairs files without opening the stream
-//	migrate     copies a stream into another schema or layout
 //
 // The parts of the program ledgerctl, for those who build their own server or tool:
 //
 //	server, cluster  a server, and its replication with Raft
-//	client, wire     the client below store/connect, and its protocol
+//	client           the client below store/connect
+//	wire             the errors of a server
 //	tier             segments in a bucket
 //	evidence         signed checkpoints and proofs
 //	control          requests to the process that writes a stream
 //	metrics          the engine's metrics for Prometheus
-//	arrow, parquet   exports
+//	arrow            records as Arrow batches
 //
-// This package itself has [Version]; [Tape], which merges snapshots of the engine by time; and [Ledger], which
-// package store replaces. The manual starts at docs/README.md.
+// This package itself has [Version], and [Tape], which merges snapshots of the engine by time. The manual starts at
+// docs/README.md.
 package ledger

@@ -132,34 +132,30 @@ func many(t *testing.T, streams, segments int) {
 	}
 	defer segment.LimitMaps(segment.LimitMaps(kept))
 	fds, mappings, _ := process(t)
-	l, err := Open(filepath.Join(inMemory(t), "root"), stream.OpenOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	root := inMemory(t)
+	var open []*stream.Stream
 	defer func() {
-		if err := l.Close(); err != nil {
-			t.Error(err)
+		for _, s := range open {
+			if err := s.Close(); err != nil {
+				t.Error(err)
+			}
 		}
 		if after, _, sealed := process(t); after > fds+8 || sealed > kept {
 			t.Errorf("after Close: %d descriptors, %d before; %d sealed files mapped", after, fds, sealed)
 		}
 	}()
-	name := func(i int) string { return fmt.Sprintf("s%04d", i) }
 	for i := range streams {
-		s, err := l.Create(name(i), stream.Options{Schema: shapes.FillSchema(), Capacity: 1,
-			Durability: stream.Os})
+		s, err := stream.Create(filepath.Join(root, fmt.Sprintf("s%04d", i)),
+			stream.Options{Schema: shapes.FillSchema(), Capacity: 1, Durability: stream.Os})
 		if err != nil {
 			t.Fatal(err)
 		}
+		open = append(open, s)
 		fill(t, s, segments)
 		stream.Internal(access.Key{}).AwaitIdle(s)
 	}
 	most := 0
-	for i := range streams {
-		s, err := l.Stream(name(i))
-		if err != nil {
-			t.Fatal(err)
-		}
+	for i, s := range open {
 		readAll(t, s, segments, func() {
 			if i%(1+streams/8) == 0 || i == streams-1 {
 				_, _, sealed := process(t)

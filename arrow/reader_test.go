@@ -8,16 +8,16 @@ import (
 	"strings"
 	"testing"
 
-	apache "github.com/apache/arrow-go/v18/arrow"
-	"github.com/apache/arrow-go/v18/arrow/array"
-	"github.com/apache/arrow-go/v18/arrow/ipc"
-	"github.com/apache/arrow-go/v18/arrow/memory"
-
+	"example.com/ledger/internal/access"
 	"example.com/ledger/query"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
+	apache "github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/array"
+	"github.com/apache/arrow-go/v18/arrow/ipc"
+	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
 func open(t testing.TB, v *stream.Snapshot, o Options) *Reader {
@@ -212,7 +212,7 @@ func TestBatchesOutliveAll(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := rows(t, v, 0, 100)
-	before := segment.Maps()
+	before := segment.Internal(access.Key{}).Maps()
 	r := open(t, v, Options{})
 	var kept []apache.RecordBatch
 	for r.Next() {
@@ -251,7 +251,7 @@ func TestBatchesOutliveAll(t *testing.T) {
 		t.Errorf("ts of record 63 is %d, want 63000", got)
 	}
 	ts.Release()
-	if n := segment.Maps(); n > before {
+	if n := segment.Internal(access.Key{}).Maps(); n > before {
 		t.Errorf("%d files are mapped, %d before", n, before)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"testing"
 
 	"example.com/ledger/internal/metafile"
@@ -31,13 +32,13 @@ func TestDownloadFindsAmendments(t *testing.T) {
 		want := must(remote.Query(f.ctx, "levels", args))
 		args["where"], f.notes = args["where"]+tooLong, nil
 		got := must(remote.Query(f.ctx, "levels", args))
-		if !reflect.DeepEqual(got, want) || must(got.Value(0, "volume")).String() != c[2] || len(f.notes) == 0 {
+		if !reflect.DeepEqual(got, want) || cell(got, "volume") != c[2] || len(f.notes) == 0 {
 			t.Errorf("%v: got %+v, want %+v; notes %q", c, got, want, f.notes)
 		}
 	}
 	// The bust comes after the selected times, but concerns a trade within them.
 	got := must(remote.Query(f.ctx, "query", report.Args{"until": "2ns", "where": "qty >= 0" + tooLong}))
-	if len(got.Notes) != 0 || must(got.Value(0, "count")).String() != "1" {
+	if len(got.Notes) != 0 || cell(got, "count") != "1" {
 		t.Errorf("an aggregate of downloaded records: %+v", got)
 	}
 }
@@ -56,4 +57,9 @@ func TestDownloadKeepsLineage(t *testing.T) {
 	if !reflect.DeepEqual(got, want) || len(got.Rows) != 1 || len(f.notes) == 0 {
 		t.Errorf("got %v and %s, want %v and %s; notes %q", got.Rows, got.State, want.Rows, want.State, f.notes)
 	}
+}
+
+// cell returns a column of the first row.
+func cell(t *report.Table, column string) string {
+	return t.Rows[0][slices.IndexFunc(t.Columns, func(c report.Column) bool { return c.Name == column })]
 }

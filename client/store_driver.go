@@ -139,7 +139,7 @@ func (d *driver) Close() error {
 	return nil
 }
 
-// A source is a driver's stream, or one of its partitions. It implements store.Executor.
+// A source is a driver's stream, or one of its partitions. It implements the executor of package store.
 type source struct {
 	d    *driver
 	name string

@@ -17,7 +17,7 @@ import (
 // reading can hold it indefinitely.
 const busyTries = 10
 
-// Query implements store.Executor.
+// Query implements the executor of package store.
 func (s source) Query(ctx context.Context, r report.Request, w report.Writer) error {
 	q := &remoteQuery{request: r, w: w, follows: r.Follows(), seen: map[string]bool{}}
 	for _, name := range []string{"partial", "asof_partial"} {

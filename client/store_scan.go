@@ -19,7 +19,7 @@ var errStopped = errors.New("scan stopped")
 // A stepFunc receives every step of a scan, including checkpoints. The scan can continue after a problem.
 type stepFunc func(r store.Records, problem error) error
 
-// Scan implements store.Executor.
+// Scan implements the executor of package store.
 func (s source) Scan(ctx context.Context, request store.ScanRequest) iter.Seq2[store.Records, error] {
 	return func(yield func(store.Records, error) bool) {
 		r, total := request, uint64(0)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
 )
@@ -27,7 +27,7 @@ func TestLearn(t *testing.T) {
 	if _, err := s.Learn(t.Context(), "none", "SOL"); !errors.Is(err, stream.ErrOption) {
 		t.Errorf("a field that isn't there: %v", err)
 	}
-	d, err := dictionary.Open(root + "/a")
+	d, err := dictionarytest.Open(root + "/a")
 	if err != nil || d.Len(field) != 2 {
 		t.Errorf("the file has %v, %v", d.Texts(), err)
 	}

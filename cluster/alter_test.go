@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -86,7 +87,7 @@ func TestAdopt(t *testing.T) {
 			t.Errorf("%s: the consumer is at %d, %v", name, p.Seq, err)
 		}
 		for _, dir := range b.dirs {
-			if d, err := dictionary.Open(filepath.Join(dir, name)); err != nil || fmt.Sprint(d.Texts()) != "map[n:[one]]" {
+			if d, err := dictionarytest.Open(filepath.Join(dir, name)); err != nil || fmt.Sprint(d.Texts()) != "map[n:[one]]" {
 				t.Errorf("%s in %s: the texts are %v, %v", name, dir, d.Texts(), err)
 			}
 		}

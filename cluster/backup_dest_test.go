@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/host/dirbackup"
@@ -110,9 +111,10 @@ func TestNodesStreamIsNotCopiedAlone(t *testing.T) {
 	orders, fills, dest := filepath.Join(b.dirs[0], "orders"), filepath.Join(b.dirs[0], "fills"), t.TempDir()
 	_, err := stream.Backup(b.ctx, orders, filepath.Join(dest, "a"))
 	b.is(err, stream.ErrOption)
-	b.is(partition.Backup(b.ctx, fills, filepath.Join(dest, "b")), stream.ErrOption)
+	_, err = partition.BackupWith(b.ctx, fills, filepath.Join(dest, "b"), stream.BackupOptions{})
+	b.is(err, stream.ErrOption)
 	_, err = migrate.Run(b.ctx, orders, filepath.Join(dest, "c"), migrate.Options{})
 	b.is(err, stream.ErrOption)
-	_, err = partition.Migrate(b.ctx, fills, filepath.Join(dest, "d"), migrate.Options{})
+	_, err = partition.Internal(access.Key{}).Migrate(b.ctx, fills, filepath.Join(dest, "d"), migrate.Options{})
 	b.is(err, stream.ErrOption)
 }

@@ -198,9 +198,6 @@ func (e *engine) close(checkpoint bool) error {
 	if checkpoint && e.n.Err() == nil {
 		err = e.applier.save() // a start has less to apply then
 	}
-	if checkpoint && e.n.level.Load() < state.LevelKeyRuns {
-		return errors.Join(err, e.store.CloseForRollback(), e.log.Close())
-	}
 	return errors.Join(err, e.store.Close(), e.log.Close())
 }
 

@@ -25,7 +25,7 @@ func TestStoppedNodeRefusesLocalChanges(t *testing.T) {
 	for _, dir := range []string{set, link} {
 		b.is(partition.Remove(dir), stream.ErrReplicated)
 		b.is(stream.Remove(partition.Dir(dir, 1)), stream.ErrReplicated)
-		b.is(partition.Grow(dir, 3), stream.ErrReplicated)
+		b.is(partition.GrowWith(dir, 3, partition.GrowOptions{}), stream.ErrReplicated)
 	}
 
 	// Copies elsewhere, and unreplicated data in the node's directory, are not the cluster's.

@@ -35,7 +35,7 @@ func (n *Node) CreatePartitions(ctx context.Context, name string, o StreamOption
 }
 
 // Grow atomically raises a set's partition count. New partitions inherit the settings, dictionary
-// and consumer holds of the first one; see partition.Grow. Repeating it is safe, and signs what an interrupted
+// and consumer holds of the first one; see partition.GrowWith. Repeating it is safe, and signs what an interrupted
 // call left unsigned. Errors: ErrNotLeader, ErrBusy, ErrUnknown, stream.ErrNotFound, and stream.ErrOption if
 // name is not a set or the count does not increase.
 func (n *Node) Grow(ctx context.Context, name string, partitions int) error {

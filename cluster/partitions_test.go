@@ -13,7 +13,9 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/migrate"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
@@ -77,7 +79,7 @@ func (b *bench) info(dir string) stream.Info {
 
 func (b *bench) entry(dir string, code uint64) dictionary.Entry {
 	b.t.Helper()
-	d, err := dictionary.Open(dir)
+	d, err := dictionarytest.Open(dir)
 	b.ok(err)
 	return d.Entry("n", code)
 }
@@ -228,7 +230,7 @@ func TestSetsNeedLevel(t *testing.T) {
 func (b *bench) writeEntry(dir string, e dictionary.Entry) {
 	id := b.info(dir).ID
 	d := dictionary.New(id)
-	b.ok(errors.Join(d.SetEntries("n", []dictionary.Entry{e}), d.CopyTo(dir, id, nil)))
+	b.ok(errors.Join(d.SetEntries("n", []dictionary.Entry{e}), dictionarytest.Overwrite(dir, id, d)))
 }
 
 func TestAdoptSet(t *testing.T) {
@@ -292,9 +294,9 @@ func TestMigrateFromNode(t *testing.T) {
 	b.ok(b.leader().CreatePartitions(b.ctx, "fills", smallOrders, 1, "n"))
 	b.append("fills@0", 1, records(0, 100))
 	dir, copied, spread := filepath.Join(b.dirs[0], "fills"), t.TempDir(), t.TempDir()
-	_, err := partition.Migrate(b.ctx, dir, copied, migrate.Options{})
+	_, err := partition.Internal(access.Key{}).Migrate(b.ctx, dir, copied, migrate.Options{})
 	b.is(err, stream.ErrOption) // the copy would lack the producers, which repartitioning never keeps
-	_, err = partition.Spread(b.ctx, dir, spread, partition.SpreadOptions{})
+	_, err = partition.Internal(access.Key{}).Spread(b.ctx, dir, spread, partition.SpreadOptions{})
 	b.ok(err)
 	s, err := partition.Open(spread, partition.OpenOptions{})
 	b.ok(err)

@@ -100,9 +100,6 @@ func replay(fsys disk.FS, root string, id identity, s *state.State, log core.Log
 		e.applier.init(e, s)
 		err = e.applyAll(log)
 	}
-	if s.Level < state.LevelKeyRuns {
-		return e.store, errors.Join(err, e.store.CloseForRollback())
-	}
 	return e.store, errors.Join(err, e.store.Close())
 }
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
@@ -75,7 +75,7 @@ func TestLearn(t *testing.T) {
 	want := learn("BTC", "ETH", composed, "after", "text 7")
 	for i := range b.nodes {
 		b.stop(i)
-		d, err := dictionary.Open(filepath.Join(b.dirs[i], "orders"))
+		d, err := dictionarytest.Open(filepath.Join(b.dirs[i], "orders"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -89,7 +89,7 @@ func TestLearn(t *testing.T) {
 	if _, err := Backup(b.ctx, b.dirs[0], backup); err != nil {
 		t.Fatal(err)
 	}
-	if d, err := dictionary.Open(filepath.Join(backup, "orders")); err != nil || d.Len("n") != 24 {
+	if d, err := dictionarytest.Open(filepath.Join(backup, "orders")); err != nil || d.Len("n") != 24 {
 		t.Errorf("the backup has %d texts, %v", d.Len("n"), err)
 	}
 	for i := range b.nodes {

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/stream"
 )
 
@@ -23,7 +23,7 @@ func TestTierTailTakesChangesWithoutRecords(t *testing.T) {
 		b.await("a restore gets "+want, func() bool {
 			dir := filepath.Join(t.TempDir(), "orders")
 			b.equal(b.restore(s, dir).End, stream.Seq(200))
-			d, err := dictionary.Open(dir)
+			d, err := dictionarytest.Open(dir)
 			b.ok(err)
 			r, err := stream.OpenReader(dir)
 			b.ok(err)

@@ -11,8 +11,8 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/partition"
@@ -357,7 +357,7 @@ func TestTierIgnoresAPausedLeader(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "orders")
 	r := b.restore(s, dir)
 	b.equal([]stream.Seq{r.First, r.End}, []stream.Seq{0, 192})
-	d, err := dictionary.Open(dir)
+	d, err := dictionarytest.Open(dir)
 	b.ok(err)
 	b.equal(d.Texts()["n"][199:], []string{"AAPL", "MSFT"}) // records hold the lower codes
 	b.equal(b.info(dir).Tier, s.String())
@@ -541,7 +541,7 @@ func TestTierTailKeepsTheNewestDictionary(t *testing.T) {
 	}
 	dir := filepath.Join(t.TempDir(), "orders")
 	b.equal(b.restore(s, dir).End, stream.Seq(200))
-	d, err := dictionary.Open(dir)
+	d, err := dictionarytest.Open(dir)
 	b.ok(err)
 	b.equal(d.Texts()["n"][199:], []string{"AAPL", "MSFT"}) // records hold the lower codes
 }

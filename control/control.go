@@ -67,10 +67,12 @@ type answer struct {
 	Dropped  []retention.Dropped `json:"dropped,omitempty"`
 	Info     *stream.Info        `json:"info,omitempty"`
 	Stats    *stream.Stats       `json:"stats,omitempty"`
-	Schemas  bool                `json:"schemas,omitempty"`   // of hello: the writer knows doAlterSchema
-	Evidence bool                `json:"evidence,omitempty"`  // of hello: the writer knows "sync" and Change.Evidence
-	IDFields bool                `json:"id_fields,omitempty"` // of hello: the writer knows IDs and long names
-	Meanings bool                `json:"meanings,omitempty"`  // of hello: the writer knows Change.Meanings
+
+	// The ledgerctl of release 11 requires these in the response to hello.
+	Schemas  bool `json:"schemas,omitempty"`
+	Evidence bool `json:"evidence,omitempty"`
+	IDFields bool `json:"id_fields,omitempty"`
+	Meanings bool `json:"meanings,omitempty"`
 
 	Compacted stream.CompactReport `json:"compacted,omitzero"`
 }
@@ -90,7 +92,7 @@ func carryOut(s *stream.Stream, r request) (a answer, err error) {
 		a.Dropped, err = s.Retain(r.Policy, r.DryRun)
 	case r.Do == "compact":
 		a.Compacted, err = s.Compact(context.Background())
-	case r.Do == "alter", r.Do == doAlterSchema:
+	case r.Do == "alter", r.Do == "alter-schema":
 		var info stream.Info
 		info, err = s.Alter(r.Change)
 		a.Info = &info

@@ -62,8 +62,8 @@ func TestSameAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 	asked, opened := open(t, filepath.Join(root, "live")), open(t, filepath.Join(root, "closed"))
-	if asked.Here() != nil || opened.Here() == nil || asked.PID() != os.Getpid() {
-		t.Fatalf("here: %v and %v, process %d", asked.Here(), opened.Here(), asked.PID())
+	if asked.Here() != nil || opened.Here() == nil {
+		t.Fatalf("here: %v and %v", asked.Here(), opened.Here())
 	}
 	capacity, retain := 5, retention.Policy{KeepRecords: 6}
 	for _, step := range []struct {

@@ -15,9 +15,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/descriptors/sockets"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
-	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -27,7 +25,6 @@ type Stream struct {
 	dir  string
 	ctx  context.Context
 	here *stream.Stream // nil where another process has it
-	pid  int            // of that one
 }
 
 // How long Open waits for a writer that is ending, and how often it tries.
@@ -52,8 +49,8 @@ func Open(ctx context.Context, dir string, o stream.OpenOptions) (*Stream, error
 			return nil, err
 		}
 		s := &Stream{dir: dir, ctx: ctx}
-		a, aerr := s.ask(request{Do: "hello"})
-		if s.pid = a.PID; aerr == nil {
+		_, aerr := s.ask(request{Do: "hello"})
+		if aerr == nil {
 			return s, nil
 		}
 		if !errors.Is(aerr, ErrUnanswered) {
@@ -78,14 +75,6 @@ var errGone = fmt.Errorf("%w: it has ended, or is ending", ErrUnanswered)
 // Don't close it.
 func (s *Stream) Here() *stream.Stream { return s.here }
 
-// PID is the process that has the stream open.
-func (s *Stream) PID() int {
-	if s.here != nil {
-		return os.Getpid()
-	}
-	return s.pid
-}
-
 // Seal is stream.Stream.Seal, and returns which records were sealed: [from, to).
 func (s *Stream) Seal() (from, to stream.Seq, err error) {
 	a, err := s.do(request{Do: "seal"})
@@ -100,19 +89,7 @@ func (s *Stream) Retain(p retention.Policy, dryRun bool) ([]retention.Dropped, e
 
 // Alter is stream.Stream.Alter.
 func (s *Stream) Alter(c stream.Change) (stream.Info, error) {
-	r := request{Do: "alter", Change: c}
-	if c.Schema != nil {
-		if err := s.checkSchemaChange(c.Schema); err != nil {
-			return stream.Info{}, err
-		}
-		r.Do = doAlterSchema
-	}
-	if c.Meanings != nil {
-		if err := s.CheckMeanings(); err != nil {
-			return stream.Info{}, err
-		}
-	}
-	a, err := s.do(r)
+	a, err := s.do(request{Do: "alter", Change: c})
 	if err != nil || a.Info == nil {
 		return stream.Info{}, err
 	}
@@ -238,49 +215,8 @@ func (s *Stream) Compact(ctx context.Context) (stream.CompactReport, error) {
 	return a.Compacted, err
 }
 
-// doAlterSchema is "alter" with a change of the schema. An older writer refuses it, whereas it would
-// accept "alter" and ignore that member.
-const doAlterSchema = "alter-schema"
-
-// CheckSchemaChanges returns errors.ErrUnsupported if the writer's release cannot change a schema.
-func (s *Stream) CheckSchemaChanges() error { return s.checkSchemaChange(nil) }
-
-// checkSchemaChange is CheckSchemaChanges for a particular change, unless c is nil.
-func (s *Stream) checkSchemaChange(c *schema.Change) error {
-	a, err := s.do(request{Do: "hello"})
-	lack := "cannot change a schema"
-	switch {
-	case err != nil:
-		return err
-	case !a.Schemas:
-	case !a.IDFields && metafile.ExtendedChange(c):
-		lack = "does not support " + metafile.ExtendedFields
-	default:
-		return nil
-	}
-	return fmt.Errorf("%w: process %d writes %s with an older release that %s: upgrade or stop it",
-		errors.ErrUnsupported, a.PID, s.dir, lack)
-}
-
-// CheckMeanings returns errors.ErrUnsupported if the writer's release would ignore stream.Change.Meanings.
-func (s *Stream) CheckMeanings() error {
-	a, err := s.do(request{Do: "hello"})
-	if err != nil || a.Meanings {
-		return err
-	}
-	return fmt.Errorf("%w: process %d writes %s with an older release that cannot store meanings: upgrade or stop it",
-		errors.ErrUnsupported, a.PID, s.dir)
-}
-
-// Sync is stream.Stream.Sync. The error is errors.ErrUnsupported if the writer's release predates tamper evidence.
+// Sync is stream.Stream.Sync.
 func (s *Stream) Sync() error {
-	a, err := s.do(request{Do: "hello"})
-	if err == nil && !a.Evidence {
-		return fmt.Errorf("%w: process %d writes %s with an older release: upgrade or stop it",
-			errors.ErrUnsupported, a.PID, s.dir)
-	}
-	if err == nil {
-		_, err = s.do(request{Do: "sync"})
-	}
+	_, err := s.do(request{Do: "sync"})
 	return err
 }

@@ -17,7 +17,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"strings"
 	"unicode/utf8"
@@ -113,39 +112,10 @@ func (d *Dictionary) SetEntries(field string, list []Entry) error {
 	return nil
 }
 
-// Open is Load for whoever doesn't have the stream at hand.
-func Open(dir string) (*Dictionary, error) {
-	path := filepath.Join(dir, metafile.StreamFile)
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	s, err := metafile.DecodeStream(path, b)
-	if err != nil {
-		return nil, err
-	}
-	id, err := metafile.ParseID(s.ID)
-	if err != nil {
-		return nil, err
-	}
-	return Load(dir, id)
-}
-
-// SameStream reports whether both dictionaries belong to one stream.
-func (d *Dictionary) SameStream(other *Dictionary) bool { return d.t.Stream == other.t.Stream }
-
 // Save writes the dictionary to dir, if anything is new in it.
-func (d *Dictionary) Save(dir string) error { return d.SaveSome(dir, nil) }
-
-// SaveSome is Save without the texts of some fields that have higher numbers than
-// those here: texts that no record has yet. A later call writes them.
-func (d *Dictionary) SaveSome(dir string, upTo map[string]uint64) error {
+func (d *Dictionary) Save(dir string) error {
 	if err := d.Err(); err != nil || !d.dirty { // records may rest on a lookup that failed
 		return err
-	}
-	if some, left := d.only(upTo); left {
-		d.t.Detach()
-		return replace(d.fs(), dir, some)
 	}
 	err := save(d.fs(), dir, d.t)
 	d.dirty = err != nil
@@ -154,26 +124,6 @@ func (d *Dictionary) SaveSome(dir string, upTo map[string]uint64) error {
 
 // Changed reports whether Save has anything to write.
 func (d *Dictionary) Changed() bool { return d.dirty }
-
-// CopyTo writes what SaveSome would to dir, as the dictionary of the stream with that id:
-// of another partition, whose numbers mean the same.
-func (d *Dictionary) CopyTo(dir string, id [16]byte, upTo map[string]uint64) error {
-	some, _ := d.only(upTo)
-	return copyTable(disk.OS(), dir, some, id)
-}
-
-// only returns the content without the codes above those in upTo, and whether there are any.
-func (d *Dictionary) only(upTo map[string]uint64) (_ *dictfile.Table, left bool) {
-	some := *d.t
-	some.Fields = maps.Clone(some.Fields)
-	for field, n := range upTo {
-		field = d.OriginalName(field)
-		if all := d.t.Fields[field]; n < uint64(all.Len()) {
-			some.Fields[field], left = all.First(int(n)), true
-		}
-	}
-	return &some, left
-}
 
 // Clone returns a copy that can be changed on its own.
 func (d *Dictionary) Clone() *Dictionary {

@@ -52,7 +52,7 @@ func Example() {
 	_, err = d.Assign("cond", "early")
 	fmt.Println(errors.Is(err, dictionary.ErrClosed), err)
 
-	again, err := dictionary.Open(dir) // any reader, without the stream
+	again, err := dictionary.Load(dir, s.Info().ID) // as any reader does
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -42,7 +43,7 @@ func TestLearnSkipsStoredCodes(t *testing.T) {
 			d = dictionary.New(s.Info().ID)
 		}
 		code, err := d.Clone().Learn(dir, "sym", "TSLA")
-		saved, loadErr := dictionary.Open(dir)
+		saved, loadErr := dictionarytest.Open(dir)
 		check(errors.Join(err, loadErr))
 		if text, labeled := saved.Text("sym", 1); code != want || labeled {
 			t.Errorf("TSLA got code %d, want %d; code 1 is %q", code, want, text)
@@ -52,6 +53,6 @@ func TestLearnSkipsStoredCodes(t *testing.T) {
 		if _, err := dictionary.Of(s); !errors.Is(err, stream.ErrCorrupt) {
 			t.Errorf("loading a lost dictionary: %v", err)
 		}
-		check(dictionary.New(s.Info().ID).CopyTo(dir, s.Info().ID, nil)) // an outdated copy
+		check(dictionarytest.Overwrite(dir, s.Info().ID, dictionary.New(s.Info().ID))) // an outdated copy
 	}
 }

@@ -248,12 +248,6 @@ func replace(fsys disk.FS, dir string, t *dictfile.Table) error {
 	return noteInUse(fsys, dir, t)
 }
 
-func copyTable(fsys disk.FS, dir string, t *dictfile.Table, id [16]byte) error {
-	other := *t
-	other.Stream = metafile.FormatID(id)
-	return replace(fsys, dir, &other)
-}
-
 // mirror brings the file of another stream up to d. If that file lacks only these codes of a field, which
 // are in ascending order, nothing else is written.
 func mirror(fsys disk.FS, d *Dictionary, field string, codes []uint64, dir string, id [16]byte) error {

@@ -69,12 +69,6 @@ func TestLargeDictionaryKeepsEverything(t *testing.T) {
 	if _, err := Load(dir, [16]byte{2}); !errors.Is(err, stream.ErrCorrupt) {
 		t.Errorf("another stream's dictionary: %v", err)
 	}
-	grow(t, d, 5)
-	ok(t, d.SaveSome(dir, map[string]uint64{"id": largeCount + 12}))
-	some, err := Load(dir, id)
-	if ok(t, err); some.Len("id") != largeCount+12 || !d.Changed() {
-		t.Errorf("SaveSome wrote %d strings; changed: %v", some.Len("id"), d.Changed())
-	}
 }
 
 // TestSaveSurvivesCrashes cuts the power before every operation, also after a kill and another save.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/dictionary"
 	"example.com/ledger/importer"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/fixlog"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/query"
@@ -49,7 +49,7 @@ func (s site) holdsPositions(want string) {
 	s.Helper()
 	var got []string
 	dir := filepath.Join(s.root, "s")
-	reader, d := must(stream.OpenReader(dir)), must(dictionary.Open(dir))
+	reader, d := must(stream.OpenReader(dir)), must(dictionarytest.Open(dir))
 	defer reader.Close()
 	snapshot := must(reader.Snapshot())
 	defer snapshot.Close()

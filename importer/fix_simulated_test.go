@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/dictionary"
 	"example.com/ledger/importer"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/fixlog"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/query"
@@ -292,7 +292,7 @@ func (s *simulation) imports() [][]string {
 // holdings describes the positions as simulation.want does. An instrument with two names has two lines.
 func (s site) holdings() (lines []string) {
 	dir := filepath.Join(s.root, "s")
-	reader, d := must(stream.OpenReader(dir)), must(dictionary.Open(dir))
+	reader, d := must(stream.OpenReader(dir)), must(dictionarytest.Open(dir))
 	defer reader.Close()
 	snapshot := must(reader.Snapshot())
 	defer snapshot.Close()

@@ -28,11 +28,6 @@ func (internalAPI) Import(ctx context.Context, db *store.Store, name string, o O
 	return o.run(ctx, db, name, f)
 }
 
-// IsBadRow reports whether there is a RowAdvice.
-//
-// Deprecated: Use RowAdvice.
-func (api internalAPI) IsBadRow(err error) bool { return api.RowAdvice(err) != "" }
-
 // RowAdvice returns what to do if an import has failed at a row that Options.Rejects would have taken, or "".
 func (internalAPI) RowAdvice(err error) string {
 	wrong, ok := errors.AsType[*source.RowError](err)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -169,7 +170,7 @@ func TestConversionsOfIDsThatAreRefused(t *testing.T) {
 			if c.lost {
 				info, err := stream.ReadInfo(old)
 				if err == nil {
-					err = dictionary.New(info.ID).CopyTo(old, info.ID, nil) // an outdated copy
+					err = dictionarytest.Overwrite(old, info.ID, dictionary.New(info.ID)) // an outdated copy
 				}
 				if err != nil {
 					t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/schematest/evolved"
 	"example.com/ledger/migrate"
 	"example.com/ledger/schema"
@@ -41,7 +42,7 @@ func TestStringsFollowARename(t *testing.T) {
 	_, err = migrate.Run(t.Context(), dir, dir+"2", migrate.Options{})
 	evolved.Must(t, err)
 	for _, c := range [][2]string{{dir, "sym"}, {dir, "ticker"}, {dir + "2", "ticker"}} {
-		d, err := dictionary.Open(c[0])
+		d, err := dictionarytest.Open(c[0])
 		evolved.Must(t, err)
 		if text, _ := d.Text(c[1], 2); text != "B" || len(d.Texts()[c[1]]) != 2 || len(d.Lens()) != 1 {
 			t.Errorf("%s of %s: %v", c[1], c[0], d.Texts())

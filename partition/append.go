@@ -28,7 +28,7 @@ type spreading struct {
 // What goes to one partition is all or nothing, the whole batch isn't: with an error come
 // the ranges that were appended. Errors: those of stream.Stream.Append.
 func (s *Stream) Append(recs []byte) ([]Range, error) {
-	ranges, err := s.AppendAsync(recs)
+	ranges, err := s.appendAsync(recs)
 	if s.commit {
 		if werr := s.WaitDurable(context.Background(), ranges); err == nil {
 			err = werr
@@ -37,9 +37,9 @@ func (s *Stream) Append(recs []byte) ([]Range, error) {
 	return ranges, err
 }
 
-// AppendAsync is Append without the wait for the disk: see stream.Stream.AppendAsync and
+// appendAsync is Append without the wait for the disk: see stream.Stream.AppendAsync and
 // WaitDurable.
-func (s *Stream) AppendAsync(recs []byte) ([]Range, error) {
+func (s *Stream) appendAsync(recs []byte) ([]Range, error) {
 	w := s.schema.Width()
 	if len(recs)%w != 0 {
 		return nil, fmt.Errorf("%w: got %d bytes, record width is %d", stream.ErrBatchSize, len(recs), w)
@@ -85,7 +85,7 @@ func (x *spreading) sort(s *Stream, recs []byte) (one int) {
 	w := s.schema.Width()
 	x.of = x.of[:0]
 	for at := 0; at < len(recs); at += w {
-		p := s.Of(recs[at : at+w])
+		p := s.of(recs[at : at+w])
 		if x.of = append(x.of, p); p != x.of[0] {
 			one = -1
 		}

@@ -14,16 +14,11 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Backup makes or brings up to date a copy of the partitions in dir in the directory dest,
-// alongside a live writer: see stream.Backup, which it is for each partition. The copies
+// BackupWith makes or brings up to date a copy of the partitions in dir in the directory dest,
+// alongside a live writer: see stream.BackupWith, which it is for each partition. The copies
 // end where each partition was when its turn came, so a batch that went to several may be
-// there in part. A damaged partition keeps no other from being copied.
-func Backup(ctx context.Context, dir, dest string) error {
-	_, err := BackupWith(ctx, dir, dest, stream.BackupOptions{})
-	return err
-}
-
-// BackupWith is Backup with a choice. It returns what was copied of each partition.
+// there in part. A damaged partition keeps no other from being copied. It returns what was
+// copied of each partition.
 func BackupWith(ctx context.Context, dir, dest string, o stream.BackupOptions) ([]stream.BackupReport, error) {
 	set, err := readSettings(dir)
 	if err != nil {

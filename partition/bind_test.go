@@ -45,11 +45,6 @@ func TestStructCannotOverrideNamedVersion(t *testing.T) {
 	dir, first := replacePrice(t)
 	for _, version := range []*schema.Schema{first, nil} {
 		errs := map[string]error{}
-		set, err := partition.Open(dir, partition.OpenOptions{OpenOptions: stream.OpenOptions{Schema: version}})
-		evolved.Must(t, err)
-		_, errs["partition.Bind"] = partition.Bind[trade](set)
-		evolved.Must(t, set.Close())
-
 		s, err := stream.Open(partition.Dir(dir, 0), stream.OpenOptions{Schema: version})
 		evolved.Must(t, err)
 		_, errs["stream.Bind"] = stream.Bind[trade](s)
@@ -79,7 +74,7 @@ func TestStructCannotFallBackToAReplacedField(t *testing.T) {
 	set, err := partition.Open(dir, partition.OpenOptions{OpenOptions: stream.OpenOptions{Schema: newest}})
 	evolved.Must(t, err)
 	defer func() { evolved.Must(t, set.Close()) }()
-	if _, err := partition.Bind[trade](set); !errors.Is(err, stream.ErrSchemaMismatch) {
+	if _, err := stream.Bind[trade](set.Partition(0)); !errors.Is(err, stream.ErrSchemaMismatch) {
 		t.Errorf("got %v, want ErrSchemaMismatch", err)
 	}
 }

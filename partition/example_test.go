@@ -24,15 +24,20 @@ func Example() {
 		log.Fatal(err)
 	}
 	defer s.Close()
-	fills, err := partition.Bind[shapes.Fill](s)
-	if err != nil {
-		log.Fatal(err)
+	for _, fill := range []shapes.Fill{{TS: 1, Sym: 1, Px: 100, Qty: 5}, {TS: 2, Sym: 2, Px: 200, Qty: 1}, {TS: 3, Sym: 1, Px: 101, Qty: 2}} {
+		i := partition.Of(uint64(fill.Sym), s.Len())
+		fills, err := stream.Bind[shapes.Fill](s.Partition(i))
+		if err != nil {
+			log.Fatal(err)
+		}
+		seq, _, err := fills.Append([]shapes.Fill{fill})
+		if err != nil {
+			log.Fatal(err)
+		}
+		if fill.TS == 3 {
+			fmt.Println("the third fill is record", partition.ID{Partition: i, Seq: seq})
+		}
 	}
-	batch := []shapes.Fill{{TS: 1, Sym: 1, Px: 100, Qty: 5}, {TS: 2, Sym: 2, Px: 200, Qty: 1}, {TS: 3, Sym: 1, Px: 101, Qty: 2}}
-	if _, err := fills.Append(batch); err != nil {
-		log.Fatal(err)
-	}
-	fmt.Println("the third fill is record", partition.ID{Partition: fills.Of(batch[2]), Seq: stream.Seq(batch[2].Seq)})
 
 	snap, err := s.Snapshot()
 	if err != nil {

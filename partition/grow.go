@@ -7,22 +7,19 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Grow adds partitions to those in dir, which nobody has open for writing, so that there
+// GrowWith adds partitions to those in dir, which nobody has open for writing, so that there
 // are n. They get the settings, the dictionary and the consumer holds of the first one, and
 // the tier of the first one that has a tier.
 //
 // Records stay where they are. Of all keys a share of (n − old) / n goes on in a new
 // partition; all others stay. The older records of a key that moves are in its old
 // partition, and have an order with its newer ones only by ts: whoever must see them in
-// one order reads to the end of what was there before appends go on. Holding returns both.
+// one order reads to the end of what was there before appends go on.
 //
 // If it is interrupted, call it again: it also succeeds if the set has already grown to n.
 //
 // Errors: ErrOption for any other n that isn't above what there is, and up to Max; ErrLocked;
-// ErrReplicated for a cluster's set; ErrNoSigner for a set with tamper evidence, which needs GrowWith.
-func Grow(dir string, n int) error { return GrowWith(dir, n, GrowOptions{}) }
-
-// GrowWith is Grow with options.
+// ErrReplicated for a cluster's set; ErrNoSigner for a set with tamper evidence, which needs o.EnableEvidence.
 func GrowWith(dir string, n int, o GrowOptions) error {
 	lock, err := disk.OS().Lock(dir)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -27,11 +28,11 @@ func TestGrowKeepsEverySetting(t *testing.T) {
 		want := must[stream.Info](t)(s.Partition(tiered).Alter(stream.Change{Tier: new(tier)}))
 		must[uint64](t)(must[*dictionary.Dictionary](t)(dictionary.Of(s.Partition(0))).Learn(Dir(dir, 0), "sym", "A"))
 		c := must[*stream.Consumer](t)(stream.OpenConsumer(Dir(dir, 0), "risk"))
-		if err := errors.Join(c.Hold(77), s.Close(), Grow(dir, 3)); err != nil {
+		if err := errors.Join(c.Hold(77), s.Close(), GrowWith(dir, 3, GrowOptions{})); err != nil {
 			t.Fatal(err)
 		}
 		spread := t.TempDir()
-		if reports, err := Spread(t.Context(), dir, spread, SpreadOptions{Partitions: 1}); err != nil ||
+		if reports, err := (internalAPI{}).Spread(t.Context(), dir, spread, SpreadOptions{Partitions: 1}); err != nil ||
 			reports[0].Info.Tier != tier {
 			t.Errorf("Spread: %+v, %v", reports, err)
 		}
@@ -53,7 +54,7 @@ func TestGrowKeepsEverySetting(t *testing.T) {
 		if list, err := r.Consumers(); err != nil || len(list) != 1 || list[0].Hold != 77 {
 			t.Errorf("consumers: %+v, %v", list, err)
 		}
-		if text, _ := must[*dictionary.Dictionary](t)(dictionary.Open(Dir(dir, 2))).Text("sym", 1); text != "A" {
+		if text, _ := must[*dictionary.Dictionary](t)(dictionarytest.Open(Dir(dir, 2))).Text("sym", 1); text != "A" {
 			t.Errorf("code 1 is %q", text)
 		}
 		if err := r.Close(); err != nil {

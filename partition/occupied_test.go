@@ -28,10 +28,13 @@ func TestOccupied(t *testing.T) {
 	}
 	hadOne, hadAll := len(names(one)), len(names(all))
 	for name, try := range map[string]func() error{
-		"create partitions":  func() error { _, err := Create(one, po); return err },
-		"spread":             func() error { _, err := Spread(ctx, all, one, SpreadOptions{Partitions: 3}); return err },
-		"migrate partitions": func() error { _, err := Migrate(ctx, all, one, migrate.Options{}); return err },
-		"back up partitions": func() error { return Backup(ctx, all, one) },
+		"create partitions": func() error { _, err := Create(one, po); return err },
+		"spread": func() error {
+			_, err := (internalAPI{}).Spread(ctx, all, one, SpreadOptions{Partitions: 3})
+			return err
+		},
+		"migrate partitions": func() error { _, err := (internalAPI{}).Migrate(ctx, all, one, migrate.Options{}); return err },
+		"back up partitions": func() error { _, err := BackupWith(ctx, all, one, stream.BackupOptions{}); return err },
 		"create":             func() error { _, err := stream.Create(all, so); return err },
 		"migrate":            func() error { _, err := migrate.Run(ctx, one, all, migrate.Options{}); return err },
 		"back up":            func() error { _, err := stream.Backup(ctx, one, all); return err },

@@ -97,7 +97,6 @@ type Stream struct {
 	spread *sync.Pool // *spreading
 
 	assumed bool // the schema has several versions, and the caller named none
-	named   bool // the caller chose the version
 }
 
 // Create makes the partitions in the directory dir. When it returns they are on disk.
@@ -107,7 +106,7 @@ func Create(dir string, o Options) (*Stream, error) {
 		return nil, err
 	}
 	return Open(dir, OpenOptions{KeyFunc: o.KeyFunc, OpenOptions: stream.OpenOptions{Schema: o.Schema,
-		WriteStallTimeout: o.WriteStallTimeout, RoomWait: o.RoomWait, Backlog: o.Backlog, Logger: o.Logger,
+		WriteStallTimeout: o.WriteStallTimeout, Backlog: o.Backlog, Logger: o.Logger,
 		OnEvent: o.OnEvent, Now: o.Now, OnSync: o.OnSync, Control: o.Control, Tier: o.Tier, Evidence: o.Evidence}})
 }
 
@@ -243,7 +242,6 @@ func Open(dir string, o OpenOptions) (_ *Stream, err error) {
 	}
 	h := s.parts[0].Info().Versions()
 	s.assumed = o.Schema == nil && h.Len() > 1
-	s.named = o.Schema != nil
 	s.key, err = s.set.keyIn(h, s.schema, o.KeyFunc)
 	return s, err
 }
@@ -283,10 +281,6 @@ func (s *Stream) Close() error {
 // Schema returns the schema of the records, which all partitions have.
 func (s *Stream) Schema() *schema.Schema { return s.schema }
 
-// Holding returns the partitions in which records of a key may be, the newest last: one,
-// unless partitions were added since (Grow).
-func (s *Stream) Holding(key uint64) []int { return s.set.holding(key) }
-
 // Len returns the number of partitions.
 func (s *Stream) Len() int { return len(s.parts) }
 
@@ -294,8 +288,8 @@ func (s *Stream) Len() int { return len(s.parts) }
 // to seal it, and the like. Close the set, not the partition.
 func (s *Stream) Partition(i int) *stream.Stream { return s.parts[i] }
 
-// Of returns the partition that a record belongs to.
-func (s *Stream) Of(record []byte) int { return Of(s.key(record), len(s.parts)) }
+// of returns the partition that a record belongs to.
+func (s *Stream) of(record []byte) int { return Of(s.key(record), len(s.parts)) }
 
 // Sync makes all that was appended before the call durable, in any mode.
 func (s *Stream) Sync() error {

@@ -68,7 +68,7 @@ func TestMerge(t *testing.T) {
 			}
 			for at := 0; at < len(batch); at += sch.Width() {
 				r := batch[at:]
-				id := ID{s.Of(r), stream.Seq(schema.Seq(r))}
+				id := ID{s.of(r), stream.Seq(schema.Seq(r))}
 				if id.Seq != got[id.Partition] {
 					t.Fatalf("a record got the number %v, and Append returned %d", id, got[id.Partition])
 				}

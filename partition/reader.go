@@ -1,12 +1,10 @@
 package partition
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"iter"
 
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/tape"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -21,22 +19,14 @@ type Reader struct {
 }
 
 // OpenReader opens the partitions in dir for reading. Errors: those of stream.OpenReader.
-func OpenReader(dir string) (*Reader, error) { return OpenReaderWith(dir, stream.ReadOptions{}) }
-
-// OpenReaderWith is OpenReader with a choice of where reading ends, and how it checks.
-// To read tiered records, set o.Remote to a Remote of this package.
-func OpenReaderWith(dir string, o stream.ReadOptions) (*Reader, error) {
+func OpenReader(dir string) (*Reader, error) {
 	set, err := readSettings(dir)
 	if err != nil {
 		return nil, fmt.Errorf("ledger: open %s: %w", dir, err)
 	}
 	r := &Reader{set: set}
 	for i := range set.Partitions {
-		own := o
-		if own.Remote, err = remoteFor(o.Remote, Dir(dir, i), set.Partitions); err != nil {
-			return nil, errors.Join(err, r.Close())
-		}
-		p, err := stream.OpenReaderWith(Dir(dir, i), own)
+		p, err := stream.OpenReader(Dir(dir, i))
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("partition %d: %w", i, err), r.Close())
 		}
@@ -58,21 +48,6 @@ func (r *Reader) Schema() *schema.Schema { return r.parts[0].Schema() }
 
 // Len returns the number of partitions.
 func (r *Reader) Len() int { return len(r.parts) }
-
-// Partition returns the reader of partition i, from 0 on.
-func (r *Reader) Partition(i int) *stream.Reader { return r.parts[i] }
-
-// Key returns the field by which records are spread, under its original name; "" is a function of the program.
-func (r *Reader) Key() string { return r.set.Key }
-
-// ID returns the id of the set of partitions.
-func (r *Reader) ID() [16]byte {
-	id, _ := metafile.ParseID(r.set.ID) // it was checked
-	return id
-}
-
-// Holding returns the partitions in which records of a key may be: see Stream.Holding.
-func (r *Reader) Holding(key uint64) []int { return r.set.holding(key) }
 
 // A Snapshot is a frozen view of all partitions: one of each, taken one after the other.
 type Snapshot []*stream.Snapshot
@@ -115,24 +90,9 @@ func (s Snapshot) Records() iter.Seq2[Entry, error] {
 	}
 }
 
-// Consume is Stream.Consume of the partitions in dir, alongside their writer.
-//
-// Deprecated: Use store.Typed.Consume.
-func Consume(ctx context.Context, dir, name string, o ConsumeOptions) iter.Seq2[Entry, error] {
-	return func(yield func(Entry, error) bool) {
-		r, err := OpenReaderWith(dir, o.Read)
-		if err != nil {
-			yield(Entry{}, err)
-			return
-		}
-		defer r.Close()
-		r.Consume(ctx, name, o)(yield)
-	}
-}
-
-// A Remote gives each partition its own tiered segments; tier.NewRemote returns one. Options for
+// A setRemote gives each partition its own tiered segments; tier.NewRemote returns one. Options for
 // several partitions refuse any other stream.Remote with stream.ErrOption.
-type Remote interface {
+type setRemote interface {
 	stream.Remote
 	// For returns the Remote of the partition in dir.
 	For(dir string) stream.Remote
@@ -140,7 +100,7 @@ type Remote interface {
 
 // remoteFor returns the Remote of the partition in dir, which is one of n.
 func remoteFor(r stream.Remote, dir string, n int) (stream.Remote, error) {
-	if set, ok := r.(Remote); ok {
+	if set, ok := r.(setRemote); ok {
 		return set.For(dir), nil
 	}
 	if r != nil && n > 1 {

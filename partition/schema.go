@@ -177,7 +177,7 @@ func (s *Stream) AlterSchema(c schema.Change) (*schema.Schema, error) {
 // WithSchema is stream.Stream.WithSchema for all partitions. A KeyFunc sees records as they are appended,
 // so the error is ErrKey if the set has one and the version moves a field that s has.
 func (s *Stream) WithSchema(version *schema.Schema) (*Stream, error) {
-	view := &Stream{dir: s.dir, lock: s.lock, set: s.set, commit: s.commit, spread: s.spread, key: s.key, named: true}
+	view := &Stream{dir: s.dir, lock: s.lock, set: s.set, commit: s.commit, spread: s.spread, key: s.key}
 	for i, p := range s.parts {
 		part, err := p.WithSchema(version)
 		if err != nil {

@@ -1,10 +1,12 @@
 package partition_test
 
 import (
+	"encoding/binary"
 	"errors"
 	"path/filepath"
 	"testing"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/testkit/schematest/evolved"
 	"example.com/ledger/migrate"
 	"example.com/ledger/partition"
@@ -47,16 +49,30 @@ func createQuotes(t *testing.T) (*partition.Stream, string) {
 // appendBoth appends the keys -5 to 4 in version 1 and, if the set has it, in version 2.
 func appendBoth(t *testing.T, s *partition.Stream) {
 	t.Helper()
-	old, err := partition.Bind[quoteV1](s)
-	evolved.Must(t, err)
-	current, missing := partition.Bind[quoteV2](s)
 	for key := int16(-5); key < 5; key++ {
-		_, err = old.Append([]quoteV1{{Sym: key}})
-		if evolved.Must(t, err); missing == nil {
-			_, err = current.Append([]quoteV2{{Ticker: int32(key), Fee: 7}})
-			evolved.Must(t, err)
+		evolved.Must(t, appendAs(s, quoteV1{Sym: key}))
+		if s.Partition(0).Info().Versions().Len() > 1 {
+			evolved.Must(t, appendAs(s, quoteV2{Ticker: int32(key), Fee: 7}))
 		}
 	}
+}
+
+// appendAs appends a record in the version that has its layout.
+func appendAs[T any](s *partition.Stream, quote T) error {
+	version, err := stream.SchemaFor[T](s.Partition(0).Info().Versions(), nil)
+	if err != nil {
+		return err
+	}
+	view, err := s.WithSchema(version)
+	if err != nil {
+		return err
+	}
+	record, err := binary.Append(nil, binary.LittleEndian, quote)
+	if err != nil {
+		return err
+	}
+	_, err = view.Append(record)
+	return err
 }
 
 func checkQuotes(t *testing.T, dir string, want int) {
@@ -92,14 +108,14 @@ func TestKeysKeepTheirPartitionAcrossAChange(t *testing.T) {
 	evolved.Must(t, s.Close())
 	checkQuotes(t, dir, 30)
 
-	_, err = partition.Migrate(t.Context(), dir, dir+"2", migrate.Options{})
+	_, err = partition.Internal(access.Key{}).Migrate(t.Context(), dir, dir+"2", migrate.Options{})
 	evolved.Must(t, err)
 	copied, err := partition.Open(dir+"2", partition.OpenOptions{})
 	evolved.Must(t, err)
 	evolved.Must(t, copied.Close())
 	checkQuotes(t, dir+"2", 30)
 
-	evolved.Must(t, partition.Grow(dir, 4))
+	evolved.Must(t, partition.GrowWith(dir, 4, partition.GrowOptions{}))
 	if h, err := partition.Versions(dir); err != nil || h.Len() != 2 {
 		t.Fatalf("after Grow: %v", err)
 	}
@@ -122,8 +138,8 @@ func TestOpenFinishesAnInterruptedChange(t *testing.T) {
 	evolved.Must(t, s.Close())
 	r, err := partition.OpenReader(dir)
 	evolved.Must(t, err)
-	if !r.Partition(0).Schema().Equal(s.Schema()) {
-		t.Errorf("a reader uses %v, which not all partitions have", r.Partition(0).Schema())
+	if !r.Schema().Equal(s.Schema()) {
+		t.Errorf("a reader uses %v, which not all partitions have", r.Schema())
 	}
 	evolved.Must(t, r.Close())
 	s, err = partition.Open(dir, partition.OpenOptions{})

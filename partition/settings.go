@@ -82,18 +82,6 @@ func decode(path string, b []byte) (settings, error) {
 	return s, nil
 }
 
-// holding returns the partitions in which a key's records may be: where they go now, and
-// where they went when there were fewer.
-func (s settings) holding(key uint64) []int {
-	var out []int
-	for _, n := range append(s.Before[:len(s.Before):len(s.Before)], s.Partitions) {
-		if p := Of(key, n); len(out) == 0 || out[len(out)-1] != p {
-			out = append(out, p)
-		}
-	}
-	return out
-}
-
 func (s settings) encode() ([]byte, error) {
 	s.Version = 1
 	return metafile.EncodeSidecar(s)

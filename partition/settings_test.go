@@ -170,16 +170,16 @@ func TestGrow(t *testing.T) {
 	ts := int64(0)
 	for _, n := range []int{2, 3, 7} {
 		if n > 2 {
-			if err := Grow(dir, n); !errors.Is(err, stream.ErrLocked) {
+			if err := GrowWith(dir, n, GrowOptions{}); !errors.Is(err, stream.ErrLocked) {
 				t.Fatalf("grow a live one: %v", err)
 			}
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
-			if err := Grow(dir, 2); !errors.Is(err, stream.ErrOption) {
+			if err := GrowWith(dir, 2, GrowOptions{}); !errors.Is(err, stream.ErrOption) {
 				t.Fatalf("to fewer: %v", err)
 			}
-			if err := errors.Join(Grow(dir, n), Grow(dir, n)); err != nil { // a repeated call succeeds
+			if err := errors.Join(GrowWith(dir, n, GrowOptions{}), GrowWith(dir, n, GrowOptions{})); err != nil { // a repeated call succeeds
 				t.Fatal(err)
 			}
 			s = must[*Stream](t)(Open(dir, OpenOptions{KeyFunc: byKey}))
@@ -201,9 +201,9 @@ func TestGrow(t *testing.T) {
 			t.Fatal(err)
 		}
 		key := sch.Uint(e.Record, 0)
-		if n := sch.Uint(e.Record, 1); n != next[key] || !slices.Contains(s.Holding(key/2), e.Partition) {
+		if n := sch.Uint(e.Record, 1); n != next[key] || !slices.Contains(s.set.holding(key/2), e.Partition) {
 			t.Fatalf("%v is record %d of key %d, and %d is due; the key is in %v", e.ID, n, key, next[key],
-				s.Holding(key/2))
+				s.set.holding(key/2))
 		}
 		next[key]++
 		at++
@@ -228,4 +228,16 @@ func TestID(t *testing.T) {
 			t.Errorf("%q: %v, %v", bad, id, err)
 		}
 	}
+}
+
+// holding returns the partitions in which a key's records may be: where they go now, and
+// where they went when there were fewer.
+func (s settings) holding(key uint64) []int {
+	var out []int
+	for _, n := range append(s.Before[:len(s.Before):len(s.Before)], s.Partitions) {
+		if p := Of(key, n); len(out) == 0 || out[len(out)-1] != p {
+			out = append(out, p)
+		}
+	}
+	return out
 }

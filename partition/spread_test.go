@@ -45,7 +45,7 @@ func spreadAs(t *testing.T, dir string, n int, ts int64) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		key, _ := r.Schema().Index(r.Key())
+		key, _ := r.Schema().Index(r.set.Key)
 		if e.Time != next || e.Partition != Of(r.Schema().Uint(e.Record, key), n) {
 			t.Fatalf("%v has time %d and key %d; time %d is next", e.ID, e.Time, r.Schema().Uint(e.Record, key), next)
 		}
@@ -64,7 +64,7 @@ func TestSpread(t *testing.T) {
 	o := Options{Partitions: 3, Key: "sym", Options: stream.Options{Schema: tick(t), Durability: stream.Os, Capacity: 8}}
 	s, ts := must[*Stream](t)(Create(dir, o)), int64(0)
 	fill(t, s, &ts, 100)
-	if err := errors.Join(s.Close(), Grow(dir, 5)); err != nil {
+	if err := errors.Join(s.Close(), GrowWith(dir, 5, GrowOptions{})); err != nil {
 		t.Fatal(err)
 	}
 	s = must[*Stream](t)(Open(dir, OpenOptions{}))
@@ -102,13 +102,13 @@ func TestSpread(t *testing.T) {
 		if n == 0 {
 			n = 5
 		}
-		must[[]migrate.Report](t)(Spread(t.Context(), dir, dest, c))
+		must[[]migrate.Report](t)((internalAPI{}).Spread(t.Context(), dir, dest, c))
 		spreadAs(t, dest, n, ts)
 		fill(t, s, &ts, 50)
-		must[[]migrate.Report](t)(Spread(t.Context(), dir, dest, c))
+		must[[]migrate.Report](t)((internalAPI{}).Spread(t.Context(), dir, dest, c))
 		spreadAs(t, dest, n, ts)
 		if c.Partitions++; i == 0 {
-			if _, err := Spread(t.Context(), dir, dest, c); !errors.Is(err, migrate.ErrOther) {
+			if _, err := (internalAPI{}).Spread(t.Context(), dir, dest, c); !errors.Is(err, migrate.ErrOther) {
 				t.Errorf("into one more: %v, want ErrOther", err)
 			}
 		}
@@ -160,10 +160,10 @@ func TestSpreadStream(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := Spread(t.Context(), dir, dest, SpreadOptions{Partitions: 4}); !errors.Is(err, ErrKey) {
+	if _, err := (internalAPI{}).Spread(t.Context(), dir, dest, SpreadOptions{Partitions: 4}); !errors.Is(err, ErrKey) {
 		t.Errorf("without a key: %v, want ErrKey", err)
 	}
-	must[[]migrate.Report](t)(Spread(t.Context(), dir, dest, SpreadOptions{Partitions: 4, Key: "sym"}))
+	must[[]migrate.Report](t)((internalAPI{}).Spread(t.Context(), dir, dest, SpreadOptions{Partitions: 4, Key: "sym"}))
 	spreadAs(t, dest, 4, 60)
 	if is, err := Is(dest); !is || err != nil || !slices.Equal(must[[]string](t)(Dirs(dest)), []string{Dir(dest, 0), Dir(dest, 1),
 		Dir(dest, 2), Dir(dest, 3)}) {

@@ -151,7 +151,6 @@ func (q *Query) shardResults(ctx context.Context, p plan, selected int, d divisi
 		return nil, err
 	}
 	stats, err := in.stats()
-	stats.Gone = stats.Missing
 	results[0].Stats = stats
 	return results, err
 }

@@ -268,6 +268,5 @@ func (r *periodRun) count() (Stats, error) {
 		}
 	}
 	stats, err := r.stats()
-	stats.Gone = stats.Missing
 	return stats, err
 }

@@ -245,10 +245,6 @@ type Stats struct {
 	// Missing are the ranges of the query, after the snapshot's first record, that
 	// are no longer there, and why. They include tiered records that the snapshot cannot read.
 	Missing []stream.DroppedError
-	// Gone is the same slice as Missing.
-	//
-	// Deprecated: Use Missing.
-	Gone []stream.DroppedError `json:"-"`
 	// Unmatched counts the selected records for which an as-of join found no match.
 	Unmatched int64 `json:",omitempty"`
 }

@@ -110,7 +110,6 @@ func (q *attempt) runRanked(ctx context.Context, p *plan, selected int) (*Result
 		return nil, errUnranked
 	}
 	r.Stats = stats
-	r.Stats.Gone = stats.Missing
 	return r, nil
 }
 

@@ -54,7 +54,6 @@ func (p *plan) keyWord(column int) int {
 
 // result chooses and orders the rows. The plan's first selected aggregates are its columns.
 func (q *Query) result(ctx context.Context, g *groups, selected int, stats Stats) (*Result, error) {
-	stats.Gone = stats.Missing
 	r := &Result{Columns: g.p.keyColumns(), Stats: stats, p: g.p, g: g}
 	r.Keys = len(r.Columns)
 	keys := g.p.by

@@ -162,7 +162,7 @@ func (t *turn) confirm(ctx context.Context) error {
 	return t.use(ctx, func() error { return t.keep(ctx, false) })
 }
 
-// confirmLatest is confirm after a sign of another instance. It does not rely on the lock, which old servers lack.
+// confirmLatest is confirm after a sign of another instance. It checks the count even while the lock is held.
 func (t *turn) confirmLatest(ctx context.Context) error {
 	return t.use(ctx, func() error { return t.keep(ctx, true) })
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"example.com/ledger/internal/text/wording"
 	"example.com/ledger/query"
 )
 
@@ -26,16 +25,6 @@ type ArgumentError struct {
 
 	missing string // the field that the stream lacks, if that is the mistake
 	unknown bool
-}
-
-// Params returns the parameters that the message names, as a request spells them.
-func (e *ArgumentError) Params() (names []string) {
-	for _, part := range wording.Parts(e.Message) {
-		if part.Param != "" {
-			names = append(names, part.Param)
-		}
-	}
-	return names
 }
 
 // Is lets errors.Is find ErrUnknownOption.

@@ -69,7 +69,7 @@ func mentions(text string, fields ...string) bool {
 }
 
 // isImported reports whether an import has written to a source, and so has converted its sides. A source that
-// cannot tell gets no warning either: it is a copy from an old server, which could not store a statement.
+// cannot tell gets no warning either: it is a downloaded copy.
 func isImported(ctx context.Context, source Source) bool {
 	imported, ok := source.(importedSource)
 	return !ok || imported.HasImports(ctx)

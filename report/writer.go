@@ -1,11 +1,9 @@
 package report
 
 import (
-	"fmt"
 	"slices"
 
 	"example.com/ledger/internal/listing"
-	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )
 
@@ -44,7 +42,7 @@ type Event struct {
 	// Stats is set unless all its counts are 0. A following query counts since its previous event.
 	Stats *Stats `json:"stats,omitempty"`
 
-	Kind NoteKind `json:"kind,omitempty"` // empty from a server before release 7
+	Kind NoteKind `json:"kind,omitempty"`
 }
 
 // Stats count what a query has done. Unlike notes, they ask nothing of the user.
@@ -121,17 +119,4 @@ func (t *Table) Event(e Event) error {
 		t.Stats.AmendmentsApplied += e.Stats.AmendmentsApplied
 	}
 	return nil
-}
-
-// Value returns a numeric cell as an exact value, which is null for an empty cell. The error is
-// query.ErrInvalid.
-func (t *Table) Value(row int, column string) (query.Value, error) {
-	at := slices.IndexFunc(t.Columns, func(c Column) bool { return c.Name == column })
-	if at < 0 || row < 0 || row >= len(t.Rows) || t.Columns[at].Kind == TextColumn {
-		return query.Value{}, fmt.Errorf("%w: no number in row %d, column %q", query.ErrInvalid, row, column)
-	}
-	if t.Rows[row][at] == "" {
-		return query.Value{}, nil
-	}
-	return query.ParseValue(t.Rows[row][at])
 }

@@ -62,9 +62,6 @@ func (h *History) newMapping(from, to *Schema) *Mapping {
 	return m
 }
 
-// From returns the schema of the records that m converts.
-func (m *Mapping) From() *Schema { return m.from }
-
 // To returns the schema of the converted records.
 func (m *Mapping) To() *Schema { return m.to }
 

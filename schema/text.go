@@ -13,11 +13,11 @@ import (
 	"example.com/ledger/internal/format/fieldname"
 )
 
-// AppendCanonical appends the bytes that tell schemas apart: the unit (u8), the
+// appendCanonical appends the bytes that tell schemas apart: the unit (u8), the
 // number of fields (u8), then for each field its name, padded with zeros to 12
 // bytes, its kind (u8) and its scale (u8). Long names and the words of IDs are
 // in the form that a segment's footer has: see docs/spec/format.md.
-func (s *Schema) AppendCanonical(b []byte) []byte {
+func (s *Schema) appendCanonical(b []byte) []byte {
 	b = append(b, byte(s.unit), byte(len(s.fields)))
 	for _, f := range s.fields {
 		stored, scale := fieldname.Encode(f.Name, f.Scale)
@@ -35,13 +35,13 @@ func (s *Schema) StoredAs(o *Schema) bool {
 	if s.Equal(o) {
 		return true
 	}
-	return s != nil && o != nil && bytes.Equal(s.AppendCanonical(nil), o.AppendCanonical(nil))
+	return s != nil && o != nil && bytes.Equal(s.appendCanonical(nil), o.appendCanonical(nil))
 }
 
 // Tag returns the CRC-32/IEEE of a stream's id and the canonical schema. Each
 // file of a stream carries it, so that another stream's file can't pass.
 func (s *Schema) Tag(id [16]byte) uint32 {
-	return crc32.ChecksumIEEE(s.AppendCanonical(id[:]))
+	return crc32.ChecksumIEEE(s.appendCanonical(id[:]))
 }
 
 // String returns the schema on one line: "ns px:i32:2 qty:i32".

@@ -37,7 +37,7 @@ func TestCanonicalV1(t *testing.T) {
 		{empty, []string{"03", "00"}, [16]byte{}, 0x4c369c8e},
 	} {
 		before := []byte("before")
-		got := c.s.AppendCanonical(before)
+		got := c.s.appendCanonical(before)
 		if want := "before" + unhex(t, strings.Join(c.want, "")); string(got) != want {
 			t.Errorf("%v:\n got %x\nwant %x", c.s, got, want)
 		}

@@ -3,6 +3,7 @@ package segment_test
 import (
 	"testing"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/segment"
 )
 
@@ -39,7 +40,7 @@ func TestFilesAskedForAheadAreMappedOnce(t *testing.T) {
 		if _, err := acquireRows(files[i-ahead]); err != nil {
 			t.Fatal(err)
 		}
-		if n := segment.Maps(); n > ahead+2 {
+		if n := segment.Internal(access.Key{}).Maps(); n > ahead+2 {
 			t.Fatalf("%d mappings at file %d", n, i)
 		}
 	}
@@ -48,14 +49,14 @@ func TestFilesAskedForAheadAreMappedOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if n := segment.Maps(); n > 2 {
+	if n := segment.Internal(access.Key{}).Maps(); n > 2 {
 		t.Errorf("%d mappings after the last file was read", n)
 	}
 	// Scans that end early leave theirs behind.
 	for _, f := range files {
 		askAhead(t, f)
 	}
-	if n := segment.Maps(); n > 2+32+1 {
+	if n := segment.Internal(access.Key{}).Maps(); n > 2+32+1 {
 		t.Errorf("%d mappings", n)
 	}
 }

@@ -67,8 +67,8 @@ func (c Column[T]) Slice() ([]T, bool) {
 	return unsafe.Slice((*T)(c.base), c.n), true
 }
 
-// KindOf returns the kind of column that is read as a T.
-func KindOf[T Int]() schema.Kind {
+// kindFor returns the kind of column that is read as a T.
+func kindFor[T Int]() schema.Kind {
 	var v T
 	k := schema.U8
 	switch unsafe.Sizeof(v) {
@@ -101,7 +101,7 @@ func ColumnOf[T Int](g Segment, field string) (Column[T], error) {
 // ColumnAt is ColumnOf by the field's number, or TimeField. It panics if there
 // is no such field.
 func ColumnAt[T Int](g Segment, field int) (Column[T], error) {
-	if want := kindOf(g.Schema(), field); KindOf[T]() != want {
+	if want := kindOf(g.Schema(), field); kindFor[T]() != want {
 		var v T
 		name := fieldname.Describe(columnField(g.Schema(), field+1).Name)
 		return Column[T]{}, fmt.Errorf("%w: %s is %v, not %T", ErrKind, name, want, v)

@@ -85,7 +85,7 @@ func convert(dst, src []byte, size int, from schema.Kind) {
 func convertFrom[T Int, Bits uint8 | uint16 | uint32](dst, src []byte, size int) {
 	n := len(dst) / size
 	if size == 8 {
-		kernel.Widen(valuesIn[uint64](dst, n), valuesIn[Bits](src, n), KindOf[T]().Signed())
+		kernel.Widen(valuesIn[uint64](dst, n), valuesIn[Bits](src, n), kindFor[T]().Signed())
 		return
 	}
 	resize(dst, valuesIn[T](src, n), size)

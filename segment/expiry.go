@@ -126,27 +126,16 @@ func (internalAPI) Recheck(seg Segment) {
 	}
 }
 
-// CheckAgain makes all mmapped files verify their checksums again on the next read. The directory argument is ignored.
-//
-// Deprecated: Use Recheck.
-func (internalAPI) CheckAgain(_ string) {
-	dropChecksOf(func(*File) bool { return true })
-}
-
 // distrust makes every reader in this process verify the checksums of a corrupt file again. Readers may have opened the
 // file under different paths, so files are matched by base name.
 func distrust(path string) {
 	name := filepath.Base(path)
-	dropChecksOf(func(f *File) bool { return filepath.Base(f.path) == name })
-}
-
-func dropChecksOf(isChosen func(*File) bool) {
 	disk.Findings.Add(1)
 	maps.mu.Lock()
 	files := slices.Clone(maps.files)
 	maps.mu.Unlock()
 	for _, f := range files {
-		if isChosen(f) {
+		if filepath.Base(f.path) == name {
 			f.dropChecks()
 		}
 	}

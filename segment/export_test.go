@@ -1,5 +1,7 @@
 package segment
 
+import "example.com/ledger/schema"
+
 // Eager tells the tests whether the last Release unmaps.
 const Eager = eager
 
@@ -9,3 +11,8 @@ var (
 	OpenSelfOn   = openSelfOn
 	OpenLegacyOn = openLegacyOn
 )
+
+// KindOf returns the kind of column that is read as a T.
+func KindOf[T Int]() schema.Kind { return kindFor[T]() }
+
+func (f *File) Mapped() bool { return internalAPI{}.Mapped(f) }

@@ -29,10 +29,6 @@ var readsOfColumn = map[string]func(g segment.Segment, field int) error{
 		_, err := g.Values(field)
 		return err
 	},
-	"Raw": func(g segment.Segment, field int) error {
-		_, _, _, err := g.Raw(field)
-		return err
-	},
 }
 
 // A damaged column is reported even after all others were found intact, which a mask of 32 bits would hide.

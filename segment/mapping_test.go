@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
@@ -177,7 +178,7 @@ func TestLimitMaps(t *testing.T) {
 			if _, err := acquireRows(f); err != nil {
 				t.Fatal(err)
 			}
-			if n := segment.Maps(); n > 4 || !f.Mapped() {
+			if n := segment.Internal(access.Key{}).Maps(); n > 4 || !f.Mapped() {
 				t.Fatalf("file %d: %d mappings, its own %v", i, n, f.Mapped())
 			}
 		}
@@ -191,7 +192,7 @@ func TestLimitMaps(t *testing.T) {
 	for _, f := range files {
 		acquire(t, f)
 	}
-	if n := segment.Maps(); n != len(files) {
+	if n := segment.Internal(access.Key{}).Maps(); n != len(files) {
 		t.Errorf("%d mappings, %d are in use", n, len(files))
 	}
 	if old := segment.LimitMaps(-1); old != 4 {

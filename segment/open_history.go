@@ -7,11 +7,7 @@ import (
 
 // OpenIn is like Open, but accepts a file written in any schema version in h. id is the stream's ID. The tag in the
 // file's header selects the version, which File.Schema returns.
-func OpenIn(path string, h *schema.History, id [16]byte) (*File, error) {
-	return openIn(disk.OS(), path, h, id)
-}
-
-func openIn(fsys disk.FS, path string, h *schema.History, id [16]byte) (*File, error) {
+func (internalAPI) OpenIn(fsys disk.FS, path string, h *schema.History, id [16]byte) (*File, error) {
 	f, err := open(fsys, path)
 	if err != nil {
 		return nil, err
@@ -21,9 +17,4 @@ func openIn(fsys disk.FS, path string, h *schema.History, id [16]byte) (*File, e
 	}
 	s := h.Newest().Stored
 	return f.withSchema(s, s.Tag(id))
-}
-
-// OpenIn is like the function OpenIn, but uses the file system fsys.
-func (internalAPI) OpenIn(fsys disk.FS, path string, h *schema.History, id [16]byte) (*File, error) {
-	return openIn(fsys, path, h, id)
 }

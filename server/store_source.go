@@ -33,7 +33,7 @@ func (s source) Wait(ctx context.Context, index int, next stream.Seq) error {
 	return err
 }
 
-// Scan implements store.Executor.
+// Scan implements the executor of package store.
 func (s source) Scan(ctx context.Context, r store.ScanRequest) iter.Seq2[store.Records, error] {
 	return func(yield func(store.Records, error) bool) {
 		ctx, stop := s.d.who.While(ctx, RoleRead, s.d.name)
@@ -84,7 +84,7 @@ func (s source) bound(follows bool) *time.Duration {
 	return s.d.stale
 }
 
-// Query implements store.Executor.
+// Query implements the executor of package store.
 func (s source) Query(ctx context.Context, r report.Request, w report.Writer) error {
 	ctx, stop := s.d.who.While(ctx, RoleRead, s.d.name)
 	defer stop()

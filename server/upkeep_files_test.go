@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -27,7 +27,7 @@ func (u *unattended) restored(name string) string {
 	u.check(err)
 	consumers, err := r.Consumers()
 	u.check(err, r.Close())
-	d, err := dictionary.Open(dest)
+	d, err := dictionarytest.Open(dest)
 	u.check(err)
 	text := fmt.Sprint("end ", report.End, ", keep ", r.Info().Retention.KeepRecords, ", ", d.Texts()["sym"])
 	for _, c := range consumers {
@@ -56,7 +56,7 @@ func TestChangesWithoutRecordsGoUpWithTheNextTail(t *testing.T) {
 		then(risk.Commit(1), "end 3, keep 100, [], risk 1")
 		then(risk.Commit(3), "end 3, keep 100, [], risk 3")
 		then(risk.Reset(2), "end 3, keep 100, [], risk 2")
-		d, err := dictionary.Open(dir)
+		d, err := dictionarytest.Open(dir)
 		u.check(err)
 		_, err = d.Learn(dir, "sym", "ACME")
 		want := fmt.Sprint(d.Texts()["sym"])

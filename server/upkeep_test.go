@@ -138,7 +138,7 @@ func TestUpkeepUploadsAndDrops(t *testing.T) {
 		u.create("set", 2) // while it runs
 		u.check(u.write("set@0", 8, settings, minuteOld).Close(), u.write("set@1", 17, settings, minuteOld).Close())
 		u.pass(20 * time.Second)
-		u.check(partition.Grow(u.dir("set"), 3), u.write("set@2", 8, settings, minuteOld).Close())
+		u.check(partition.GrowWith(u.dir("set"), 3, partition.GrowOptions{}), u.write("set@2", 8, settings, minuteOld).Close())
 		u.pass(20 * time.Second)
 		ends := map[string]stream.Seq{"plain": 19, "set@0": 8, "set@1": 17, "set@2": 8}
 		for name, end := range ends {

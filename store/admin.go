@@ -87,7 +87,7 @@ func (s *Stream) alter(ctx context.Context, c stream.Change) (Config, error) {
 	return s.withLayout(configs[0]), nil
 }
 
-// Grow adds partitions to a partitioned stream (a set) until the given total is reached. See partition.Grow.
+// Grow adds partitions to a partitioned stream (a set) until the given total is reached. See partition.GrowWith.
 func (s *Stream) Grow(ctx context.Context, partitions int) error {
 	if err := s.usable(ctx); err != nil {
 		return err

@@ -81,7 +81,7 @@ type Description struct {
 	// Stats describes the records on the local disk and in the bucket, but Stats.Bytes counts only the local disk.
 	Stats stream.Stats `json:"stats"`
 	// DirectoryBytes is the total length of all files in the directory, including the write-ahead log, the
-	// dictionary and quarantine. It is nil if an older server omits it, or if the directory cannot be listed.
+	// dictionary and quarantine. It is nil if the directory cannot be listed.
 	DirectoryBytes *int64 `json:"directory_bytes,omitempty"`
 
 	TieredRecords uint64 `json:"tiered_records"` // records that are only in the bucket

@@ -256,7 +256,7 @@ func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c 
 		}
 		err = s.Create(ctx, name, c)
 		if c.Meanings != nil && errors.Is(err, errors.ErrUnsupported) {
-			// Retry without Meanings, which an old server cannot store. bindByName warns if queries are affected.
+			// Retry without Meanings, which a cluster at a low level refuses. bindByName warns if queries are affected.
 			c.Meanings = nil
 			err = s.Create(ctx, name, c)
 		}

@@ -51,10 +51,7 @@ func (s *Stream) findRequest(field string, ids []string) (r ScanRequest, _ error
 	if slices.Contains(ids, "") {
 		return r, fmt.Errorf("%w: an empty string is no ID", query.ErrInvalid)
 	}
-	r = ScanRequest{Where: field + " in ?", Params: []any{ids}, OnEvent: s.noteOnly(report.NoteUnknownString)}
-	if _, remote := s.Source().(Executor); !remote {
-		// Skip the search for busts, whose only result is a warning. Do so only locally: old servers refuse the option.
-		r.Amendments = AmendmentsIgnore
-	}
-	return r, nil
+	// Skip the search for busts, whose only result is a warning.
+	return ScanRequest{Where: field + " in ?", Params: []any{ids}, Amendments: AmendmentsIgnore,
+		OnEvent: s.noteOnly(report.NoteUnknownString)}, nil
 }

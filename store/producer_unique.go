@@ -14,7 +14,6 @@ import (
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/unique"
 	"example.com/ledger/internal/wait"
-	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -42,8 +41,7 @@ type DuplicateError struct {
 // repeats only within the batch, its first record is not listed. To retry, append the batch without the listed records.
 //
 // The retry can be refused too, because the list may be incomplete. Another writer may store a key meanwhile. The keys
-// of dropped records are checked only if no other duplicate is found. A server also shortens the list; an older server
-// lists only one record.
+// of dropped records are checked only if no other duplicate is found. A server also shortens the list.
 func (e *DuplicateError) Records() []int {
 	records := []int{e.Record}
 	if e.later != nil {
@@ -317,10 +315,6 @@ func (u *uniqueKeys) Find(ctx context.Context, after int64, ids string,
 			r.From = new(stream.Seq) // with an explicit From, the scan also reports dropped oldest records
 		}
 		n, err := unique.Each(s.Scan(ctx, r), found)
-		if errors.Is(err, query.ErrInvalid) { // an older server cannot filter by a non-text ID, so retry unfiltered
-			r.Where = ""
-			n, err = unique.Each(s.Scan(ctx, r), found)
-		}
 		if err != nil {
 			return 0, err
 		}

@@ -40,8 +40,5 @@ func (b *backup) keys(end uint64) error {
 			return err
 		}
 	}
-	if keys.IsOld() { // keep the old format, so that the release that wrote the stream can open the copy
-		return to.CommitOld(keys)
-	}
 	return to.Commit(keys)
 }

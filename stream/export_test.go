@@ -1,6 +1,9 @@
 package stream
 
-import "example.com/ledger/internal/disk"
+import (
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/schema"
+)
 
 // Most tests have their streams on a model disk.
 var (
@@ -12,3 +15,6 @@ var (
 	AlterOn        = alterOn
 	BackupOn       = backupOn
 )
+
+// CheckType applies the rules of Bind without an open stream.
+func CheckType[T any](s *schema.Schema) error { return fits[T](s) }

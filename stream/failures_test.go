@@ -11,12 +11,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/internal/lease"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
+	"example.com/ledger/segment"
 	"example.com/ledger/shapes"
 )
 
@@ -139,8 +141,9 @@ func TestIdleReaderUnmapsDeletedFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * idleCheck)
-		if files[0].Mapped() || !files[1].Mapped() {
-			t.Errorf("the deleted file is mapped: %v; the kept one: %v", files[0].Mapped(), files[1].Mapped())
+		mapped := segment.Internal(access.Key{}).Mapped
+		if mapped(files[0].File) || !mapped(files[1].File) {
+			t.Errorf("the deleted file is mapped: %v; the kept one: %v", mapped(files[0].File), mapped(files[1].File))
 		}
 	})
 }

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"encoding/binary"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -81,12 +82,29 @@ func (q keyedQueue) add(times ...int64) {
 	q.ok(q.s.Seal())
 }
 
-// makeOld leaves the keys as release 7 does.
-func (q keyedQueue) makeOld() {
+// makeOld rewrites the saved keys as version 1, which has them in keys.json. times are those of the dropped records.
+func (q keyedQueue) makeOld(times ...int64) {
+	type rule struct {
+		savedkeys.Rule
+		Count int `json:"count"`
+	}
 	place := q.s.gone.keyPlace()
 	f, err := place.Read()
 	q.ok(err)
-	b, _, err := place.EncodeOld(f)
+	f.Version, f.Rules[0].Runs = 1, nil
+	old := struct {
+		*savedkeys.File
+		Rules []rule `json:"rules"`
+		Data  []byte `json:"data"`
+	}{File: f, Rules: []rule{{*f.Rules[0], len(times)}}}
+	for seq, ts := range times {
+		record := make([]byte, q.s.Schema().Width())
+		q.ok(q.s.Schema().PutUint(record, 0, 7+uint64(seq)))
+		hash, _ := savedkeys.Hash(q.s.Schema(), q.s.Schema().Members(), record)
+		old.Data, err = binary.Append(old.Data, binary.LittleEndian, savedkeys.Key{Hash: hash, Time: ts, Seq: uint64(seq)})
+		q.ok(err)
+	}
+	b, err := metafile.EncodeSidecar(old)
 	q.ok(err)
 	q.ok(disk.Replace(place.FS, "/s/"+metafile.KeysFile, disk.Content(b)))
 	q.ok(place.Sweep(savedkeys.New("")))
@@ -97,7 +115,7 @@ func TestSavedKeysSurvivePowerCuts(t *testing.T) {
 	q, random := newKeyedQueue(t), rand.New(rand.NewPCG(1, 2))
 	q.add(slices.Repeat([]int64{190}, 8)...)
 	q.drop()
-	q.makeOld()
+	q.makeOld(append([]int64{100}, slices.Repeat([]int64{190}, 8)...)...)
 	q.add(slices.Repeat([]int64{260}, 8)...)
 	var mu sync.Mutex
 	var images []*sim.Disk

@@ -64,9 +64,6 @@ func (e *RewoundError) Unwrap() error { return ErrRewound }
 // first one.
 func (s *Stream) Lineage() uint64 { return metafile.Current(s.versions.present.Load().lineages) }
 
-// Lineage is Stream.Lineage, as of the last snapshot.
-func (r *Reader) Lineage() uint64 { return metafile.Current(r.versions.present.Load().lineages) }
-
 // Position returns the position of a reader of this snapshot that reads seq next.
 func (snap *Snapshot) Position(seq Seq) Position { return snap.positionBelow(seq, snap.End()) }
 

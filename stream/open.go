@@ -51,7 +51,7 @@ func createOn(fsys disk.FS, dir string, o Options) (*Stream, error) {
 		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
 	return open(fsys, dir, lock, true, OpenOptions{Schema: o.Schema, WriteStallTimeout: o.WriteStallTimeout,
-		RoomWait: o.RoomWait, Logger: o.Logger,
+		Logger:  o.Logger,
 		OnEvent: o.OnEvent, OnSync: o.OnSync, Now: o.Now, Control: o.Control, Tier: o.Tier,
 		Evidence: o.Evidence, replica: o.replica != nil})
 }
@@ -308,7 +308,7 @@ func newStream(fsys disk.FS, info Info, o OpenOptions) *Stream {
 		log = slog.New(slog.DiscardHandler)
 	}
 	s := &Stream{engine: &engine{fsys: fsys, dir: info.Dir, now: orNow(o.Now),
-		writeStallTimeout: cmp.Or(o.RoomWait, o.WriteStallTimeout),
+		writeStallTimeout: o.WriteStallTimeout,
 		onSync:            o.OnSync,
 		id:                info.ID, maintenance: o.maintenance,
 		commit: info.Durability == Commit, replica: info.Durability == Replicated}}

@@ -120,11 +120,6 @@ type Options struct {
 	// Meanings states how queries read the fields. With nil they go by the fields' names.
 	Meanings *schema.Meanings
 
-	// RoomWait overrides WriteStallTimeout unless it is 0.
-	//
-	// Deprecated: Use WriteStallTimeout.
-	RoomWait time.Duration
-
 	replica *[16]byte // the id of a replicated stream: see replica.go
 }
 
@@ -170,11 +165,6 @@ type OpenOptions struct {
 	// evidence.Serve makes one. Without it such a stream accepts appends, but signs nothing, and Alter and
 	// retention fail with ErrNoSigner. If it fails, the stream stays open and there is an EventEvidence.
 	Evidence func(*Stream) (Evidence, error)
-
-	// RoomWait overrides WriteStallTimeout unless it is 0.
-	//
-	// Deprecated: Use WriteStallTimeout.
-	RoomWait time.Duration
 
 	replica     bool // the caller is package cluster
 	maintenance bool // the standing policy is not applied: see retain_periodic.go

@@ -15,12 +15,6 @@ func (snap *Snapshot) Parts(from, to Seq) iter.Seq2[Part, error] {
 	return snap.partsBy(from, to, partFilter{first: math.MinInt64, last: math.MaxInt64})
 }
 
-// PartsAt is like Parts, but skips sealed segments that have no ts in [first, last]. It counts the skipped segments in
-// Stats, and in *passed if that is not nil. Skipping a segment that the local catalogue lists costs no bucket request.
-func (snap *Snapshot) PartsAt(from, to Seq, first, last int64, passed *int) iter.Seq2[Part, error] {
-	return internalAPI{}.PartsWhere(snap, from, to, first, last, nil, passed, func(Part) bool { return true })
-}
-
 // PartsWhere yields a Part for each segment of [from, to) that a query may need. It skips the segments that have no ts
 // in [first, last], or that the index lookup rules out, and counts them in *passed. Both pointers may be nil.
 //

@@ -12,7 +12,7 @@ import (
 	"example.com/ledger/segment"
 )
 
-// TestPartsAt: PartsAt yields what Parts does, gaps included, but for the files whose times are
+// TestPartsAt: a filter on times yields what Parts does, gaps included, but for the files whose times are
 // outside, and counts those.
 func TestPartsAt(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
@@ -39,19 +39,19 @@ func TestPartsAt(t *testing.T) {
 		within := func(i int) bool { f := &snap.v.files[i]; return f.min <= hi && f.max >= lo }
 		want, outside := list(snap.Parts(from, to), within)
 		passed := 0
-		got, more := list(snap.PartsAt(from, to, lo, hi, &passed), within)
+		got, more := list(partsAt(snap, from, to, lo, hi, &passed), within)
 		if !slices.Equal(got, want) || passed != outside || more != 0 {
 			t.Fatalf("[%d, %d) at %d to %d: %v and %d passed over, %d not; want %v and %d",
 				from, to, lo, hi, got, passed, more, want, outside)
 		}
-		if uncounted, _ := list(snap.PartsAt(from, to, lo, hi, nil), within); !slices.Equal(uncounted, want) {
+		if uncounted, _ := list(partsAt(snap, from, to, lo, hi, nil), within); !slices.Equal(uncounted, want) {
 			t.Fatalf("without a counter: %v, want %v", uncounted, want)
 		}
 		if n := snap.Stats().SegmentsSkipped; n != 2*passed {
 			t.Fatalf("Stats has %d skipped, want %d", n, 2*passed)
 		}
 		all += passed
-		if _, n := list(snap.PartsAt(from, to, math.MinInt64, math.MaxInt64, nil), within); n != outside {
+		if _, n := list(partsAt(snap, from, to, math.MinInt64, math.MaxInt64, nil), within); n != outside {
 			t.Fatalf("%d files are outside, want %d", n, outside)
 		}
 	}
@@ -70,4 +70,8 @@ func list(parts iter.Seq2[Part, error], within func(file int) bool) (out []strin
 		out = append(out, fmt.Sprint(p.First, p.End, p.index, err))
 	}
 	return out, others
+}
+
+func partsAt(snap *Snapshot, from, to Seq, first, last int64, passed *int) iter.Seq2[Part, error] {
+	return internalAPI{}.PartsWhere(snap, from, to, first, last, nil, passed, func(Part) bool { return true })
 }

@@ -15,10 +15,6 @@ import (
 // the last one if there are several: a loop over batches asks again and again.
 var fitting sync.Map // reflect.Type → *atomic.Pointer[schema.Schema]
 
-// CheckType applies the rules of Bind to T and a schema, for callers that have no open stream.
-// The error is ErrSchemaMismatch and names every difference.
-func CheckType[T any](s *schema.Schema) error { return fits[T](s) }
-
 // fits is the error of Bind.
 func fits[T any](s *schema.Schema) error {
 	t := reflect.TypeFor[T]()

@@ -10,6 +10,7 @@ import (
 	"time"
 	"unsafe"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
@@ -168,7 +169,7 @@ func await(t testing.TB, c <-chan struct{}, what string) {
 func TestSnapshotOutlivesStream(t *testing.T) {
 	for _, mode := range modes {
 		t.Run(mode.String(), func(t *testing.T) {
-			mapped := segment.Maps()
+			mapped := segment.Internal(access.Key{}).Maps()
 			s := must[*Stream](t)(Create(filepath.Join(t.TempDir(), "s"),
 				Options{Schema: stampSchema, Capacity: 4, Durability: mode}))
 			put(t, s, 3, 5, 3)
@@ -195,7 +196,7 @@ func TestSnapshotOutlivesStream(t *testing.T) {
 				t.Fatal(err)
 			}
 			young.Close()
-			if got := segment.Maps(); got != mapped {
+			if got := segment.Internal(access.Key{}).Maps(); got != mapped {
 				t.Fatalf("%d files are mapped, %d were", got, mapped)
 			}
 			if _, err := young.Get(nil, 5); !errors.Is(err, ErrClosed) {

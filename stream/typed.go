@@ -145,11 +145,6 @@ func bytesOf[T any](recs []T) []byte {
 // the way in. The first field of each is set to its number.
 func (t Typed[T]) Append(recs []T) (first, end Seq, err error) { return t.s.Append(bytesOf(recs)) }
 
-// AppendAt is Stream.AppendAt.
-func (t Typed[T]) AppendAt(want Seq, recs []T) (first, end Seq, err error) {
-	return t.s.AppendAt(want, bytesOf(recs))
-}
-
 // AppendAsync is Stream.AppendAsync.
 func (t Typed[T]) AppendAsync(recs []T) (first, end Seq, err error) {
 	return t.s.AppendAsync(bytesOf(recs))

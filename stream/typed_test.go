@@ -99,8 +99,8 @@ func TestTyped(t *testing.T) {
 			}
 			want = append(want, batch...)
 		}
-		if _, _, err := fills.AppendAt(3, want[:1]); !errors.Is(err, ErrSeqMismatch) {
-			t.Errorf("AppendAt(3): %v, want ErrSeqMismatch", err)
+		if _, _, err := fills.AppendWith(want[:1], AppendOptions{At: new(Seq(3))}); !errors.Is(err, ErrSeqMismatch) {
+			t.Errorf("append at 3: %v, want ErrSeqMismatch", err)
 		}
 		n := must[*Snapshot](t)(s.Snapshot())
 		for from := range len(want) {

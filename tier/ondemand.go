@@ -109,7 +109,7 @@ func (r *Remote) open(ctx context.Context, key string) (*Reader, error) {
 	return r.reader, nil
 }
 
-// For implements partition.Remote. Closing r closes the result.
+// For returns the Remote of the partition in dir, for package partition. Closing r closes the result.
 func (r *Remote) For(dir string) stream.Remote {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -137,7 +137,7 @@ func (r *restore) savedKeys(ctx context.Context, drops metafile.Drops) error {
 	f.Cut(r.end)
 	place := savedkeys.Place{FS: r.fsys, Dir: r.dest, Stream: r.id}
 	if f.IsOld() {
-		return place.CommitOld(f)
+		return place.Commit(f)
 	}
 	for _, rule := range f.Rules {
 		for _, run := range slices.Clone(rule.Runs) {

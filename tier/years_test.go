@@ -107,7 +107,9 @@ func (h *history) checkLocalWork() {
 		h.t.Fatalf("%+v, %v; want [%d, %d)", totals, err, h.floor, h.end-4)
 	}
 	found := 0
-	for p, err := range snap.PartsAt(0, snap.End(), int64(h.end-4)*1000, math.MaxInt64, nil) {
+	parts := stream.Internal(access.Key{}).PartsWhere(snap, 0, snap.End(), int64(h.end-4)*1000, math.MaxInt64, nil, nil,
+		func(stream.Part) bool { return true })
+	for p, err := range parts {
 		if !errors.Is(err, stream.ErrDropped) {
 			noError(h.t, err)
 		}

@@ -86,7 +86,7 @@ type Cluster struct {
 	Refused    string `json:"refused,omitempty"`     // why a recent connection to its node address failed
 	CertExpiry int64  `json:"cert_expiry,omitempty"` // of its node certificate, in Unix seconds
 
-	Release string `json:"release,omitempty"` // that the node runs, such as "1.9.0"; earlier ones do not say
+	Release string `json:"release,omitempty"` // that the node runs, such as "1.12.0"
 }
 
 // A Member is a node of a cluster. Active and Has are known to the leader only.

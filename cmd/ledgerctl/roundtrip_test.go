@@ -10,17 +10,16 @@ import (
 	"strings"
 	"testing"
 
-	apache "github.com/apache/arrow-go/v18/arrow"
-	"github.com/apache/arrow-go/v18/arrow/array"
-	"github.com/apache/arrow-go/v18/arrow/ipc"
-
-	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/testkit/arrowparquet"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/marketdata"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
+	apache "github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/array"
+	"github.com/apache/arrow-go/v18/arrow/ipc"
 )
 
 // must runs the command with input, which may be nil, to its end.
@@ -60,7 +59,7 @@ func content(t *testing.T, dir string) (*schema.Schema, []byte, map[string][]str
 			t.Fatal(err)
 		}
 	}
-	d, err := dictionary.Open(dir)
+	d, err := dictionarytest.Open(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

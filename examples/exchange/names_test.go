@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 )
 
 // volumeRow returns the cells of one symbol's row in a report.
@@ -44,7 +45,7 @@ func TestNames(t *testing.T) {
 	}
 	for day, names := range map[string][]string{dir: {"A", "B", "C"}, numbered: nil} {
 		for _, journal := range []string{"orders", "fills"} {
-			d, err := dictionary.Open(filepath.Join(day, journal))
+			d, err := dictionarytest.Open(filepath.Join(day, journal))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -143,18 +143,6 @@ func (l *List) Truncate(n int) {
 	l.tail, l.seen = l.tail[:n-l.stored], min(l.seen, n)
 }
 
-// First returns a copy of the first n entries, for saving.
-func (l *List) First(n int) *List {
-	first := &List{}
-	for _, e := range l.Entries(0)[:n] {
-		first.Add(e)
-	}
-	if l.Err() != nil { // saving it fails
-		return l.Clone()
-	}
-	return first
-}
-
 // Changes returns the codes that were added or set since the last call, in ascending order.
 func (l *List) Changes() []uint64 {
 	if l == nil {

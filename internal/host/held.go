@@ -298,12 +298,8 @@ func (d *held) AlterSchema(ctx context.Context, driver *Driver, c stream.Change)
 	if err := d.Refresh(ctx); err != nil {
 		return store.Config{}, err
 	}
-	for i, m := range d.members() { // no partition may get a change that the writer of another cannot make
-		err := m.maintain(ctx, (*control.Stream).CheckSchemaChanges)
-		if err == nil && c.Meanings != nil {
-			err = m.maintain(ctx, (*control.Stream).CheckMeanings)
-		}
-		if err != nil {
+	for i, m := range d.members() { // no partition may get a change while the writer of another cannot be reached
+		if err := m.maintain(ctx, func(*control.Stream) error { return nil }); err != nil {
 			return store.Config{}, fmt.Errorf("partition %d: %w", i, err)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
 	"example.com/ledger/internal/digits"
@@ -140,12 +139,6 @@ func (r *Row) Int(v int64) {
 // Uint adds a cell.
 func (r *Row) Uint(v uint64) {
 	r.Buf = digits.AppendUint(r.Buf, v, 0)
-	r.End()
-}
-
-// Bool adds a cell.
-func (r *Row) Bool(v bool) {
-	r.Buf = strconv.AppendBool(r.Buf, v)
 	r.End()
 }
 

@@ -7,14 +7,14 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/server"
 )
 
 func TestAppendStoresDecimals(t *testing.T) {
 	root := newRoot(t, 0)
 	dir := filepath.Join(root, "trades")
-	d, err := dictionary.Open(dir)
+	d, err := dictionarytest.Open(dir)
 	if err == nil {
 		err = errors.Join(d.SetTick("sym", "A", "0.25"), d.Save(dir))
 	}
@@ -32,7 +32,7 @@ func TestAppendStoresDecimals(t *testing.T) {
 	if got := a.get(path); !strings.Contains(got, "111.50") {
 		t.Errorf("no price 111.50 in %s", got)
 	}
-	if d, err = dictionary.Open(dir); err != nil || d.Entry("sym", 1).PxScale != 2 {
+	if d, err = dictionarytest.Open(dir); err != nil || d.Entry("sym", 1).PxScale != 2 {
 		t.Errorf("dictionary %+v, %v; want 2 decimals", d, err)
 	}
 }

@@ -6,14 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/server"
 )
 
 func TestCSVEscapesFormulas(t *testing.T) {
 	root := newRoot(t, 0)
 	dir := filepath.Join(root, "trades")
-	d, err := dictionary.Open(dir)
+	d, err := dictionarytest.Open(dir)
 	for _, text := range []string{"=1+1", "@ES#", "'=1+1"} {
 		if err == nil {
 			_, err = d.Learn(dir, "sym", text)

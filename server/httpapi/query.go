@@ -30,9 +30,6 @@ func queryRoutes() (routes []route) {
 				r.params = append(r.params, paramOf(p))
 			}
 		}
-		if d.Name == "book" {
-			r.params = append(r.params, param{"at", "integer", "another name for to"})
-		}
 		r.params = append(r.params, paramGaps, paramFormat, paramNum, paramNoEscape)
 		routes = append(routes, r)
 	}
@@ -67,12 +64,7 @@ func (c *call) applyHTTPRules(args report.Args) error {
 			delete(args, name)
 		}
 	}
-	switch at := c.params.Get("at"); {
-	case at != "" && args["to"] != "":
-		return badRequest("at is another name for to: leave one out")
-	case at != "":
-		args["to"] = at
-	case args["tz"] != "" && !slices.ContainsFunc(zonedParams, func(name string) bool { return args[name] != "" }):
+	if args["tz"] != "" && !slices.ContainsFunc(zonedParams, func(name string) bool { return args[name] != "" }) {
 		return badRequest("tz: the zone of no intervals or times: give every, since or until")
 	}
 	return nil

@@ -272,7 +272,7 @@ func TestBook(t *testing.T) {
 	root := newRoot(t, 1)
 	newOrders(t, root)
 	a := serveRoot(t, root, server.RegistryOptions{}, Options{Access: server.TokenAccess(token)})
-	for path, want := range map[string]string{"book": "3", "book?at=2": "5", "book?at=1&where=sym==3": "5"} {
+	for path, want := range map[string]string{"book": "3", "book?to=2": "5", "book?to=1&where=sym==3": "5"} {
 		list := a.rows("/api/v1/streams/orders/" + path).Rows
 		if len(list) != 1 || list[0]["bid_px"] != "100.00" || fmt.Sprint(list[0]["bid_qty"]) != want {
 			t.Errorf("%s: %v, want a bid of %s at 100.00", path, list, want)

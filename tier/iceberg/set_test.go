@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
@@ -44,7 +44,7 @@ func growSet(t *testing.T, dir, name string) *tables.Archive {
 	dirs, err := partition.Dirs(dir)
 	check(t, err)
 	for _, part := range dirs {
-		d, err := dictionary.Open(part)
+		d, err := dictionarytest.Open(part)
 		check(t, err)
 		_, err = d.Learn(part, "side", name)
 		check(t, err)
@@ -87,7 +87,7 @@ func TestSetIsOneTable(t *testing.T) {
 	}
 	m := want(growSet(t, dir, "sell"), Options{}, 200, 1)
 	(&fixture{T: t, mirror: m}).commit(compact)
-	check(t, partition.Grow(dir, 3))
+	check(t, partition.GrowWith(dir, 3, partition.GrowOptions{}))
 	want(growSet(t, dir, "none"), Options{}, 500, 2)
 
 	moved := fileBucket(t)

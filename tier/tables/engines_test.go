@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/parquet"
 	"example.com/ledger/tier/bucket"
@@ -26,7 +26,7 @@ func engineFiles(t *testing.T) (export, folder, names string) {
 	f.update(remainder)
 	f.grow(engineRecords / 2)
 	folder = strings.TrimPrefix(f.update(remainder).Folder, "file://")
-	d, err := dictionary.Open(f.dir)
+	d, err := dictionarytest.Open(f.dir)
 	check(t, err)
 	export = filepath.Join(t.TempDir(), "fills.parquet")
 	check(t, os.WriteFile(export, f.export(parquet.Options{Portable: true, Texts: d.Texts()}), 0o600))

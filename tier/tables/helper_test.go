@@ -9,15 +9,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/parquet-go/parquet-go"
-
-	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 	"example.com/ledger/tier/bucket"
 	"example.com/ledger/tier/tables"
+	"github.com/parquet-go/parquet-go"
 )
 
 func check(t *testing.T, err error) {
@@ -59,7 +58,7 @@ func newFixture(t *testing.T, b bucket.Bucket, more ...schema.Field) *fixture {
 }
 
 func (f *fixture) learn(field string, names ...string) {
-	d, err := dictionary.Open(f.dir)
+	d, err := dictionarytest.Open(f.dir)
 	check(f.T, err)
 	for _, name := range names {
 		_, err := d.Learn(f.dir, field, name)

@@ -109,9 +109,6 @@ func ManifestOf(fsys disk.FS, st *stream.Stream) (Manifest, error) {
 // SendFile writes a sealed file of an open stream to w, if it is right. Errors besides w's: stream.ErrCorrupt,
 // those of the disk.
 func SendFile(ctx context.Context, fsys disk.FS, st *stream.Stream, name string, w io.Writer) error {
-	if name == metafile.KeysFile {
-		return sendOldKeys(keyPlace(fsys, st.Info()), w)
-	}
 	if metafile.IsKeyRun(name) {
 		return sendRun(keyPlace(fsys, st.Info()), name, w)
 	}

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -11,7 +10,6 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/savedkeys"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 )
 
@@ -55,53 +53,13 @@ func sendRun(place savedkeys.Place, name string, w io.Writer) error {
 	return err
 }
 
-// sendOldKeys serves a node of release 7.
-func sendOldKeys(place savedkeys.Place, w io.Writer) error {
-	return place.Visit(func(f *savedkeys.File) error {
-		b, _, err := place.EncodeOld(f)
-		if err == nil {
-			_, err = w.Write(b)
-		}
-		return err
-	})
-}
-
-// CloseForRollback is Close, and leaves the saved keys as release 7 reads them, unless they are too many for it.
-func (s *Store) CloseForRollback() error {
-	streams := s.all()
-	err := s.Close()
-	for _, st := range streams {
-		if err := writeOldKeys(keyPlace(s.fsys, st.Info())); err != nil {
-			s.o.Logger.Warn("release 7 cannot read the saved keys", "dir", st.Info().Dir, "err", err)
-		}
-	}
-	return err
-}
-
-func writeOldKeys(place savedkeys.Place) error {
-	f, err := place.Read()
-	if err != nil || f.Version == 1 {
-		return err
-	}
-	return place.CommitOld(f)
-}
-
 // keys gets the unique keys of the records that the other node has dropped.
 func (f *fetcher) keys(ctx context.Context, m Manifest) error {
-	encoded := bytes.NewBuffer(m.KeyFile)
-	if m.KeyFile == nil { // the other node has release 7
-		if err := f.from.File(ctx, f.want.Name, metafile.KeysFile, encoded); err != nil {
-			return err
-		}
-	}
-	keys, err := savedkeys.Decode(encoded.Bytes(), f.want.ID)
+	keys, err := savedkeys.Decode(m.KeyFile, f.want.ID)
 	if err != nil {
 		return err
 	}
 	place := savedkeys.Place{FS: f.fsys, Dir: f.Dir(f.want.Name)}
-	if keys.IsOld() {
-		return place.Commit(keys)
-	}
 	damage, err := place.FetchAll(keys, func(run savedkeys.Run, w io.Writer) error {
 		return f.from.File(ctx, f.want.Name, run.Name(), w)
 	})

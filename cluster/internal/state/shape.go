@@ -57,7 +57,7 @@ const LevelGroups = 12
 // LevelWindows adds command.Declare and Stream.Wide.
 const LevelWindows = 13
 
-// LevelKeyRuns lets a stopped node keep its saved keys in runs, which release 7 cannot read.
+// LevelKeyRuns stands for saved keys in runs. The log does not differ, so nothing checks this level.
 const LevelKeyRuns = 14
 
 // LevelMeanings adds the meanings of a Definition and of a NewSchema, which an older release would ignore.

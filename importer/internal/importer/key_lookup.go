@@ -177,7 +177,7 @@ func (l *keyLookup) flush(ctx context.Context) error {
 	for i, m := range l.fields {
 		for values := range slices.Chunk(l.pending[i], l.list) {
 			err := l.im.scanKeys(ctx, store.ScanRequest{Where: m.Name + " in ?", Params: []any{values}})
-			if _, refused := errors.AsType[*report.ArgumentError](err); refused { // as by an older server
+			if _, refused := errors.AsType[*report.ArgumentError](err); refused {
 				return l.loadAll(ctx)
 			}
 			if err != nil {

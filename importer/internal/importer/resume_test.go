@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/format/jsonfile"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -63,9 +63,9 @@ func TestResume(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			d, err := dictionary.Open(full.Dir)
+			d, err := dictionarytest.Open(full.Dir)
 			if err == nil && c.there < rows { // the other cases have lost their dictionary
-				err = d.CopyTo(dir, s.Info().ID, nil)
+				err = dictionarytest.Overwrite(dir, s.Info().ID, d)
 			}
 			if err != nil {
 				t.Fatal(err)

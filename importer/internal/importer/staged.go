@@ -62,10 +62,7 @@ func (im *importer) sendStaged(ctx context.Context, inputs []input) error {
 			return err
 		}
 	}
-	if err := im.dest.Sync(ctx); !errors.Is(err, errors.ErrUnsupported) {
-		return err
-	}
-	return nil // an older server: each batch is already as durable as the stream promises
+	return im.dest.Sync(ctx)
 }
 
 // storedCodes returns a function that replaces provisional codes with those that other clients have stored since the

@@ -2,7 +2,6 @@ package savedkeys
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"slices"
@@ -95,36 +94,3 @@ func runInMemory(data []byte) Run {
 
 // IsOld reports whether the file has its keys in it, as version 1 does.
 func (f *File) IsOld() bool { return f.Version == 1 && len(f.Runs()) > 0 }
-
-// oldKeysMax is about how many keys a reader of version 1 can hold.
-const oldKeysMax = 4 << 20
-
-// EncodeOld returns a place's file as version 1, for a node of release 7. If the keys are too many, the oldest count as
-// lost, and complete is false.
-func (p Place) EncodeOld(f *File) (_ []byte, complete bool, _ error) {
-	whole := wholeFile{File: new(*f), Data: []byte{}}
-	whole.Version, complete = 1, true
-	for _, r := range f.Rules {
-		old := wholeRule{Rule: Rule{Window: r.Window, Counted: r.Counted, Gaps: r.Gaps}}
-		var kept []Run
-		room := oldKeysMax
-		newestFirst := func(a, b Run) int { return cmp.Compare(b.Latest, a.Latest) }
-		for _, run := range slices.SortedFunc(slices.Values(r.Runs), newestFirst) {
-			if room > 0 {
-				kept, room = append(kept, run), room-int(run.Count)
-			} else {
-				old.Gaps.Gone, complete = max(old.Gaps.Gone, run.Latest), false
-			}
-		}
-		for k, err := range p.merged(kept) {
-			if err != nil {
-				return nil, false, err
-			}
-			whole.Data = k.append(whole.Data)
-			old.Count++
-		}
-		whole.Rules = append(whole.Rules, old)
-	}
-	b, err := metafile.EncodeSidecar(whole)
-	return b, complete, err
-}

@@ -9,7 +9,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"reflect"
-	"regexp"
 	"slices"
 	"testing"
 
@@ -54,11 +53,6 @@ func TestGolden(t *testing.T) {
 	}
 	if !reflect.DeepEqual(keys, []Key{{8, 1200, 2}, {9, 1100, 1}}) || f.Rules[0].Gaps.Gone != 10 {
 		t.Errorf("got %v and %+v", keys, f.Rules[0])
-	}
-	back, complete, err := p.EncodeOld(must(p.Read()))
-	omitted := regexp.MustCompile(`\s*"(unsaved_end|crc)".*`)
-	if err != nil || !complete || !bytes.Equal(omitted.ReplaceAll(back, nil), omitted.ReplaceAll(old, nil)) {
-		t.Errorf("as version 1: %s, %v", back, err)
 	}
 	for _, golden := range [][]byte{old, p.bytes(metafile.KeysFile)} {
 		must(0, metafile.CheckSidecar(metafile.KeysFile, golden, streamID))

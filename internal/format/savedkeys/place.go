@@ -151,21 +151,6 @@ func (p Place) Commit(f *File) error {
 	return p.Sweep(f)
 }
 
-// CommitOld is Commit in version 1, which release 7 reads. f's runs must be in memory or at this place.
-func (p Place) CommitOld(f *File) error {
-	b, complete, err := p.EncodeOld(f)
-	if err != nil {
-		return err
-	}
-	if !complete {
-		return errors.New("the saved keys are too many for version 1")
-	}
-	if err := streamdir.Replace(p.FS, p.Dir, metafile.KeysFile, disk.Content(b)); err != nil {
-		return err
-	}
-	return p.Sweep(New(f.Stream))
-}
-
 // openFile opens a run. If that is missing, the error is both fs.ErrNotExist and disk.ErrCorrupt.
 func (p Place) openFile(run Run) (disk.File, error) {
 	f, err := p.FS.Open(p.path(run.Name()))

@@ -98,7 +98,7 @@ export async function show(main, { name, facts, signal }) {
     const at = Number(slider.value);
     const where = symbol.value;
     const selection = { to: at, where };
-    const readBook = (count, stop) => get(streamPath(name, 'book'), { at, levels: count, where, partial: 1 }, stop);
+    const readBook = (count, stop) => get(streamPath(name, 'book'), { to: at, levels: count, where, partial: 1 }, stop);
     const saveBook = async ({ cancelled, say }) => {
       const all = await readBook(allLevels, AbortSignal.any([signal, cancelled]));
       saveRows('Levels', levels, all.rows.map(levelCells));

@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/dictionary"
 	"example.com/ledger/importer"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/retention"
@@ -234,7 +234,7 @@ func TestCutDictionaryIsRepaired(t *testing.T) {
 	}
 	for i, from := range []string{"", backup} {
 		must(verify.Repair(ctx, dir, verify.RepairOptions{Apply: true, From: from}))
-		if got, want := must(dictionary.Open(dir)).Len("sym"), 6+2*i; got != want {
+		if got, want := must(dictionarytest.Open(dir)).Len("sym"), 6+2*i; got != want {
 			t.Errorf("a repair from %q leaves %d strings, want %d", from, got, want)
 		}
 	}

@@ -2,10 +2,12 @@ package everywhere
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 )
 
@@ -59,13 +61,23 @@ func TestTypesWithATextFindTheirRecords(t *testing.T) {
 		params := map[string]any{"px": own.Px, "narrow": own.Narrow, "fee": own.Fee, "limit": own.Limit, "sym": own.Sym}
 		for _, s := range []*store.Stream{first.Stream(), second.Stream()} {
 			for field, param := range params {
-				where := must(s.Fill(ctx, field+" == ? && "+field+" in ?", param, []any{param}))
-				table := must(s.Query(ctx, "query", map[string]string{"select": "count(), min(seq)", "where": where}))
-				if got := fmt.Sprint(table.Rows); got != "[[1 1]]" {
-					t.Errorf("%s finds %s, want record 1 alone", where, got)
-				}
+				findsOnly(t, s, 1, field+" == ? && "+field+" in ?", param, []any{param})
 			}
 		}
 		warned()
 	})
+}
+
+// findsOnly checks that a filter with parameters selects one record.
+func findsOnly(t *testing.T, s *store.Stream, want uint64, where string, params ...any) {
+	t.Helper()
+	var got []uint64
+	for batch, err := range s.Scan(t.Context(), store.ScanRequest{Where: where, Params: params}) {
+		for _, at := range must(batch, err).At {
+			got = append(got, schema.Seq(must(batch.Segment.Record(nil, int(at)))))
+		}
+	}
+	if !slices.Equal(got, []uint64{want}) {
+		t.Errorf("%s with %v finds the records %v, want %d alone", where, params, got, want)
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
@@ -133,7 +134,7 @@ func TestSetHasOneDictionary(t *testing.T) {
 			t.Errorf("the set has %d strings, or B has a new code", got)
 		}
 		for i := range 3 {
-			if got := must(dictionary.Open(path(i))).Texts()["key"]; !slices.Equal(got, []string{"A", "B"}) {
+			if got := must(dictionarytest.Open(path(i))).Texts()["key"]; !slices.Equal(got, []string{"A", "B"}) {
 				t.Errorf("partition %d has %v", i, got)
 			}
 		}

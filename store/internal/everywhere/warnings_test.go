@@ -186,30 +186,23 @@ func TestOwnValuesAreParameters(t *testing.T) {
 			{TS: now.Add(1), Px: -50, Sym: "B", Named: 1},
 		}
 		must(fills.Append(ctx, all))
-		finds := func(s *store.Stream, want int, where string, params ...any) {
-			t.Helper()
-			args := report.Args{"select": "count(), min(seq) as seq", "where": must(s.Fill(ctx, where, params...))}
-			if table, err := s.Query(ctx, "query", args); err != nil || fmt.Sprint(table.Rows) != fmt.Sprintf("[[1 %d]]", want) {
-				t.Errorf("%s finds %v, %v; want record %d", args["where"], table, err, want)
-			}
-		}
 		for _, s := range []*store.Stream{fills.Stream(), must(db.Open(ctx, "s", store.OpenOptions{}))} {
 			for seq, f := range all {
 				for field, value := range map[string]any{"ts": f.TS, "px": query.Scaled{Steps: f.Px, Scale: 2}, "sym": f.Sym,
 					"maker": f.Maker, "took": f.Took, "trade": f.Trade, "ref": f.Ref, "level": f.Level, "named": f.Named,
 					"venue_ts": f.VenueTS} {
-					finds(s, seq, field+" == ?", value)
+					findsOnly(t, s, uint64(seq), field+" == ?", value)
 				}
 			}
-			finds(s, 0, "ref != '?' and took between ? and ? and level in ?", time.Second, time.Hour, []urgency{2, 3})
-			finds(s, 0, "ts - venue_ts == ? && px * ? > ?", time.Hour, 2, query.Scaled{Steps: 201_0000, Scale: 4})
+			findsOnly(t, s, 0, "ref != '?' and took between ? and ? and level in ?", time.Second, time.Hour, []urgency{2, 3})
+			findsOnly(t, s, 0, "ts - venue_ts == ? && px * ? > ?", time.Hour, 2, query.Scaled{Steps: 201_0000, Scale: 4})
 		}
 		warned()
 		for batch, err := range fills.Scan(ctx, store.ScanRequest{Where: "px >= ?", Params: []any{all[0].Px}}) {
 			t.Errorf("an integer no longer counts whole units: %v, %v", batch, err)
 		}
 		warned("query.Scaled")
-		finds(fills.Stream(), 0, "px == ?", 101)
+		findsOnly(t, fills.Stream(), 0, "px == ?", 101)
 		warned()
 
 		type result struct {

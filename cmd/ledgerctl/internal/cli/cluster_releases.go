@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -10,11 +9,7 @@ import (
 	"example.com/ledger/wire"
 )
 
-const (
-	// unstatedRelease is that of a node from before nodes told theirs.
-	unstatedRelease = "before 1.9.0"
-	releaseTimeout  = 2 * time.Second
-)
+const releaseTimeout = 2 * time.Second
 
 // releasesOf returns the release of each member that has responded, or now does at its advertised address. Only a node
 // itself can tell, because in a rolling upgrade the leader is the last to run a release that could pass it on.
@@ -25,7 +20,7 @@ func releasesOf(ctx context.Context, at address.Servers, best *wire.Cluster, hea
 	note := func(views ...*wire.Cluster) {
 		for _, own := range views {
 			if own != nil && own.ID == best.ID {
-				releases[own.Node] = cmp.Or(own.Release, unstatedRelease)
+				releases[own.Node] = own.Release
 			}
 		}
 	}

@@ -78,12 +78,6 @@ func (f *importFlags) addCells(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.SkipChecks, "skip-checks", false, "fix: accept a wrong BodyLength or CheckSum")
 	flags.StringVar(&f.Multileg, "multileg", "", "fix: `reports` that count as fills: legs or summary (legs)")
 	flags.StringVar(&f.Rules, "rules", "", "fix: `file` with the senders' habits, one rule on each line")
-	flags.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-		if name == "time-unit" { // what a format was called when it was a unit only
-			name = "time-format"
-		}
-		return pflag.NormalizedName(name)
-	})
 }
 
 // settle completes the settings after the flags have been parsed.

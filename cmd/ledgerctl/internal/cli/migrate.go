@@ -6,9 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/spf13/cobra"
-
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/migrate"
 	"example.com/ledger/partition"
@@ -16,6 +15,7 @@ import (
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
+	"github.com/spf13/cobra"
 )
 
 type migrateFlags struct {
@@ -156,10 +156,10 @@ func (a *app) copyRecords(ctx context.Context, dir, dest string, o migrate.Optio
 	var reports []migrate.Report
 	switch {
 	case spread:
-		reports, err = partition.Spread(ctx, dir, dest,
+		reports, err = partition.Internal(access.Key{}).Spread(ctx, dir, dest,
 			partition.SpreadOptions{Options: o, Partitions: f.partitions, Key: f.key})
 	case set:
-		reports, err = partition.Migrate(ctx, dir, dest, o)
+		reports, err = partition.Internal(access.Key{}).Migrate(ctx, dir, dest, o)
 	default:
 		reports = make([]migrate.Report, 1)
 		reports[0], err = migrate.Run(ctx, dir, dest, o)

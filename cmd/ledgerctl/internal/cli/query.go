@@ -286,8 +286,6 @@ func (w *resultWriter) Event(e report.Event) error {
 	case e.Gap != nil && !e.Gap.Prefix:
 		w.q.noteGone(&e.Gap.DroppedError)
 	case e.Note != "":
-		// A server of release 8 has the count in a note.
-		w.hasStats = w.hasStats || (e.Kind == report.NoteSummary && strings.HasPrefix(e.Note, "busts"))
 		w.q.note("ledgerctl: %s", e.Note)
 	case e.Stats != nil && w.q.stats:
 		w.hasStats = true

@@ -7,9 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/migrate"
@@ -168,7 +169,7 @@ func TestEvidenceOfAMigration(t *testing.T) {
 		{"", "--capacity 4"}, {"--partitions 2 --key sym", "--capacity 4"}, {"--partitions 2 --key sym", "--partitions 3"},
 	} {
 		w := signedWorkspace(t, c.from)
-		_, err := partition.Spread(t.Context(), "s", "x", partition.SpreadOptions{Partitions: 2, Key: "sym"})
+		_, err := partition.Internal(access.Key{}).Spread(t.Context(), "s", "x", partition.SpreadOptions{Partitions: 2, Key: "sym"})
 		if !errors.Is(err, migrate.ErrEvidence) {
 			t.Errorf("a library call: %v", err)
 		}
@@ -188,7 +189,7 @@ func TestEvidenceOfAMigration(t *testing.T) {
 
 func TestEvidenceOfAGrowingSet(t *testing.T) {
 	w := signedWorkspace(t, "--partitions 2 --key sym")
-	if err := partition.Grow("s", 3); !errors.Is(err, stream.ErrNoSigner) {
+	if err := partition.GrowWith("s", 3, partition.GrowOptions{}); !errors.Is(err, stream.ErrNoSigner) {
 		t.Errorf("without a key: %v", err)
 	}
 	w.run("alter s --partitions 3" + withKey)
@@ -224,7 +225,7 @@ func TestEvidenceLetsAHalfChangedSetTakeAppends(t *testing.T) {
 func TestEvidenceSeesTheStringsOfAllPartitions(t *testing.T) {
 	w := signedWorkspace(t, "--partitions 2 --key sym")
 	for i, field := range []string{"sym", "venue"} { // copies that neither extends
-		d, err := dictionary.Open(partition.Dir("s", i))
+		d, err := dictionarytest.Open(partition.Dir("s", i))
 		w.check(err)
 		_, err = d.Learn(partition.Dir("s", i), field, "only here")
 		w.check(err)
@@ -232,7 +233,7 @@ func TestEvidenceSeesTheStringsOfAllPartitions(t *testing.T) {
 	w.saveCheckpoint("s")
 	w.feed("append s --learn sym"+withKey, "7Z,only here", "8Z,new")
 	for i := range 2 {
-		d, err := dictionary.Open(partition.Dir("s", i))
+		d, err := dictionarytest.Open(partition.Dir("s", i))
 		if w.check(err); d.Len("sym") != 8 || d.Len("venue") != 1 {
 			t.Errorf("partition %d has %v", i, d.Texts())
 		}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/longtest"
 )
 
@@ -112,7 +112,7 @@ func TestSidesAreRightOrRefused(t *testing.T) {
 	w.wantPiped("", "positions other", "!no field side")
 
 	w.run("create old" + fillFields + " --field kind:u8 --field order:u64 --holds fills")
-	d, err := dictionary.Open("old")
+	d, err := dictionarytest.Open("old")
 	w.check(err)
 	_, err = d.Learn("old", "side", "BUY")
 	w.check(err)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
@@ -20,7 +21,7 @@ func TestFrozenIndexedDictionary(t *testing.T) {
 func checkIndexedDictionary(t *testing.T, p program) {
 	const count = 4001
 	dir := filepath.Join(p.dir, "orders")
-	d, err := dictionary.Open(dir)
+	d, err := dictionarytest.Open(dir)
 	check(t, err)
 	for code := uint64(1); code <= count; code++ {
 		want := dictionary.Entry{Text: fmt.Sprintf("ORDER-%06d", code)}
@@ -52,7 +53,7 @@ func TestFrozenDictionaryMarker(t *testing.T) {
 	const name = "data/quotes/dictionary.json"
 	whole := p.read(name)
 	p.write(name, whole[:len(whole)/2])
-	if _, err := dictionary.Open(filepath.Join(p.dir, "data", "quotes")); !errors.Is(err, stream.ErrCorrupt) {
+	if _, err := dictionarytest.Open(filepath.Join(p.dir, "data", "quotes")); !errors.Is(err, stream.ErrCorrupt) {
 		t.Errorf("a cut dictionary opens with %v, want ErrCorrupt", err)
 	}
 }

@@ -98,7 +98,7 @@ func TestFrozenDictionary(t *testing.T) {
 func TestFrozenImports(t *testing.T) {
 	longtest.Sequential(t)
 	eachRelease(t, func(_ *testing.T, p program, _ string) {
-		p.run(`import imported input.csv --preset csv --time-column ts --time-unit ns
+		p.run(`import imported input.csv --preset csv --time-column ts --time-format ns
 			--map px=px:2 --map qty=qty --map taker_acct=taker_acct --map sym=sym:text --map side=side`)
 		p.expectRecords("imported", 0, stored)
 	})

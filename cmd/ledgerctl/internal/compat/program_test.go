@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rogpeppe/go-internal/testscript"
-
 	"example.com/ledger/cmd/ledgerctl/internal/cli"
+	"example.com/ledger/stream"
+	"github.com/rogpeppe/go-internal/testscript"
 )
 
 func TestMain(m *testing.M) {
@@ -139,4 +139,14 @@ func (p program) stopper(cmd *exec.Cmd, exited chan error, log *strings.Builder)
 		check(p.t, cmd.Process.Signal(syscall.SIGTERM))
 		check(p.t, wait())
 	}
+}
+
+func (p program) snapshot(dir string) *stream.Snapshot {
+	r, err := stream.OpenReader(filepath.Join(p.dir, dir))
+	check(p.t, err)
+	p.t.Cleanup(func() { check(p.t, r.Close()) })
+	snap, err := r.Snapshot()
+	check(p.t, err)
+	p.t.Cleanup(func() { check(p.t, snap.Close()) })
+	return snap
 }

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/server"
 )
@@ -43,7 +43,7 @@ func extreme(random *rand.Rand, lowest, highest int64) string {
 // seedTrip makes the stream "s" without the text parser, and returns its content.
 func (c *cell) seedTrip(random *rand.Rand) (want trip) {
 	c.must("create $S" + tripFields)
-	d, err := dictionary.Open(c.dir())
+	d, err := dictionarytest.Open(c.dir())
 	c.ok(err)
 	text := func(field string, none bool) (code, text string) {
 		if none {
@@ -79,7 +79,7 @@ func (c *cell) holdsTrip(name string, want trip) {
 	c.Helper()
 	dir := filepath.Join(c.base, "root", name)
 	rows := c.must("dump --raw-values " + dir).rows
-	d, err := dictionary.Open(dir)
+	d, err := dictionarytest.Open(dir)
 	if c.ok(err); len(rows) != len(want) {
 		c.Fatalf("%d records, want %d", len(rows), len(want))
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/server"
 )
@@ -115,7 +115,7 @@ func TestLearnedKindHasAWayBack(t *testing.T) {
 			"append $S --defaults --learn account,sym").err)
 	}
 	fill("E1")
-	d, err := dictionary.Open(c.dir())
+	d, err := dictionarytest.Open(c.dir())
 	c.ok(err)
 	_, err = d.Learn(c.dir(), "kind", "execute")
 	c.ok(err)

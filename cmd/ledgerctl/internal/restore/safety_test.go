@@ -60,7 +60,8 @@ func TestNoWriterOpensABackup(t *testing.T) {
 	second, singles := t.TempDir(), t.TempDir()
 	check(local.Backup(t.Context(), s.backup, second, local.BackupOptions{}))
 	must(stream.Backup(t.Context(), filepath.Join(s.root, "fills"), filepath.Join(singles, "fills")))
-	check(partition.Backup(t.Context(), filepath.Join(s.root, "orders"), filepath.Join(singles, "orders")))
+	must(partition.BackupWith(t.Context(), filepath.Join(s.root, "orders"), filepath.Join(singles, "orders"),
+		stream.BackupOptions{}))
 	for _, backup := range []string{s.backup, second, singles} {
 		before := filesIn(backup)
 		_, errStream := stream.Open(filepath.Join(backup, "fills"), stream.OpenOptions{})

@@ -39,7 +39,8 @@ func write(t *testing.T, f listing.Format, rows int, o terminal.Options) string 
 			r.Uint(18446744073709551615)
 			r.Buf = append(r.Buf, "2026-10-12T09:30:00.123456789Z"...)
 			r.End()
-			r.Bool(true)
+			r.Buf = append(r.Buf, "true"...)
+			r.End()
 		}
 		if err := w.Write(&r); err != nil {
 			t.Fatal(err)

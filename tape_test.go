@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -14,92 +13,6 @@ import (
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
-
-func TestLedger(t *testing.T) {
-	root := filepath.Join(t.TempDir(), "root")
-	l, err := Open(root, stream.OpenOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	o := stream.Options{Schema: shapes.FillSchema(), Capacity: 8}
-	a, err := l.Create("a", o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := l.Create("a", o); !errors.Is(err, stream.ErrExists) {
-		t.Errorf("second Create: %v, want ErrExists", err)
-	}
-	if again, err := l.Stream("a"); err != nil || again != a {
-		t.Errorf("Stream of an open one: %p, %v; want %p", again, err, a)
-	}
-	if _, err := l.Stream("b"); !errors.Is(err, stream.ErrNotFound) {
-		t.Errorf("Stream of none: %v, want ErrNotFound", err)
-	}
-	for _, name := range []string{"", "..", ".", "a/b", "../a", "-x", ".x", string(make([]byte, 65))} {
-		if _, err := l.Create(name, o); !errors.Is(err, ErrName) {
-			t.Errorf("Create(%q): %v, want ErrName", name, err)
-		}
-		if err := l.Remove(name); !errors.Is(err, ErrName) {
-			t.Errorf("Remove(%q): %v, want ErrName", name, err)
-		}
-	}
-	if _, err := l.Create("b.2", o); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Mkdir(filepath.Join(root, "other"), 0o750); err != nil {
-		t.Fatal(err)
-	}
-	names, err := l.List()
-	if err != nil || !slices.Equal(names, []string{"a", "b.2"}) {
-		t.Fatalf("List = %v, %v; want a and b.2", names, err)
-	}
-	if err := l.Remove("a"); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(filepath.Join(root, "a")); !errors.Is(err, os.ErrNotExist) {
-		t.Fatalf("after Remove: %v, want no directory", err)
-	}
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if err := l.Close(); !errors.Is(err, ErrClosed) {
-		t.Errorf("second Close: %v, want ErrClosed", err)
-	}
-	if _, err := l.Stream("b.2"); !errors.Is(err, ErrClosed) {
-		t.Errorf("Stream after Close: %v, want ErrClosed", err)
-	}
-}
-
-// TestManyStreams: dozens of streams are open at once, written and read.
-func TestManyStreams(t *testing.T) {
-	l, err := Open(t.TempDir(), stream.OpenOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	const streams = 60
-	o := stream.Options{Schema: shapes.FillSchema(), Capacity: 4, Durability: stream.Os}
-	rec := make([]byte, 40)
-	for i := range streams {
-		s, err := l.Create(fmt.Sprint("sym", i), o)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for range 6 {
-			if _, _, err := s.Append(rec); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	for i := range streams {
-		s, err := l.Stream(fmt.Sprint("sym", i))
-		if err != nil || s.Cursors().Published != 6 {
-			t.Fatalf("stream %d: %v, %+v", i, err, s.Cursors())
-		}
-	}
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
-}
 
 // TestTape: the tape is what sorting by time gives, where each stream's own
 // times don't go back, and keeps each stream's order where they do.

@@ -1,6 +1,0 @@
-package stream
-
-// EventSealLag is another name for EventWriteStall.
-//
-// Deprecated: Use EventWriteStall.
-const EventSealLag = EventWriteStall

@@ -1,6 +1,0 @@
-package verify
-
-// Layout is another name for FileMap.
-//
-// Deprecated: Use FileMap.
-type Layout = FileMap
