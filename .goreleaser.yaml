@@ -66,7 +66,7 @@ archives:
       - importer/example_test.go
       - replay/example_test.go
       - store/example_ids_test.go
-      - wire/testdata/*.golden
+      - internal/remote/protocol/testdata/*.golden
       - internal/testkit/clients/README.md
       - internal/testkit/clients/testdata/*.tsv
       - libledger/include/*

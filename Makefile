@@ -74,7 +74,7 @@ ALL = $(or $(PKG),./...)
 SOURCES = $(filter-out bin/,$(wildcard *.go */))
 CORE = $(shell GO=$(GO) .ci/core-packages)
 # The code outside the core that decodes lengths, for which the word size also matters.
-ENCODINGS = ./wire ./replay ./internal/digits ./internal/text/units ./internal/remote/framing \
+ENCODINGS = ./internal/remote/protocol ./replay ./internal/digits ./internal/text/units ./internal/remote/framing \
 	./internal/remote/wirecall ./cluster/internal/command ./cluster/internal/raftlog ./cluster/internal/transport
 # The libraries whose code or tests start goroutines. internal/testkit/tidy checks the list.
 CONCURRENT = . ./arrow ./client/... ./cluster/... ./control ./dictionary ./evidence ./importer ./importer/internal/fix \
@@ -82,9 +82,9 @@ CONCURRENT = . ./arrow ./client/... ./cluster/... ./control ./dictionary ./evide
 	./internal/keytable ./internal/parallel ./internal/reading/follow ./internal/remote/address ./internal/remote/framing \
 	./internal/text/ctxio ./internal/text/records ./internal/unique ./internal/wait ./partition ./query ./replay \
 	./internal/logqueue ./report ./segment \
-	./server/... ./store/... ./stream/... ./tier ./tier/bucket ./tier/tables ./verify ./parquet ./libledger/internal/abi
+	./server/... ./store/... ./stream/... ./tier ./tier/bucket ./internal/export/... ./verify ./libledger/internal/abi
 # Under the race detector, all of them would take too long for .ci/run. It leaves these to .ci/full.
-RACED_LATER = ./arrow ./evidence ./importer/... ./parquet ./query ./replay ./report ./server/... \
+RACED_LATER = ./arrow ./evidence ./importer/... ./internal/export/... ./query ./replay ./report ./server/... \
 	./store/internal/... ./tier/... ./verify
 RACED_FIRST = $(filter-out $(shell $(GO) list $(RACED_LATER)),$(shell $(GO) list $(CONCURRENT)))
 # The programs and test helpers, which CONCURRENT does not cover. The tests of the tree only read files.
@@ -373,7 +373,7 @@ test-s3: ## buckets on versitygw, a real S3 server, which is built first: some m
 	LEDGER_VERSITYGW=$(CURDIR)/bin/versitygw $(TEST) ./tier/bucket
 
 test-spark: ## Spark reads exports and archived tables; needs Java, and pyspark in SPARK_PYTHON
-	LEDGER_SPARK_PYTHON=$(SPARK_PYTHON) $(TEST) ./tier/tables
+	LEDGER_SPARK_PYTHON=$(SPARK_PYTHON) $(TEST) ./internal/export/tables
 
 test-iceberg: ## ledger-iceberg, a module of its own; its tests ask DuckDB, too, if it is on the PATH
 	cd tier/iceberg && CGO_ENABLED=0 $(GO) vet ./... && CGO_ENABLED=0 $(TIER) $(ALL)

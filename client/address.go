@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -94,13 +95,13 @@ func (e *endpoint) secure(config *tls.Config) {
 	if config == nil {
 		return
 	}
-	protocol := wire.ALPN
+	name := protocol.ALPN
 	if e.web != nil {
-		protocol = "http/1.1"
+		name = "http/1.1"
 	}
 	e.tls = config.Clone()
 	e.tls.MinVersion = tls.VersionTLS13
-	e.tls.NextProtos = []string{protocol}
+	e.tls.NextProtos = []string{name}
 	if host, _, err := net.SplitHostPort(e.address); err == nil && e.tls.ServerName == "" {
 		e.tls.ServerName = host
 	}
@@ -115,12 +116,12 @@ func (l *link) upgrade() error {
 	if web == nil {
 		return nil
 	}
-	r, err := http.NewRequestWithContext(l.ctx, http.MethodGet, web.JoinPath(wire.UpgradePath).String(), nil)
+	r, err := http.NewRequestWithContext(l.ctx, http.MethodGet, web.JoinPath(protocol.UpgradePath).String(), nil)
 	if err != nil {
 		return fmt.Errorf("ledger: %w", err)
 	}
 	r.Header.Set("Connection", "Upgrade")
-	r.Header.Set("Upgrade", wire.ALPN)
+	r.Header.Set("Upgrade", protocol.ALPN)
 	if err := r.Write(l.c); err != nil {
 		return fmt.Errorf("ledger: %w", err)
 	}
@@ -129,7 +130,7 @@ func (l *link) upgrade() error {
 		return fmt.Errorf("ledger: %w", err)
 	}
 	defer res.Body.Close()
-	if res.StatusCode == http.StatusSwitchingProtocols && strings.EqualFold(res.Header.Get("Upgrade"), wire.ALPN) {
+	if res.StatusCode == http.StatusSwitchingProtocols && strings.EqualFold(res.Header.Get("Upgrade"), protocol.ALPN) {
 		return nil
 	}
 	text, err := io.ReadAll(io.LimitReader(res.Body, problemMax))

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/server"
 	"example.com/ledger/server/httpapi"
 	"example.com/ledger/stream"
@@ -71,12 +72,12 @@ func TestUpgrade(t *testing.T) {
 			t.Errorf("%s: %v", address, err)
 		}
 	}
-	res, err := http.Get(plain.URL + "/ledger" + wire.UpgradePath)
+	res, err := http.Get(plain.URL + "/ledger" + protocol.UpgradePath)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer res.Body.Close()
-	if res.StatusCode != http.StatusUpgradeRequired || res.Header.Get("Upgrade") != wire.ALPN {
+	if res.StatusCode != http.StatusUpgradeRequired || res.Header.Get("Upgrade") != protocol.ALPN {
 		t.Errorf("without an upgrade: %s", res.Status)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -19,7 +20,7 @@ const (
 	// an append waits before it is sent.
 	unansweredBytes = 8 << 20
 	// unansweredLeast is what an append counts for at least, so that there are at most two full groups of them.
-	unansweredLeast = unansweredBytes / (2 * wire.GroupMax)
+	unansweredLeast = unansweredBytes / (2 * protocol.GroupMax)
 	// smallBatchBytes is the size up to which a batch shares a write and a frame with others.
 	smallBatchBytes = 2048
 )
@@ -43,8 +44,8 @@ type appends struct {
 	queueMemory   []*batch // all of it; queue has moved on from its beginning
 	sparePendings []Pending
 	spareBatches  *[]*batch // from batchLists; nil while the queue is empty
-	message       wire.AppendRecords
-	group         wire.AppendGroup
+	message       protocol.AppendRecords
+	group         protocol.AppendGroup
 }
 
 // Append appends a batch of records in the form of docs/spec/format.md, all or nothing, and
@@ -75,11 +76,11 @@ func (s *Stream) AppendAt(ctx context.Context, want stream.Seq, recs []byte) (fi
 // unanswered. Batches are appended in the order of the calls; recs may be used again when
 // it returns.
 func (s *Stream) AppendAsync(ctx context.Context, recs []byte) (*Pending, error) {
-	return s.submit(ctx, wire.AnySeq, recs)
+	return s.submit(ctx, protocol.AnySeq, recs)
 }
 
 // emptyFields are what comes before an append's records in its frame.
-var emptyFields [wire.HeaderSize + wire.AppendFields]byte
+var emptyFields [protocol.HeaderSize + protocol.AppendFields]byte
 
 func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending, error) {
 	r, err := s.submitGuarded(ctx, &submission{rows: recs, want: want, guard: codeguard.From(ctx, s.schema)})
@@ -294,5 +295,5 @@ func (a *appends) detach() {
 	a.unbundle()
 	a.disconnect()
 	a.link, a.frames = nil, 0
-	a.remembered = min(a.remembered, wire.GroupMax) // a cluster takes retries one by one
+	a.remembered = min(a.remembered, protocol.GroupMax) // a cluster takes retries one by one
 }

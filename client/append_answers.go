@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/wire"
 )
 
@@ -16,9 +17,9 @@ func (answers) lost(*link) {}
 var errOutOfOrder = fmt.Errorf("%w: appends were acknowledged out of order", wire.ErrProtocol)
 
 // receive applies the outcomes of one frame's batches, as if each had had a response of its own.
-func (r answers) receive(l *link, h wire.Header, body []byte) (bool, error) {
+func (r answers) receive(l *link, h protocol.Header, body []byte) (bool, error) {
 	s, a := r.Stream, &r.appends
-	var one [1]wire.Outcome
+	var one [1]protocol.Outcome
 	outcomes, remembered, err := decodeOutcomes(one[:0], h, body)
 	if err != nil {
 		return true, err // an unreadable response says nothing about the outcome
@@ -29,7 +30,7 @@ func (r answers) receive(l *link, h wire.Header, body []byte) (bool, error) {
 		return true, nil
 	}
 	batches := a.batchesOf(h.Request)
-	if h.Type == wire.TypeError {
+	if h.Type == protocol.TypeError {
 		outcomes[0].Batches = batches
 	}
 	if !a.expects(outcomes, batches) {
@@ -54,20 +55,20 @@ func (r answers) receive(l *link, h wire.Header, body []byte) (bool, error) {
 }
 
 // decodeOutcomes reads any response to a frame of appends. It may append the outcomes to scratch.
-func decodeOutcomes(scratch []wire.Outcome, h wire.Header, body []byte) (_ []wire.Outcome, remembered int, err error) {
+func decodeOutcomes(scratch []protocol.Outcome, h protocol.Header, body []byte) (_ []protocol.Outcome, remembered int, err error) {
 	switch h.Type {
-	case wire.TypeAppendedGroup:
-		var m wire.AppendedGroup
-		err = wire.Decode(h, body, &m)
+	case protocol.TypeAppendedGroup:
+		var m protocol.AppendedGroup
+		err = protocol.Decode(h, body, &m)
 		return m.Outcomes, int(min(m.Remembered, windowMost)), err
-	case wire.TypeError:
-		m := new(wire.Error)
-		err = wire.Decode(h, body, m)
-		return append(scratch, wire.Outcome{Error: m}), 0, err
+	case protocol.TypeError:
+		m := new(protocol.Error)
+		err = protocol.Decode(h, body, m)
+		return append(scratch, protocol.Outcome{Error: m}), 0, err
 	}
-	var m wire.Appended
-	err = wire.Decode(h, body, &m)
-	return append(scratch, wire.Outcome{Batches: 1, First: m.First, Repeated: m.Repeated}), 0, err
+	var m protocol.Appended
+	err = protocol.Decode(h, body, &m)
+	return append(scratch, protocol.Outcome{Batches: 1, First: m.First, Repeated: m.Repeated}), 0, err
 }
 
 // batchesOf returns how many of the oldest unanswered batches were sent with a request. mu must be held.
@@ -82,7 +83,7 @@ func (a *producerState) batchesOf(request uint64) (n uint32) {
 }
 
 // expects reports whether outcomes are those of so many batches, none of them stored after one that has failed.
-func (a *producerState) expects(outcomes []wire.Outcome, batches uint32) bool {
+func (a *producerState) expects(outcomes []protocol.Outcome, batches uint32) bool {
 	broken, covered := a.broken, uint32(0)
 	for _, o := range outcomes {
 		if broken && o.Error == nil {
@@ -95,7 +96,7 @@ func (a *producerState) expects(outcomes []wire.Outcome, batches uint32) bool {
 }
 
 // apply gives the oldest unanswered batches their outcome. appends.mu must be held.
-func (s *Stream) apply(o wire.Outcome) {
+func (s *Stream) apply(o protocol.Outcome) {
 	a := &s.appends
 	for left := int(o.Batches); left > 0; {
 		if o.Error != nil || a.queue[a.kept].size() > left {

@@ -1,6 +1,8 @@
 package client
 
-import "example.com/ledger/wire"
+import (
+	"example.com/ledger/internal/remote/protocol"
+)
 
 // An entry in the queue costs more than the records of a small batch do. So the batches of a store.Producer that wait
 // for the same response share one entry, a bundle, if they are alike. On the wire, each keeps its number.
@@ -27,7 +29,7 @@ func batchesIn(entries []*batch) (n int) {
 // join adds a batch to the last entry if it can, and returns its place there. mu must be held.
 func (a *appends) join(next *submission) (place receipt, joined bool) {
 	b := a.joinable
-	if b == nil || b.count != next.count || b.guard != next.guard || next.want != wire.AnySeq {
+	if b == nil || b.count != next.count || b.guard != next.guard || next.want != protocol.AnySeq {
 		return receipt{}, false
 	}
 	if len(b.rows)+len(next.rows) > smallBatchBytes {

@@ -7,8 +7,8 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
-	"example.com/ledger/wire"
 )
 
 // Dictionary codes hold for one link, because a server ends a connection whose codes may have changed. A batch that
@@ -73,7 +73,7 @@ func (s *Stream) settleCodes(verified *batch, l *link, outcome error) error {
 	a := &s.appends
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	refusal, _ := errors.AsType[*wire.Error](outcome)
+	refusal, _ := errors.AsType[*protocol.Error](outcome)
 	switch i := a.indexOf(verified.pending); {
 	case i < 0: // it was withdrawn
 	case outcome == nil:

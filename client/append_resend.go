@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -79,7 +80,7 @@ func (s *Stream) restore(ctx context.Context) error {
 			l.fail(err)
 			return nil
 		}
-		var refused *wire.Error
+		var refused *protocol.Error
 		if errors.As(err, &refused) && !refused.Retry || errors.Is(err, stream.ErrStreamChanged) ||
 			errors.Is(err, stream.ErrSchemaMismatch) || errors.Is(err, errLegacy) {
 			return err

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/wire"
+	"example.com/ledger/internal/remote/protocol"
 )
 
 // A frame costs both sides far more than a small batch does. So once a few frames are unanswered, small batches wait
@@ -48,7 +48,7 @@ func (a *appends) expireWindow() {
 func (a *appends) combines() bool { return a.link.welcome.Groups && !a.apart }
 
 // combinable reports whether the batch can be part of a group.
-func (p *batch) combinable() bool { return p.want == wire.AnySeq && p.frame == nil }
+func (p *batch) combinable() bool { return p.want == protocol.AnySeq && p.frame == nil }
 
 // send gives the link those that are not with the server yet, as far as it takes them, and reports whether it took
 // any. appends.mu must be held; the link's Flush or Kick follows.
@@ -103,7 +103,7 @@ func (a *appends) gathers(room int) bool {
 		return false
 	}
 	batches := len(a.queue) + a.bundled - a.withServer()
-	full := min(batches, room) >= wire.GroupMax
+	full := min(batches, room) >= protocol.GroupMax
 	return !full && (a.frames >= promptFrames || batches > room)
 }
 
@@ -113,7 +113,7 @@ func (a *appends) nextFrame(room int) []*batch {
 	if !a.combines() {
 		return waiting[:1]
 	}
-	n, left := 0, min(room, wire.GroupMax)
+	n, left := 0, min(room, protocol.GroupMax)
 	for n < len(waiting) && waiting[n].size() <= left && waiting[n].combinable() && waiting[n].codesHold(a.link) {
 		left -= waiting[n].size()
 		n++
@@ -133,7 +133,7 @@ func (s *Stream) sendFrame(room int) (batches []*batch, request uint64) {
 	batches = a.nextFrame(room)
 	p := batches[0]
 	request = l.beginAppend(s)
-	a.message = wire.AppendRecords{Handle: a.handle, Number: a.next, Want: p.want, Count: p.count, Chain: a.chain}
+	a.message = protocol.AppendRecords{Handle: a.handle, Number: a.next, Want: p.want, Count: p.count, Chain: a.chain}
 	switch {
 	case len(batches) > 1 || p.joined > 0:
 		l.credit -= a.makeGroup(batches)
@@ -143,16 +143,16 @@ func (s *Stream) sendFrame(room int) (batches []*batch, request uint64) {
 		}
 	case p.frame == nil:
 		a.message.Rows = p.rows
-		l.credit -= int64(wire.AppendFields + len(p.rows))
+		l.credit -= int64(protocol.AppendFields + len(p.rows))
 		l.out.Put(request, &a.message)
 	default:
 		if p.given {
 			p.frame = slices.Clone(p.frame)
 			p.rows = p.frame[len(emptyFields):]
 		}
-		a.message.PutFields(p.frame[wire.HeaderSize:])
-		wire.Seal(p.frame, wire.TypeAppend, request)
-		l.credit -= int64(len(p.frame) - wire.HeaderSize)
+		a.message.PutFields(p.frame[protocol.HeaderSize:])
+		protocol.Seal(p.frame, protocol.TypeAppend, request)
+		l.credit -= int64(len(p.frame) - protocol.HeaderSize)
 		l.out.PutFrame(p.frame)
 	}
 	return batches, request

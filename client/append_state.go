@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -73,7 +74,7 @@ func (a *producerState) refuse(err error, k producerKind) error {
 	a.broken = true
 	p := a.queue[a.kept]
 	p.unknown = p.unknown || errors.Is(err, ErrFateUnknown)
-	response, _ := errors.AsType[*wire.Error](err)
+	response, _ := errors.AsType[*protocol.Error](err)
 	retryable := response != nil && response.Retry
 	wentBack := a.lostBatches(err)
 	lacksProducer := errors.Is(err, stream.ErrProducerUnknown)

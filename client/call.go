@@ -8,15 +8,16 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
 
 var (
-	// errLegacy means that the connection's server has no wire.Call. Nothing was sent.
+	// errLegacy means that the connection's server has no protocol.Call. Nothing was sent.
 	errLegacy = disk.Sentinel("not supported by the server's release: upgrade the server", errors.ErrUnsupported)
 	// errNoIDFields means that the server could not parse the request's schema. Nothing was sent.
 	errNoIDFields = disk.Sentinel("the server's release does not support "+metafile.ExtendedFields+
@@ -30,13 +31,13 @@ var (
 // results queues the frames of a call's response. The body of a Result is replaced by its data.
 type results struct{ flow }
 
-func (r *results) receive(_ *link, h wire.Header, body []byte) (bool, error) {
-	if h.Type == wire.TypeError {
+func (r *results) receive(_ *link, h protocol.Header, body []byte) (bool, error) {
+	if h.Type == protocol.TypeError {
 		r.add(answer{err: refusal(h, body), last: true})
 		return true, nil
 	}
-	var m wire.Result
-	if err := wire.Decode(h, body, &m); err != nil {
+	var m protocol.Result
+	if err := protocol.Decode(h, body, &m); err != nil {
 		return false, err
 	}
 	r.add(answer{h: h, body: m.Data, last: m.Last})
@@ -70,20 +71,20 @@ func (l *link) invokeOnce(ctx context.Context, request wirecall.Request, f itemF
 		return fmt.Errorf("%w: %w", stream.ErrOption, err)
 	case !l.welcome.IDFields && hasExtendedFields(request):
 		return fmt.Errorf("%s %s: %w", request.Op, request.Name, errNoIDFields)
-	case l.welcome.Version < wire.VersionMeanings && (request.Config.Meanings != nil || request.Change.Meanings != nil):
+	case l.welcome.Version < protocol.VersionMeanings && (request.Config.Meanings != nil || request.Change.Meanings != nil):
 		return fmt.Errorf("%s %s: %w", request.Op, request.Name, errNoMeanings)
 	case !l.welcome.Calls:
 		return fmt.Errorf("%s %s: %w", request.Op, request.Name, errLegacy)
-	case wire.CallFields+len(text)+len(request.Rows) > wire.BodyMax:
+	case protocol.CallFields+len(text)+len(request.Rows) > protocol.BodyMax:
 		return fmt.Errorf("%s %s: %w", request.Op, request.Name, errTooLarge)
 	}
 	r := &results{flow{more: make(chan struct{}, 1)}}
-	id, err := l.ask(&wire.Call{JSON: text, Rows: request.Rows}, r)
+	id, err := l.ask(&protocol.Call{JSON: text, Rows: request.Rows}, r)
 	if err != nil {
 		return err
 	}
 	if request.Op == wirecall.OpScan {
-		l.out.Put(id, &wire.Grant{Bytes: readBytes - wire.CreditDefault})
+		l.out.Put(id, &protocol.Grant{Bytes: readBytes - protocol.CreditDefault})
 	}
 	l.out.Flush()
 	l.readResponse(ctx, id)
@@ -94,7 +95,7 @@ func (l *link) invokeOnce(ctx context.Context, request wirecall.Request, f itemF
 	var a answer
 	defer func() { // also if f panics, or the server would continue to send
 		if !a.last {
-			l.out.Put(id, wire.Bare(wire.TypeCancel))
+			l.out.Put(id, protocol.Bare(protocol.TypeCancel))
 			l.out.Flush()
 		}
 	}()
@@ -103,12 +104,12 @@ func (l *link) invokeOnce(ctx context.Context, request wirecall.Request, f itemF
 		if a, err = r.take(ctx); err != nil {
 			break
 		}
-		pending, used = append(pending, a.body...), used+wire.HeaderSize+a.h.Length
-		if request.Scan.Follow && !a.last && len(pending) < gatherBytes && r.has(wire.TypeResult) {
+		pending, used = append(pending, a.body...), used+protocol.HeaderSize+a.h.Length
+		if request.Scan.Follow && !a.last && len(pending) < gatherBytes && r.has(protocol.TypeResult) {
 			continue // a reader that is behind gets all that has arrived in one step
 		}
-		if pending, err = deliver(ctx, pending, cut, f); err == nil && used >= wire.CreditDefault/4 {
-			l.out.Put(id, &wire.Grant{Bytes: used})
+		if pending, err = deliver(ctx, pending, cut, f); err == nil && used >= protocol.CreditDefault/4 {
+			l.out.Put(id, &protocol.Grant{Bytes: used})
 			l.out.Flush()
 			used = 0
 		}

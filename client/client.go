@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -278,7 +279,7 @@ func (c *Client) tooOld(l *link, err error, said *int) bool {
 // call sends a request and returns its answer, over as many connections as it takes:
 // the requests that come this way may be carried out twice. ask gets the link, on which
 // it may need handles first.
-func (c *Client) call(ctx context.Context, answer wire.Message, ask func(*link) (wire.Message, error)) error {
+func (c *Client) call(ctx context.Context, answer protocol.Message, ask func(*link) (protocol.Message, error)) error {
 	said := 0
 	for try := 0; ; try++ {
 		l, err := c.live(ctx)

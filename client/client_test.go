@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 func TestClient(t *testing.T) {
@@ -217,7 +217,7 @@ func TestLargeBatches(t *testing.T) {
 		}
 	}
 	end := stream.Seq(0)
-	for b, err := range s.Range(t.Context(), 0, wire.AnySeq) {
+	for b, err := range s.Range(t.Context(), 0, protocol.AnySeq) {
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,33 +5,34 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/wire"
 )
 
 // Cluster returns what the node that the client is connected to knows of its cluster, nil if
 // the server is no node of one.
-func (c *Client) Cluster(ctx context.Context) (*wire.Cluster, error) {
-	return c.askCluster(ctx, &wire.Stats{}, false)
+func (c *Client) Cluster(ctx context.Context) (*protocol.Cluster, error) {
+	return c.askCluster(ctx, &protocol.Stats{}, false)
 }
 
 // Manage has a cluster make a change, and returns what it is then. With one address the client
 // must be connected to the node that leads: wire.ErrNotLeader says which one does. If the
 // connection breaks meanwhile the change is asked for again: a stream may be there then.
-func (c *Client) Manage(ctx context.Context, do wire.Change) (*wire.Cluster, error) {
+func (c *Client) Manage(ctx context.Context, do protocol.Change) (*protocol.Cluster, error) {
 	text, err := json.Marshal(do)
 	if err != nil {
 		return nil, err
 	}
 	extended := do.Create != nil && metafile.ExtendedSchema(do.Create.Schema)
-	return c.askCluster(ctx, &wire.Manage{JSON: text}, extended)
+	return c.askCluster(ctx, &protocol.Manage{JSON: text}, extended)
 }
 
 // serverFigures are what a Stats for no stream has.
 type serverFigures struct {
-	Streams []string      `json:"streams"`
-	Cluster *wire.Cluster `json:"cluster"`
+	Streams []string          `json:"streams"`
+	Cluster *protocol.Cluster `json:"cluster"`
 }
 
 // Streams returns the names of the server's streams that the client may read, sorted.
@@ -45,8 +46,8 @@ func (c *Client) Streams(ctx context.Context) ([]string, error) {
 				return false, err
 			}
 		}
-		var m wire.Stats
-		err := l.call(ctx, &wire.Stats{}, &m)
+		var m protocol.Stats
+		err := l.call(ctx, &protocol.Stats{}, &m)
 		if err == nil {
 			f, err = figuresOf(m)
 		}
@@ -57,9 +58,9 @@ func (c *Client) Streams(ctx context.Context) ([]string, error) {
 
 // askCluster sends a request that the connected node answers with what it knows now. extended says that it has
 // an ID field or a long field name.
-func (c *Client) askCluster(ctx context.Context, request wire.Message, extended bool) (*wire.Cluster, error) {
-	var m wire.Stats
-	err := c.call(ctx, &m, func(l *link) (wire.Message, error) {
+func (c *Client) askCluster(ctx context.Context, request protocol.Message, extended bool) (*protocol.Cluster, error) {
+	var m protocol.Stats
+	err := c.call(ctx, &m, func(l *link) (protocol.Message, error) {
 		if extended && !l.welcome.IDFields {
 			return nil, errNoIDFields
 		}
@@ -72,7 +73,7 @@ func (c *Client) askCluster(ctx context.Context, request wire.Message, extended 
 	return f.Cluster, err
 }
 
-func figuresOf(m wire.Stats) (f serverFigures, err error) {
+func figuresOf(m protocol.Stats) (f serverFigures, err error) {
 	if err := json.Unmarshal(m.JSON, &f); err != nil {
 		return f, fmt.Errorf("%w: %w", wire.ErrProtocol, err)
 	}

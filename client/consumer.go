@@ -5,8 +5,8 @@ import (
 	"sync"
 
 	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // A Consumer is a named reader's durable position in a stream, kept by the server. See
@@ -25,14 +25,14 @@ type Consumer struct {
 //
 // Deprecated: Use store.Typed.Consume, which holds the name, or store.Stream.Consumer.
 func (s *Stream) Consumer(name string) *Consumer {
-	return &Consumer{stream: s, name: name, moves: wire.AnyMoves}
+	return &Consumer{stream: s, name: name, moves: protocol.AnyMoves}
 }
 
-func (c *Consumer) do(ctx context.Context, a wire.Action, value uint64) (stream.Position, error) {
+func (c *Consumer) do(ctx context.Context, a protocol.Action, value uint64) (stream.Position, error) {
 	c.mu.Lock()
 	moves := c.moves
 	c.mu.Unlock()
-	var now wire.End
+	var now protocol.End
 	if len(c.stream.client.endpoints) > 1 {
 		ctx = follow.Patient(ctx)
 	}
@@ -43,7 +43,7 @@ func (c *Consumer) do(ctx context.Context, a wire.Action, value uint64) (stream.
 		if err != nil {
 			return false, err
 		}
-		m := &wire.Commit{Handle: handle, Action: a, Value: value, Name: c.name}
+		m := &protocol.Commit{Handle: handle, Action: a, Value: value, Name: c.name}
 		if l.welcome.Moves {
 			m.HasMoves, m.Moves = true, moves
 		}
@@ -63,7 +63,7 @@ func (c *Consumer) do(ctx context.Context, a wire.Action, value uint64) (stream.
 // Position returns where the consumer goes on: Stream.Resume takes it. Where somebody has set its
 // position or removed it, it goes on from there.
 func (c *Consumer) Position(ctx context.Context) (stream.Position, error) {
-	return c.do(ctx, wire.ActionPosition, 0)
+	return c.do(ctx, protocol.ActionPosition, 0)
 }
 
 // Commit says that all below next has been dealt with. When it returns nil that is on disk. It
@@ -72,25 +72,25 @@ func (c *Consumer) Position(ctx context.Context) (stream.Position, error) {
 // last answered for c, nothing is committed, and the error is stream.ErrConsumerRemoved or
 // stream.ErrConsumerMoved: ask for its Position, and go on there.
 func (c *Consumer) Commit(ctx context.Context, next stream.Seq) error {
-	_, err := c.do(ctx, wire.ActionCommit, uint64(next))
+	_, err := c.do(ctx, protocol.ActionCommit, uint64(next))
 	return err
 }
 
 // Reset sets the position, back too. A consumer that was removed is there again.
 func (c *Consumer) Reset(ctx context.Context, next stream.Seq) error {
-	_, err := c.do(ctx, wire.ActionReset, uint64(next))
+	_, err := c.do(ctx, protocol.ActionReset, uint64(next))
 	return err
 }
 
 // Hold asks retention to keep what the consumer has not committed, but at most so many
 // of the newest records. 0 ends that.
 func (c *Consumer) Hold(ctx context.Context, records uint64) error {
-	_, err := c.do(ctx, wire.ActionHold, records)
+	_, err := c.do(ctx, protocol.ActionHold, records)
 	return err
 }
 
 // Remove forgets the consumer.
 func (c *Consumer) Remove(ctx context.Context) error {
-	_, err := c.do(ctx, wire.ActionRemove, 0)
+	_, err := c.do(ctx, protocol.ActionRemove, 0)
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -148,7 +149,7 @@ func TestCutConnections(t *testing.T) {
 		}
 	}
 	var stored []byte
-	for b, err := range open(t, h.dial(Options{}), "a").Range(t.Context(), 0, wire.AnySeq) {
+	for b, err := range open(t, h.dial(Options{}), "a").Range(t.Context(), 0, protocol.AnySeq) {
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/report"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"

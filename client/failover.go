@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/wire"
 )
 
@@ -100,7 +101,7 @@ func (l *link) probe(at endpoint) {
 		}
 		if now.Leader != 0 && l.node.Node != 0 && now.Leader != l.node.Node && now.Term >= l.node.Term {
 			successor := &wire.LeaderError{}
-			if i := slices.IndexFunc(now.Members, func(m wire.Member) bool { return m.ID == now.Leader }); i >= 0 {
+			if i := slices.IndexFunc(now.Members, func(m protocol.Member) bool { return m.ID == now.Leader }); i >= 0 {
 				successor.Service = now.Members[i].Service
 			}
 			c.leave(l, successor)

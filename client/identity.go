@@ -7,8 +7,8 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // ErrOtherCluster: the only servers that respond are not members of the Client's cluster. A cluster
@@ -77,14 +77,14 @@ func (c *Client) checkCluster(ctx context.Context, l *link) error {
 }
 
 // identity asks the link's node for its view of the cluster. It is nil for a standalone server.
-func (l *link) identity(ctx context.Context) (*wire.Cluster, error) {
+func (l *link) identity(ctx context.Context) (*protocol.Cluster, error) {
 	f, err := l.describe(ctx)
 	return f.Cluster, err
 }
 
 func (l *link) describe(ctx context.Context) (serverFigures, error) {
-	var m wire.Stats
-	if err := l.call(ctx, &wire.Stats{JSON: []byte(wire.IdentityOnly)}, &m); err != nil {
+	var m protocol.Stats
+	if err := l.call(ctx, &protocol.Stats{JSON: []byte(protocol.IdentityOnly)}, &m); err != nil {
 		return serverFigures{}, err
 	}
 	return figuresOf(m)
@@ -98,7 +98,7 @@ func describeCluster(id string) string {
 }
 
 // checkStream verifies that a server opened the expected stream. The caller holds s.opening.
-func (s *Stream) checkStream(l *link, opened *wire.Opened) error {
+func (s *Stream) checkStream(l *link, opened *protocol.Opened) error {
 	if s.id != [16]byte{} && opened.ID != s.id { // a server that does not compare IDs itself
 		return fmt.Errorf("%w: %s", errReplaced, s.name)
 	}

@@ -1,6 +1,6 @@
 package client
 
-// A legacy server does not announce wire.Call. The legacy files implement as much of package store
+// A legacy server does not announce protocol.Call. The legacy files implement as much of package store
 // as the other messages allow. Newer servers accept those too, so a failover in between is harmless.
 
 import (
@@ -11,6 +11,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/partition"
 	"example.com/ledger/segment"
@@ -35,7 +36,7 @@ func (b *backend) legacyOpen(ctx context.Context, name string, o store.OpenOptio
 		BatchMax: []int{s.BatchMax()}}, err
 }
 
-func (b *backend) legacyManage(ctx context.Context, change wire.Change) error {
+func (b *backend) legacyManage(ctx context.Context, change protocol.Change) error {
 	if b.client.ClusterID() == "" {
 		return fmt.Errorf("managing streams outside a cluster is %w", errLegacy)
 	}
@@ -50,16 +51,16 @@ func (b *backend) legacyCreate(ctx context.Context, name string, c store.Config)
 		return fmt.Errorf("%w: settings other than capacity, layout, retention and the first sequence number are %w",
 			stream.ErrOption, errLegacy)
 	}
-	n := &wire.NewStream{Name: name, Schema: c.Schema, Capacity: c.Capacity, Layout: c.Layout.String(),
+	n := &protocol.NewStream{Name: name, Schema: c.Schema, Capacity: c.Capacity, Layout: c.Layout.String(),
 		FirstSeq: uint64(c.FirstSeq)}
 	if !c.Retention.IsZero() {
 		n.Retention = &c.Retention
 	}
-	return b.legacyManage(ctx, wire.Change{Create: n})
+	return b.legacyManage(ctx, protocol.Change{Create: n})
 }
 
 // legacyChange checks the stream's ID, makes a change, and returns the settings from before it.
-func (p *part) legacyChange(ctx context.Context, change wire.Change) (store.Config, error) {
+func (p *part) legacyChange(ctx context.Context, change protocol.Change) (store.Config, error) {
 	d, err := p.legacyDescribe(ctx)
 	if err != nil {
 		return d.Config, err
@@ -72,8 +73,8 @@ func (p *part) legacyAlter(ctx context.Context, c stream.Change) (store.Config, 
 		return store.Config{}, fmt.Errorf("%w: changes other than capacity and retention are %w",
 			stream.ErrOption, errLegacy)
 	}
-	altered := &wire.AlteredStream{Name: p.name, Capacity: *cmp.Or(c.Capacity, new(0)), Retention: c.Retention}
-	config, err := p.legacyChange(ctx, wire.Change{Alter: altered})
+	altered := &protocol.AlteredStream{Name: p.name, Capacity: *cmp.Or(c.Capacity, new(0)), Retention: c.Retention}
+	config, err := p.legacyChange(ctx, protocol.Change{Alter: altered})
 	config.Capacity = cmp.Or(altered.Capacity, config.Capacity)
 	config.Retention = *cmp.Or(c.Retention, &config.Retention)
 	return config, err
@@ -87,8 +88,8 @@ type legacyStats struct {
 }
 
 func (s *Stream) legacyStats(ctx context.Context) (f legacyStats, err error) {
-	var m wire.Stats
-	if err = s.call(ctx, &m, func(handle uint32) wire.Message { return &wire.Stats{Handle: handle} }); err == nil {
+	var m protocol.Stats
+	if err = s.call(ctx, &m, func(handle uint32) protocol.Message { return &protocol.Stats{Handle: handle} }); err == nil {
 		err = json.Unmarshal(m.JSON, &f)
 	}
 	return f, err

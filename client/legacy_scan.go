@@ -8,10 +8,10 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // reverseBytes is how much a reverse scan reads at a time.
@@ -36,7 +36,7 @@ func (s *Stream) oldest(ctx context.Context) (first stream.Seq, _ error) {
 // resolve returns the range of a scan of a newly opened stream.
 func (s *Stream) resolve(ctx context.Context, r store.ScanRequest) (span store.Span, err error) {
 	span = store.Span{Next: stream.Position{Stream: s.ID(), Lineage: s.opened.Lineage}}
-	span.End = min(stream.Seq(s.opened.Published), *cmp.Or(r.To, new(stream.Seq(wire.AnySeq))))
+	span.End = min(stream.Seq(s.opened.Published), *cmp.Or(r.To, new(stream.Seq(protocol.AnySeq))))
 	switch {
 	case r.Follow && (r.Reverse || r.To != nil):
 		err = &report.ArgumentError{Message: "--follow cannot be combined with --reverse or --to"}
@@ -94,7 +94,7 @@ func (s source) legacyFetch(ctx context.Context, r store.ScanRequest, emit stepF
 			err = scan.backward(ctx)
 		}
 	} else if r.Follow {
-		err = scan.forward(ctx, wire.AnySeq)
+		err = scan.forward(ctx, protocol.AnySeq)
 	} else if from < to {
 		err = scan.forward(ctx, to)
 	}
@@ -123,7 +123,7 @@ func (x *legacyScan) step(rows []byte, problem error) error {
 // read yields a range. A node that does not have all of it yet is asked again.
 func (x *legacyScan) read(ctx context.Context, from, to stream.Seq, f func(Batch, error) error) error {
 	for try := 0; try <= uncertainTries; try++ {
-		m := wire.Read{Follow: to == wire.AnySeq, From: uint64(from), To: uint64(to), Lineage: x.Next.Lineage}
+		m := protocol.Read{Follow: to == protocol.AnySeq, From: uint64(from), To: uint64(to), Lineage: x.Next.Lineage}
 		for b, err := range x.s.read(ctx, m) {
 			if gap, ok := errors.AsType[*stream.DroppedError](err); ok {
 				b.First, b.next = gap.From, x.Next
@@ -152,10 +152,10 @@ func (x *legacyScan) read(ctx context.Context, from, to stream.Seq, f func(Batch
 	return fmt.Errorf("%w: the cursor is ahead of this copy of the stream", stream.ErrRange)
 }
 
-// forward follows the stream if to is wire.AnySeq.
+// forward follows the stream if to is protocol.AnySeq.
 func (x *legacyScan) forward(ctx context.Context, to stream.Seq) error {
 	return x.read(ctx, x.Next.Seq, to, func(b Batch, problem error) error {
-		if x.Next = b.next; to == wire.AnySeq && problem == nil {
+		if x.Next = b.next; to == protocol.AnySeq && problem == nil {
 			x.End = b.Published
 		}
 		if err := x.step(b.Rows, problem); err != nil {

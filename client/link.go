@@ -14,6 +14,7 @@ import (
 
 	"example.com/ledger/internal/descriptors/sockets"
 	"example.com/ledger/internal/remote/framing"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/wire"
 )
 
@@ -24,9 +25,9 @@ type link struct {
 	c       net.Conn
 	in      *framing.Reader
 	out     *framing.Writer
-	welcome wire.Welcome
-	node    wire.Cluster // what the server said of itself when the link was made
-	epoch   uint64       // how many links the client had before: see package codeguard
+	welcome protocol.Welcome
+	node    protocol.Cluster // what the server said of itself when the link was made
+	epoch   uint64           // how many links the client had before: see package codeguard
 
 	relay  *framing.Relay // the right to use in
 	resume chan struct{}  // passes that right to the link's own reader; never full
@@ -57,7 +58,7 @@ type link struct {
 // reads nothing else meanwhile. done reports whether it was the last one. The receiver owns
 // the body: the link allocates one per frame and never reuses it.
 type receiver interface {
-	receive(l *link, h wire.Header, body []byte) (done bool, err error)
+	receive(l *link, h protocol.Header, body []byte) (done bool, err error)
 	lost(l *link) // the link broke before the last answer
 }
 
@@ -101,7 +102,7 @@ func (c *Client) newLink(ctx context.Context, at endpoint, token string) (*link,
 	}
 	l := &link{
 		client: c, at: at, c: conn, in: framing.NewReader(conn, 64<<10), waiting: make(map[uint64]receiver),
-		credit: wire.CreditDefault, handles: make(map[*Stream]uint32), writers: make(map[*Stream]bool),
+		credit: protocol.CreditDefault, handles: make(map[*Stream]uint32), writers: make(map[*Stream]bool),
 	}
 	l.ctx, l.cancel = context.WithCancelCause(context.Background())
 	l.out = framing.NewWriter(conn, c.o.DeadTimeout, l.fail)
@@ -133,16 +134,16 @@ func (l *link) introduce(token string) error {
 	if err := l.upgrade(); err != nil {
 		return err
 	}
-	l.out.Put(0, &wire.Hello{Least: wire.Version, Greatest: wire.VersionMeanings, Token: token})
+	l.out.Put(0, &protocol.Hello{Least: protocol.Version, Greatest: protocol.VersionMeanings, Token: token})
 	l.out.Flush()
-	h, body, err := l.in.Frame(wire.BodyMax)
+	h, body, err := l.in.Frame(protocol.BodyMax)
 	if err != nil {
 		return l.explainGreeting(err)
 	}
-	if h.Type == wire.TypeError {
+	if h.Type == protocol.TypeError {
 		return refusal(h, body)
 	}
-	return wire.Decode(h, body, &l.welcome)
+	return protocol.Decode(h, body, &l.welcome)
 }
 
 // explainGreeting adds the likely cause to an error in place of the server's first frame.
@@ -162,9 +163,9 @@ func (l *link) explainGreeting(err error) error {
 }
 
 // refusal returns the error that a frame has.
-func refusal(h wire.Header, body []byte) error {
-	var e wire.Error
-	if err := wire.Decode(h, body, &e); err != nil {
+func refusal(h protocol.Header, body []byte) error {
+	var e protocol.Error
+	if err := protocol.Decode(h, body, &e); err != nil {
 		return err
 	}
 	return &e
@@ -202,38 +203,38 @@ func (l *link) broken() bool { return l.ctx.Err() != nil }
 
 // ask sends a request. Its answers go to r. The frame goes out with the next Flush or
 // Kick.
-func (l *link) ask(m wire.Message, r receiver) (uint64, error) {
+func (l *link) ask(m protocol.Message, r receiver) (uint64, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.waiting == nil {
 		return 0, errLost
 	}
 	l.register(r)
-	if call, ok := m.(*wire.Call); ok && len(call.Rows) > 0 {
+	if call, ok := m.(*protocol.Call); ok && len(call.Rows) > 0 {
 		l.expect(l.last)
 	}
 	l.out.Put(l.last, m) // under mu: requests rise on the wire
 	return l.last, nil
 }
 
-func (l *link) take(h wire.Header, body []byte) error {
+func (l *link) take(h protocol.Header, body []byte) error {
 	switch h.Type {
-	case wire.TypePing:
-		l.out.Put(0, wire.Bare(wire.TypePong))
+	case protocol.TypePing:
+		l.out.Put(0, protocol.Bare(protocol.TypePong))
 		l.out.Kick()
 		return nil
-	case wire.TypePong:
+	case protocol.TypePong:
 		return nil
-	case wire.TypeNumbers:
+	case protocol.TypeNumbers:
 		return l.reportCodes(h, body)
-	case wire.TypeGoAway:
+	case protocol.TypeGoAway:
 		l.mu.Lock()
 		l.leaving = true // the server closes when it has answered everything
 		l.mu.Unlock()
 		return nil
-	case wire.TypeGrant:
-		var g wire.Grant
-		if err := wire.Decode(h, body, &g); err != nil {
+	case protocol.TypeGrant:
+		var g protocol.Grant
+		if err := protocol.Decode(h, body, &g); err != nil {
 			return err
 		}
 		l.mu.Lock()
@@ -241,12 +242,12 @@ func (l *link) take(h wire.Header, body []byte) error {
 		l.mu.Unlock()
 		l.resumeWriters()
 		return nil
-	case wire.TypeError:
+	case protocol.TypeError:
 		if h.Request == 0 {
 			return refusal(h, body)
 		}
 	}
-	if h.Type >= wire.OptionalTypes {
+	if h.Type >= protocol.OptionalTypes {
 		return nil
 	}
 	l.mu.Lock()
@@ -282,7 +283,7 @@ func (l *link) forget(request uint64, r receiver) {
 // The caller decodes it: after a cancellation the link must not write to the caller's message.
 type reply chan answer // has room for an answer and a broken link
 
-func (r reply) receive(_ *link, h wire.Header, body []byte) (bool, error) {
+func (r reply) receive(_ *link, h protocol.Header, body []byte) (bool, error) {
 	r <- answer{h: h, body: body}
 	return true, nil
 }
@@ -291,7 +292,7 @@ func (r reply) lost(*link) { r <- answer{err: errLost} }
 
 // call sends a request with one answer and waits for that. When ctx ends first the
 // request is cancelled.
-func (l *link) call(ctx context.Context, m, answer wire.Message) error {
+func (l *link) call(ctx context.Context, m, answer protocol.Message) error {
 	r := make(reply, 2)
 	id, err := l.ask(m, r)
 	if err != nil {
@@ -304,17 +305,17 @@ func (l *link) call(ctx context.Context, m, answer wire.Message) error {
 		if a.err != nil {
 			return a.err
 		}
-		if a.h.Type == wire.TypeError {
+		if a.h.Type == protocol.TypeError {
 			return refusal(a.h, a.body)
 		}
-		if err = wire.Decode(a.h, a.body, answer); err != nil {
+		if err = protocol.Decode(a.h, a.body, answer); err != nil {
 			l.fail(err)
 		}
 		return err
 	case <-ctx.Done():
-		l.out.Put(id, wire.Bare(wire.TypeCancel))
+		l.out.Put(id, protocol.Bare(protocol.TypeCancel))
 		l.out.Flush()
-		if m.Type() == wire.TypeOpen {
+		if m.Type() == protocol.TypeOpen {
 			go l.releaseUnclaimed(r)
 		}
 		return ctx.Err()

@@ -6,7 +6,7 @@ import (
 	"net"
 
 	"example.com/ledger/internal/remote/framing"
-	"example.com/ledger/wire"
+	"example.com/ledger/internal/remote/protocol"
 )
 
 // resumable reports whether reading can continue after a deadline has passed. A connection of Options.Dial may
@@ -39,7 +39,7 @@ func (l *link) read() {
 
 // readFrame takes one frame. It reports false if the link has broken.
 func (l *link) readFrame() bool {
-	h, body, err := l.in.Frame(wire.BodyMax)
+	h, body, err := l.in.Frame(protocol.BodyMax)
 	if err == nil {
 		err = l.take(h, body)
 	}

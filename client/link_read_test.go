@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"example.com/ledger/internal/remote/framing"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // A valve forwards connections to a server, and can hold back its bytes. The client needs a plain socket to let its
@@ -200,7 +200,7 @@ func TestCancelWhileCallerReads(t *testing.T) {
 }
 
 func cancelWhileReading(t *testing.T, c *loneCaller) {
-	for _, limit := range []int64{0, 1, wire.HeaderSize, wire.HeaderSize + 1} {
+	for _, limit := range []int64{0, 1, protocol.HeaderSize, protocol.HeaderSize + 1} {
 		l := c.untilCallersRead()
 		ctx, cancel := context.WithCancel(t.Context())
 		c.valve.limit.Store(limit)

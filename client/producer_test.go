@@ -8,8 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/server"

@@ -9,7 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -45,7 +46,7 @@ func (b Batch) End() stream.Seq { return b.First + stream.Seq(b.count) }
 // that it has passed were given to other records, as after a power loss or a restore, a
 // *stream.RewoundError comes. After both the loop may go on. Every other error ends it.
 func (s *Stream) Range(ctx context.Context, from, to stream.Seq) iter.Seq2[Batch, error] {
-	return s.read(ctx, wire.Read{From: uint64(from), To: uint64(to), Lineage: wire.AnyLineage})
+	return s.read(ctx, protocol.Read{From: uint64(from), To: uint64(to), Lineage: protocol.AnyLineage})
 }
 
 // Tail yields the records from number from on, and then new ones as they are published,
@@ -58,7 +59,7 @@ func (s *Stream) Range(ctx context.Context, from, to stream.Seq) iter.Seq2[Batch
 // for one that is not. With MaxStaleness it also leaves a node that cannot keep the bound. If no node
 // can, it waits and warns through Options.OnNote; with a single address it ends with wire.ErrStale.
 func (s *Stream) Tail(ctx context.Context, from stream.Seq) iter.Seq2[Batch, error] {
-	return s.read(ctx, wire.Read{Follow: true, From: uint64(from), To: wire.AnySeq, Lineage: wire.AnyLineage})
+	return s.read(ctx, protocol.Read{Follow: true, From: uint64(from), To: protocol.AnySeq, Lineage: protocol.AnyLineage})
 }
 
 // Resume is Tail from a position that was kept. The first pair has stream.ErrStreamChanged
@@ -69,11 +70,11 @@ func (s *Stream) Resume(ctx context.Context, p stream.Position) iter.Seq2[Batch,
 			yield(Batch{}, fmt.Errorf("%w: the position belongs to stream %x", stream.ErrStreamChanged, p.Stream))
 		}
 	}
-	m := wire.Read{Follow: true, From: uint64(p.Seq), To: wire.AnySeq, Lineage: p.Lineage, Session: p.Session}
+	m := protocol.Read{Follow: true, From: uint64(p.Seq), To: protocol.AnySeq, Lineage: p.Lineage, Session: p.Session}
 	return s.read(ctx, m)
 }
 
-func (s *Stream) read(ctx context.Context, m wire.Read) iter.Seq2[Batch, error] {
+func (s *Stream) read(ctx context.Context, m protocol.Read) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
 		m, said := m, 0 // each loop over the sequence advances its own copy
 		via := &readHandle{of: s, fresh: s.linearizable && !m.Follow}
@@ -105,7 +106,7 @@ func (s *Stream) read(ctx context.Context, m wire.Read) iter.Seq2[Batch, error] 
 			case err == nil:
 				return
 			case errors.As(err, &rewound):
-				m.From, m.Lineage = uint64(rewound.To), wire.AnyLineage
+				m.From, m.Lineage = uint64(rewound.To), protocol.AnyLineage
 				if !yield(Batch{}, rewound) {
 					return
 				}
@@ -156,12 +157,12 @@ func staleIfDiverged(err error) error {
 // [since, until), in the stream's unit, and all ranges that are gone, whose times nobody knows:
 // Range doesn't fetch the others then. An until of math.MaxInt64 means no end.
 func (s *Stream) Span(ctx context.Context, from, to stream.Seq, since, until int64) (first, end stream.Seq, err error) {
-	var m wire.Span
+	var m protocol.Span
 	via := &readHandle{of: s, fresh: s.linearizable}
 	defer via.release()
-	err = s.client.call(ctx, &m, func(l *link) (wire.Message, error) {
+	err = s.client.call(ctx, &m, func(l *link) (protocol.Message, error) {
 		handle, err := via.on(ctx, l)
-		return &wire.Span{Handle: handle, Since: since, Until: until, From: uint64(from), To: uint64(to)}, err
+		return &protocol.Span{Handle: handle, Since: since, Until: until, From: uint64(from), To: uint64(to)}, err
 	})
 	return stream.Seq(m.From), stream.Seq(m.To), err
 }
@@ -181,7 +182,7 @@ type flow struct {
 }
 
 type answer struct {
-	h    wire.Header
+	h    protocol.Header
 	body []byte
 	err  error // the link broke
 	last bool  // of a call
@@ -197,29 +198,29 @@ func (f *flow) add(a answer) {
 	}
 }
 
-func (f *flow) receive(_ *link, h wire.Header, body []byte) (bool, error) {
+func (f *flow) receive(_ *link, h protocol.Header, body []byte) (bool, error) {
 	f.add(answer{h: h, body: body})
-	return h.Type != wire.TypeRecords && h.Type != wire.TypeSession, nil
+	return h.Type != protocol.TypeRecords && h.Type != protocol.TypeSession, nil
 }
 
 func (f *flow) lost(*link) { f.add(answer{err: errLost}) }
 
 // has reports whether the next answer has arrived, and is of that type.
-func (f *flow) has(t wire.Type) bool {
+func (f *flow) has(t protocol.Type) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return len(f.queue) > 0 && f.queue[0].h.Type == t
 }
 
 // gather adds the records that wait directly behind r to it, and returns the size of their frames.
-func (f *flow) gather(r *wire.Records) (size int) {
+func (f *flow) gather(r *protocol.Records) (size int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	r.Rows = slices.Clip(r.Rows)
-	for ; len(f.queue) > 0 && len(r.Rows)+len(f.queue[0].body) < wire.CreditDefault/2; f.queue = f.queue[1:] {
-		var next wire.Records
+	for ; len(f.queue) > 0 && len(r.Rows)+len(f.queue[0].body) < protocol.CreditDefault/2; f.queue = f.queue[1:] {
+		var next protocol.Records
 		a := f.queue[0]
-		if a.h.Type != wire.TypeRecords || wire.Decode(a.h, a.body, &next) != nil {
+		if a.h.Type != protocol.TypeRecords || protocol.Decode(a.h, a.body, &next) != nil {
 			break
 		}
 		if next.Lineage != r.Lineage || next.First != r.First+uint64(r.Count) {
@@ -227,7 +228,7 @@ func (f *flow) gather(r *wire.Records) (size int) {
 		}
 		next.First, next.Count, next.Rows = r.First, r.Count+next.Count, append(r.Rows, next.Rows...)
 		*r = next
-		size += wire.HeaderSize + len(a.body)
+		size += protocol.HeaderSize + len(a.body)
 	}
 	return size
 }
@@ -252,22 +253,22 @@ func (f *flow) take(ctx context.Context) (answer, error) {
 
 // records yields what a Read of the stream is answered with over one
 // link, and moves its From on. left is true when the loop was left.
-func (l *link) records(ctx context.Context, s *Stream, m *wire.Read,
+func (l *link) records(ctx context.Context, s *Stream, m *protocol.Read,
 	yield func(Batch, error) bool) (left bool, err error) {
 	f := &flow{more: make(chan struct{}, 1)}
 	m.HasSession = l.welcome.Sessions
-	session := wire.Session{ID: m.Session} // of the next Records
+	session := protocol.Session{ID: m.Session} // of the next Records
 	id, err := l.ask(m, f)
 	if err != nil {
 		return false, err
 	}
-	l.out.Put(id, &wire.Grant{Bytes: readBytes - wire.CreditDefault})
+	l.out.Put(id, &protocol.Grant{Bytes: readBytes - protocol.CreditDefault})
 	l.out.Flush()
 	l.relay.Relieve()
 	ended := false
 	defer func() {
 		if !ended { // the server's last answer is dropped when it comes
-			l.out.Put(id, wire.Bare(wire.TypeCancel))
+			l.out.Put(id, protocol.Bare(protocol.TypeCancel))
 			l.out.Flush()
 		}
 	}()
@@ -277,21 +278,21 @@ func (l *link) records(ctx context.Context, s *Stream, m *wire.Read,
 			return false, err
 		}
 		switch a.h.Type {
-		case wire.TypeError:
+		case protocol.TypeError:
 			ended = true
 			return false, refusal(a.h, a.body)
-		case wire.TypeEnd:
+		case protocol.TypeEnd:
 			ended = true
 			return false, nil
-		case wire.TypeSession:
-			if err := wire.Decode(a.h, a.body, &session); err != nil {
+		case protocol.TypeSession:
+			if err := protocol.Decode(a.h, a.body, &session); err != nil {
 				l.fail(err)
 				return false, err
 			}
 			continue
 		}
-		var r wire.Records
-		if err := wire.Decode(a.h, a.body, &r); err != nil {
+		var r protocol.Records
+		if err := protocol.Decode(a.h, a.body, &r); err != nil {
 			l.fail(err)
 			return false, err
 		}
@@ -306,8 +307,8 @@ func (l *link) records(ctx context.Context, s *Stream, m *wire.Read,
 		if !yield(b, nil) {
 			return true, nil
 		}
-		if used += wire.HeaderSize + len(a.body); used >= wire.CreditDefault/4 {
-			l.out.Put(id, &wire.Grant{Bytes: uint32(used)})
+		if used += protocol.HeaderSize + len(a.body); used >= protocol.CreditDefault/4 {
+			l.out.Put(id, &protocol.Grant{Bytes: uint32(used)})
 			l.out.Flush()
 			used = 0
 		}

@@ -1,6 +1,8 @@
 package client
 
-import "example.com/ledger/wire"
+import (
+	"example.com/ledger/internal/remote/protocol"
+)
 
 // abandonedMax is how many unused handles a connection keeps open at the server.
 const abandonedMax = 512
@@ -21,15 +23,15 @@ func (l *link) release(handle uint32) {
 		l.abandonHandle()
 		return
 	}
-	l.out.Put(0, &wire.Release{Handle: handle})
+	l.out.Put(0, &protocol.Release{Handle: handle})
 	l.out.Kick()
 }
 
 // releaseUnclaimed waits for the response to a cancelled Open. If that succeeded, its handle would keep its producer's
 // name, and count toward the connection's limit, until the link ends.
 func (l *link) releaseUnclaimed(r reply) {
-	var opened wire.Opened
-	if a := <-r; a.err == nil && wire.Decode(a.h, a.body, &opened) == nil {
+	var opened protocol.Opened
+	if a := <-r; a.err == nil && protocol.Decode(a.h, a.body, &opened) == nil {
 		l.release(opened.Handle)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/segment"
 	"example.com/ledger/server"
 	"example.com/ledger/shapes"

@@ -7,15 +7,14 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
+	"golang.org/x/sync/semaphore"
 )
 
 // Store returns the streams of the server or cluster. Closing the Store closes the Client.
@@ -115,7 +114,7 @@ func (b *backend) Create(ctx context.Context, name string, c store.Config) error
 func (b *backend) Remove(ctx context.Context, name string) error {
 	err := b.do(ctx, wirecall.Request{Op: wirecall.OpRemove, Name: name}, wirecall.Changes, nil)
 	if errors.Is(err, errLegacy) {
-		return b.legacyManage(ctx, wire.Change{Drop: name})
+		return b.legacyManage(ctx, protocol.Change{Drop: name})
 	}
 	return err
 }
@@ -161,7 +160,7 @@ func (b *backend) Open(ctx context.Context, name string, o store.OpenOptions) (s
 // openStore runs OpOpen. It gives up on a node whose disk hangs or fails, because another may work.
 func (l *link) openStore(ctx context.Context, r wirecall.Request, opened *wirecall.Opened) error {
 	err := l.limitOpen(ctx, func(ctx context.Context) error { return l.invoke(ctx, r, into(opened)) })
-	if e, ok := errors.AsType[*wire.Error](err); ok && e.Code == wire.CodeOther && len(l.client.endpoints) > 1 {
+	if e, ok := errors.AsType[*protocol.Error](err); ok && e.Code == protocol.CodeOther && len(l.client.endpoints) > 1 {
 		return unfitError{err}
 	}
 	return err

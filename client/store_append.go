@@ -6,15 +6,15 @@ import (
 	"fmt"
 	"time"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // rowsMax is the size of the largest batch. It leaves room in the frame for a call's request.
-const rowsMax = wire.BodyMax - 512
+const rowsMax = protocol.BodyMax - 512
 
 func (p *part) setBatchMax(n int) { p.batchMax.Store(int64(min(n, rowsMax/p.d.schema.Width()))) }
 
@@ -71,9 +71,9 @@ func (p *part) openWriter(ctx context.Context) (err error) {
 }
 
 func (s *Stream) appendBatch(ctx context.Context, rows []byte, at *stream.Seq) (done store.Appended, err error) {
-	want := uint64(wire.AnySeq)
+	want := uint64(protocol.AnySeq)
 	if at != nil {
-		if want = uint64(*at); want == wire.AnySeq {
+		if want = uint64(*at); want == protocol.AnySeq {
 			return done, fmt.Errorf("%w: %d", stream.ErrSeqMismatch, want)
 		}
 	}

@@ -6,7 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wireconsumer"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -20,7 +21,7 @@ func (p *part) Consumer(name string) store.Consumer {
 }
 
 // A consumerSender sends the requests of one store.Consumer. A lock belongs to a handle, so after
-// wire.ActionLock the requests stay on that handle, and fail once its link is gone.
+// protocol.ActionLock the requests stay on that handle, and fail once its link is gone.
 type consumerSender struct {
 	part *part
 	own  *Stream // the handle for the lock; nil if none was asked for
@@ -33,7 +34,7 @@ type consumerSender struct {
 // connection, so only a program that was frozen can have lost it and still find records to read.
 const confirmationLife = time.Second
 
-func (c *consumerSender) send(ctx context.Context, m *wire.Commit) (now wire.End, err error) {
+func (c *consumerSender) send(ctx context.Context, m *protocol.Commit) (now protocol.End, err error) {
 	if err := metafile.CheckName(m.Name); err != nil {
 		return now, fmt.Errorf("%w: %w", stream.ErrConsumerName, err)
 	}
@@ -45,7 +46,7 @@ func (c *consumerSender) send(ctx context.Context, m *wire.Commit) (now wire.End
 		switch {
 		case c.link != nil && c.link != l:
 			return fmt.Errorf("%w: the lock on %s ended with its connection", stream.ErrConsumerBusy, m.Name)
-		case m.Action == wire.ActionLock:
+		case m.Action == protocol.ActionLock:
 			return c.lock(ctx, l, m)
 		case c.own != nil:
 			return c.own.sendCommit(ctx, l, m, &now)
@@ -55,7 +56,7 @@ func (c *consumerSender) send(ctx context.Context, m *wire.Commit) (now wire.End
 	return now, err
 }
 
-func (c *consumerSender) lock(ctx context.Context, l *link, m *wire.Commit) (err error) {
+func (c *consumerSender) lock(ctx context.Context, l *link, m *protocol.Commit) (err error) {
 	p := c.part
 	if !l.welcome.ConsumerLocks {
 		l.noteUnlocked.Do(func() {
@@ -72,7 +73,7 @@ func (c *consumerSender) lock(ctx context.Context, l *link, m *wire.Commit) (err
 		c.own, err = p.d.client.open(ctx, p.name, StreamOptions{ID: p.id}, false)
 	}
 	if err == nil {
-		err = c.own.sendCommit(ctx, l, m, &wire.End{})
+		err = c.own.sendCommit(ctx, l, m, &protocol.End{})
 	}
 	if errors.Is(err, wire.ErrOverloaded) {
 		return finalError{err} // waiting for the connection's limit would look like standing by
@@ -91,7 +92,7 @@ func (c *consumerSender) unlock() {
 	c.own, c.link = nil, nil
 }
 
-func (s *Stream) sendCommit(ctx context.Context, l *link, m *wire.Commit, now *wire.End) (err error) {
+func (s *Stream) sendCommit(ctx context.Context, l *link, m *protocol.Commit, now *protocol.End) (err error) {
 	if m.Handle, err = s.handle(ctx, l); err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"

@@ -9,7 +9,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/codeguard"
-	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/wire"
 )

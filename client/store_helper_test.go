@@ -8,12 +8,12 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 func must[T any](value T, err error) T {
@@ -61,7 +61,7 @@ func (c *observedConn) Write(b []byte) (int, error) {
 
 func (c *observedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	if flags := wire.HeaderSize + 2 - c.read; flags >= 0 && flags < int64(n) && c.f.legacy.Load() {
+	if flags := protocol.HeaderSize + 2 - c.read; flags >= 0 && flags < int64(n) && c.f.legacy.Load() {
 		b[flags] &^= 8
 	}
 	c.read += int64(n)

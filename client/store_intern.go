@@ -6,15 +6,16 @@ import (
 	"fmt"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/dictfile"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
 
 // internMax bounds the entries of one request by their weight, which exceeds their encoded size.
-const internMax = wire.BodyMax - 4096
+const internMax = protocol.BodyMax - 4096
 
 // Intern implements store.Driver. Entries that need several requests are checked as a whole first, so that
 // a refusal leaves none of them in the dictionary.

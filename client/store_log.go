@@ -8,15 +8,15 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"golang.org/x/sync/semaphore"
-
 	"example.com/ledger/internal/remote/evidencecall"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 	"example.com/ledger/wire"
+	"golang.org/x/sync/semaphore"
 )
 
 // A part is one partition or plain stream of a driver. It implements store.Log.
@@ -106,7 +106,7 @@ func (p *part) Imports(ctx context.Context) ([]byte, error) {
 func (p *part) Seal(ctx context.Context) (from, to stream.Seq, err error) {
 	sealed, err := wirecall.OpSeal.Send(ctx, p, wirecall.Request{})
 	if errors.Is(err, errLegacy) {
-		if _, err = p.legacyChange(ctx, wire.Change{Seal: p.name}); err == nil {
+		if _, err = p.legacyChange(ctx, protocol.Change{Seal: p.name}); err == nil {
 			p.d.note("sealed %s; the server's release does not report which records", p.name)
 		}
 	}

@@ -3,10 +3,10 @@ package client
 import (
 	"strings"
 
-	"example.com/ledger/wire"
+	"example.com/ledger/internal/remote/protocol"
 )
 
-// A codeWatch asks the server to report the fields in which a handle appends codes: see wire.Numbers.
+// A codeWatch asks the server to report the fields in which a handle appends codes: see protocol.Numbers.
 type codeWatch struct {
 	fields string
 	report func(field string)
@@ -19,10 +19,10 @@ func (d *driver) WatchCodes(fields []string, report func(field string)) {
 	}
 }
 
-// reportCodes takes a server's wire.Numbers.
-func (l *link) reportCodes(h wire.Header, body []byte) error {
-	var m wire.Numbers
-	if err := wire.Decode(h, body, &m); err != nil {
+// reportCodes takes a server's protocol.Numbers.
+func (l *link) reportCodes(h protocol.Header, body []byte) error {
+	var m protocol.Numbers
+	if err := protocol.Decode(h, body, &m); err != nil {
 		return err
 	}
 	l.mu.Lock()

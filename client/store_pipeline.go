@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -15,7 +16,7 @@ import (
 type pipeline struct {
 	store.Extension
 	*Stream
-	want uint64 // the sequence number that the next batch must get, or wire.AnySeq
+	want uint64 // the sequence number that the next batch must get, or protocol.AnySeq
 
 	receipts []receipt // the newest, which share an allocation
 	backend  *backend
@@ -133,7 +134,7 @@ func (p *part) openPipeline(ctx context.Context, o StreamOptions) (*pipeline, er
 	}
 	s.pipelined = true
 	s.opened.BatchMax = rowsMax // the capacity can change while the handle is open
-	return &pipeline{Stream: s, want: wire.AnySeq, backend: p.d.backend}, nil
+	return &pipeline{Stream: s, want: protocol.AnySeq, backend: p.d.backend}, nil
 }
 
 // Send implements store.Pipeline.
@@ -154,7 +155,7 @@ func (p *pipeline) SendGuarded(ctx context.Context, rows []byte, g *codeguard.Gu
 	if err != nil {
 		return nil, err
 	}
-	if p.want != wire.AnySeq {
+	if p.want != protocol.AnySeq {
 		p.want += uint64(r.pending.count)
 	}
 	if len(p.receipts) == cap(p.receipts) {

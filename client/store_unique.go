@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/internal/unique"
 	"example.com/ledger/stream"
@@ -65,10 +66,10 @@ func (s *Stream) guardHandle(ctx context.Context, l *link, handle uint32) error 
 	if g.lineage != s.lineage { // other records may have the numbers of those that the producer has seen
 		g.known, g.lineage = 0, s.lineage
 	}
-	m := &wire.Unique{Handle: handle, AllowGaps: g.rule.AllowGaps, Known: g.known, Window: g.rule.Window,
+	m := &protocol.Unique{Handle: handle, AllowGaps: g.rule.AllowGaps, Known: g.known, Window: g.rule.Window,
 		Fields: g.rule.Fields}
 	s.appends.mu.Unlock()
-	return l.call(ctx, m, new(wire.Unique))
+	return l.call(ctx, m, new(protocol.Unique))
 }
 
 // noteStored extends what the producer knows by a batch of its own. appends.mu must be held.

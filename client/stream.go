@@ -10,14 +10,14 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
 	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
+	"golang.org/x/sync/semaphore"
 )
 
 // A Stream is one of the server's streams. Its methods may be called from any number of
@@ -28,7 +28,7 @@ type Stream struct {
 	schema   *schema.Schema
 	wanted   *schema.Schema // StreamOptions.Schema
 	history  *schema.History
-	opened   wire.Opened // as it was at first
+	opened   protocol.Opened // as it was at first
 	producer stream.ProducerID
 	instance [16]byte
 	takeover bool // of the first open; later ones are by the same instance
@@ -36,10 +36,10 @@ type Stream struct {
 	declared bool // StreamOptions.NewProducer: fresh is set when the server asks for it
 	random   bool // the producer's id was made for this Stream, and may be replaced
 	ordered  bool
-	numbers  string // the fields of wire.Numbers
+	numbers  string // the fields of protocol.Numbers
 	watch    *codeWatch
 	repeat   bool
-	shared   bool           // other clients may send batches of the producer too: see wire.Open
+	shared   bool           // other clients may send batches of the producer too: see protocol.Open
 	sole     bool           // the producer is a store.Producer, whose numbers no other client may use
 	stale    *time.Duration // as in StreamOptions, but nil for no bound
 
@@ -202,9 +202,9 @@ func (l *link) limitOpen(ctx context.Context, open func(context.Context) error) 
 // elsewhere leaves a node of a cluster that doesn't open the stream, if another one may: it doesn't
 // lead, or can't read its own files. What all nodes say, twice, is final.
 func (s *Stream) elsewhere(l *link, err error) bool {
-	var refused *wire.Error
+	var refused *protocol.Error
 	if !errors.As(err, &refused) || len(s.client.endpoints) == 1 ||
-		refused.Code != wire.CodeOther && !errors.Is(err, wire.ErrDiverged) {
+		refused.Code != protocol.CodeOther && !errors.Is(err, wire.ErrDiverged) {
 		return s.client.leave(l, err)
 	}
 	if s.unfit++; s.unfit >= 2*len(s.client.endpoints) {
@@ -234,8 +234,8 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 	if s.shared && !l.welcome.Shared {
 		return 0, fmt.Errorf("a shared producer: %w", errLegacy)
 	}
-	var opened wire.Opened
-	open := &wire.Open{Producer: s.producer, Instance: s.instance,
+	var opened protocol.Opened
+	open := &protocol.Open{Producer: s.producer, Instance: s.instance,
 		Takeover: s.takeover && s.schema == nil, Fresh: s.fresh && s.appends.untouched(), Name: s.name,
 		IDFields: l.welcome.IDFields, Shared: s.shared}
 	if s.stale != nil {
@@ -263,7 +263,7 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 		return 0, err
 	}
 	if s.numbers != "" {
-		l.out.Put(0, &wire.Numbers{Handle: opened.Handle, Fields: s.numbers})
+		l.out.Put(0, &protocol.Numbers{Handle: opened.Handle, Fields: s.numbers})
 	}
 	if first {
 		s.opened = opened
@@ -310,8 +310,8 @@ func (s *Stream) Newest() uint64 { return s.opened.Newest }
 func (s *Stream) BatchMax() int { return int(s.opened.BatchMax) }
 
 // call sends a request that may be carried out twice, once it has a handle for it.
-func (s *Stream) call(ctx context.Context, answer wire.Message, with func(handle uint32) wire.Message) error {
-	return s.client.call(ctx, answer, func(l *link) (wire.Message, error) {
+func (s *Stream) call(ctx context.Context, answer protocol.Message, with func(handle uint32) protocol.Message) error {
+	return s.client.call(ctx, answer, func(l *link) (protocol.Message, error) {
 		handle, err := s.handle(ctx, l)
 		return with(handle), err
 	})
@@ -321,8 +321,8 @@ func (s *Stream) call(ctx context.Context, answer wire.Message, with func(handle
 // stream.Stream.WaitDurable. When ctx ends first, what became of them is not known.
 func (s *Stream) WaitDurable(ctx context.Context, end stream.Seq) error {
 	for {
-		var now wire.End
-		err := s.call(ctx, &now, func(handle uint32) wire.Message { return &wire.Wait{Handle: handle, End: uint64(end)} })
+		var now protocol.End
+		err := s.call(ctx, &now, func(handle uint32) protocol.Message { return &protocol.Wait{Handle: handle, End: uint64(end)} })
 		if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil { // the server's own limit
 			return err
 		}
@@ -359,9 +359,9 @@ type Text struct {
 
 // Stats returns the stream's figures.
 func (s *Stream) Stats(ctx context.Context) (Figures, error) {
-	var m wire.Stats
+	var m protocol.Stats
 	if err := s.call(ctx, &m,
-		func(handle uint32) wire.Message { return &wire.Stats{Handle: handle} }); err != nil {
+		func(handle uint32) protocol.Message { return &protocol.Stats{Handle: handle} }); err != nil {
 		return Figures{}, err
 	}
 	var f Figures
@@ -374,11 +374,11 @@ func (s *Stream) Stats(ctx context.Context) (Figures, error) {
 // Cursors returns how far the stream is. See stream.Cursors: Appended is what a reader
 // may know of, Published.
 func (s *Stream) Cursors(ctx context.Context) (stream.Cursors, error) {
-	var now wire.End
+	var now protocol.End
 	if err := s.call(ctx, &now,
-		func(handle uint32) wire.Message {
-			return &wire.Read{Handle: handle,
-				Lineage: wire.AnyLineage}
+		func(handle uint32) protocol.Message {
+			return &protocol.Read{Handle: handle,
+				Lineage: protocol.AnyLineage}
 		}); err != nil {
 		return stream.Cursors{}, err
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -26,19 +27,19 @@ func (s *Stream) Learn(ctx context.Context, field string, texts ...string) ([]ui
 			return nil, err
 		}
 	}
-	b, err := json.Marshal(wire.NewTexts{Field: field, Texts: texts})
+	b, err := json.Marshal(protocol.NewTexts{Field: field, Texts: texts})
 	if err != nil {
 		return nil, err
 	}
-	var m wire.Learn
-	ask := func(handle uint32) wire.Message { return &wire.Learn{Handle: handle, JSON: b} }
+	var m protocol.Learn
+	ask := func(handle uint32) protocol.Message { return &protocol.Learn{Handle: handle, JSON: b} }
 	if err = s.call(ctx, &m, ask); errors.Is(err, ErrFateUnknown) && ctx.Err() == nil { // a leader that died
 		err = s.call(ctx, &m, ask)
 	}
 	if err != nil {
 		return nil, err
 	}
-	var x wire.TextNumbers
+	var x protocol.TextNumbers
 	err = json.Unmarshal(m.JSON, &x)
 	if err != nil || len(x.Numbers) != len(texts) {
 		return nil, fmt.Errorf("%w: %d codes for %d strings: %w", wire.ErrProtocol, len(x.Numbers), len(texts), err)

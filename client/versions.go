@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -16,7 +17,7 @@ import (
 func (s *Stream) Versions() *schema.History { return s.history }
 
 // nameVersion adds the stream's schema version to an Open, if the server and the stream's ID allow that.
-func (s *Stream) nameVersion(l *link, open *wire.Open) {
+func (s *Stream) nameVersion(l *link, open *protocol.Open) {
 	if !l.welcome.Versions {
 		return // such a server has only version 1
 	}
@@ -27,7 +28,7 @@ func (s *Stream) nameVersion(l *link, open *wire.Open) {
 }
 
 // useSchema takes the schema from the first Opened, and checks that each later one has the same.
-func (s *Stream) useSchema(opened *wire.Opened) error {
+func (s *Stream) useSchema(opened *protocol.Opened) error {
 	if s.schema != nil && bytes.Equal(opened.Schema, s.opened.Schema) {
 		return nil
 	}

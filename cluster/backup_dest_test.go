@@ -9,9 +9,9 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/host/dirbackup"
+	"example.com/ledger/internal/migrate"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
-	"example.com/ledger/migrate"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )

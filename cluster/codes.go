@@ -10,7 +10,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/builtin"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/reading/codes"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"

@@ -11,7 +11,7 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
 

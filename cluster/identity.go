@@ -10,8 +10,8 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // What a node keeps besides its streams. No stream has a name that begins with a dot.

@@ -6,7 +6,7 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 )
 

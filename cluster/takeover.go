@@ -13,7 +13,7 @@ import (
 	"example.com/ledger/cluster/internal/core"
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )

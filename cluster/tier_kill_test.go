@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/internal/tierapi"

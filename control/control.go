@@ -19,7 +19,8 @@ import (
 	"time"
 
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -61,7 +62,7 @@ const version = 1
 
 // An answer is a JSON object and a line end.
 type answer struct {
-	Err      *wire.Error         `json:"error,omitempty"`
+	Err      *protocol.Error     `json:"error,omitempty"`
 	PID      int                 `json:"pid"`
 	From, To stream.Seq          `json:",omitempty"`
 	Dropped  []retention.Dropped `json:"dropped,omitempty"`

@@ -17,8 +17,8 @@ import (
 
 	"example.com/ledger/internal/descriptors/sockets"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // Serve answers requests for a stream that is open for writing, until the result is
@@ -141,7 +141,7 @@ func (v *server) converse(c *net.UnixConn) {
 		return
 	}
 	if err != nil {
-		a = answer{Err: wire.NewError(err)}
+		a = answer{Err: protocol.NewError(err)}
 	}
 	a.PID = os.Getpid()
 	_ = c.SetWriteDeadline(time.Now().Add(answerTime))

@@ -4,10 +4,10 @@ import (
 	"maps"
 	"slices"
 
-	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // stream.json lists the fields that hold strings, because the dictionary cannot tell before a field's first string,

@@ -21,10 +21,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/codes"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

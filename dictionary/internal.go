@@ -5,7 +5,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // Internal returns operations for Ledger's own packages. It is not part of the supported API.

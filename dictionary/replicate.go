@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
-	"example.com/ledger/internal/dictfile"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // replicate gives texts of a field numbers as an entry of a cluster's log says: all of them or, with an

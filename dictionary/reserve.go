@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/jsonfile"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/reading/codes"
 	"example.com/ledger/stream"
 )

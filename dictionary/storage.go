@@ -11,10 +11,10 @@ import (
 	"runtime"
 
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 )
 

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"

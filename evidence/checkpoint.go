@@ -10,7 +10,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"example.com/ledger/internal/format/evidencelog"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // A Hash is a SHA-256 hash in a Merkle tree.

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/dictfile"
 )
 
 // A Host replaces what a Log otherwise does with the stream's directory. It is for Ledger's own packages

@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/evidencelog"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

@@ -17,8 +17,8 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/evidencelog"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // A signer saves its tree from time to time, so that the next process reads only the frames that follow. The tree

@@ -8,7 +8,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

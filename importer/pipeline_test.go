@@ -13,12 +13,12 @@ import (
 	"example.com/ledger/client"
 	"example.com/ledger/importer"
 	"example.com/ledger/internal/remote/framing"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 const (
@@ -53,12 +53,12 @@ func (r *relay) connect(t *testing.T, address string) *store.Store {
 		}
 		own, near := net.Pipe()
 		go forward(near, far, r.request)
-		go forward(far, near, func(h wire.Header, body []byte) (pass bool) {
+		go forward(far, near, func(h protocol.Header, body []byte) (pass bool) {
 			pass = true
-			if h.Type == wire.TypeWelcome && (r.unshared || r.older && answers.Load() > 0) {
+			if h.Type == protocol.TypeWelcome && (r.unshared || r.older && answers.Load() > 0) {
 				body[3] &^= 2
 			}
-			if h.Type == wire.TypeAppended {
+			if h.Type == protocol.TypeAppended {
 				pass = answers.Add(1) != heldAnswer || r.release()
 				r.count(-1)
 			}
@@ -73,12 +73,12 @@ func (r *relay) connect(t *testing.T, address string) *store.Store {
 	return db
 }
 
-func (r *relay) request(h wire.Header, body []byte) bool {
-	var open wire.Open
-	if wire.Decode(h, body, &open) == nil && open.Producer != (stream.ProducerID{}) && !open.Shared {
+func (r *relay) request(h protocol.Header, body []byte) bool {
+	var open protocol.Open
+	if protocol.Decode(h, body, &open) == nil && open.Producer != (stream.ProducerID{}) && !open.Shared {
 		r.claims.Add(1)
 	}
-	if h.Type == wire.TypeAppend {
+	if h.Type == protocol.TypeAppend {
 		r.count(1)
 	}
 	return true
@@ -110,15 +110,15 @@ func (r *relay) release() (pass bool) {
 }
 
 // forward copies frames until a connection ends or see returns false.
-func forward(from, to net.Conn, see func(wire.Header, []byte) bool) {
+func forward(from, to net.Conn, see func(protocol.Header, []byte) bool) {
 	defer func() { _ = errors.Join(from.Close(), to.Close()) }() // the other direction closes them too
 	for in := framing.NewReader(from, 4096); ; {
-		h, body, err := in.Frame(wire.BodyMax)
+		h, body, err := in.Frame(protocol.BodyMax)
 		if err != nil || !see(h, body) {
 			return
 		}
-		frame := append(make([]byte, wire.HeaderSize), body...)
-		wire.Seal(frame, h.Type, h.Request)
+		frame := append(make([]byte, protocol.HeaderSize), body...)
+		protocol.Seal(frame, h.Type, h.Request)
 		if _, err := to.Write(frame); err != nil {
 			return
 		}

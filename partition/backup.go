@@ -10,7 +10,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/backuplog"
 	"example.com/ledger/internal/format/contents"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
 

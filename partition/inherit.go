@@ -7,8 +7,8 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/index"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 )
 

@@ -7,8 +7,8 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
-	"example.com/ledger/migrate"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/migrate"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

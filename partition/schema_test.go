@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/migrate"
 	"example.com/ledger/internal/testkit/schematest/evolved"
-	"example.com/ledger/migrate"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/metafile"
-	"example.com/ledger/migrate"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/migrate"
 	"example.com/ledger/stream"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"

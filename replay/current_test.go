@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/format/snapshotlog"
-	"example.com/ledger/migrate"
+	"example.com/ledger/internal/migrate"
 	"example.com/ledger/retention"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"

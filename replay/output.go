@@ -9,7 +9,7 @@ import (
 	"log/slog"
 	"time"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"

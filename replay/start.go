@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/snapshotlog"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 const standbyPoll = 100 * time.Millisecond
@@ -107,7 +107,7 @@ func (t *turn) lastResets() uint64 { return resetsOf(t.counter) }
 
 func resetsOf(c store.Consumer) uint64 {
 	counting, ok := c.(interface{ Moves() uint64 })
-	if !ok || counting.Moves() == wire.AnyMoves {
+	if !ok || counting.Moves() == protocol.AnyMoves {
 		return 0
 	}
 	return counting.Moves()

@@ -5,8 +5,8 @@ import (
 	"context"
 
 	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
 

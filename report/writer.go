@@ -3,7 +3,7 @@ package report
 import (
 	"slices"
 
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/stream"
 )
 

@@ -9,7 +9,7 @@ import (
 	"regexp"
 	"strings"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/remote/secret"
 	"example.com/ledger/internal/text/textio"
 )

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -83,7 +84,7 @@ func dialStalling(t *testing.T) (*stalledConn, *stallingDisk) {
 	})
 	c.raw = dialRaw(t, l.Addr().String())
 	check(t, c.hello("secret"))
-	c.a, c.b = c.open(&wire.Open{Name: "a"}).Handle, c.open(&wire.Open{Name: "b"}).Handle
+	c.a, c.b = c.open(&protocol.Open{Name: "a"}).Handle, c.open(&protocol.Open{Name: "b"}).Handle
 	c.server.mu.Lock()
 	defer c.server.mu.Unlock()
 	for n := range c.server.conns {
@@ -112,9 +113,9 @@ func stallReader(t *testing.T) *stalledConn {
 			check(t, err)
 			c.wantAppended(c.request, c.first)
 		case <-d.stalled:
-			c.send(0, wire.Bare(wire.TypePing))
+			c.send(0, protocol.Bare(protocol.TypePing))
 			check(t, <-arrived)
-			check(t, c.want(0, wire.Bare(wire.TypePong)))
+			check(t, c.want(0, protocol.Bare(protocol.TypePong)))
 			return c
 		}
 	}
@@ -125,15 +126,15 @@ func stallReader(t *testing.T) *stalledConn {
 // awaitFrame waits until next has something to return.
 func (c *stalledConn) awaitFrame() error {
 	for {
-		b, err := c.in.Peek(wire.HeaderSize)
+		b, err := c.in.Peek(protocol.HeaderSize)
 		if err != nil {
 			return err
 		}
-		h, err := wire.DecodeHeader(b, wire.BodyMax)
-		if err != nil || h.Type != wire.TypePing && h.Type != wire.TypeGrant {
+		h, err := protocol.DecodeHeader(b, protocol.BodyMax)
+		if err != nil || h.Type != protocol.TypePing && h.Type != protocol.TypeGrant {
 			return err
 		}
-		if _, err := c.in.Discard(wire.HeaderSize + int(h.Length)); err != nil {
+		if _, err := c.in.Discard(protocol.HeaderSize + int(h.Length)); err != nil {
 			return err
 		}
 	}
@@ -141,7 +142,7 @@ func (c *stalledConn) awaitFrame() error {
 
 func (c *stalledConn) wantAppended(request, first uint64) {
 	c.t.Helper()
-	var got wire.Appended
+	var got protocol.Appended
 	check(c.t, c.want(request, &got))
 	if got.First != first || got.Durable <= first {
 		c.t.Fatalf("request %d: got %+v, want record %d on disk", request, got, first)
@@ -154,10 +155,10 @@ func TestStalledSyncDoesNotStallTheConnection(t *testing.T) {
 	for i := range uint64(20) {
 		c.wantAppended(c.ask(oneRecord(c.b, 0)), i)
 	}
-	tail := c.ask(&wire.Read{Follow: true, Handle: c.b, To: wire.AnySeq, Lineage: wire.AnyLineage})
-	check(t, c.want(tail, &wire.Records{}))
-	c.send(tail, wire.Bare(wire.TypeCancel))
-	wantError(t, "a cancelled tail", c.want(tail, &wire.End{}), context.Canceled)
+	tail := c.ask(&protocol.Read{Follow: true, Handle: c.b, To: protocol.AnySeq, Lineage: protocol.AnyLineage})
+	check(t, c.want(tail, &protocol.Records{}))
+	c.send(tail, protocol.Bare(protocol.TypeCancel))
+	wantError(t, "a cancelled tail", c.want(tail, &protocol.End{}), context.Canceled)
 	c.resume()
 	c.wantAppended(c.request, c.first)
 	c.wantAppended(behind, c.first+1)
@@ -178,8 +179,8 @@ func TestAppendsKeepTheirOrderBehindStalledSync(t *testing.T) {
 	const behind = 2 * groupRequests
 	for range behind {
 		c.ask(oneRecord(c.a, 0))
-		c.send(0, wire.Bare(wire.TypePing)) // so that each append arrives by itself
-		check(t, c.want(0, wire.Bare(wire.TypePong)))
+		c.send(0, protocol.Bare(protocol.TypePing)) // so that each append arrives by itself
+		check(t, c.want(0, protocol.Bare(protocol.TypePong)))
 	}
 	c.appendElsewhere()
 	if c.opened.turn.Load() != turn {
@@ -202,8 +203,8 @@ func TestReleaseWaitsForStalledSync(t *testing.T) {
 		for range behind {
 			c.ask(oneRecord(c.a, 0))
 		}
-		c.send(0, &wire.Release{Handle: c.a})
-		wantError(t, "a released handle", c.want(c.ask(oneRecord(c.a, 0)), &wire.Appended{}), wire.ErrNoHandle)
+		c.send(0, &protocol.Release{Handle: c.a})
+		wantError(t, "a released handle", c.want(c.ask(oneRecord(c.a, 0)), &protocol.Appended{}), wire.ErrNoHandle)
 		c.appendElsewhere()
 		if closed() {
 			t.Errorf("with %d appends behind it: the handle was closed during the stalled sync", behind)
@@ -220,7 +221,7 @@ func TestShutdownAnswersStalledSync(t *testing.T) {
 	c := stallReader(t)
 	ended := make(chan error, 1)
 	go func() { ended <- c.server.Shutdown(bounded(t)) }()
-	check(t, c.want(0, wire.Bare(wire.TypeGoAway)))
+	check(t, c.want(0, protocol.Bare(protocol.TypeGoAway)))
 	c.resume()
 	c.wantAppended(c.request, c.first)
 	c.closed("after the last response")
@@ -238,15 +239,15 @@ func TestDisconnectIsNoticedDuringStalledSync(t *testing.T) {
 func TestSharedConnectionSyncsInTheQueue(t *testing.T) {
 	c, d := dialStalling(t)
 	c.resume()
-	unsynced := c.open(&wire.Open{Name: "os"}).Handle
-	for _, other := range []struct{ request, response wire.Message }{
-		{oneRecord(c.b, 0), &wire.Appended{}},
-		{oneRecord(unsynced, 0), &wire.Appended{}},
-		{&wire.Wait{Handle: c.b}, &wire.End{}},
+	unsynced := c.open(&protocol.Open{Name: "os"}).Handle
+	for _, other := range []struct{ request, response protocol.Message }{
+		{oneRecord(c.b, 0), &protocol.Appended{}},
+		{oneRecord(unsynced, 0), &protocol.Appended{}},
+		{&protocol.Wait{Handle: c.b}, &protocol.End{}},
 	} {
 		for range 100 {
 			c.settle(t)
-			check(t, c.want(c.ask(oneRecord(c.a, 0)), &wire.Appended{}))
+			check(t, c.want(c.ask(oneRecord(c.a, 0)), &protocol.Appended{}))
 			check(t, c.want(c.ask(other.request), other.response))
 		}
 		if d.once.Load() {

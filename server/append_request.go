@@ -6,17 +6,17 @@ import (
 	"time"
 
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // A request is an Append or an AppendGroup that waits for its turn. Both become batches of the writer, and differ
 // again only in the form of their answer.
 type request struct {
 	id      uint64
-	body    *buffer            // of the frame: freed when the records are with the engine
-	m       wire.AppendRecords // of an AppendGroup, with all its records and its first number
-	counts  []uint32           // of an AppendGroup's batches; nil for an Append
+	body    *buffer                // of the frame: freed when the records are with the engine
+	m       protocol.AppendRecords // of an AppendGroup, with all its records and its first number
+	counts  []uint32               // of an AppendGroup's batches; nil for an Append
 	came    time.Time
 	arrival *sync.WaitGroup // counts it until it has an outcome
 	err     error           // it is refused in its turn, so that answers are in order
@@ -24,17 +24,19 @@ type request struct {
 	from, to int // its batches, among those that are processed together
 }
 
-func isAppend(h wire.Header) bool { return h.Type == wire.TypeAppend || h.Type == wire.TypeAppendGroup }
+func isAppend(h protocol.Header) bool {
+	return h.Type == protocol.TypeAppend || h.Type == protocol.TypeAppendGroup
+}
 
-func (r *request) decode(h wire.Header) error {
-	if h.Type == wire.TypeAppend {
-		return wire.Decode(h, r.body.bytes, &r.m)
+func (r *request) decode(h protocol.Header) error {
+	if h.Type == protocol.TypeAppend {
+		return protocol.Decode(h, r.body.bytes, &r.m)
 	}
-	var g wire.AppendGroup
-	if err := wire.Decode(h, r.body.bytes, &g); err != nil {
+	var g protocol.AppendGroup
+	if err := protocol.Decode(h, r.body.bytes, &g); err != nil {
 		return err
 	}
-	r.m = wire.AppendRecords{Handle: g.Handle, Number: g.Number, Want: wire.AnySeq, Chain: g.Chain, Rows: g.Rows}
+	r.m = protocol.AppendRecords{Handle: g.Handle, Number: g.Number, Want: protocol.AnySeq, Chain: g.Chain, Rows: g.Rows}
 	r.counts = g.Counts
 	for _, count := range g.Counts {
 		r.m.Count += count
@@ -50,7 +52,7 @@ func (r *request) addBatches(batches []host.Batch, id stream.ProducerID) []host.
 	if r.m.Number > 0 {
 		b.Options.Producer = id
 	}
-	if r.m.Want != wire.AnySeq {
+	if r.m.Want != protocol.AnySeq {
 		b.Options.At = (*stream.Seq)(&r.m.Want)
 	}
 	r.from, r.to = len(batches), len(batches)+r.batchCount()
@@ -71,26 +73,26 @@ func (r *request) addBatches(batches []host.Batch, id stream.ProducerID) []host.
 }
 
 // answer returns the response for the outcomes of the request's batches.
-func (r *request) answer(batches []host.Batch, durable stream.Seq, remembered int) wire.Message {
+func (r *request) answer(batches []host.Batch, durable stream.Seq, remembered int) protocol.Message {
 	if r.counts != nil {
-		return &wire.AppendedGroup{Durable: uint64(durable), Remembered: uint32(remembered),
+		return &protocol.AppendedGroup{Durable: uint64(durable), Remembered: uint32(remembered),
 			Outcomes: outcomesOf(batches)}
 	}
 	b := &batches[0]
 	if b.Err != nil {
-		return wire.NewError(b.Err)
+		return protocol.NewError(b.Err)
 	}
-	return &wire.Appended{First: uint64(b.Appended.First), Durable: uint64(durable), Count: b.Count,
+	return &protocol.Appended{First: uint64(b.Appended.First), Durable: uint64(durable), Count: b.Count,
 		Repeated: b.Appended.Repeated}
 }
 
 // outcomesOf returns one outcome for each stretch of batches that fared alike.
-func outcomesOf(batches []host.Batch) (outcomes []wire.Outcome) {
+func outcomesOf(batches []host.Batch) (outcomes []protocol.Outcome) {
 	for i := range batches {
 		b := &batches[i]
-		next := wire.Outcome{Batches: 1, First: uint64(b.Appended.First), Repeated: b.Appended.Repeated}
+		next := protocol.Outcome{Batches: 1, First: uint64(b.Appended.First), Repeated: b.Appended.Repeated}
 		if b.Err != nil {
-			next = wire.Outcome{Batches: 1, Error: wire.NewError(b.Err)}
+			next = protocol.Outcome{Batches: 1, Error: protocol.NewError(b.Err)}
 		}
 		if i > 0 && continues(&outcomes[len(outcomes)-1], uint64(batches[i-1].Appended.End), &next) {
 			outcomes[len(outcomes)-1].Batches++
@@ -102,7 +104,7 @@ func outcomesOf(batches []host.Batch) (outcomes []wire.Outcome) {
 }
 
 // continues reports whether an outcome, whose records reach to end, can cover the next one too.
-func continues(last *wire.Outcome, end uint64, next *wire.Outcome) bool {
+func continues(last *protocol.Outcome, end uint64, next *protocol.Outcome) bool {
 	if last.Error != nil && next.Error != nil {
 		return *last.Error == *next.Error
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -20,14 +21,14 @@ const (
 	smallBytes    = 1 << 20 // the limit in place of groupBytes for small batches, which are copied together
 	appendsBytes  = 8 << 20 // of appends that a connection may have on their way to the engine
 	aloneBytes    = 8 << 10 // after a larger append, the next one may be arriving though none of it is buffered
-	grantBytes    = wire.CreditDefault / 4
+	grantBytes    = protocol.CreditDefault / 4
 )
 
 // append takes an append from the socket. It returns an error where the client has
 // broken the protocol, or errRelieved; all else is answered. The body is freed in any case.
-func (c *conn) append(h wire.Header, body *buffer) error {
+func (c *conn) append(h protocol.Header, body *buffer) error {
 	r := &request{id: h.Request, body: body}
-	credit := wire.CreditDefault + c.granted.Load() - c.taken
+	credit := protocol.CreditDefault + c.granted.Load() - c.taken
 	size := len(body.bytes)
 	c.taken += int64(size)
 	err := r.decode(h)
@@ -46,7 +47,7 @@ func (c *conn) append(h wire.Header, body *buffer) error {
 		body.release()
 		c.restore(size)
 		c.noteFailure(err)
-		c.answer(h.Request, wire.NewError(err))
+		c.answer(h.Request, protocol.NewError(err))
 		c.out.Kick()
 		return nil
 	}
@@ -106,7 +107,7 @@ func (o *opened) appendAlone(r *request) error {
 func (c *conn) restore(n int) {
 	if freed := c.freed.Add(int64(n)); freed >= grantBytes && c.freed.CompareAndSwap(freed, 0) {
 		c.granted.Add(freed)
-		c.out.Put(0, &wire.Grant{Bytes: uint32(freed)})
+		c.out.Put(0, &protocol.Grant{Bytes: uint32(freed)})
 	}
 }
 

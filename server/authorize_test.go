@@ -6,10 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"golang.org/x/text/encoding/unicode"
-
 	"example.com/ledger/client"
-	"example.com/ledger/wire"
+	"example.com/ledger/internal/remote/protocol"
+	"golang.org/x/text/encoding/unicode"
 )
 
 func TestAccessFileForms(t *testing.T) {
@@ -75,14 +74,14 @@ func TestNarrowedRoleEndsTail(t *testing.T) {
 		s.grant("desk read a b")
 		c, tails := s.raw("desk"), map[string]uint64{}
 		for _, name := range []string{"a", "b"} {
-			handle := c.open(&wire.Open{Name: name}).Handle
-			tails[name] = c.ask(&wire.Read{Follow: true, Handle: handle, To: wire.AnySeq, Lineage: wire.AnyLineage})
-			check(t, c.want(tails[name], &wire.Records{}))
+			handle := c.open(&protocol.Open{Name: name}).Handle
+			tails[name] = c.ask(&protocol.Read{Follow: true, Handle: handle, To: protocol.AnySeq, Lineage: protocol.AnyLineage})
+			check(t, c.want(tails[name], &protocol.Records{}))
 		}
 		s.grant("desk read b", "desk append a")
-		wantError(t, "idle tail of the lost stream", c.want(tails["a"], &wire.Records{}), ErrAccess)
+		wantError(t, "idle tail of the lost stream", c.want(tails["a"], &protocol.Records{}), ErrAccess)
 		check(t, appendRecord(bounded(t), s.open("ops", "b", client.StreamOptions{})))
-		check(t, c.want(tails["b"], &wire.Records{}))
+		check(t, c.want(tails["b"], &protocol.Records{}))
 	})
 }
 

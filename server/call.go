@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/remote/evidencecall"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/report"
@@ -23,7 +24,7 @@ import (
 	"example.com/ledger/wire"
 )
 
-// A call runs one wire.Call on the principal's store, which checks roles and limits.
+// A call runs one protocol.Call on the principal's store, which checks roles and limits.
 type call struct {
 	wirecall.Request
 	*response
@@ -31,7 +32,7 @@ type call struct {
 }
 
 // call returns the last frame of the response. release frees the memory of m.
-func (c *conn) call(ctx context.Context, id uint64, r *reading, m *wire.Call, release func()) (wire.Message, error) {
+func (c *conn) call(ctx context.Context, id uint64, r *reading, m *protocol.Call, release func()) (protocol.Message, error) {
 	x := call{response: &response{conn: c, ctx: ctx, request: id, flow: r, pages: c.pages}, size: len(m.JSON)}
 	if !utf8.Valid(m.JSON) { // decoding would merge different strings into one
 		return nil, fmt.Errorf("%w: the request is not valid UTF-8", stream.ErrOption)

@@ -6,14 +6,13 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/apache/arrow-go/v18/arrow/array"
-	"github.com/apache/arrow-go/v18/arrow/ipc"
-
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
+	"github.com/apache/arrow-go/v18/arrow/array"
+	"github.com/apache/arrow-go/v18/arrow/ipc"
 )
 
 func TestScanAsArrow(t *testing.T) {
@@ -21,11 +20,11 @@ func TestScanAsArrow(t *testing.T) {
 	config := store.Config{Schema: shapes.FillSchema(), Partitions: 2, Key: "sym"}
 	check(t, s.dial("ops").Store().Create(bounded(t), "set", config))
 	c := s.raw("ops")
-	call := func(name, scan, arrow string) (*wire.Result, error) {
+	call := func(name, scan, arrow string) (*protocol.Result, error) {
 		const format = `{"op":"scan","name":%q,"scan":%s,"arrow":%s}`
-		var result wire.Result
+		var result protocol.Result
 		var data []byte
-		request := c.ask(&wire.Call{JSON: fmt.Appendf(nil, format, name, scan, arrow)})
+		request := c.ask(&protocol.Call{JSON: fmt.Appendf(nil, format, name, scan, arrow)})
 		for !result.Last {
 			check(t, c.want(request, &result))
 			data = append(data, result.Data...)

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // operationNames returns the operations that package wirecall defines, and those that it only names in constants.
@@ -41,8 +41,8 @@ func operationNames(t *testing.T) []string {
 func callWithoutArguments(t *testing.T, s *site, op, name string) error {
 	t.Helper()
 	c := s.raw("ops")
-	var result wire.Result
-	check(t, c.want(c.ask(&wire.Call{JSON: fmt.Appendf(nil, `{"op":%q,"name":%q}`, op, name)}), &result))
+	var result protocol.Result
+	check(t, c.want(c.ask(&protocol.Call{JSON: fmt.Appendf(nil, `{"op":%q,"name":%q}`, op, name)}), &result))
 	return failureOf(&result)
 }
 

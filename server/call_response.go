@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/internal/text/wording"
 	"example.com/ledger/query"
@@ -81,13 +82,13 @@ func (r *response) sendFrame(data []byte) error {
 	case <-r.ctx.Done():
 		return context.Cause(r.ctx)
 	}
-	frame, err := acquireBuffer(r.ctx, r.conn.server.frames, wire.HeaderSize+wire.ResultFields+len(data))
+	frame, err := acquireBuffer(r.ctx, r.conn.server.frames, protocol.HeaderSize+protocol.ResultFields+len(data))
 	if err != nil {
 		return err
 	}
 	defer frame.release()
 	r.flow.spend(len(frame.bytes))
-	r.conn.out.Send(wire.Append(frame.bytes[:0], r.request, &wire.Result{Data: data}))
+	r.conn.out.Send(protocol.Append(frame.bytes[:0], r.request, &protocol.Result{Data: data}))
 	return nil
 }
 
@@ -103,7 +104,7 @@ func (r *response) flush() error {
 }
 
 // finish adds the operation's outcome and returns the last frame.
-func (r *response) finish(value any, err error) (wire.Message, error) {
+func (r *response) finish(value any, err error) (protocol.Message, error) {
 	switch {
 	case err != nil && r.ctx.Err() != nil: // an item may have been sent in part
 		return nil, context.Cause(r.ctx)
@@ -116,7 +117,7 @@ func (r *response) finish(value any, err error) (wire.Message, error) {
 	if err == nil && len(r.items) > flushBytes {
 		err = r.send()
 	}
-	return &wire.Result{Last: true, Data: r.items}, err
+	return &protocol.Result{Last: true, Data: r.items}, err
 }
 
 func (r *response) failure(err error) *wirecall.Failure {

@@ -6,21 +6,21 @@ import (
 	"testing"
 
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // callProbes returns probes of the operations. None changes records or strings.
 func callProbes() []probe {
 	call := func(needs, op, arguments, want string, refusal error) probe {
-		var r wire.Result
-		return probe{needs, &wire.Call{JSON: fmt.Appendf(nil, `{"op":%q,"name":"a"%s}`, op, arguments)}, &r,
+		var r protocol.Result
+		return probe{needs, &protocol.Call{JSON: fmt.Appendf(nil, `{"op":%q,"name":"a"%s}`, op, arguments)}, &r,
 			func() bool { return bytes.Contains(r.Data, []byte(want)) }, refusal}
 	}
 	mismatch := call("w", "append", `,"at":9`, "", stream.ErrSeqMismatch)
-	mismatch.request.(*wire.Call).Rows = make([]byte, 40)
+	mismatch.request.(*protocol.Call).Rows = make([]byte, 40)
 	return []probe{
 		mismatch,
 		call("", "list", "", "[", nil),
@@ -52,8 +52,8 @@ func callProbes() []probe {
 }
 
 // failureOf returns the error with which a Result starts, if any.
-func failureOf(m wire.Message) error {
-	if r, ok := m.(*wire.Result); ok {
+func failureOf(m protocol.Message) error {
+	if r, ok := m.(*protocol.Result); ok {
 		var f wirecall.Failure
 		if item, _, _ := wirecall.Cut(r.Data); item.Kind == wirecall.KindFailure && item.JSON(&f) == nil {
 			return &f

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/remote/framing"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/wire"
 )
 
@@ -124,12 +125,12 @@ func (c *conn) welcome() error {
 			return fmt.Errorf("TLS: %w", err)
 		}
 	}
-	h, body, err := c.in.Frame(wire.HelloBodyMax)
+	h, body, err := c.in.Frame(protocol.HelloBodyMax)
 	if err != nil {
 		return err
 	}
-	var hello wire.Hello
-	if err := wire.Decode(h, body, &hello); err != nil {
+	var hello protocol.Hello
+	if err := protocol.Decode(h, body, &hello); err != nil {
 		return err // no answer: the peer may speak another protocol
 	}
 	who, err := c.authenticate(&hello)
@@ -137,7 +138,7 @@ func (c *conn) welcome() error {
 		c.refuse(err)
 		return err
 	}
-	c.version = min(hello.Greatest, wire.VersionMeanings)
+	c.version = min(hello.Greatest, protocol.VersionMeanings)
 	c.log = c.log.With("principal", who.Name())
 	admitted := c.server.admit(who)
 	c.who = who
@@ -155,14 +156,14 @@ func (c *conn) welcome() error {
 		return wire.ErrShutdown
 	}
 	c.ready = true
-	c.out.Put(0, &wire.Welcome{
-		Version: c.version, ReadOnly: c.server.registry.ReadOnly(), Moves: true, BodyMax: wire.BodyMax,
+	c.out.Put(0, &protocol.Welcome{
+		Version: c.version, ReadOnly: c.server.registry.ReadOnly(), Moves: true, BodyMax: protocol.BodyMax,
 		Pending: uint32(limits.Pending), Server: c.server.id, StreamIDs: true, Calls: true, Versions: true,
 		Horizons: true, Sessions: true, IDFields: true, ConsumerLocks: true, Shared: true, Arrow: true, Unique: true,
 		Groups: true, AllowUnknown: true,
 	})
-	c.granted.Store(appendsBytes - wire.CreditDefault)
-	c.out.Put(0, &wire.Grant{Bytes: appendsBytes - wire.CreditDefault})
+	c.granted.Store(appendsBytes - protocol.CreditDefault)
+	c.out.Put(0, &protocol.Grant{Bytes: appendsBytes - protocol.CreditDefault})
 	c.out.Kick()
 	return nil
 }
@@ -171,14 +172,14 @@ func (c *conn) welcome() error {
 // for a moment: the system would reset the connection otherwise, and take the answer
 // with it.
 func (c *conn) refuse(err error) {
-	if wire.CodeOf(err) != wire.CodeOther && c.ctx.Err() == nil { // otherwise the connection has broken
+	if protocol.CodeOf(err) != protocol.CodeOther && c.ctx.Err() == nil { // otherwise the connection has broken
 		c.server.registry.traffic.noteRefusedConnection(err)
 	}
-	c.out.Put(0, wire.NewError(err))
+	c.out.Put(0, protocol.NewError(err))
 	c.out.Finish()
 	c.closeWrite()
 	_ = c.c.SetReadDeadline(time.Now().Add(refuseTime))
-	_, _ = io.CopyN(io.Discard, c.c, 2*wire.BodyMax)
+	_, _ = io.CopyN(io.Discard, c.c, 2*protocol.BodyMax)
 }
 
 // refuseTime is how long a client that is refused may take to close the connection.
@@ -191,10 +192,10 @@ func (c *conn) closeWrite() {
 	}
 }
 
-func (c *conn) authenticate(hello *wire.Hello) (*Principal, error) {
-	if hello.Least > wire.VersionMeanings || hello.Greatest < wire.Version {
+func (c *conn) authenticate(hello *protocol.Hello) (*Principal, error) {
+	if hello.Least > protocol.VersionMeanings || hello.Greatest < protocol.Version {
 		return nil, fmt.Errorf("%w: versions %d to %d, and the server has %d to %d", wire.ErrProtocol,
-			hello.Least, hello.Greatest, wire.Version, wire.VersionMeanings)
+			hello.Least, hello.Greatest, protocol.Version, protocol.VersionMeanings)
 	}
 	access := c.server.o.Access
 	if access == nil {
@@ -238,10 +239,10 @@ func (c *conn) attend() {
 // unanswered, which the system takes from a client that isn't reading, too.
 func (c *conn) read() error {
 	for {
-		if !c.in.Has(wire.HeaderSize) {
+		if !c.in.Has(protocol.HeaderSize) {
 			c.out.Flush()
 		}
-		h, err := c.in.Header(wire.BodyMax)
+		h, err := c.in.Header(protocol.BodyMax)
 		if err != nil {
 			if errors.Is(err, wire.ErrProtocol) {
 				c.refuse(err)
@@ -270,7 +271,7 @@ func (c *conn) read() error {
 const unpooledMax = 128
 
 // readBody reads the body that follows a header. The caller owns the buffer.
-func (c *conn) readBody(h wire.Header) (body *buffer, err error) {
+func (c *conn) readBody(h protocol.Header) (body *buffer, err error) {
 	size := int(h.Length)
 	if !isAppend(h) && size <= unpooledMax {
 		body = &buffer{bytes: make([]byte, size)}
@@ -288,7 +289,7 @@ func (c *conn) readBody(h wire.Header) (body *buffer, err error) {
 }
 
 // begin counts a request. Its number must be above all before it.
-func (c *conn) begin(h wire.Header) error {
+func (c *conn) begin(h protocol.Header) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if h.Request <= c.last {
@@ -304,7 +305,7 @@ func (c *conn) begin(h wire.Header) error {
 }
 
 // answer ends a request. The answer waits until the outbox is flushed or kicked.
-func (c *conn) answer(request uint64, m wire.Message) {
+func (c *conn) answer(request uint64, m protocol.Message) {
 	c.out.Put(request, m)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -331,7 +332,7 @@ func (c *conn) drain() {
 		c.end(wire.ErrShutdown)
 		return
 	}
-	c.out.Put(0, wire.Bare(wire.TypeGoAway))
+	c.out.Put(0, protocol.Bare(protocol.TypeGoAway))
 	c.out.Kick()
 	for _, r := range c.reads {
 		if r.records {

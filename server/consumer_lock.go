@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -28,13 +29,13 @@ type consumerLock struct {
 	released bool
 }
 
-// do is Handle.Consumer with wire.ActionLock.
-func (l *consumerLock) do(ctx context.Context, h *Handle, who *Principal, m *wire.Commit) (wire.End, error) {
+// do is Handle.Consumer with protocol.ActionLock.
+func (l *consumerLock) do(ctx context.Context, h *Handle, who *Principal, m *protocol.Commit) (protocol.End, error) {
 	if err := h.mayUseConsumer(who, m); err != nil {
-		return wire.End{}, err
+		return protocol.End{}, err
 	}
-	if m.Action == wire.ActionLock {
-		return wire.End{}, l.lock(h, m.Name)
+	if m.Action == protocol.ActionLock {
+		return protocol.End{}, l.lock(h, m.Name)
 	}
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -42,7 +43,7 @@ func (l *consumerLock) do(ctx context.Context, h *Handle, who *Principal, m *wir
 		return h.consumer(ctx, m, 0)
 	}
 	if err := l.check(h); err != nil {
-		return wire.End{}, err
+		return protocol.End{}, err
 	}
 	return h.consumer(ctx, m, l.term)
 }

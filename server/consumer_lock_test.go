@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -13,8 +14,8 @@ import (
 // lockProbes is for one connection: a handle locks a single name, and no other connection may ask for it.
 func lockProbes(u user, connection int) []probe {
 	lock := func(needs string, handle uint32, owner string) probe {
-		m := &wire.Commit{Handle: handle, Action: wire.ActionLock, Name: fmt.Sprint(owner, ".locked", connection)}
-		return probe{needs, m, &wire.End{}, func() bool { return true }, nil}
+		m := &protocol.Commit{Handle: handle, Action: protocol.ActionLock, Name: fmt.Sprint(owner, ".locked", connection)}
+		return probe{needs, m, &protocol.End{}, func() bool { return true }, nil}
 	}
 	return []probe{lock("r", handleA, u.name), lock("r", handleA, u.name), lock("a", handleB, "other")}
 }
@@ -24,21 +25,21 @@ func TestConsumerLockOfHandle(t *testing.T) {
 	atEachSite(t, func(t *testing.T, s *site) {
 		s.grant("ops admin *")
 		r := s.raw("ops")
-		do := func(handle uint32, a wire.Action, name string) error {
-			return r.want(r.ask(&wire.Commit{Handle: handle, Action: a, Name: name, Value: 1}), &wire.End{})
+		do := func(handle uint32, a protocol.Action, name string) error {
+			return r.want(r.ask(&protocol.Commit{Handle: handle, Action: a, Name: name, Value: 1}), &protocol.End{})
 		}
-		holder, other := r.open(&wire.Open{Name: "a"}).Handle, r.open(&wire.Open{Name: "a"}).Handle
-		check(t, do(holder, wire.ActionLock, "c"))
-		check(t, do(holder, wire.ActionLock, "c"))
-		wantError(t, "a second name", do(holder, wire.ActionLock, "d"), stream.ErrOption)
-		wantError(t, "a second handle", do(other, wire.ActionLock, "c"), stream.ErrConsumerBusy)
-		check(t, do(other, wire.ActionCommit, "c"))
+		holder, other := r.open(&protocol.Open{Name: "a"}).Handle, r.open(&protocol.Open{Name: "a"}).Handle
+		check(t, do(holder, protocol.ActionLock, "c"))
+		check(t, do(holder, protocol.ActionLock, "c"))
+		wantError(t, "a second name", do(holder, protocol.ActionLock, "d"), stream.ErrOption)
+		wantError(t, "a second handle", do(other, protocol.ActionLock, "c"), stream.ErrConsumerBusy)
+		check(t, do(other, protocol.ActionCommit, "c"))
 
 		// Handles that hold a name leave the connection its limit of others.
 		for range handlesMax - 1 {
-			r.open(&wire.Open{Name: "a"})
+			r.open(&protocol.Open{Name: "a"})
 		}
-		wantError(t, "one handle more", r.want(r.ask(&wire.Open{Name: "a"}), &wire.Opened{}), wire.ErrOverloaded)
+		wantError(t, "one handle more", r.want(r.ask(&protocol.Open{Name: "a"}), &protocol.Opened{}), wire.ErrOverloaded)
 	})
 }
 
@@ -50,18 +51,18 @@ func TestConsumerLockRefusesLateRequests(t *testing.T) {
 		defer h.Release()
 		who, _ := TokenAccess("secret").Token("secret")
 		var count atomic.Int32
-		do := func(l *consumerLock, a wire.Action) error {
-			_, err := l.do(bounded(t), h, who, &wire.Commit{Action: a, Name: "c", Value: 1})
+		do := func(l *consumerLock, a protocol.Action) error {
+			_, err := l.do(bounded(t), h, who, &protocol.Commit{Action: a, Name: "c", Value: 1})
 			return err
 		}
 		l := &consumerLock{count: &count}
-		check(t, do(l, wire.ActionLock))
+		check(t, do(l, protocol.ActionLock))
 		l.release()
-		wantError(t, "a late commit", do(l, wire.ActionCommit), stream.ErrConsumerBusy)
-		wantError(t, "a late lock", do(l, wire.ActionLock), wire.ErrNoHandle)
+		wantError(t, "a late commit", do(l, protocol.ActionCommit), stream.ErrConsumerBusy)
+		wantError(t, "a late lock", do(l, protocol.ActionLock), wire.ErrNoHandle)
 
 		count.Add(consumerLocksMax)
-		wantError(t, "a name too many", do(&consumerLock{count: &count}, wire.ActionLock), wire.ErrOverloaded)
+		wantError(t, "a name too many", do(&consumerLock{count: &count}, protocol.ActionLock), wire.ErrOverloaded)
 		if n := count.Load(); n != consumerLocksMax {
 			t.Errorf("%d names are counted, want %d", n, consumerLocksMax)
 		}

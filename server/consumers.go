@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -21,28 +22,28 @@ var (
 // the consumer and the stream are then; m's handle doesn't count. Who may only read has the
 // consumers whose names begin with his own and a point. Errors: ErrAccess, ErrReadOnly, those of
 // package stream.
-func (h *Handle) Consumer(ctx context.Context, who *Principal, m *wire.Commit) (now wire.End, err error) {
+func (h *Handle) Consumer(ctx context.Context, who *Principal, m *protocol.Commit) (now protocol.End, err error) {
 	if err := h.mayUseConsumer(who, m); err != nil {
 		return now, err
 	}
 	return h.consumer(ctx, m, 0)
 }
 
-func (h *Handle) mayUseConsumer(who *Principal, m *wire.Commit) error {
+func (h *Handle) mayUseConsumer(who *Principal, m *protocol.Commit) error {
 	own := who.May(RoleRead, h.Name()) && who.ownsConsumer(m.Name)
-	if !who.May(RoleAdmin, h.Name()) && (!own || m.Action == wire.ActionHold) {
+	if !who.May(RoleAdmin, h.Name()) && (!own || m.Action == protocol.ActionHold) {
 		return fmt.Errorf("%w: %s on consumer %s of %s", ErrAccess, who.Name(), m.Name, h.Name())
 	}
-	if m.Action != wire.ActionPosition && h.registry.ReadOnly() {
+	if m.Action != protocol.ActionPosition && h.registry.ReadOnly() {
 		return ErrReadOnly
 	}
 	return nil
 }
 
 // consumer is Consumer after the check of roles. term is that of the caller's lock on the name, or 0.
-func (h *Handle) consumer(ctx context.Context, m *wire.Commit, term uint64) (now wire.End, err error) {
-	heard := uint64(wire.AnyMoves)
-	if m.HasMoves && m.Action != wire.ActionPosition { // which is as it is now
+func (h *Handle) consumer(ctx context.Context, m *protocol.Commit, term uint64) (now protocol.End, err error) {
+	heard := uint64(protocol.AnyMoves)
+	if m.HasMoves && m.Action != protocol.ActionPosition { // which is as it is now
 		heard = m.Moves
 	}
 	p, moves, err := h.registry.mode.consumer(ctx, h, m, heard, term)
@@ -55,7 +56,7 @@ func (h *Handle) consumer(ctx context.Context, m *wire.Commit, term uint64) (now
 	return now, err
 }
 
-func (standalone) consumer(_ context.Context, h *Handle, m *wire.Commit,
+func (standalone) consumer(_ context.Context, h *Handle, m *protocol.Commit,
 	heard, _ uint64) (p stream.Position, moves uint64, err error) {
 	if err := h.registry.checkIdentity(h.entry); err != nil {
 		return p, 0, err
@@ -65,14 +66,14 @@ func (standalone) consumer(_ context.Context, h *Handle, m *wire.Commit,
 		return p, 0, err
 	}
 	switch m.Action {
-	case wire.ActionPosition:
-	case wire.ActionCommit:
+	case protocol.ActionPosition:
+	case protocol.ActionCommit:
 		err = consumerCommit(c, stream.Position{Seq: stream.Seq(m.Value), Horizon: stream.Seq(m.Horizon)})
-	case wire.ActionReset:
+	case protocol.ActionReset:
 		err = c.Reset(stream.Seq(m.Value))
-	case wire.ActionHold:
+	case protocol.ActionHold:
 		err = c.Hold(m.Value)
-	case wire.ActionRemove:
+	case protocol.ActionRemove:
 		err = c.Remove()
 	default:
 		err = unknownAction(m.Action)
@@ -80,11 +81,11 @@ func (standalone) consumer(_ context.Context, h *Handle, m *wire.Commit,
 	return c.Position(), consumerMoves(c), err
 }
 
-func (n clustered) consumer(ctx context.Context, h *Handle, m *wire.Commit,
+func (n clustered) consumer(ctx context.Context, h *Handle, m *protocol.Commit,
 	heard, term uint64) (p stream.Position, moves uint64, err error) {
 	c := n.pinned(h).Consumer(m.Name, heard)
 	cluster.Internal(access.Key{}).RestrictToTerm(c, term)
-	if m.Action == wire.ActionPosition {
+	if m.Action == protocol.ActionPosition {
 		err = n.throughLeader(ctx, func(ctx context.Context) (err error) {
 			p, err = c.Position(ctx)
 			return err
@@ -97,13 +98,13 @@ func (n clustered) consumer(ctx context.Context, h *Handle, m *wire.Commit,
 	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
 	defer cancel()
 	switch m.Action {
-	case wire.ActionCommit:
+	case protocol.ActionCommit:
 		err = c.CommitWithHorizon(ctx, stream.Seq(m.Value), stream.Seq(m.Horizon))
-	case wire.ActionReset:
+	case protocol.ActionReset:
 		err = c.Reset(ctx, stream.Seq(m.Value))
-	case wire.ActionHold:
+	case protocol.ActionHold:
 		err = c.Hold(ctx, m.Value)
-	case wire.ActionRemove:
+	case protocol.ActionRemove:
 		err = c.Remove(ctx)
 	default:
 		err = unknownAction(m.Action)
@@ -118,6 +119,6 @@ func (n clustered) consumer(ctx context.Context, h *Handle, m *wire.Commit,
 	return p, moves, fromCluster(err)
 }
 
-func unknownAction(a wire.Action) error {
+func unknownAction(a protocol.Action) error {
 	return fmt.Errorf("%w: action %d", errors.ErrUnsupported, a)
 }

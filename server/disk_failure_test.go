@@ -5,6 +5,7 @@ import (
 	"syscall"
 	"testing"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/wire"
 )
 
@@ -12,8 +13,8 @@ import (
 func TestDiskFailureSendsReadersElsewhere(t *testing.T) {
 	atEachSite(t, func(t *testing.T, s *site) {
 		cause := &fs.PathError{Op: "open", Path: "stream.json", Err: syscall.EIO}
-		got := wire.NewError(s.server.registry.mode.readFailure(cause))
-		if elsewhere := got.Code == wire.CodeOf(wire.ErrDiverged) && got.Retry; elsewhere != (s.node != nil) {
+		got := protocol.NewError(s.server.registry.mode.readFailure(cause))
+		if elsewhere := got.Code == protocol.CodeOf(wire.ErrDiverged) && got.Retry; elsewhere != (s.node != nil) {
 			t.Errorf("the client gets %+v", *got)
 		}
 		cause.Err = syscall.ENOENT

@@ -11,10 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/longtest"
-	"example.com/ledger/wire"
+	"golang.org/x/sync/errgroup"
 )
 
 // idleConnections is what a server takes by default.
@@ -46,8 +45,8 @@ func TestIdleConnections(t *testing.T) {
 			}
 			t.Cleanup(func() { _ = c.Close() })
 			_ = c.SetDeadline(time.Now().Add(patience))
-			if _, err = c.Write(wire.Append(nil, 0, &wire.Hello{Least: 1, Greatest: 1, Token: "secret"})); err == nil {
-				_, err = io.ReadFull(c, make([]byte, wire.HeaderSize+32)) // Welcome
+			if _, err = c.Write(protocol.Append(nil, 0, &protocol.Hello{Least: 1, Greatest: 1, Token: "secret"})); err == nil {
+				_, err = io.ReadFull(c, make([]byte, protocol.HeaderSize+32)) // Welcome
 			}
 			return err
 		})
@@ -60,9 +59,9 @@ func TestIdleConnections(t *testing.T) {
 	if err := c.hello("secret"); err != nil {
 		t.Fatal(err)
 	}
-	o := c.open(&wire.Open{Name: "a"})
-	if err := c.want(c.ask(&wire.AppendRecords{Handle: 1, Want: wire.AnySeq, Count: 1,
-		Rows: make([]byte, o.Width)}), &wire.Appended{}); err != nil {
+	o := c.open(&protocol.Open{Name: "a"})
+	if err := c.want(c.ask(&protocol.AppendRecords{Handle: 1, Want: protocol.AnySeq, Count: 1,
+		Rows: make([]byte, o.Width)}), &protocol.Appended{}); err != nil {
 		t.Error(err)
 	}
 	if got := s.Connections(); got != n {

@@ -3,10 +3,10 @@ package server
 import (
 	"testing"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 func TestOnlyClientsThatKnowIDsOpenThem(t *testing.T) {
@@ -14,8 +14,8 @@ func TestOnlyClientsThatKnowIDsOpenThem(t *testing.T) {
 		c := store.Config{Schema: schematest.Parse("id:uuid"), Capacity: 8}
 		check(t, s.dial("ops").Store().Create(bounded(t), "ids", c))
 		r := s.raw("ops")
-		wantError(t, "Open", r.want(r.ask(&wire.Open{Name: "ids"}), &wire.Opened{}), stream.ErrVersion)
+		wantError(t, "Open", r.want(r.ask(&protocol.Open{Name: "ids"}), &protocol.Opened{}), stream.ErrVersion)
 		wantError(t, "the call open", callWithoutArguments(t, s, "open", "ids"), stream.ErrVersion)
-		r.open(&wire.Open{Name: "ids", IDFields: true})
+		r.open(&protocol.Open{Name: "ids", IDFields: true})
 	})
 }

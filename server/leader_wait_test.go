@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"example.com/ledger/wire"
+	"example.com/ledger/internal/remote/protocol"
 )
 
 // TestBusyLeaderKeepsRequests makes every request take longer than a follower would wait.
@@ -14,7 +14,7 @@ func TestBusyLeaderKeepsRequests(t *testing.T) {
 	r, ctx := s.server.registry, bounded(t)
 	r.leaderTimeout = 0
 	c, ops := s.raw("ops"), user{name: "ops", can: "rwam"}
-	c.open(&wire.Open{Name: "a"})
+	c.open(&protocol.Open{Name: "a"})
 	for _, p := range new(model).probes(ops, 0, rand.New(rand.NewPCG(1, 1))) {
 		if needsLeader(p.request) {
 			check(t, pipeline(c, ops, []probe{p}))
@@ -24,13 +24,13 @@ func TestBusyLeaderKeepsRequests(t *testing.T) {
 	check(t, r.mode.recheck("anything", nil))
 }
 
-func needsLeader(m wire.Message) bool {
+func needsLeader(m protocol.Message) bool {
 	switch m := m.(type) {
-	case *wire.Open:
+	case *protocol.Open:
 		return m.Takeover
-	case *wire.Commit:
-		return m.Action == wire.ActionPosition
-	case *wire.Call:
+	case *protocol.Commit:
+		return m.Action == protocol.ActionPosition
+	case *protocol.Call:
 		return bytes.Contains(m.JSON, []byte(`"op":"producer"`))
 	}
 	return false

@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
 
 // learn answers a Learn.
-func (c *conn) learn(ctx context.Context, m *wire.Learn) (wire.Message, error) {
+func (c *conn) learn(ctx context.Context, m *protocol.Learn) (protocol.Message, error) {
 	o, err := c.find(m.Handle, RoleAppend)
 	if err != nil {
 		return nil, err
@@ -19,11 +20,11 @@ func (c *conn) learn(ctx context.Context, m *wire.Learn) (wire.Message, error) {
 	if !utf8.Valid(m.JSON) { // decoding would merge different strings into one
 		return nil, fmt.Errorf("%w: a dictionary string is not valid UTF-8", stream.ErrOption)
 	}
-	var x wire.NewTexts
+	var x protocol.NewTexts
 	if err := json.Unmarshal(m.JSON, &x); err != nil {
 		return nil, fmt.Errorf("%w: %w", wire.ErrProtocol, err)
 	}
-	var answer wire.TextNumbers
+	var answer protocol.TextNumbers
 	err = o.with(ctx, func(h *Handle) (err error) {
 		c.shareCodes(o.name)
 		c.noteTold(o.name, h.Info().Versions(), x.Field)
@@ -34,7 +35,7 @@ func (c *conn) learn(ctx context.Context, m *wire.Learn) (wire.Message, error) {
 		return nil, err
 	}
 	b, err := json.Marshal(answer)
-	return &wire.Learn{Handle: m.Handle, JSON: b}, err
+	return &protocol.Learn{Handle: m.Handle, JSON: b}, err
 }
 
 // Learn returns the numbers of texts in a field of the stream for a principal, and gives the next ones

@@ -8,9 +8,9 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 func TestLearnAfterDictionaryLoss(t *testing.T) {
@@ -42,9 +42,9 @@ func TestLearnInvalidUTF8(t *testing.T) {
 			wantError(t, "node", errorOf(s.node.Learn(ctx, "a", "sym", "M\xdcV", "M\xd6V")), stream.ErrOption)
 		}
 		c := s.raw("ops")
-		opened := c.open(&wire.Open{Name: "a"})
-		request := &wire.Learn{Handle: opened.Handle, JSON: []byte(`{"field":"sym","texts":["` + "M\xdcV" + `"]}`)}
-		wantError(t, "wire", c.want(c.ask(request), &wire.Learn{}), stream.ErrOption)
+		opened := c.open(&protocol.Open{Name: "a"})
+		request := &protocol.Learn{Handle: opened.Handle, JSON: []byte(`{"field":"sym","texts":["` + "M\xdcV" + `"]}`)}
+		wantError(t, "wire", c.want(c.ask(request), &protocol.Learn{}), stream.ErrOption)
 		wantUntouched(t, st)
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"math"
 
 	"example.com/ledger"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"
@@ -16,13 +17,13 @@ import (
 )
 
 // Cluster returns what the registry's node knows of its cluster, nil if it is none.
-func (r *Registry) Cluster() *wire.Cluster { return r.mode.status() }
+func (r *Registry) Cluster() *protocol.Cluster { return r.mode.status() }
 
-func (n clustered) status() *wire.Cluster {
+func (n clustered) status() *protocol.Cluster {
 	s := n.node.Status()
-	c := &wire.Cluster{ID: s.Cluster, Node: s.Node, Leader: s.Leadership.Node, Term: s.Term, Healthy: s.Healthy,
+	c := &protocol.Cluster{ID: s.Cluster, Node: s.Node, Leader: s.Leadership.Node, Term: s.Term, Healthy: s.Healthy,
 		TakingOver: s.TakingOver, Applied: s.Applied, Last: s.Last,
-		LastTerm: s.LastTerm, Committed: s.Commit, Free: s.Free, Full: s.Full, Members: []wire.Member{},
+		LastTerm: s.LastTerm, Committed: s.Commit, Free: s.Free, Full: s.Full, Members: []protocol.Member{},
 		Level: s.Level, Diverged: s.Diverged, Damaged: s.Damaged, Replaced: s.Replaced, Scrubbed: s.Scrubbed,
 		LeaderChanges: s.LeaderChanges, PeersLost: s.PeersLost, TLSFailures: s.TLSFailures, Rollbacks: s.Rollbacks,
 		Refused: errorText(s.Refused), Release: ledger.Version()}
@@ -33,7 +34,7 @@ func (n clustered) status() *wire.Cluster {
 		c.Staleness = s.Staleness.Milliseconds()
 	}
 	for _, m := range s.Members {
-		c.Members = append(c.Members, wire.Member{ID: m.ID, Address: m.Address, Service: m.Service,
+		c.Members = append(c.Members, protocol.Member{ID: m.ID, Address: m.Address, Service: m.Service,
 			Voter: m.Voter, Leaving: m.Leaving, Active: m.Active || m.ID == s.Node, Has: m.Match,
 			Free: m.Free, Diverged: m.Diverged, Connected: m.Connected, Error: errorText(m.Err),
 			Applied: m.Applied})
@@ -49,22 +50,22 @@ func errorText(err error) string {
 }
 
 // manage answers a Manage.
-func (c *conn) manage(ctx context.Context, m *wire.Manage) (wire.Message, error) {
+func (c *conn) manage(ctx context.Context, m *protocol.Manage) (protocol.Message, error) {
 	if !c.who.administersAll() {
 		return nil, fmt.Errorf("%w: %s on the cluster", wire.ErrAccess, c.who.Name())
 	}
-	var do wire.Change
+	var do protocol.Change
 	if err := json.Unmarshal(m.JSON, &do); err != nil {
 		return nil, fmt.Errorf("%w: %w", wire.ErrProtocol, err)
 	}
 	if err := change(ctx, c.server.registry.clientStore(c.who), c.server.registry.mode, do); err != nil {
 		return nil, fromCluster(err)
 	}
-	return c.stats(ctx, &wire.Stats{})
+	return c.stats(ctx, &protocol.Stats{})
 }
 
 // changeStream seals or alters a stream.
-func changeStream(ctx context.Context, db *store.Store, name string, alter *wire.AlteredStream) error {
+func changeStream(ctx context.Context, db *store.Store, name string, alter *protocol.AlteredStream) error {
 	s, err := db.Open(ctx, name, store.OpenOptions{})
 	switch {
 	case err != nil:
@@ -78,7 +79,7 @@ func changeStream(ctx context.Context, db *store.Store, name string, alter *wire
 	return err
 }
 
-func change(ctx context.Context, db *store.Store, at mode, do wire.Change) error {
+func change(ctx context.Context, db *store.Store, at mode, do protocol.Change) error {
 	switch n := do.Create; {
 	case n != nil:
 		layout, err := segment.ParseLayout(cmp.Or(n.Layout, segment.Columns.String()))
@@ -97,7 +98,7 @@ func change(ctx context.Context, db *store.Store, at mode, do wire.Change) error
 	return at.manage(ctx, do)
 }
 
-func (n clustered) manage(ctx context.Context, do wire.Change) error {
+func (n clustered) manage(ctx context.Context, do protocol.Change) error {
 	switch node := n.node; {
 	case do.Lead != nil:
 		return node.Transfer(ctx, *do.Lead)

@@ -8,9 +8,9 @@ import (
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/remote/evidencecall"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // A mode is how a Registry's streams are written: standalone or clustered. OpenRegistry chooses once, so that
@@ -27,7 +27,7 @@ type mode interface {
 	grow(ctx context.Context, s *served, d *host.Driver, partitions int) error
 	alterSchema(ctx context.Context, s *served, d *host.Driver, c stream.Change) error
 	// consumer makes a change only in the given term, unless that is 0.
-	consumer(ctx context.Context, h *Handle, m *wire.Commit,
+	consumer(ctx context.Context, h *Handle, m *protocol.Commit,
 		heard, term uint64) (p stream.Position, moves uint64, err error)
 	// lockConsumer returns stream.ErrConsumerBusy if the name is locked in that term.
 	lockConsumer(h *Handle, name string, term uint64) (free func(), err error)
@@ -37,7 +37,7 @@ type mode interface {
 	evidenceLog(ctx context.Context, h *Handle) (*evidence.Log, error)
 	enableEvidence(ctx context.Context, p *servedPart, wholeSet bool) (evidencecall.Response, error)
 	// manage changes the cluster itself.
-	manage(ctx context.Context, do wire.Change) error
+	manage(ctx context.Context, do protocol.Change) error
 
 	// recheck is called with a result, such as "no stream", that may only mean that the server is behind. If it
 	// returns nil the server has caught up, and the caller looks again.
@@ -66,7 +66,7 @@ type mode interface {
 	completeSettings(name string, info *stream.Info)
 	completeStats(h *Handle, s *stream.Stats)
 
-	status() *wire.Cluster
+	status() *protocol.Cluster
 	ready(ctx context.Context) error
 	leads(ctx context.Context) error
 }

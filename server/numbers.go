@@ -10,14 +10,14 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // A field's first string turns its numbers into codes. The stored ones get reserved codes, but a writer that is still
 // running would append the codes of other writers' strings. Records do not say which they hold, so a client names its
-// fields in wire.Numbers. For any other client, it is proof enough that the handle has stored numbers before.
+// fields in protocol.Numbers. For any other client, it is proof enough that the handle has stored numbers before.
 
 // firstStrings orders the first strings of a stream or set with its appends.
 type firstStrings struct {
@@ -87,7 +87,7 @@ func (c *conn) noteTold(name string, h *schema.History, field string) {
 
 // numberFields knows the fields in which a handle appends plain numbers.
 type numberFields struct {
-	stated  atomic.Pointer[[]schema.Member] // nil without wire.Numbers
+	stated  atomic.Pointer[[]schema.Member] // nil without protocol.Numbers
 	watched atomic.Pointer[watchedFields]
 
 	// Of the one goroutine that appends at the time.
@@ -107,8 +107,8 @@ type stringsMoment struct {
 	term, count uint64
 }
 
-// stateNumbers takes a wire.Numbers. It has no response, so unknown handles and fields are passed over.
-func (c *conn) stateNumbers(m *wire.Numbers) {
+// stateNumbers takes a protocol.Numbers. It has no response, so unknown handles and fields are passed over.
+func (c *conn) stateNumbers(m *protocol.Numbers) {
 	o, err := c.lookup(m.Handle)
 	if err != nil {
 		return
@@ -268,7 +268,7 @@ func (o *opened) reportCodes(batches []host.Batch) {
 			return false
 		}
 		if isWatched {
-			o.conn.out.Put(0, &wire.Numbers{Handle: watched.handle, Fields: field.Name})
+			o.conn.out.Put(0, &protocol.Numbers{Handle: watched.handle, Fields: field.Name})
 		}
 		if isSuspect {
 			f.settled = append(f.settled, field)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -130,7 +131,7 @@ func (o *opened) close() {
 }
 
 // open answers an Open.
-func (c *conn) open(ctx context.Context, m *wire.Open) (wire.Message, error) {
+func (c *conn) open(ctx context.Context, m *protocol.Open) (protocol.Message, error) {
 	needs := RoleRead | RoleAppend
 	if m.Takeover {
 		needs = RoleAppend
@@ -156,7 +157,7 @@ func (c *conn) open(ctx context.Context, m *wire.Open) (wire.Message, error) {
 	if err == nil && !m.IDFields {
 		err = checkOlderClient(m.Name, h.Settings().Versions())
 	}
-	if err == nil && c.version < wire.VersionMeanings {
+	if err == nil && c.version < protocol.VersionMeanings {
 		err = c.checkMeanings(m.Name, h.Settings().Versions())
 	}
 	if err != nil {
@@ -192,7 +193,7 @@ func (c *conn) open(ctx context.Context, m *wire.Open) (wire.Message, error) {
 //
 // Clients name a producer even if they only read. Without the append role they get no seat, and
 // nothing about the producer changes.
-func (o *opened) takeSeat(ctx context.Context, h *Handle, m *wire.Open) (newest uint64, err error) {
+func (o *opened) takeSeat(ctx context.Context, h *Handle, m *protocol.Open) (newest uint64, err error) {
 	switch {
 	case !o.mayAppend():
 		o.unseated = fmt.Errorf("%w: %s was opened without the append role: open it again", ErrAccess, o.name)
@@ -220,7 +221,7 @@ func (o *opened) fresh(ctx context.Context) error {
 }
 
 // describe returns what a client learns of a stream.
-func describe(h *Handle, withHistory bool) (*wire.Opened, error) {
+func describe(h *Handle, withHistory bool) (*protocol.Opened, error) {
 	n, err := h.Snapshot()
 	if err != nil {
 		return nil, err
@@ -236,11 +237,11 @@ func describe(h *Handle, withHistory bool) (*wire.Opened, error) {
 		return nil, err
 	}
 	width := h.Schema().Width()
-	return &wire.Opened{
+	return &protocol.Opened{
 		Durability: info.Durability, ReadOnly: h.Writable() != nil, ID: info.ID,
 		Lineage: n.Position(0).Lineage, First: uint64(n.First()), Published: uint64(n.End()),
 		Durable:  uint64(now.Durable),
-		BatchMax: uint32(min(2*info.Capacity, (wire.BodyMax-wire.AppendFields)/width)),
+		BatchMax: uint32(min(2*info.Capacity, (protocol.BodyMax-protocol.AppendFields)/width)),
 		Width:    uint32(width), Schema: text, History: history,
 	}, nil
 }

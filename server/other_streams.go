@@ -3,7 +3,7 @@ package server
 import (
 	"context"
 
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 )

@@ -11,14 +11,13 @@ import (
 	"sync"
 	"testing"
 
-	"golang.org/x/sync/semaphore"
-
 	"example.com/ledger/client"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
+	"golang.org/x/sync/semaphore"
 )
 
 // A user is a line of the access file and what it must allow: the first letters of read, write,
@@ -46,8 +45,8 @@ type model struct {
 // A probe is a request, the rights of which it needs one, and a check of the successful response.
 type probe struct {
 	needs    string // "": anybody
-	request  wire.Message
-	response wire.Message
+	request  protocol.Message
+	response protocol.Message
 	right    func() bool
 	refusal  error // expected even with the rights
 }
@@ -59,29 +58,29 @@ func (m *model) probes(u user, tag int, random *rand.Rand) []probe {
 	sch, at := shapes.FillSchema(), random.Uint64N(3)
 	symbol := fmt.Sprintf("S%02d", random.IntN(20))
 	own, foreign := fmt.Sprintf("%s.%d", u.name, tag), fmt.Sprintf("other.%d", tag)
-	open := func(needs string, o *wire.Open) probe {
-		var r wire.Opened
+	open := func(needs string, o *protocol.Open) probe {
+		var r protocol.Opened
 		return probe{needs, o, &r, func() bool { return r.Published == 3 && r.ReadOnly != u.may("w") }, nil}
 	}
 	read := func(follow bool) probe {
-		var r wire.Records
-		request := &wire.Read{Follow: follow, Handle: handleA, From: at, To: wire.AnySeq, Lineage: wire.AnyLineage}
+		var r protocol.Records
+		request := &protocol.Read{Follow: follow, Handle: handleA, From: at, To: protocol.AnySeq, Lineage: protocol.AnyLineage}
 		return probe{"r", request, &r,
 			func() bool { return r.First == at && uint64(r.Count) == 3-at && schema.Time(r.Rows) == int64(at) }, nil}
 	}
-	end := func(needs string, request wire.Message, next uint64) probe {
-		var r wire.End
+	end := func(needs string, request protocol.Message, next uint64) probe {
+		var r protocol.End
 		return probe{needs, request, &r, func() bool { return r.Next == next && r.Published == 3 }, nil}
 	}
-	commit := func(needs, name string, a wire.Action, next uint64) probe {
-		return end(needs, &wire.Commit{Handle: handleA, Name: fmt.Sprint(name, "-", a), Action: a, Value: at}, next)
+	commit := func(needs, name string, a protocol.Action, next uint64) probe {
+		return end(needs, &protocol.Commit{Handle: handleA, Name: fmt.Sprint(name, "-", a), Action: a, Value: at}, next)
 	}
-	stats := func(needs string, request wire.Message, want string) probe {
-		var r wire.Stats
+	stats := func(needs string, request protocol.Message, want string) probe {
+		var r protocol.Stats
 		return probe{needs, request, &r, func() bool { return bytes.Contains(r.JSON, []byte(want)) }, nil}
 	}
 	manage := func(change string, refusal error) probe {
-		p := stats("m", &wire.Manage{JSON: []byte(change)}, `"streams":["a","b"]`)
+		p := stats("m", &protocol.Manage{JSON: []byte(change)}, `"streams":["a","b"]`)
 		p.refusal = refusal
 		return p
 	}
@@ -96,30 +95,30 @@ func (m *model) probes(u user, tag int, random *rand.Rand) []probe {
 	if !u.may("w") {
 		readAndAppend = "w"
 	}
-	var appended wire.Appended
-	var learned wire.Learn
-	var span wire.Span
+	var appended protocol.Appended
+	var learned protocol.Learn
+	var span protocol.Span
 	return append(callProbes(), []probe{
-		open("rw", &wire.Open{Name: "a"}),
-		open("w", &wire.Open{Name: "a", Producer: gatewayID, Takeover: true}),
+		open("rw", &protocol.Open{Name: "a"}),
+		open("w", &protocol.Open{Name: "a", Producer: gatewayID, Takeover: true}),
 		read(false), read(true),
-		end("rw", &wire.Wait{Handle: handleA, End: at}, at),
-		commit("r", own, wire.ActionPosition, 0), commit("a", foreign, wire.ActionPosition, 0),
-		commit("r", own, wire.ActionCommit, at), commit("a", foreign, wire.ActionCommit, at),
-		commit("r", own, wire.ActionReset, at), commit("a", foreign, wire.ActionReset, at),
-		commit("r", own, wire.ActionRemove, 0), commit("a", foreign, wire.ActionRemove, 0),
-		commit("a", own, wire.ActionHold, 0),
-		stats("r", &wire.Stats{Handle: handleB}, `"name":"b"`), stats("", &wire.Stats{}, listed),
+		end("rw", &protocol.Wait{Handle: handleA, End: at}, at),
+		commit("r", own, protocol.ActionPosition, 0), commit("a", foreign, protocol.ActionPosition, 0),
+		commit("r", own, protocol.ActionCommit, at), commit("a", foreign, protocol.ActionCommit, at),
+		commit("r", own, protocol.ActionReset, at), commit("a", foreign, protocol.ActionReset, at),
+		commit("r", own, protocol.ActionRemove, 0), commit("a", foreign, protocol.ActionRemove, 0),
+		commit("a", own, protocol.ActionHold, 0),
+		stats("r", &protocol.Stats{Handle: handleB}, `"name":"b"`), stats("", &protocol.Stats{}, listed),
 		manage(`{"seal":"b"}`, nil), manage(dropped, stream.ErrNotFound),
-		{"r", &wire.Span{Handle: handleA, Since: int64(at), Until: int64(at + 1), To: 3}, &span,
+		{"r", &protocol.Span{Handle: handleA, Since: int64(at), Until: int64(at + 1), To: 3}, &span,
 			func() bool { return span.From == at && span.To == at+1 }, nil},
-		{"w", &wire.AppendRecords{Handle: handleB, Want: wire.AnySeq, Count: 1, Rows: rows(sch, tag, 1)}, &appended,
+		{"w", &protocol.AppendRecords{Handle: handleB, Want: protocol.AnySeq, Count: 1, Rows: rows(sch, tag, 1)}, &appended,
 			func() bool { return agrees(m, m.records, appended.First, int64(tag)) }, nil},
-		{readAndAppend, &wire.Unique{Handle: handleA, Fields: []string{"none"}}, new(wire.Unique), nil, stream.ErrOption},
-		{"w", &wire.Learn{Handle: handleB, // padded, so that both pooled and unpooled bodies occur
+		{readAndAppend, &protocol.Unique{Handle: handleA, Fields: []string{"none"}}, new(protocol.Unique), nil, stream.ErrOption},
+		{"w", &protocol.Learn{Handle: handleB, // padded, so that both pooled and unpooled bodies occur
 			JSON: fmt.Appendf(nil, `{"field":"sym",%*s"texts":[%q]}`, random.IntN(2*unpooledMax), "", symbol)}, &learned,
 			func() bool {
-				var x wire.TextNumbers
+				var x protocol.TextNumbers
 				return json.Unmarshal(learned.JSON, &x) == nil && agrees(m, m.symbols, x.Numbers[0], symbol)
 			}, nil},
 	}...)
@@ -142,9 +141,9 @@ func pipeline(c *raw, u user, probes []probe) error {
 	waiting := map[uint64]probe{}
 	for _, p := range probes {
 		c.last++
-		frames, waiting[c.last] = wire.Append(frames, c.last, p.request), p
-		frames = wire.Append(frames, c.last, &wire.Grant{Bytes: 1})
-		frames = wire.Append(frames, 0, wire.Bare(wire.TypePing))
+		frames, waiting[c.last] = protocol.Append(frames, c.last, p.request), p
+		frames = protocol.Append(frames, c.last, &protocol.Grant{Bytes: 1})
+		frames = protocol.Append(frames, 0, protocol.Bare(protocol.TypePing))
 	}
 	if _, err := c.Write(frames); err != nil {
 		return err
@@ -159,17 +158,17 @@ func pipeline(c *raw, u user, probes []probe) error {
 			continue // a pong, or the end of a read
 		}
 		delete(waiting, h.Request)
-		want, refused := p.refusal, new(wire.Error)
+		want, refused := p.refusal, new(protocol.Error)
 		if !u.may(p.needs) {
 			want = ErrAccess
 		}
-		if err = refused; wire.Decode(h, body, refused) != nil {
-			err = errors.Join(wire.Decode(h, body, p.response), failureOf(p.response))
+		if err = refused; protocol.Decode(h, body, refused) != nil {
+			err = errors.Join(protocol.Decode(h, body, p.response), failureOf(p.response))
 		}
 		if !errors.Is(err, want) || err == nil && !p.right() {
 			return fmt.Errorf("%v %+v: got %+v and error %v, want error %v", p.request.Type(), p.request, p.response, err, want)
 		}
-		if _, err := c.Write(wire.Append(nil, h.Request, wire.Bare(wire.TypeCancel))); err != nil {
+		if _, err := c.Write(protocol.Append(nil, h.Request, protocol.Bare(protocol.TypeCancel))); err != nil {
 			return err
 		}
 	}
@@ -191,8 +190,8 @@ func TestPipelinedRequests(t *testing.T) {
 		conns := make([]*raw, connections)
 		for i := range conns {
 			conns[i] = s.raw(users[i%len(users)].name)
-			conns[i].open(&wire.Open{Name: "a"})
-			conns[i].open(&wire.Open{Name: "b"})
+			conns[i].open(&protocol.Open{Name: "a"})
+			conns[i].open(&protocol.Open{Name: "b"})
 		}
 		s.grant(actual...)
 		var all sync.WaitGroup
@@ -239,7 +238,7 @@ func (m *model) compare(t *testing.T, s *client.Stream) {
 
 func TestEveryRequestHasAProbe(t *testing.T) {
 	probes := new(model).probes(users[0], 0, rand.New(rand.NewPCG(1, 1)))
-	for kind := range wire.OptionalTypes {
+	for kind := range protocol.OptionalTypes {
 		if emptyRequest(kind) != nil && !slices.ContainsFunc(probes, func(p probe) bool { return p.request.Type() == kind }) {
 			t.Errorf("no probe for %v", kind)
 		}

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -51,7 +52,7 @@ type seat struct {
 // take gives the seat to a handle. A live one of the same instance is an older
 // connection of the same program and gives way; one of another instance does so
 // only for a takeover, or if its principal has lost the append role.
-func (p *producers) take(ctx context.Context, o *opened, h *Handle, m *wire.Open) (*seat, error) {
+func (p *producers) take(ctx context.Context, o *opened, h *Handle, m *protocol.Open) (*seat, error) {
 	key := producerKey{o.name, o.id, m.Producer}
 	old, done, err := p.reserve(ctx, key)
 	if err != nil {

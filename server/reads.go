@@ -7,6 +7,7 @@ import (
 	"math"
 	"sync"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -65,7 +66,7 @@ func (r *reading) spend(n int) {
 // newReading makes a request known to Grant and Cancel.
 func (c *conn) newReading(id uint64, records bool) (context.Context, *reading) {
 	ctx, cancel := context.WithCancelCause(c.ctx)
-	r := &reading{cancel: cancel, records: records, credit: wire.CreditDefault, more: make(chan struct{}, 1)}
+	r := &reading{cancel: cancel, records: records, credit: protocol.CreditDefault, more: make(chan struct{}, 1)}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.reads[id] = r
@@ -88,7 +89,7 @@ func (c *conn) cancelOnDrain(r *reading) {
 var errCanceled = fmt.Errorf("ledger: the read was cancelled: %w", context.Canceled)
 
 // sendRange sends the records that a Read or Tail asks for, and returns its last answer.
-func (c *conn) sendRange(ctx context.Context, id uint64, r *reading, m *wire.Read) (wire.Message, error) {
+func (c *conn) sendRange(ctx context.Context, id uint64, r *reading, m *protocol.Read) (protocol.Message, error) {
 	o, err := c.find(m.Handle, RoleRead)
 	if err != nil {
 		return nil, err
@@ -114,13 +115,13 @@ func (c *conn) sendRange(ctx context.Context, id uint64, r *reading, m *wire.Rea
 }
 
 // sendFrames is sendRange for a request that has been checked.
-func (c *conn) sendFrames(ctx context.Context, o *opened, id uint64, r *reading, m *wire.Read) (wire.Message, error) {
+func (c *conn) sendFrames(ctx context.Context, o *opened, id uint64, r *reading, m *protocol.Read) (protocol.Message, error) {
 	next := stream.Seq(m.From)
 	for {
 		if err := r.await(ctx); err != nil {
 			return nil, err
 		}
-		var now wire.End
+		var now protocol.End
 		before := next
 		err := o.with(ctx, func(h *Handle) (err error) {
 			next, now, err = c.sendRecords(ctx, h, id, r, next, m)
@@ -145,30 +146,30 @@ func (c *conn) sendFrames(ctx context.Context, o *opened, id uint64, r *reading,
 // that were asked for, and returns where the next one begins. Only one read of a connection
 // has memory for a frame at a time.
 func (c *conn) sendRecords(ctx context.Context, h *Handle, id uint64, r *reading, next stream.Seq,
-	asked *wire.Read) (stream.Seq, wire.End, error) {
+	asked *protocol.Read) (stream.Seq, protocol.End, error) {
 	h = h.during(ctx)
 	width := h.Schema().Width()
 	// Sized before the snapshot is taken, so that none is held while the budget is exhausted.
 	available := max(next, min(stream.Seq(asked.To), h.Cursors().Published)) - next
 	atMost := max(1, int(min(available, stream.Seq(recordsBytes/width))))
 	if err := fetchAhead(h, next, next+min(available, stream.Seq(atMost))); err != nil {
-		return next, wire.End{}, err
+		return next, protocol.End{}, err
 	}
 	select {
 	case c.records <- struct{}{}:
 		defer func() { <-c.records }()
 	case <-ctx.Done():
-		return next, wire.End{}, context.Cause(ctx)
+		return next, protocol.End{}, context.Cause(ctx)
 	}
-	const fields = wire.HeaderSize + wire.RecordsFields
+	const fields = protocol.HeaderSize + protocol.RecordsFields
 	memory, err := acquireBuffer(ctx, c.server.frames, fields+atMost*width)
 	if err != nil {
-		return next, wire.End{}, err
+		return next, protocol.End{}, err
 	}
 	defer memory.release()
 	session := asked.Session
 	frame, m, err := gather(memory.bytes[:fields], h, next, asked, atMost)
-	now := wire.End{Published: m.Published, Durable: m.Durable, Lineage: m.Lineage}
+	now := protocol.End{Published: m.Published, Durable: m.Durable, Lineage: m.Lineage}
 	if err != nil || m.Count == 0 {
 		return next, now, err
 	}
@@ -176,10 +177,10 @@ func (c *conn) sendRecords(ctx context.Context, h *Handle, id uint64, r *reading
 		return next, now, err
 	}
 	if asked.HasSession && asked.Session != session {
-		c.out.Send(wire.Append(nil, id, &wire.Session{ID: asked.Session}))
+		c.out.Send(protocol.Append(nil, id, &protocol.Session{ID: asked.Session}))
 	}
-	m.PutFields(frame[wire.HeaderSize:])
-	wire.Seal(frame, wire.TypeRecords, id)
+	m.PutFields(frame[protocol.HeaderSize:])
+	protocol.Seal(frame, protocol.TypeRecords, id)
 	r.spend(len(frame))
 	c.out.Send(frame)
 	return next + stream.Seq(m.Count), now, nil
@@ -189,17 +190,17 @@ func (c *conn) sendRecords(ctx context.Context, h *Handle, id uint64, r *reading
 // frame's fields. The engine checks them on the way. Records that are gone are an error
 // once they are next; so is a lineage under which numbers below next were given again.
 // If there are records, their session replaces that of the request.
-func gather(frame []byte, h *Handle, next stream.Seq, asked *wire.Read, atMost int) (_ []byte,
-	m wire.Records, err error) {
+func gather(frame []byte, h *Handle, next stream.Seq, asked *protocol.Read, atMost int) (_ []byte,
+	m protocol.Records, err error) {
 	n, err := h.Snapshot()
 	if err != nil {
 		return nil, m, err
 	}
 	defer n.Close()
 	here := n.Position(next)
-	m = wire.Records{First: uint64(next), Published: uint64(n.End()),
+	m = protocol.Records{First: uint64(next), Published: uint64(n.End()),
 		Durable: uint64(h.Cursors().Durable), Lineage: here.Lineage}
-	if asked.Lineage != wire.AnyLineage {
+	if asked.Lineage != protocol.AnyLineage {
 		here.Lineage, here.Session = asked.Lineage, asked.Session
 		if err := n.Check(here); err != nil {
 			return nil, m, err

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -15,13 +16,13 @@ import (
 // request takes a frame that isn't an append. It returns an error where the client
 // has broken the protocol; all else is answered, by a goroutine of the request.
 // That goroutine owns the body until the request has been carried out.
-func (c *conn) request(h wire.Header, body *buffer) error {
+func (c *conn) request(h protocol.Header, body *buffer) error {
 	m := emptyRequest(h.Type)
 	if m == nil {
 		defer body.release()
 		return c.control(h, body.bytes)
 	}
-	err := wire.Decode(h, body.bytes, m)
+	err := protocol.Decode(h, body.bytes, m)
 	if err == nil {
 		err = c.begin(h)
 	}
@@ -30,7 +31,7 @@ func (c *conn) request(h wire.Header, body *buffer) error {
 		return err
 	}
 	c.previous = nil // requests between appends must not wait for their syncs
-	ctx, r := c.newReading(h.Request, h.Type == wire.TypeRead || h.Type == wire.TypeTail)
+	ctx, r := c.newReading(h.Request, h.Type == protocol.TypeRead || h.Type == protocol.TypeTail)
 	c.work.Go(func() {
 		release := sync.OnceFunc(body.release)
 		answer, err := c.carryOut(ctx, h.Request, r, m, release)
@@ -40,7 +41,7 @@ func (c *conn) request(h wire.Header, body *buffer) error {
 				err = cmp.Or(context.Cause(ctx), err) // why, rather than that
 			}
 			c.noteFailure(err)
-			answer = wire.NewError(err)
+			answer = protocol.NewError(err)
 		}
 		c.mu.Lock()
 		delete(c.reads, h.Request)
@@ -53,65 +54,65 @@ func (c *conn) request(h wire.Header, body *buffer) error {
 }
 
 // emptyRequest returns the message to decode a request into, or nil for a frame that is no request.
-func emptyRequest(t wire.Type) wire.Message {
+func emptyRequest(t protocol.Type) protocol.Message {
 	switch t {
-	case wire.TypeCall:
-		return &wire.Call{}
-	case wire.TypeOpen:
-		return &wire.Open{}
-	case wire.TypeRead, wire.TypeTail:
-		return &wire.Read{Follow: t == wire.TypeTail}
-	case wire.TypeWait:
-		return &wire.Wait{}
-	case wire.TypeCommit:
-		return &wire.Commit{}
-	case wire.TypeStats:
-		return &wire.Stats{}
-	case wire.TypeManage:
-		return &wire.Manage{}
-	case wire.TypeSpan:
-		return &wire.Span{}
-	case wire.TypeLearn:
-		return &wire.Learn{}
-	case wire.TypeUnique:
-		return &wire.Unique{}
+	case protocol.TypeCall:
+		return &protocol.Call{}
+	case protocol.TypeOpen:
+		return &protocol.Open{}
+	case protocol.TypeRead, protocol.TypeTail:
+		return &protocol.Read{Follow: t == protocol.TypeTail}
+	case protocol.TypeWait:
+		return &protocol.Wait{}
+	case protocol.TypeCommit:
+		return &protocol.Commit{}
+	case protocol.TypeStats:
+		return &protocol.Stats{}
+	case protocol.TypeManage:
+		return &protocol.Manage{}
+	case protocol.TypeSpan:
+		return &protocol.Span{}
+	case protocol.TypeLearn:
+		return &protocol.Learn{}
+	case protocol.TypeUnique:
+		return &protocol.Unique{}
 	}
 	return nil
 }
 
 // control handles keep-alive and flow control frames. It keeps no reference to the body.
-func (c *conn) control(h wire.Header, body []byte) error {
+func (c *conn) control(h protocol.Header, body []byte) error {
 	switch h.Type {
-	case wire.TypePing:
-		c.out.Put(0, wire.Bare(wire.TypePong))
+	case protocol.TypePing:
+		c.out.Put(0, protocol.Bare(protocol.TypePong))
 		c.out.Kick()
-	case wire.TypePong:
-	case wire.TypeGrant:
-		var g wire.Grant
-		if err := wire.Decode(h, body, &g); err != nil {
+	case protocol.TypePong:
+	case protocol.TypeGrant:
+		var g protocol.Grant
+		if err := protocol.Decode(h, body, &g); err != nil {
 			return err
 		}
 		if r := c.reading(h.Request); r != nil {
 			r.grant(g.Bytes)
 		}
-	case wire.TypeRelease:
-		var m wire.Release
-		if err := wire.Decode(h, body, &m); err != nil {
+	case protocol.TypeRelease:
+		var m protocol.Release
+		if err := protocol.Decode(h, body, &m); err != nil {
 			return err
 		}
 		c.release(m.Handle)
-	case wire.TypeNumbers:
-		var m wire.Numbers
-		if err := wire.Decode(h, body, &m); err != nil {
+	case protocol.TypeNumbers:
+		var m protocol.Numbers
+		if err := protocol.Decode(h, body, &m); err != nil {
 			return err
 		}
 		c.stateNumbers(&m)
-	case wire.TypeCancel: // the read answers, if it is still there
+	case protocol.TypeCancel: // the read answers, if it is still there
 		if r := c.reading(h.Request); r != nil {
 			r.cancel(errCanceled)
 		}
 	default:
-		if h.Type < wire.OptionalTypes {
+		if h.Type < protocol.OptionalTypes {
 			return fmt.Errorf("%w: a client doesn't send %v", wire.ErrProtocol, h.Type)
 		}
 	}
@@ -125,33 +126,33 @@ func (c *conn) reading(id uint64) *reading {
 }
 
 // carryOut does what a request asks for and returns the last answer to it.
-func (c *conn) carryOut(ctx context.Context, id uint64, r *reading, m wire.Message,
-	release func()) (wire.Message, error) {
+func (c *conn) carryOut(ctx context.Context, id uint64, r *reading, m protocol.Message,
+	release func()) (protocol.Message, error) {
 	if c.isDraining() {
 		return nil, wire.ErrShutdown
 	}
 	switch m := m.(type) {
-	case *wire.Call:
+	case *protocol.Call:
 		return c.call(ctx, id, r, m, release)
-	case *wire.Open:
+	case *protocol.Open:
 		answer, err := c.open(ctx, m)
 		return answer, c.server.registry.mode.readFailure(err)
-	case *wire.Read:
+	case *protocol.Read:
 		answer, err := c.sendRange(ctx, id, r, m)
 		return answer, c.server.registry.mode.readFailure(err)
-	case *wire.Wait:
+	case *protocol.Wait:
 		return c.await(ctx, m)
-	case *wire.Commit:
+	case *protocol.Commit:
 		return c.consumer(ctx, m)
-	case *wire.Stats:
+	case *protocol.Stats:
 		return c.stats(ctx, m)
-	case *wire.Manage:
+	case *protocol.Manage:
 		return c.manage(ctx, m)
-	case *wire.Span:
+	case *protocol.Span:
 		return c.span(ctx, m)
-	case *wire.Learn:
+	case *protocol.Learn:
 		return c.learn(ctx, m)
-	case *wire.Unique:
+	case *protocol.Unique:
 		return c.unique(ctx, m)
 	}
 	return nil, wire.ErrProtocol
@@ -161,7 +162,7 @@ func (c *conn) carryOut(ctx context.Context, id uint64, r *reading, m wire.Messa
 const waitMax = time.Minute
 
 // await answers a Wait when the records are on disk.
-func (c *conn) await(ctx context.Context, m *wire.Wait) (wire.Message, error) {
+func (c *conn) await(ctx context.Context, m *protocol.Wait) (protocol.Message, error) {
 	o, err := c.find(m.Handle, RoleRead|RoleAppend)
 	if err != nil {
 		return nil, err
@@ -174,7 +175,7 @@ func (c *conn) await(ctx context.Context, m *wire.Wait) (wire.Message, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	now := &wire.End{Next: m.End}
+	now := &protocol.End{Next: m.End}
 	err = o.with(ctx, func(h *Handle) error {
 		err := h.registry.checkIdentity(h.entry)
 		if err != nil {
@@ -197,15 +198,15 @@ func (c *conn) await(ctx context.Context, m *wire.Wait) (wire.Message, error) {
 }
 
 // consumer answers a Commit.
-func (c *conn) consumer(ctx context.Context, m *wire.Commit) (wire.Message, error) {
+func (c *conn) consumer(ctx context.Context, m *protocol.Commit) (protocol.Message, error) {
 	o, err := c.find(m.Handle, RoleRead)
 	if err != nil {
 		return nil, err
 	}
-	now := &wire.End{}
+	now := &protocol.End{}
 	err = o.with(ctx, func(h *Handle) (err error) {
 		*now, err = o.consumer.do(ctx, h, c.who, m)
-		if err == nil && m.Action != wire.ActionLock && o.consumer.holds(m.Name) {
+		if err == nil && m.Action != protocol.ActionLock && o.consumer.holds(m.Name) {
 			o.pace.noteCommit(h.entry.id, stream.Seq(now.Next))
 		}
 		return err

@@ -13,12 +13,12 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wireconsumer"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // A served is the host.Holder of one principal's stream or set: it puts roles around the host's operations. It holds
@@ -174,10 +174,10 @@ func (s *served) Consumer(index int, version *schema.Schema, name string) store.
 		lock.release()
 		lock = &consumerLock{count: lock.count}
 	}
-	return wireconsumer.New(s.ID(index), name, func(ctx context.Context, m *wire.Commit) (wire.End, error) {
+	return wireconsumer.New(s.ID(index), name, func(ctx context.Context, m *protocol.Commit) (protocol.End, error) {
 		h, err := s.handle(ctx, index, version, host.NeedRead)
 		if err != nil {
-			return wire.End{}, err
+			return protocol.End{}, err
 		}
 		defer h.Release()
 		return lock.do(ctx, h, s.who, m) // it works by path, so a closing of the stream does not disturb it

@@ -12,11 +12,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
 	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/descriptors/sockets"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/wire"
+	"golang.org/x/sync/semaphore"
 )
 
 // Options configure a Server. The zero value admits nobody.
@@ -54,7 +54,7 @@ func (l Limits) withDefaults() Limits {
 	orDefault(&l.ConnectionsNew, 1024)
 	orDefault(&l.Pending, 1024)
 	orDefault(&l.FrameBytes, 256<<20)
-	l.FrameBytes = max(l.FrameBytes, 2*wire.BodyMax) // one frame must fit
+	l.FrameBytes = max(l.FrameBytes, 2*protocol.BodyMax) // one frame must fit
 	orDefault(&l.HandshakeTimeout, 5*time.Second)
 	orDefault(&l.PingInterval, 5*time.Second)
 	orDefault(&l.DeadTimeout, 15*time.Second)
@@ -94,7 +94,7 @@ func New(r *Registry, o Options) *Server {
 	if o.TLS != nil {
 		o.TLS = o.TLS.Clone()
 		o.TLS.MinVersion = tls.VersionTLS13
-		o.TLS.NextProtos = []string{wire.ALPN}
+		o.TLS.NextProtos = []string{protocol.ALPN}
 		o.TLS.SessionTicketsDisabled = true
 	}
 	s := &Server{

@@ -9,8 +9,9 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -24,14 +25,14 @@ func (s *site) restart() *site {
 	return startSite(s.t, s.root, s.node != nil)
 }
 
-func (r *raw) openAs(id stream.ProducerID, instance byte, takeover bool) (o wire.Opened, err error) {
+func (r *raw) openAs(id stream.ProducerID, instance byte, takeover bool) (o protocol.Opened, err error) {
 	r.t.Helper()
-	err = r.want(r.ask(&wire.Open{Name: "a", Producer: id, Instance: [16]byte{instance}, Takeover: takeover}), &o)
+	err = r.want(r.ask(&protocol.Open{Name: "a", Producer: id, Instance: [16]byte{instance}, Takeover: takeover}), &o)
 	return o, err
 }
 
-func oneRecord(handle uint32, number uint64) *wire.AppendRecords {
-	return &wire.AppendRecords{Handle: handle, Number: number, Want: wire.AnySeq, Count: 1,
+func oneRecord(handle uint32, number uint64) *protocol.AppendRecords {
+	return &protocol.AppendRecords{Handle: handle, Number: number, Want: protocol.AnySeq, Count: 1,
 		Rows: rows(shapes.FillSchema(), 0, 1)}
 }
 
@@ -44,13 +45,13 @@ func (s *site) crowd() {
 		for i := range uint64(each) {
 			id := stream.ProducerID{15: 1}
 			binary.LittleEndian.PutUint64(id[:], round*each+i)
-			handles = append(handles, c.open(&wire.Open{Name: "a", Producer: id, Fresh: true}).Handle)
+			handles = append(handles, c.open(&protocol.Open{Name: "a", Producer: id, Fresh: true}).Handle)
 		}
 		for _, handle := range handles {
 			c.ask(oneRecord(handle, 1))
 		}
 		for range handles {
-			if h, _, err := c.next(); err != nil || h.Type != wire.TypeAppended {
+			if h, _, err := c.next(); err != nil || h.Type != protocol.TypeAppended {
 				s.t.Fatalf("a new client got %v, %v", h.Type, err)
 			}
 		}
@@ -75,7 +76,7 @@ func TestTakeoverSurvivesRestart(t *testing.T) {
 		c := s.raw("ops")
 		standby, err := c.openAs(gatewayID, 2, false)
 		check(t, err)
-		check(t, c.want(c.ask(oneRecord(standby.Handle, 1)), &wire.Appended{}))
+		check(t, c.want(c.ask(oneRecord(standby.Handle, 1)), &protocol.Appended{}))
 	})
 }
 
@@ -97,10 +98,10 @@ func TestConnectedProducerIsKept(t *testing.T) {
 		c := s.raw("ops")
 		named, err := c.openAs(gatewayID, 1, false)
 		check(t, err)
-		random := c.open(&wire.Open{Name: "a", Producer: stream.ProducerID{2}, Fresh: true})
+		random := c.open(&protocol.Open{Name: "a", Producer: stream.ProducerID{2}, Fresh: true})
 		for number := uint64(1); number <= 2; number++ {
 			for _, handle := range []uint32{named.Handle, random.Handle} {
-				check(t, c.want(c.ask(oneRecord(handle, number)), &wire.Appended{}))
+				check(t, c.want(c.ask(oneRecord(handle, number)), &protocol.Appended{}))
 			}
 			if number == 1 {
 				s.crowd()

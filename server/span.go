@@ -6,14 +6,14 @@ import (
 	"math"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // span answers a Span.
-func (c *conn) span(ctx context.Context, m *wire.Span) (wire.Message, error) {
+func (c *conn) span(ctx context.Context, m *protocol.Span) (protocol.Message, error) {
 	o, err := c.find(m.Handle, RoleRead)
 	if err != nil {
 		return nil, err

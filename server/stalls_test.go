@@ -13,7 +13,8 @@ import (
 	"time"
 
 	"example.com/ledger/internal/format/catalogue"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/storetest"
@@ -23,7 +24,6 @@ import (
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
-	"example.com/ledger/wire"
 )
 
 // An outage is a server whose stream "old" is in a bucket that accepts requests and stays silent.
@@ -161,13 +161,13 @@ func TestStalledRequestsBlockNeitherConnectionNorShutdown(t *testing.T) {
 	t.Parallel()
 	o := newOutage(t)
 	c := o.raw("ops")
-	old, live := c.open(&wire.Open{Name: "old"}), c.open(&wire.Open{Name: "live"})
-	c.ask(&wire.Read{Handle: old.Handle, To: 3, Lineage: wire.AnyLineage})
-	c.ask(&wire.Span{Handle: old.Handle, To: 3, Until: 2})
-	c.ask(&wire.Call{JSON: []byte(`{"op":"segments","name":"old"}`)})
+	old, live := c.open(&protocol.Open{Name: "old"}), c.open(&protocol.Open{Name: "live"})
+	c.ask(&protocol.Read{Handle: old.Handle, To: 3, Lineage: protocol.AnyLineage})
+	c.ask(&protocol.Span{Handle: old.Handle, To: 3, Until: 2})
+	c.ask(&protocol.Call{JSON: []byte(`{"op":"segments","name":"old"}`)})
 	poll.Until(t, "a request to the bucket", func() bool { return o.asked.Load() > 0 })
-	var records wire.Records
-	check(t, c.want(c.ask(&wire.Read{Handle: live.Handle, To: 3, Lineage: wire.AnyLineage}), &records))
+	var records protocol.Records
+	check(t, c.want(c.ask(&protocol.Read{Handle: live.Handle, To: 3, Lineage: protocol.AnyLineage}), &records))
 	if records.Count != 3 {
 		t.Errorf("%d records, want 3", records.Count)
 	}

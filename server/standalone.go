@@ -9,10 +9,10 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/host/tiering"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // standalone is the mode of a server without a cluster, which writes its root directory or only reads it.
@@ -75,7 +75,7 @@ func (a standalone) alterSchema(ctx context.Context, s *served, d *host.Driver, 
 	return d.AlterSet(ctx, a.r.dir(s.name), c)
 }
 
-func (standalone) manage(context.Context, wire.Change) error {
+func (standalone) manage(context.Context, protocol.Change) error {
 	return fmt.Errorf("%w: this server is not a cluster node", stream.ErrOption)
 }
 
@@ -95,7 +95,7 @@ func (standalone) readFailure(err error) error                           { retur
 func (standalone) showConsumers()                                        {}
 func (standalone) completeSettings(string, *stream.Info)                 {}
 func (standalone) completeStats(*Handle, *stream.Stats)                  {}
-func (standalone) status() *wire.Cluster                                 { return nil }
+func (standalone) status() *protocol.Cluster                             { return nil }
 func (standalone) ready(context.Context) error                           { return nil }
 func (standalone) leads(context.Context) error                           { return nil }
 

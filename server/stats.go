@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // figures are what a Stats answers for a stream.
@@ -29,9 +29,9 @@ type figures struct {
 }
 
 // stats answers a Stats.
-func (c *conn) stats(ctx context.Context, m *wire.Stats) (wire.Message, error) {
+func (c *conn) stats(ctx context.Context, m *protocol.Stats) (protocol.Message, error) {
 	var what any
-	if m.Handle == 0 && string(m.JSON) == wire.IdentityOnly {
+	if m.Handle == 0 && string(m.JSON) == protocol.IdentityOnly {
 		what = c.server.identity()
 	} else if m.Handle == 0 {
 		names, err := c.server.registry.Names()
@@ -87,7 +87,7 @@ func (c *conn) stats(ctx context.Context, m *wire.Stats) (wire.Message, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &wire.Stats{Handle: m.Handle, JSON: text}, nil
+	return &protocol.Stats{Handle: m.Handle, JSON: text}, nil
 }
 
 // textsOf returns the texts that the stream's dictionary has for fields.

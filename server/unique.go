@@ -5,13 +5,13 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/unique"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // unique answers a Unique. It needs the read role too, because a refusal tells what is stored.
-func (c *conn) unique(ctx context.Context, m *wire.Unique) (wire.Message, error) {
+func (c *conn) unique(ctx context.Context, m *protocol.Unique) (protocol.Message, error) {
 	o, err := c.find(m.Handle, RoleRead)
 	if err == nil {
 		err = c.who.Check(RoleAppend, o.name)

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/host"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )

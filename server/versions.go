@@ -7,12 +7,12 @@ import (
 	"maps"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // UseSchema makes the handle append and read in a version of the stream's schema. Call it before the
@@ -71,7 +71,7 @@ func checkOlderClient(name string, h *schema.History) error {
 
 // checkMeanings refuses a stream whose codes the client would misread, or store "buy" as a sale.
 func (c *conn) checkMeanings(name string, h *schema.History) error {
-	if c.version < wire.VersionMeanings && h.Meanings().IsRequired() {
+	if c.version < protocol.VersionMeanings && h.Meanings().IsRequired() {
 		return fmt.Errorf("%w: %s states meanings of its own, which need a newer release: upgrade the client",
 			stream.ErrVersion, name)
 	}

@@ -20,6 +20,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/wiretest"
@@ -71,15 +72,15 @@ func dialRaw(t *testing.T, address string) *raw {
 	return &raw{t: t, Conn: c, in: bufio.NewReader(c)}
 }
 
-func (r *raw) send(request uint64, m wire.Message) {
+func (r *raw) send(request uint64, m protocol.Message) {
 	r.t.Helper()
-	if _, err := r.Write(wire.Append(nil, request, m)); err != nil {
+	if _, err := r.Write(protocol.Append(nil, request, m)); err != nil {
 		r.t.Fatal(err)
 	}
 }
 
 // ask sends the next request.
-func (r *raw) ask(m wire.Message) uint64 {
+func (r *raw) ask(m protocol.Message) uint64 {
 	r.t.Helper()
 	r.last++
 	r.send(r.last, m)
@@ -87,13 +88,13 @@ func (r *raw) ask(m wire.Message) uint64 {
 }
 
 // next returns the next frame that isn't a ping or a grant.
-func (r *raw) next() (wire.Header, []byte, error) {
+func (r *raw) next() (protocol.Header, []byte, error) {
 	for {
-		var b [wire.HeaderSize]byte
+		var b [protocol.HeaderSize]byte
 		if _, err := io.ReadFull(r.in, b[:]); err != nil {
-			return wire.Header{}, nil, err
+			return protocol.Header{}, nil, err
 		}
-		h, err := wire.DecodeHeader(b[:], wire.BodyMax)
+		h, err := protocol.DecodeHeader(b[:], protocol.BodyMax)
 		if err != nil {
 			return h, nil, err
 		}
@@ -101,14 +102,14 @@ func (r *raw) next() (wire.Header, []byte, error) {
 		if _, err := io.ReadFull(r.in, body); err != nil {
 			return h, nil, err
 		}
-		if h.Type != wire.TypePing && h.Type != wire.TypeGrant {
+		if h.Type != protocol.TypePing && h.Type != protocol.TypeGrant {
 			return h, body, nil
 		}
 	}
 }
 
 // want reads the next frame into m, or returns the error that came in its place.
-func (r *raw) want(request uint64, m wire.Message) error {
+func (r *raw) want(request uint64, m protocol.Message) error {
 	r.t.Helper()
 	h, body, err := r.next()
 	if err != nil {
@@ -117,14 +118,14 @@ func (r *raw) want(request uint64, m wire.Message) error {
 	if h.Request != request {
 		r.t.Fatalf("%v for request %d, want %d", h.Type, h.Request, request)
 	}
-	if h.Type == wire.TypeError {
-		e := &wire.Error{}
-		if err := wire.Decode(h, body, e); err != nil {
+	if h.Type == protocol.TypeError {
+		e := &protocol.Error{}
+		if err := protocol.Decode(h, body, e); err != nil {
 			r.t.Fatal(err)
 		}
 		return e
 	}
-	if err := wire.Decode(h, body, m); err != nil {
+	if err := protocol.Decode(h, body, m); err != nil {
 		r.t.Fatal(err)
 	}
 	return nil
@@ -132,13 +133,13 @@ func (r *raw) want(request uint64, m wire.Message) error {
 
 func (r *raw) hello(token string) error {
 	r.t.Helper()
-	r.send(0, &wire.Hello{Least: 1, Greatest: 9, Token: token})
-	return r.want(0, &wire.Welcome{})
+	r.send(0, &protocol.Hello{Least: 1, Greatest: 9, Token: token})
+	return r.want(0, &protocol.Welcome{})
 }
 
-func (r *raw) open(m *wire.Open) wire.Opened {
+func (r *raw) open(m *protocol.Open) protocol.Opened {
 	r.t.Helper()
-	var opened wire.Opened
+	var opened protocol.Opened
 	if err := r.want(r.ask(m), &opened); err != nil {
 		r.t.Fatal(err)
 	}
@@ -167,10 +168,10 @@ func TestChain(t *testing.T) {
 	if err := c.hello("secret"); err != nil {
 		t.Fatal(err)
 	}
-	o := c.open(&wire.Open{Name: "a"})
+	o := c.open(&protocol.Open{Name: "a"})
 	row := make([]byte, o.Width)
-	for _, m := range []wire.AppendRecords{
-		{Want: wire.AnySeq, Chain: 1}, {Want: 99, Chain: 1}, {Want: wire.AnySeq, Chain: 1},
+	for _, m := range []protocol.AppendRecords{
+		{Want: protocol.AnySeq, Chain: 1}, {Want: 99, Chain: 1}, {Want: protocol.AnySeq, Chain: 1},
 		{Want: 4, Chain: 1}, {Want: 4, Chain: 2},
 	} {
 		m.Handle, m.Count, m.Rows = o.Handle, 1, row
@@ -178,7 +179,7 @@ func TestChain(t *testing.T) {
 	}
 	first := c.last - 4
 	for i, want := range []error{nil, stream.ErrSeqMismatch, wire.ErrAborted, wire.ErrAborted, nil} {
-		var a wire.Appended
+		var a protocol.Appended
 		if err := c.want(first+uint64(i), &a); !errors.Is(err, want) {
 			t.Errorf("append %d: %v, want %v", i, err, want)
 		}
@@ -198,12 +199,12 @@ func TestProducerInstances(t *testing.T) {
 	}
 	producer := stream.ProducerID{1}
 	older, newer := dial(), dial()
-	o := older.open(&wire.Open{Name: "a", Producer: producer, Instance: [16]byte{1}})
-	batch := func(number uint64, chain uint32) *wire.AppendRecords {
-		return &wire.AppendRecords{Handle: 1, Number: number, Want: wire.AnySeq, Count: 1,
+	o := older.open(&protocol.Open{Name: "a", Producer: producer, Instance: [16]byte{1}})
+	batch := func(number uint64, chain uint32) *protocol.AppendRecords {
+		return &protocol.AppendRecords{Handle: 1, Number: number, Want: protocol.AnySeq, Count: 1,
 			Chain: chain, Rows: make([]byte, o.Width)}
 	}
-	var a wire.Appended
+	var a protocol.Appended
 	if err := older.want(older.ask(batch(1, 1)), &a); err != nil || a.Repeated {
 		t.Fatalf("first append: %+v, %v", a, err)
 	}
@@ -212,11 +213,11 @@ func TestProducerInstances(t *testing.T) {
 		again.First != a.First {
 		t.Fatalf("sent again: %+v, %v; want number %d, repeated", again, err, a.First)
 	}
-	if err := newer.want(newer.ask(&wire.Open{Name: "a", Producer: producer,
-		Instance: [16]byte{2}}), &wire.Opened{}); !errors.Is(err, wire.ErrProducerBusy) {
+	if err := newer.want(newer.ask(&protocol.Open{Name: "a", Producer: producer,
+		Instance: [16]byte{2}}), &protocol.Opened{}); !errors.Is(err, wire.ErrProducerBusy) {
 		t.Fatalf("another instance: %v, want ErrProducerBusy", err)
 	}
-	newer.open(&wire.Open{Name: "a", Producer: producer, Instance: [16]byte{2}, Takeover: true})
+	newer.open(&protocol.Open{Name: "a", Producer: producer, Instance: [16]byte{2}, Takeover: true})
 	if err := newer.want(newer.ask(batch(2, 1)), &a); err != nil {
 		t.Fatal(err)
 	}
@@ -247,30 +248,30 @@ func TestRoles(t *testing.T) {
 	if err := errors.Join(reader.hello("r"), writer.hello("w")); err != nil {
 		t.Fatal(err)
 	}
-	if err := reader.want(reader.ask(&wire.Open{Name: "b"}), &wire.Opened{}); !errors.Is(err, wire.ErrAccess) {
+	if err := reader.want(reader.ask(&protocol.Open{Name: "b"}), &protocol.Opened{}); !errors.Is(err, wire.ErrAccess) {
 		t.Errorf("another stream: %v, want ErrAccess", err)
 	}
-	if o := reader.open(&wire.Open{Name: "a"}); !o.ReadOnly {
+	if o := reader.open(&protocol.Open{Name: "a"}); !o.ReadOnly {
 		t.Error("a reader is not told that it may only read")
 	}
-	width := int(writer.open(&wire.Open{Name: "a"}).Width)
-	appends := &wire.AppendRecords{Handle: 1, Want: wire.AnySeq, Count: 1, Rows: make([]byte, width)}
+	width := int(writer.open(&protocol.Open{Name: "a"}).Width)
+	appends := &protocol.AppendRecords{Handle: 1, Want: protocol.AnySeq, Count: 1, Rows: make([]byte, width)}
 	for _, c := range []struct {
 		who     *raw
-		request wire.Message
-		answer  wire.Message
+		request protocol.Message
+		answer  protocol.Message
 		allowed bool
 	}{
-		{reader, appends, &wire.Appended{}, false},
-		{writer, appends, &wire.Appended{}, true},
-		{writer, &wire.Read{Handle: 1, To: 1}, &wire.Records{}, false},
-		{writer, &wire.Stats{Handle: 1}, &wire.Stats{}, false},
-		{reader, &wire.Stats{Handle: 1}, &wire.Stats{}, true},
-		{reader, &wire.Commit{Handle: 1, Action: wire.ActionCommit, Value: 1, Name: "reader.x"},
-			&wire.End{}, true},
-		{reader, &wire.Commit{Handle: 1, Action: wire.ActionHold, Value: 1, Name: "reader.x"},
-			&wire.End{}, false},
-		{reader, &wire.Commit{Handle: 1, Action: wire.ActionCommit, Value: 1, Name: "x"}, &wire.End{}, false},
+		{reader, appends, &protocol.Appended{}, false},
+		{writer, appends, &protocol.Appended{}, true},
+		{writer, &protocol.Read{Handle: 1, To: 1}, &protocol.Records{}, false},
+		{writer, &protocol.Stats{Handle: 1}, &protocol.Stats{}, false},
+		{reader, &protocol.Stats{Handle: 1}, &protocol.Stats{}, true},
+		{reader, &protocol.Commit{Handle: 1, Action: protocol.ActionCommit, Value: 1, Name: "reader.x"},
+			&protocol.End{}, true},
+		{reader, &protocol.Commit{Handle: 1, Action: protocol.ActionHold, Value: 1, Name: "reader.x"},
+			&protocol.End{}, false},
+		{reader, &protocol.Commit{Handle: 1, Action: protocol.ActionCommit, Value: 1, Name: "x"}, &protocol.End{}, false},
 	} {
 		err := c.who.want(c.who.ask(c.request), c.answer)
 		if c.allowed && err != nil || !c.allowed && !errors.Is(err, wire.ErrAccess) {
@@ -282,7 +283,7 @@ func TestRoles(t *testing.T) {
 		t.Fatal(err)
 	}
 	reader.closed("its credential was removed")
-	if err := writer.want(writer.ask(appends), &wire.Appended{}); err != nil {
+	if err := writer.want(writer.ask(appends), &protocol.Appended{}); err != nil {
 		t.Errorf("the other one: %v", err)
 	}
 }
@@ -294,16 +295,16 @@ func TestProtocolViolations(t *testing.T) {
 	t.Parallel()
 	s, address := serve(t, newRoot(t, "a"), Options{Access: TokenAccess("secret")})
 	large := dialRaw(t, address)
-	large.send(0, &wire.Hello{Least: 1, Greatest: 1, Token: string(make([]byte, 5000))})
+	large.send(0, &protocol.Hello{Least: 1, Greatest: 1, Token: string(make([]byte, 5000))})
 	large.closed("5 kB before there is a credential")
 
-	checksum := wire.Append(nil, 1, &wire.AppendRecords{Handle: 1, Count: 1, Rows: []byte{1}})
-	checksum[wire.HeaderSize] ^= 1
+	checksum := protocol.Append(nil, 1, &protocol.AppendRecords{Handle: 1, Count: 1, Rows: []byte{1}})
+	checksum[protocol.HeaderSize] ^= 1
 	for name, frame := range map[string][]byte{
-		"an oversized frame":      {0, 0, 0, 1, byte(wire.TypeAppend), 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0},
-		"a server's frame":        wire.Append(nil, 1, &wire.Appended{}),
+		"an oversized frame":      {0, 0, 0, 1, byte(protocol.TypeAppend), 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0},
+		"a server's frame":        protocol.Append(nil, 1, &protocol.Appended{}),
 		"a wrong checksum":        checksum,
-		"a request's number of 0": wire.Append(nil, 0, &wire.Stats{}),
+		"a request's number of 0": protocol.Append(nil, 0, &protocol.Stats{}),
 	} {
 		c := dialRaw(t, address)
 		if err := c.hello("secret"); err != nil {
@@ -312,7 +313,7 @@ func TestProtocolViolations(t *testing.T) {
 		if _, err := c.Write(frame); err != nil {
 			t.Fatal(err)
 		}
-		if err := c.want(0, &wire.Welcome{}); !errors.Is(err, wire.ErrProtocol) &&
+		if err := c.want(0, &protocol.Welcome{}); !errors.Is(err, wire.ErrProtocol) &&
 			!errors.Is(err, wire.ErrChecksum) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -355,8 +356,8 @@ func TestSlowFrame(t *testing.T) {
 		if err := c.hello(""); err != nil {
 			t.Fatal(err)
 		}
-		frame := wire.Append(nil, 1, &wire.Stats{JSON: make([]byte, 1000)})
-		if _, err := c.Write(frame[:wire.HeaderSize]); err != nil {
+		frame := protocol.Append(nil, 1, &protocol.Stats{JSON: make([]byte, 1000)})
+		if _, err := c.Write(frame[:protocol.HeaderSize]); err != nil {
 			t.Fatal(err)
 		}
 		var sending sync.WaitGroup
@@ -414,44 +415,44 @@ func TestSlowReader(t *testing.T) {
 	if err := errors.Join(slow.hello("secret"), c.hello("secret")); err != nil {
 		t.Fatal(err)
 	}
-	o := c.open(&wire.Open{Name: "a"})
-	slow.open(&wire.Open{Name: "a"})
+	o := c.open(&protocol.Open{Name: "a"})
+	slow.open(&protocol.Open{Name: "a"})
 	count := int(o.BatchMax)
 	const batches = 8
 	for range batches {
-		if err := c.want(c.ask(&wire.AppendRecords{Handle: 1, Want: wire.AnySeq,
-			Count: uint32(count), Rows: make([]byte, count*int(o.Width))}), &wire.Appended{}); err != nil {
+		if err := c.want(c.ask(&protocol.AppendRecords{Handle: 1, Want: protocol.AnySeq,
+			Count: uint32(count), Rows: make([]byte, count*int(o.Width))}), &protocol.Appended{}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	read := slow.ask(&wire.Read{Handle: 1, To: wire.AnySeq})
-	stats := slow.ask(&wire.Stats{Handle: 1}) // answered while the read waits for credit
+	read := slow.ask(&protocol.Read{Handle: 1, To: protocol.AnySeq})
+	stats := slow.ask(&protocol.Stats{Handle: 1}) // answered while the read waits for credit
 	got := 0
-	for answered := false; !answered || got < wire.CreditDefault; {
+	for answered := false; !answered || got < protocol.CreditDefault; {
 		h, body, err := slow.next()
 		if err != nil {
 			t.Fatal(err)
 		}
 		switch h.Request {
 		case read:
-			if h.Type != wire.TypeRecords {
+			if h.Type != protocol.TypeRecords {
 				t.Fatalf("the read ended with %v after %d bytes", h.Type, got)
 			}
-			got += wire.HeaderSize + len(body)
+			got += protocol.HeaderSize + len(body)
 		case stats:
 			answered = true
 		}
 	}
-	if most := wire.CreditDefault + recordsBytes + 100; got > most {
+	if most := protocol.CreditDefault + recordsBytes + 100; got > most {
 		t.Errorf("%d bytes without a grant, want at most %d", got, most)
 	}
-	slow.send(read, &wire.Grant{Bytes: 1 << 30})
+	slow.send(read, &protocol.Grant{Bytes: 1 << 30})
 	for {
 		h, _, err := slow.next()
 		if err != nil {
 			t.Fatal(err)
 		}
-		if h.Type == wire.TypeEnd {
+		if h.Type == protocol.TypeEnd {
 			return
 		}
 	}
@@ -514,11 +515,11 @@ func TestCertificates(t *testing.T) {
 		secured := tls.Client(c.Conn, &tls.Config{RootCAs: pool, ServerName: "127.0.0.1",
 			Certificates: own, NextProtos: []string{"ledger/1"}})
 		c.Conn, c.in = secured, bufio.NewReader(secured)
-		c.send(0, &wire.Hello{Least: 1, Greatest: 1})
+		c.send(0, &protocol.Hello{Least: 1, Greatest: 1})
 		h, body, err := c.next()
-		if err == nil && h.Type == wire.TypeError {
-			e := &wire.Error{}
-			if err = wire.Decode(h, body, e); err == nil {
+		if err == nil && h.Type == protocol.TypeError {
+			e := &protocol.Error{}
+			if err = protocol.Decode(h, body, e); err == nil {
 				err = e
 			}
 		}
@@ -537,7 +538,7 @@ func TestCertificates(t *testing.T) {
 		t.Error("a certificate that somebody made himself was accepted")
 	}
 	plain := dialRaw(t, address)
-	plain.send(0, &wire.Hello{Least: 1, Greatest: 1})
+	plain.send(0, &protocol.Hello{Least: 1, Greatest: 1})
 	if _, _, err := plain.next(); err == nil {
 		t.Error("a client without TLS was answered")
 	}

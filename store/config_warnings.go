@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"example.com/ledger/internal/compaction"
+	"example.com/ledger/internal/format/compaction"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/store/internal/structs"
 	"example.com/ledger/stream"

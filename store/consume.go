@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"

@@ -41,7 +41,7 @@ func TestEveryFlagHasAGoName(t *testing.T) {
 		"store/internal/structs/*.go": nil, "client/*.go": scanNames, "server/*.go": configNames,
 		"report/*.go": queryNames, "query/*.go": queryNames, "internal/host/*.go": nil, "internal/unique/*.go": nil,
 		"stream/*.go": nil, "partition/*.go": nil, "dictionary/*.go": nil, "schema/*.go": nil, "retention/*.go": nil,
-		"internal/dictfile/*.go": nil, "internal/format/*/*.go": nil, "cluster/evidence*.go": nil, "replay/*.go": nil,
+		"internal/format/*/*.go": nil, "cluster/evidence*.go": nil, "replay/*.go": nil,
 	} {
 		if names == nil {
 			names = func(wording.Part) string { return "" }

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/format/dictfile"
 )
 
 // A warner is a Backend that can pass a warning to its user or operator.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/stream"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"

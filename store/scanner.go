@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/parallel"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/wait"

@@ -38,7 +38,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/compaction"
+	"example.com/ledger/internal/format/compaction"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 )

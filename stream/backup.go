@@ -15,8 +15,8 @@ import (
 	"example.com/ledger/internal/format/backuplog"
 	backupcontents "example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/segment"
 )
 

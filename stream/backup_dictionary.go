@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // readDictionary returns the stream's dictionary file, or nil. A missing dictionary is reported as damage, except in a

@@ -8,7 +8,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // TestBackupDictionaryInterrupted: after a power cut at any operation, a backup has its old

@@ -15,7 +15,7 @@ import (
 
 	backupcontents "example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/journal"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/segment"
 )
 

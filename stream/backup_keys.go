@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/savedkeys"
-	"example.com/ledger/internal/metafile"
 )
 
 // keys copies the unique keys that retention saves when it drops a segment, so that duplicates are still detected. Call

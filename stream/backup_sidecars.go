@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // readSidecar returns the content of a sidecar (an auxiliary file of the stream), or nil if it does not exist.

@@ -6,7 +6,7 @@ import (
 	"iter"
 
 	"example.com/ledger/internal/format/basefile"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

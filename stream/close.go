@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream/internal/bell"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 )

@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/compaction"
 	"example.com/ledger/internal/format/basefile"
+	"example.com/ledger/internal/format/compaction"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // EventCompacted reports a compaction pass that replaced the records [From, To) with a base file of size Bytes. If Err

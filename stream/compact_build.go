@@ -7,11 +7,11 @@ import (
 	"path/filepath"
 	"time"
 
-	"example.com/ledger/internal/compaction"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/basefile"
+	"example.com/ledger/internal/format/compaction"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // passRows is how many records a compaction pass reads at a time.

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"example.com/ledger/internal/compaction"
 	"example.com/ledger/internal/format/basefile"
+	"example.com/ledger/internal/format/compaction"
 )
 
 // A stagedBase is a base file that a replica has built, and that its cluster has not yet agreed on.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/compaction"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/compaction"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 )

@@ -10,7 +10,7 @@ import (
 	"math"
 	"path/filepath"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/wait"
 )
 

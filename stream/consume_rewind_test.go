@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 func loseUnsynced(d *sim.Disk) *sim.Disk { return d.Cut(func(int) int { return 0 }) }

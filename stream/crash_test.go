@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"

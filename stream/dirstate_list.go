@@ -10,8 +10,8 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/catalogue"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/segment"
 )
 

@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/lease"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 )
 

@@ -13,9 +13,9 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/internal/lease"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/volumetest"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 )

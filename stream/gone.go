@@ -6,7 +6,7 @@ import (
 	"iter"
 	"math"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 )
 

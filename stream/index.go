@@ -9,7 +9,7 @@ import (
 
 	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/journal"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/segment"
 )
 

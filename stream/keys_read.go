@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/savedkeys"
-	"example.com/ledger/internal/metafile"
 )
 
 // isRetained reports whether the gap is due to retention, and no attempt to save the gap's unique keys has failed.

@@ -12,8 +12,8 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/savedkeys"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // A Position is where a reader goes on later: the number that it reads next, and the

@@ -11,7 +11,7 @@ import (
 	"unsafe"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // A sharedPage is an mmap of the cursors file, through which a writer on this machine wakes waiting readers with a

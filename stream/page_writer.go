@@ -6,7 +6,7 @@ import (
 	"unsafe"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream/internal/bell"
 )
 

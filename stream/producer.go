@@ -10,9 +10,9 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/errno"
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // A ProducerID names who sends numbered batches: a gateway's UUID, say.

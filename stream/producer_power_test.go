@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // TestAppendOncePowerLoss: after a power loss that may take any part of what wasn't synced,

@@ -14,8 +14,8 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 )

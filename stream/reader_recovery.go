@@ -7,7 +7,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/journal"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // This file lets a Reader without a writer show the records that recovery will keep. They differ from the records that

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // An OpenReport is what Open found and did.

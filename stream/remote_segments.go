@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // StateTiered is the SegmentInfo.State of a segment that is only in the bucket. It has no File.

@@ -12,8 +12,8 @@ import (
 	"example.com/ledger/internal/format/catalogue"
 	backupcontents "example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/index"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // Remove deletes a stream: its files and sidecars, what is in quarantine, and the directory,

@@ -7,7 +7,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // TestRemoveInterrupted: whatever a power cut leaves of a removal is a stream or can be

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // savingFS gives a temporary file its final name just after its folder was listed.

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // reserveSize is how much a stream keeps back, bytes. A clean close needs no

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 )

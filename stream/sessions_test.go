@@ -7,7 +7,7 @@ import (
 
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/disk/volumetest"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 func positionIn(t *testing.T, s *Stream, seq Seq) Position {

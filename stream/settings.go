@@ -2,8 +2,8 @@ package stream
 
 import (
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // encodeSettings encodes i as a stream.json, in a format version at least as high as that of each stream in dirs.

@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"testing"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/shapes"
 )
 

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // Start returns where a read without a range begins. Only retention, expiry and Options.FirstSeq move that place, so a

@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 )
 

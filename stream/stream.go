@@ -9,8 +9,8 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream/internal/bell"

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/format/journal"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 )
 

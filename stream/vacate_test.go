@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/format/journal"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 )

@@ -21,8 +21,8 @@ import (
 	"sync"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // original returns the directory of which this one is proven to be a copy, or "". doubtful is true if the directory

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/segment"
 )
 

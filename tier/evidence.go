@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/format/evidencelog"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // An EvidenceLog is one generation of a stream's tamper evidence. Its files are among Root.Files.

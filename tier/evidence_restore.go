@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/format/evidencelog"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // restoreEvidence writes the tamper evidence of a stream that has any, and marks it as a copy.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // An extent is a run of complete frames of an evidence log. A piece of the tail has it as a file, named by

@@ -15,7 +15,7 @@ import (
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/evidencelog"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/internal/tierapi"

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/format/catalogue"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )

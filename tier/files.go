@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 )
 

@@ -22,8 +22,8 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // location identifies the stream's directory by its path. Every release compares the whole mark, with its leading 0.

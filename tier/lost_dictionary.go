@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // An upload replaces the bucket's small files with the stream's. A dictionary that has lost strings is the

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/stream"

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strings"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/tier/bucket"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/partition"

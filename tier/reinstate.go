@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/format/journal"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"

@@ -13,7 +13,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/format/contents"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/partition"
 	"example.com/ledger/tier/bucket"

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"

@@ -18,7 +18,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 
 	"golang.org/x/sync/errgroup"
 

@@ -6,7 +6,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/format/journal"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/tier/bucket"
 )

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/snapshotlog"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/replays"
 	"example.com/ledger/stream"
 )

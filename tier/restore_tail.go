@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

@@ -13,7 +13,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/retention"

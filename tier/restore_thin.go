@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/reading/codes"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // spareRoom is the free space below which files that only save work are not written. What is left then belongs to

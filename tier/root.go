@@ -12,7 +12,7 @@ import (
 	"sort"
 	"strings"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/tier/internal/compressed"

@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/savedkeys"
-	"example.com/ledger/internal/metafile"
 )
 
 // A storedRoot has the saved keys in members of their own. An older release ignores those, but would refuse the runs

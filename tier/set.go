@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )

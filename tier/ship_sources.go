@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/reading/replays"
 	"example.com/ledger/internal/timemath"

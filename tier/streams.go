@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
 )

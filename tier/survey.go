@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/format/journal"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/tier/bucket"
 )
 

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
 )

@@ -25,8 +25,8 @@ import (
 
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

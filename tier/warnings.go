@@ -10,7 +10,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 var defaultLogger atomic.Pointer[slog.Logger]

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // pending marks sealed files that a repair has written and not yet named. No

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // An audit is a report in the making.

@@ -9,11 +9,11 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/compaction"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/basefile"
+	"example.com/ledger/internal/format/compaction"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // FileBase is the file kind that Inspect reports for a base file, which holds the records that compaction has kept.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // A consumerFile is the file of a named consumer.

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/parallel"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

@@ -11,8 +11,8 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/evidencelog"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // KindEvidence is the kind of a problem with the frames of the tamper evidence log. This package verifies only their

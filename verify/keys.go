@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/savedkeys"
-	"example.com/ledger/internal/metafile"
 )
 
 // keysState is the result of scanning the saved keys: the unique keys of records that retention has dropped.

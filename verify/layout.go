@@ -10,13 +10,13 @@ import (
 	"path/filepath"
 	"strings"
 
-	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/basefile"
+	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/segment"
 )
 

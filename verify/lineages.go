@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // lineages returns those of a stream whose drops.json can't be read. The backup has them if

@@ -3,8 +3,8 @@ package verify
 import (
 	"path/filepath"
 
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/segment"
 )
 

@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // findLostDictionary detects that stream.json lists dictionary fields but the dictionary file is missing. It calls Stat

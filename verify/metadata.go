@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // crcKey stands before the eight digits of a small file's checksum.

@@ -5,7 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"github.com/klauspost/crc32"

@@ -3,7 +3,7 @@ package verify
 import (
 	"slices"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

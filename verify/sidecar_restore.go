@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // readQuarantined reads this stream's intact sidecar files, such as the dictionary, from the quarantine directory.

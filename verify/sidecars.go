@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
-	"example.com/ledger/internal/metafile"
 )
 
 // sidecarKind returns by its name which kind of file next to the engine's own a file

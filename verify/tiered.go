@@ -3,7 +3,7 @@ package verify
 import (
 	"strings"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // noteTiered reports the records that were not checked because they are in a bucket.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/examples/exchange/flow"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"

@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
-	"example.com/ledger/wire"
 )
 
 const fills = 300
@@ -100,12 +100,12 @@ func withhold(l net.Listener, target string, left *atomic.Int64) {
 		}()
 		go func() {
 			defer near.Close()
-			for header := make([]byte, wire.HeaderSize); ; {
+			for header := make([]byte, protocol.HeaderSize); ; {
 				if _, err := io.ReadFull(far, header); err != nil {
 					return
 				}
 				var to io.Writer = near
-				if wire.Type(header[4]) == wire.TypeAppendedGroup && left.Add(-1) < 0 {
+				if protocol.Type(header[4]) == protocol.TypeAppendedGroup && left.Add(-1) < 0 {
 					to = io.Discard
 				}
 				_, _ = to.Write(header) // the next read fails too

@@ -19,7 +19,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"

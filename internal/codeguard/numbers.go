@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"

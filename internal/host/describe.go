@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/format/catalogue"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"

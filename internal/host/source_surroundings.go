@@ -9,8 +9,8 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"

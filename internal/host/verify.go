@@ -8,8 +8,8 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/codes"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"

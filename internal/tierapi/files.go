@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"sync"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // A FileMark remembers which state of a stream's small files a restore would get, so that a change without new

@@ -25,7 +25,7 @@ def vectors(name: str) -> list[list[str]]:
 
 
 def golden_frames() -> dict[str, bytes]:
-    lines = [line for path in (ROOT / "wire/testdata").glob("*.golden") for line in path.read_text().splitlines()]
+    lines = [line for path in (ROOT / "internal/remote/protocol/testdata").glob("*.golden") for line in path.read_text().splitlines()]
     return {name: bytes.fromhex(digits) for name, _, digits in (line.rpartition(" ") for line in lines)}
 
 

@@ -4,9 +4,8 @@ import (
 	"errors"
 	"net/http"
 
+	"example.com/ledger/internal/remote/protocol"
 	"github.com/prometheus/client_golang/prometheus"
-
-	"example.com/ledger/wire"
 )
 
 // clusterFacts are what the server's node knows of its cluster. Their names are those of
@@ -74,7 +73,7 @@ func (c *call) cluster() error {
 }
 
 // clusterMetrics has the figures of the server's node; nothing if it is none.
-type clusterMetrics struct{ now *wire.Cluster }
+type clusterMetrics struct{ now *protocol.Cluster }
 
 // Describe is for the registry.
 func (m clusterMetrics) Describe(ch chan<- *prometheus.Desc) { prometheus.DescribeByCollect(m, ch) }

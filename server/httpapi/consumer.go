@@ -5,9 +5,9 @@ import (
 	"math"
 	"net/http"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // consumerPlace is where a consumer is, and its stream.
@@ -21,14 +21,14 @@ type consumerPlace struct {
 
 // consumer answers with where a consumer is, after the one change that a POST may have.
 func (c *call) consumer() error {
-	m := &wire.Commit{Name: c.r.PathValue("consumer"), Action: wire.ActionPosition}
+	m := &protocol.Commit{Name: c.r.PathValue("consumer"), Action: protocol.ActionPosition}
 	if c.r.Method == http.MethodPost {
 		if c.who.session {
 			return server.ErrAccess
 		}
 		given := 0
-		for name, a := range map[string]wire.Action{"commit": wire.ActionCommit, "reset": wire.ActionReset,
-			"hold": wire.ActionHold} {
+		for name, a := range map[string]protocol.Action{"commit": protocol.ActionCommit, "reset": protocol.ActionReset,
+			"hold": protocol.ActionHold} {
 			v, ok, err := c.uint(name, math.MaxUint64)
 			if err != nil {
 				return err
@@ -43,7 +43,7 @@ func (c *call) consumer() error {
 			return err
 		}
 		if remove {
-			m.Action = wire.ActionRemove
+			m.Action = protocol.ActionRemove
 			given++
 		}
 		if given > 1 {
@@ -53,7 +53,7 @@ func (c *call) consumer() error {
 			return err
 		}
 	}
-	var now wire.End
+	var now protocol.End
 	_, err := c.stream.Consumer(c.r.Context(), m.Name) // refuses a set
 	if err == nil {
 		err = c.eachHandle(func(_ int, h *server.Handle) (err error) {
@@ -69,7 +69,7 @@ func (c *call) consumer() error {
 	}
 	p := consumerPlace{Consumer: m.Name, Position: stream.Seq(now.Next), Published: stream.Seq(now.Published),
 		Durable: stream.Seq(now.Durable)}
-	if now.Moves != wire.AnyMoves {
+	if now.Moves != protocol.AnyMoves {
 		p.Moves = &now.Moves
 	}
 	return c.json(p)

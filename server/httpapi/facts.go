@@ -13,8 +13,8 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/host"
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/status"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"

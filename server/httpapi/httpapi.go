@@ -24,6 +24,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/server"
 	"example.com/ledger/wire"
@@ -45,7 +46,7 @@ type Options struct {
 	// is not known. A follower passes it on when it refuses a change.
 	LeaderURL func(context.Context) string
 	// Wire, if not nil, is given the connections of clients that ask for the wire protocol
-	// at wire.UpgradePath, such as server.Server.ServeConn.
+	// at protocol.UpgradePath, such as server.Server.ServeConn.
 	Wire func(net.Conn)
 	// Certificates, if not nil, returns the certificates in force, by their use, such as "server".
 	// Each scrape of /metrics calls it, and reports when they expire.
@@ -129,7 +130,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		writeProblem(rec, &statusError{http.StatusMisdirectedRequest, "host", err})
 		return
 	}
-	if r.URL.Path == wire.UpgradePath && h.o.Wire != nil {
+	if r.URL.Path == protocol.UpgradePath && h.o.Wire != nil {
 		if err := h.upgrade(rec, r); err != nil {
 			writeProblem(rec, err)
 		}

@@ -8,7 +8,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/server"
 )
 

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
-	"example.com/ledger/internal/listing"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

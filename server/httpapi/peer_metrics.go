@@ -3,13 +3,12 @@ package httpapi
 import (
 	"strconv"
 
+	"example.com/ledger/internal/remote/protocol"
 	"github.com/prometheus/client_golang/prometheus"
-
-	"example.com/ledger/wire"
 )
 
 // peerMetrics describes how the server's node gets along with the others. It is empty without a node.
-type peerMetrics struct{ now *wire.Cluster }
+type peerMetrics struct{ now *protocol.Cluster }
 
 // Describe implements prometheus.Collector.
 func (m peerMetrics) Describe(ch chan<- *prometheus.Desc) { prometheus.DescribeByCollect(m, ch) }

@@ -5,14 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/remote/protocol"
 	"github.com/prometheus/client_golang/prometheus"
-
-	"example.com/ledger/wire"
 )
 
 func TestPeerMetrics(t *testing.T) {
-	now := &wire.Cluster{Node: 1, Committed: 50, Healthy: true, LeaderChanges: 2, PeersLost: 3, TLSFailures: 4,
-		Rollbacks: 5, CertExpiry: 6, Members: []wire.Member{{ID: 1}, {ID: 2, Connected: true, Active: true, Has: 43},
+	now := &protocol.Cluster{Node: 1, Committed: 50, Healthy: true, LeaderChanges: 2, PeersLost: 3, TLSFailures: 4,
+		Rollbacks: 5, CertExpiry: 6, Members: []protocol.Member{{ID: 1}, {ID: 2, Connected: true, Active: true, Has: 43},
 			{ID: 3, Connected: true}, {ID: 4}}}
 	for leader, want := range map[uint64]map[string]float64{
 		1: {"peer_up2": 1, "peer_up3": 0, "peer_up4": 0, "peer_lag_entries2": 7},

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/wording"
 	"example.com/ledger/report"
 	"example.com/ledger/store"

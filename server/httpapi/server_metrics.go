@@ -12,8 +12,8 @@ import (
 	"example.com/ledger"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/backuplog"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/logqueue"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/server"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/format/backuplog"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
 

@@ -9,10 +9,10 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 
 	"example.com/ledger/arrow"
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/internal/text/formula"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/partition"
 	"example.com/ledger/segment"

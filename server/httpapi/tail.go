@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

@@ -9,8 +9,8 @@ import (
 
 	"github.com/apache/iceberg-go"
 
+	"example.com/ledger/internal/export/tables"
 	"example.com/ledger/tier/bucket"
-	"example.com/ledger/tier/tables"
 )
 
 // updateNames keeps a table of each name file, and returns the URLs of the versions that it committed.

@@ -9,8 +9,8 @@ import (
 	"github.com/apache/iceberg-go"
 	"github.com/apache/iceberg-go/table"
 
+	"example.com/ledger/internal/export/tables"
 	"example.com/ledger/tier"
-	"example.com/ledger/tier/tables"
 )
 
 // A plan is the files to add to a table and to remove from it, by URL.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/apache/iceberg-go"
 
+	"example.com/ledger/internal/export/parquet"
 	"example.com/ledger/internal/roles"
-	"example.com/ledger/parquet"
 	"example.com/ledger/schema"
 	"example.com/ledger/tier"
 )

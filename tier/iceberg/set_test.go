@@ -9,13 +9,13 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/export/tables"
 	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 	"example.com/ledger/tier/bucket"
-	"example.com/ledger/tier/tables"
 )
 
 func newSet(t *testing.T, s tier.Settings) string {

@@ -20,11 +20,11 @@ import (
 	"github.com/apache/iceberg-go"
 	"github.com/apache/iceberg-go/table"
 
+	"example.com/ledger/internal/export/tables"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 	"example.com/ledger/tier/bucket"
-	"example.com/ledger/tier/tables"
 )
 
 // ErrChanged means that the table's rows, columns, manifests or location are not those that Ledger gave it. Nothing

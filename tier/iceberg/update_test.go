@@ -15,13 +15,13 @@ import (
 	icebergio "github.com/apache/iceberg-go/io"
 	"github.com/apache/iceberg-go/table"
 
+	"example.com/ledger/internal/export/tables"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 	"example.com/ledger/tier/bucket"
-	"example.com/ledger/tier/tables"
 )
 
 var fills = mustSchema()

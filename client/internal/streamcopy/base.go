@@ -9,7 +9,7 @@ import (
 
 	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/format/basefile"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/descriptors"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"

@@ -11,10 +11,10 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/compaction"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/basefile"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/compaction"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
 

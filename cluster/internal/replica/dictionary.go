@@ -4,8 +4,8 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 var mirror = dictionary.Internal(access.Key{}).Mirror

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"example.com/ledger/cluster/internal/command"
-	"example.com/ledger/internal/compaction"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/compaction"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"

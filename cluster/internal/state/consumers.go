@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"example.com/ledger/cluster/internal/command"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // ErrBelow: a consumer commits forward only.

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"example.com/ledger/cluster/internal/command"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"

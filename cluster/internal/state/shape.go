@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/command"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 )

@@ -11,7 +11,7 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 )
 

@@ -3,7 +3,7 @@ package importer
 import (
 	"strings"
 
-	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/format/dictfile"
 )
 
 // growthInterval is the number of records between two calls of watchGrowth.

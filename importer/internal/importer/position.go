@@ -10,7 +10,7 @@ import (
 	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/jsonfile"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
 

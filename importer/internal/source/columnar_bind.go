@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"example.com/ledger/importer/internal/columnar"
+	ledgerparquet "example.com/ledger/internal/export/parquet"
 	"example.com/ledger/internal/text/walltime"
-	ledgerparquet "example.com/ledger/parquet"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

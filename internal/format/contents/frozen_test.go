@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // The folder testdata has two files of a backup that has copied the ten records of "fills", and has refused "today".

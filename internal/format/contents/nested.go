@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // Nested returns the streams and sets at any depth below dir. It passes over hidden directories, and does not search

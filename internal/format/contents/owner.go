@@ -11,8 +11,8 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // ErrNotOwner matches the refusal of a directory that has to adopt the backup first.

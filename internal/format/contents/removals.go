@@ -13,8 +13,8 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/backuplog"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // removedPrefix and an ID name a file beside the streams of a directory. It tells the next backup that the stream was

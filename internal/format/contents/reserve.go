@@ -6,7 +6,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/journal"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // ReserveFirstLog sets the space aside that the first writer of a restored stream or set needs for its write-ahead log.

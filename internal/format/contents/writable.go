@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // CheckRestored returns an error if a restore to root is unfinished. A service must not start on a part of its streams.

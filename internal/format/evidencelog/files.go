@@ -15,8 +15,8 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // ChunkSize is the size of every file of a log but the last. Only the last one changes, so backups and

@@ -14,7 +14,7 @@ import (
 	"fmt"
 	"math/bits"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/segment"
 	"github.com/klauspost/crc32"
 )

@@ -13,8 +13,8 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 )
 
 // Encode returns v, which must be a struct with members, as a file's content.

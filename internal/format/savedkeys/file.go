@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // Encode returns the bytes of keys.json. Without runs it is valid as version 1.

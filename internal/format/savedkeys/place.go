@@ -11,8 +11,8 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"github.com/klauspost/crc32"
 )
 

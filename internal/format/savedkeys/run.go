@@ -11,8 +11,8 @@ import (
 	"math/bits"
 	"slices"
 
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/runfile"
-	"example.com/ledger/internal/metafile"
 	"github.com/klauspost/crc32"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // An Identity is the part of stream.json that each request to a tiered stream checks again.

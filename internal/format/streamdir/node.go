@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // NodeRoot returns the directory of the cluster node that has the stream, set or partition in dir.

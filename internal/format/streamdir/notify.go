@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // NotifyReaders is for a tool that has replaced files while it held the writer's lock. An open reader watches only the

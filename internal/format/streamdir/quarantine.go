@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // Quarantine returns the folder of what is set aside, made and on disk. A link or a

@@ -6,8 +6,8 @@ import (
 	"io"
 	"math"
 
-	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/dictfile"
 )
 
 // Read returns the content of a file of at most limit bytes. A larger one is a

@@ -8,7 +8,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/volumetest"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // TestOwns: the names of docs/spec/format.md are a stream's, finished or not, and no others.

@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // The process with the writer's lock changes stream.json from two sides that do not know each other: the engine

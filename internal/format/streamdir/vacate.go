@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // A Rule reports whether a file may be overwritten. Its error is that of reading the file.

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/snapshotlog"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"slices"
 
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/snapshotlog"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 )
 

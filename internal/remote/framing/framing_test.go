@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/wire"
+	"example.com/ledger/internal/remote/protocol"
 )
 
 // TestFrames: what a Writer sends a Reader returns, frames of other lengths than its
@@ -22,19 +22,19 @@ func TestFrames(t *testing.T) {
 	r.Watch(time.Minute)
 	go func() {
 		for id := range uint64(3) {
-			w.Put(id, &wire.Stats{Handle: uint32(id), JSON: make([]byte, 50*id)})
+			w.Put(id, &protocol.Stats{Handle: uint32(id), JSON: make([]byte, 50*id)})
 		}
 		w.Flush()
-		_, _ = to.Write(make([]byte, wire.HeaderSize-1))
+		_, _ = to.Write(make([]byte, protocol.HeaderSize-1))
 		_ = to.Close()
 	}()
 	for id := range uint64(3) {
-		h, body, err := r.Frame(wire.BodyMax)
+		h, body, err := r.Frame(protocol.BodyMax)
 		if err != nil || h.Request != id || len(body) != 4+50*int(id) {
 			t.Fatalf("frame %d: %+v with %d bytes, %v", id, h, len(body), err)
 		}
 	}
-	if _, _, err := r.Frame(wire.BodyMax); !errors.Is(err, io.ErrUnexpectedEOF) {
+	if _, _, err := r.Frame(protocol.BodyMax); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("a cut frame: %v", err)
 	}
 }
@@ -45,7 +45,7 @@ func TestDeadPeer(t *testing.T) {
 	defer to.Close()
 	r := NewReader(from, 64)
 	r.Watch(time.Nanosecond)
-	if _, err := r.Header(wire.BodyMax); !errors.Is(err, os.ErrDeadlineExceeded) {
+	if _, err := r.Header(protocol.BodyMax); !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("a silent peer: %v", err)
 	}
 }
@@ -61,7 +61,7 @@ func TestPings(t *testing.T) {
 	go func() { w.Run(ctx, every); close(ended) }()
 	r := NewReader(from, 64)
 	for range 3 {
-		if h, _, err := r.Frame(wire.BodyMax); err != nil || h.Type != wire.TypePing {
+		if h, _, err := r.Frame(protocol.BodyMax); err != nil || h.Type != protocol.TypePing {
 			t.Fatalf("%v, %v; want a ping", h.Type, err)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"example.com/ledger/wire"
+	"example.com/ledger/internal/remote/protocol"
 )
 
 // A Reader reads frames from a connection. One goroutine at a time may use it.
@@ -32,19 +32,19 @@ func (r *Reader) Has(n int) bool { return r.in.Buffered() >= n }
 
 // Header returns the header of the next frame, whose body may have at most limit bytes.
 // Errors: wire.ErrProtocol; io.EOF where the peer has ended between two frames.
-func (r *Reader) Header(limit int) (wire.Header, error) {
-	if !r.Has(wire.HeaderSize) {
+func (r *Reader) Header(limit int) (protocol.Header, error) {
+	if !r.Has(protocol.HeaderSize) {
 		r.extend(0)
 	}
-	b, err := r.in.Peek(wire.HeaderSize)
+	b, err := r.in.Peek(protocol.HeaderSize)
 	if err != nil {
 		if len(b) > 0 && errors.Is(err, io.EOF) {
 			err = io.ErrUnexpectedEOF
 		}
-		return wire.Header{}, err
+		return protocol.Header{}, err
 	}
-	h, err := wire.DecodeHeader(b, limit)
-	_, _ = r.in.Discard(wire.HeaderSize)
+	h, err := protocol.DecodeHeader(b, limit)
+	_, _ = r.in.Discard(protocol.HeaderSize)
 	return h, err
 }
 
@@ -59,7 +59,7 @@ func (r *Reader) Body(body []byte) error {
 
 // Frame returns the next frame. Memory for its body is taken when its length is known to
 // be allowed. The caller owns the body, which is never reused.
-func (r *Reader) Frame(limit int) (wire.Header, []byte, error) {
+func (r *Reader) Frame(limit int) (protocol.Header, []byte, error) {
 	h, err := r.Header(limit)
 	if err != nil {
 		return h, nil, err
@@ -72,15 +72,15 @@ func (r *Reader) Frame(limit int) (wire.Header, []byte, error) {
 // Frame would not wait. It consumes nothing.
 func (r *Reader) Await(limit time.Duration) (bool, error) {
 	r.allow(limit)
-	b, err := r.in.Peek(wire.HeaderSize)
+	b, err := r.in.Peek(protocol.HeaderSize)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return false, nil
 	}
 	if err != nil {
 		return false, err
 	}
-	h, err := wire.DecodeHeader(b, wire.BodyMax)
-	return err == nil && r.Has(wire.HeaderSize+int(h.Length)), err
+	h, err := protocol.DecodeHeader(b, protocol.BodyMax)
+	return err == nil && r.Has(protocol.HeaderSize+int(h.Length)), err
 }
 
 // Raw returns what comes before the first frame.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/wire"
+	"example.com/ledger/internal/remote/protocol"
 )
 
 // slowest is what a peer must take and send at least while a frame is on its way,
@@ -58,12 +58,12 @@ func NewWriter(c net.Conn, dead time.Duration, fail func(error)) *Writer {
 }
 
 // Put adds a frame to those that wait. Flush or Kick sends them.
-func (w *Writer) Put(request uint64, m wire.Message) {
+func (w *Writer) Put(request uint64, m protocol.Message) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.ended {
 		before := len(w.next)
-		w.next = wire.Append(w.next, request, m)
+		w.next = protocol.Append(w.next, request, m)
 		w.size += len(w.next) - before
 	}
 }
@@ -234,7 +234,7 @@ func (w *Writer) Run(ctx context.Context, every time.Duration) {
 		case <-timer.C:
 			idle := w.Idle()
 			if idle > every-part {
-				w.Put(0, wire.Bare(wire.TypePing))
+				w.Put(0, protocol.Bare(protocol.TypePing))
 				w.Flush()
 				idle = 0
 			}

@@ -6,6 +6,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/text/wording"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
@@ -13,10 +14,9 @@ import (
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
-// sentinels are the errors that a wire.Code does not identify. Never rename one.
+// sentinels are the errors that a protocol.Code does not identify. Never rename one.
 var sentinels = map[string]error{
 	"unsupported":     errors.ErrUnsupported,
 	"invalid":         query.ErrInvalid,
@@ -55,10 +55,10 @@ var sentinels = map[string]error{
 
 // A Failure is an error that keeps its message, and its identity for errors.Is and errors.As.
 type Failure struct {
-	Message string     `json:"message"`
-	Wire    wire.Error `json:"error"`
-	Kinds   []string   `json:"kinds,omitempty"` // keys of sentinels
-	Limit   bool       `json:"limit,omitzero"`  // the request exceeds a limit that only servers have
+	Message string         `json:"message"`
+	Wire    protocol.Error `json:"error"`
+	Kinds   []string       `json:"kinds,omitempty"` // keys of sentinels
+	Limit   bool           `json:"limit,omitzero"`  // the request exceeds a limit that only servers have
 
 	Parts    []wording.Part        `json:"parts,omitempty"` // of Message, if it names parameters
 	Argument *report.ArgumentError `json:"argument,omitzero"`
@@ -71,7 +71,7 @@ func NewFailure(err error, redact func(string) string) *Failure {
 	if err == nil {
 		return nil
 	}
-	f := &Failure{Message: err.Error(), Wire: *wire.NewError(err)}
+	f := &Failure{Message: err.Error(), Wire: *protocol.NewError(err)}
 	if !errors.As(err, &f.Argument) { // which quotes only the client's input
 		f.Message, f.Wire.Text = redact(f.Message), redact(f.Wire.Text)
 	}

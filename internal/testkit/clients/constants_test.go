@@ -14,8 +14,8 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/shapes"
-	"example.com/ledger/wire"
 )
 
 var update = flag.Bool("update", false, "rewrite the generated parts of the clients and the manual")
@@ -65,9 +65,9 @@ func declared(pattern, kind string) (c constants) {
 }
 
 func errorCodes(t *testing.T) (c constants) {
-	var codes []wire.Code
-	for code := range wire.Code(1024) {
-		if len((&wire.Error{Code: code}).Unwrap()) > 0 {
+	var codes []protocol.Code
+	for code := range protocol.Code(1024) {
+		if len((&protocol.Error{Code: code}).Unwrap()) > 0 {
 			codes = append(codes, code)
 		}
 	}
@@ -82,11 +82,11 @@ func errorCodes(t *testing.T) (c constants) {
 }
 
 func welcomeFlags() (c constants) {
-	for _, field := range reflect.VisibleFields(reflect.TypeFor[wire.Welcome]()) {
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[protocol.Welcome]()) {
 		if field.Type.Kind() == reflect.Bool {
-			var m wire.Welcome
+			var m protocol.Welcome
 			reflect.ValueOf(&m).Elem().FieldByIndex(field.Index).SetBool(true)
-			bit := binary.LittleEndian.Uint16(wire.Append(nil, 0, &m)[wire.HeaderSize+2:])
+			bit := binary.LittleEndian.Uint16(protocol.Append(nil, 0, &m)[protocol.HeaderSize+2:])
 			c = append(c, fmt.Sprintf("HAS_%s = %d", upperSnake(field.Name), bit))
 		}
 	}
@@ -126,9 +126,9 @@ func generated(t *testing.T, file, want string) {
 }
 
 func TestConstants(t *testing.T) {
-	types, items := declared("wire/*.go", "Type"), declared("internal/remote/wirecall/*.go", "Kind")
+	types, items := declared("internal/remote/protocol/*.go", "Type"), declared("internal/remote/wirecall/*.go", "Kind")
 	codes, flags := errorCodes(t), welcomeFlags()
-	limits := constants{fmt.Sprint("BODY_MAX = ", wire.BodyMax), fmt.Sprint("CREDIT = ", wire.CreditDefault)}
+	limits := constants{fmt.Sprint("BODY_MAX = ", protocol.BodyMax), fmt.Sprint("CREDIT = ", protocol.CreditDefault)}
 
 	const member = "    static final int %s;"
 	generated(t, javaSources+"/Wire.java", limits.lines(member)+"\n    // Frame types.\n"+types.lines(member)+

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/wire"
+	"example.com/ledger/internal/remote/protocol"
 )
 
 // faults are what a proxy does to the frames that pass it.
@@ -22,7 +22,7 @@ type faults struct {
 	downAtStrings bool // ends the connection that asks for dictionary strings, and then refuses
 	oldWelcome    bool // clears the flag of sessions
 
-	reply *wire.Error // answers the next append, which the server does not get
+	reply *protocol.Error // answers the next append, which the server does not get
 
 	// These happen once, to the Result that reaches that many bytes of Results.
 	cutAfter, corruptAfter int
@@ -90,11 +90,11 @@ func (p *proxy) forward(l *link, from, to net.Conn, pass func(*link, []byte) boo
 	defer l.close()
 	in := bufio.NewReader(from)
 	for {
-		header, err := in.Peek(wire.HeaderSize)
+		header, err := in.Peek(protocol.HeaderSize)
 		if err != nil {
 			return
 		}
-		frame := make([]byte, wire.HeaderSize+min(binary.LittleEndian.Uint32(header), wire.BodyMax))
+		frame := make([]byte, protocol.HeaderSize+min(binary.LittleEndian.Uint32(header), protocol.BodyMax))
 		if _, err := io.ReadFull(in, frame); err != nil {
 			return
 		}
@@ -107,19 +107,19 @@ func (p *proxy) forward(l *link, from, to net.Conn, pass func(*link, []byte) boo
 	}
 }
 
-func typeOf(frame []byte) wire.Type { return wire.Type(frame[4]) }
+func typeOf(frame []byte) protocol.Type { return protocol.Type(frame[4]) }
 
 func requestOf(frame []byte) uint64 { return binary.LittleEndian.Uint64(frame[8:]) }
 
 func isAppend(frame []byte) bool {
-	if typeOf(frame) == wire.TypeCall {
+	if typeOf(frame) == protocol.TypeCall {
 		return bytes.Contains(frame, []byte(`"op":"append"`))
 	}
-	return typeOf(frame) == wire.TypeAppend || typeOf(frame) == wire.TypeAppendGroup
+	return typeOf(frame) == protocol.TypeAppend || typeOf(frame) == protocol.TypeAppendGroup
 }
 
 func (p *proxy) passRequest(l *link, frame []byte) bool {
-	if typeOf(frame) == wire.TypePong {
+	if typeOf(frame) == protocol.TypePong {
 		p.pongs++
 	}
 	asksForStrings := bytes.Contains(frame, []byte(`"dictionary"`)) || bytes.Contains(frame, []byte(`"entry"`))
@@ -133,7 +133,7 @@ func (p *proxy) passRequest(l *link, frame []byte) bool {
 	}
 	if reply := p.faults.reply; reply != nil {
 		p.faults.reply = nil
-		_, _ = l.near.Write(wire.Append(nil, requestOf(frame), reply)) // the other direction notices a failure
+		_, _ = l.near.Write(protocol.Append(nil, requestOf(frame), reply)) // the other direction notices a failure
 		return false
 	}
 	l.appends[requestOf(frame)] = true
@@ -145,10 +145,10 @@ func (p *proxy) passRequest(l *link, frame []byte) bool {
 }
 
 func (p *proxy) passResponse(l *link, frame []byte) bool {
-	if typeOf(frame) == wire.TypeWelcome && p.faults.oldWelcome {
-		frame[wire.HeaderSize+2] &^= 64
+	if typeOf(frame) == protocol.TypeWelcome && p.faults.oldWelcome {
+		frame[protocol.HeaderSize+2] &^= 64
 	}
-	if typeOf(frame) == wire.TypeResult {
+	if typeOf(frame) == protocol.TypeResult {
 		if countDown(&p.faults.corruptAfter, len(frame)) {
 			frame[len(frame)/2] ^= 1
 		}
@@ -195,8 +195,8 @@ func (p *proxy) ping() (sent int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.pongs = 0
-	frame := make([]byte, wire.HeaderSize)
-	frame[4] = byte(wire.TypePing)
+	frame := make([]byte, protocol.HeaderSize)
+	frame[4] = byte(protocol.TypePing)
 	for _, l := range p.links {
 		if _, err := l.near.Write(frame); err == nil {
 			sent++

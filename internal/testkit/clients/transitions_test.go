@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
-	"example.com/ledger/wire"
 )
 
 // transitions runs each cell of the table in docs/spec/wire.md, with each error that its row names.
@@ -41,7 +41,7 @@ func transitions(s *suite) {
 
 func eventsOf(text string) (events []faults) {
 	for _, code := range regexp.MustCompile(`(?:Error|,|or) (\d+)`).FindAllStringSubmatch(text, -1) {
-		events = append(events, faults{reply: &wire.Error{Code: wire.Code(must(strconv.Atoi(code[1]))),
+		events = append(events, faults{reply: &protocol.Error{Code: protocol.Code(must(strconv.Atoi(code[1]))),
 			Unknown: strings.Contains(text, "Fate 1"), Retry: strings.Contains(text, "retryable")}})
 	}
 	if events == nil {

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/dictfile"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // Open reads the dictionary of the stream in dir.

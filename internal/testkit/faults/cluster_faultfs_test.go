@@ -24,10 +24,9 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"example.com/ledger/client"
-	"example.com/ledger/wire"
+	"example.com/ledger/internal/remote/protocol"
+	"golang.org/x/sys/unix"
 )
 
 var (
@@ -319,7 +318,7 @@ func (g *group) connect(ctx context.Context, from byte, to ...*machine) (*client
 }
 
 // ask returns what a machine knows of the cluster.
-func (m *machine) ask() (*wire.Cluster, error) {
+func (m *machine) ask() (*protocol.Cluster, error) {
 	m.mu.Lock()
 	off, c := m.off, m.watch
 	m.watch = nil // others make one of their own meanwhile
@@ -348,7 +347,7 @@ func (m *machine) ask() (*wire.Cluster, error) {
 }
 
 // manage has the cluster make a change.
-func (g *group) manage(do wire.Change) (err error) {
+func (g *group) manage(do protocol.Change) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 	c, err := g.connect(ctx, watcher, g.machines...)
@@ -361,11 +360,11 @@ func (g *group) manage(do wire.Change) (err error) {
 }
 
 // leader returns the machine that leads, and what it knows.
-func (g *group) leader() (leader *machine, now *wire.Cluster) {
+func (g *group) leader() (leader *machine, now *protocol.Cluster) {
 	g.t.Helper()
 	g.eventually("a node leads", func() error {
 		leader, now = nil, nil
-		known, errs := make([]*wire.Cluster, len(g.machines)), make([]error, len(g.machines))
+		known, errs := make([]*protocol.Cluster, len(g.machines)), make([]error, len(g.machines))
 		var asking sync.WaitGroup
 		for i, m := range g.machines {
 			asking.Go(func() { known[i], errs[i] = m.ask() })

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"example.com/ledger/client"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/wire"
+	"golang.org/x/sys/unix"
 )
 
 // A desk runs everything but plain appends against a cluster, each workload through its own clients.
@@ -94,7 +94,7 @@ func (d *desk) rest(rng *rand.Rand, most time.Duration) bool {
 func (g *group) openDesk(rng *rand.Rand) (finish func()) {
 	for _, name := range []string{gatewayStream, symbolStream} {
 		g.eventually("a stream is made", func() error {
-			return g.manage(wire.Change{Create: &wire.NewStream{Name: name, Schema: orders, Capacity: 512}})
+			return g.manage(protocol.Change{Create: &protocol.NewStream{Name: name, Schema: orders, Capacity: 512}})
 		})
 	}
 	ctx, cancel := context.WithCancel(context.Background())

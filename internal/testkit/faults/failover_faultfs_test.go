@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/wire"
+	"example.com/ledger/internal/remote/protocol"
 )
 
 // crowd is how many producers append while things go wrong.
@@ -22,7 +22,7 @@ func trading(t *testing.T, kind string, nodes int, binary string) (*group, *traf
 	t.Helper()
 	g := newGroup(t, kind, nodes, binary)
 	g.eventually("the stream is made", func() error {
-		return g.manage(wire.Change{Create: &wire.NewStream{Name: "orders", Schema: orders, Capacity: 4096}})
+		return g.manage(protocol.Change{Create: &protocol.NewStream{Name: "orders", Schema: orders, Capacity: 4096}})
 	})
 	return g, g.append("orders", crowd, 300*time.Millisecond)
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/wire"
+	"example.com/ledger/internal/remote/protocol"
 )
 
 // TestClusterMembers lets a cluster of three grow to five and shrink to three again, and replaces a
@@ -73,7 +73,7 @@ func (g *group) remove(m *machine) {
 		_, now := g.leader()
 		for _, x := range now.Members {
 			if x.Address == m.space.host()+":7482" {
-				return errors.Join(g.manage(wire.Change{Remove: x.ID}), fmt.Errorf("node %d is a member", x.ID))
+				return errors.Join(g.manage(protocol.Change{Remove: x.ID}), fmt.Errorf("node %d is a member", x.ID))
 			}
 		}
 		return nil

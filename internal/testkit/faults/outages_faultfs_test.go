@@ -11,10 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/store"
-	"example.com/ledger/wire"
+	"golang.org/x/sys/unix"
 )
 
 // vanishingMount leaves empty mount points in place of the shares of the bucket and of the anchor.
@@ -207,6 +206,6 @@ func (v *venue) lead(m *machine) {
 		if err != nil || now.Leader == now.Node {
 			return err
 		}
-		return errors.Join(v.manage(wire.Change{Lead: &now.Node}), errors.New("another node leads"))
+		return errors.Join(v.manage(protocol.Change{Lead: &now.Node}), errors.New("another node leads"))
 	})
 }

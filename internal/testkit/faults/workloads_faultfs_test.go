@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -179,7 +180,7 @@ type administrator struct{ done, failed int }
 
 func (w *administrator) run(d *desk, rng *rand.Rand) error {
 	c, err := d.dial(rng)
-	do := func(change wire.Change) bool {
+	do := func(change protocol.Change) bool {
 		_, err := c.Manage(d.ctx, change)
 		if err != nil {
 			w.failed++
@@ -191,11 +192,11 @@ func (w *administrator) run(d *desk, rng *rand.Rand) error {
 	for step := 0; err == nil && d.rest(rng, time.Second); step++ {
 		switch rng.IntN(5) {
 		case 0:
-			do(wire.Change{Seal: "orders"})
+			do(protocol.Change{Seal: "orders"})
 		case 1:
-			do(wire.Change{Alter: &wire.AlteredStream{Name: gatewayStream, Capacity: 64 << rng.IntN(4)}})
+			do(protocol.Change{Alter: &protocol.AlteredStream{Name: gatewayStream, Capacity: 64 << rng.IntN(4)}})
 		case 2:
-			do(wire.Change{Lead: new(uint64(0))})
+			do(protocol.Change{Lead: new(uint64(0))})
 		default:
 			err = useStream(d, rng, fmt.Sprint("scratch", step), do)
 		}
@@ -203,8 +204,8 @@ func (w *administrator) run(d *desk, rng *rand.Rand) error {
 	return err
 }
 
-func useStream(d *desk, rng *rand.Rand, name string, do func(wire.Change) bool) error {
-	if !do(wire.Change{Create: &wire.NewStream{Name: name, Schema: orders, Capacity: 64}}) {
+func useStream(d *desk, rng *rand.Rand, name string, do func(protocol.Change) bool) error {
+	if !do(protocol.Change{Create: &protocol.NewStream{Name: name, Schema: orders, Capacity: 64}}) {
 		return nil
 	}
 	s, c, err := d.open(rng, name, client.StreamOptions{}) // no node may deny a stream that was created
@@ -215,7 +216,7 @@ func useStream(d *desk, rng *rand.Rand, name string, do func(wire.Change) bool) 
 	if err != nil {
 		return fmt.Errorf("%s after it was created: %w", name, err)
 	}
-	if do(wire.Change{Drop: name}) {
+	if do(protocol.Change{Drop: name}) {
 		if _, err := d.openCurrent(name); !errors.Is(err, stream.ErrNotFound) {
 			return fmt.Errorf("%s after it was removed: got %v, want ErrNotFound", name, err)
 		}

@@ -19,12 +19,11 @@ var layers = []struct{ name, packages string }{
 	{"base", `internal/access internal/budget internal/descriptors/... internal/digits internal/disk internal/errno
 		internal/kernel/... internal/keytable internal/lease internal/packed internal/parallel
 		internal/logqueue internal/raftfiles internal/timemath internal/wait`},
-	{"formats", `schema shapes segment retention verify internal/format/...
-		internal/compaction internal/dictfile internal/metafile internal/roles`},
-	{"engine", `. stream/... partition query migrate dictionary internal/reading/... internal/text/codetext
+	{"formats", `schema shapes segment retention verify internal/format/... internal/roles`},
+	{"engine", `. stream/... partition query internal/migrate dictionary internal/reading/... internal/text/codetext
 		internal/builtin internal/codeguard internal/unique`},
-	{"features", `evidence tier/... internal/tierapi report internal/text/... arrow parquet wire control
-		internal/listing`},
+	{"features", `evidence tier/... internal/tierapi report internal/text/... arrow wire control
+		internal/export/... internal/remote/protocol`},
 	{"store", `store store/audit store/internal/... replay metrics internal/remote/... internal/text/retry`},
 	{"host", `internal/host/...`},
 	{"locations", `cluster/... server client/... store/connect store/local internal/remote/address`},
@@ -36,7 +35,8 @@ var layers = []struct{ name, packages string }{
 
 // singleUser says why a package stays in internal/ although only one other package uses it.
 var singleUser = map[string]string{
-	"internal/raftfiles": "the tests of packages outside cluster set it",
+	"internal/raftfiles":     "the tests of packages outside cluster set it",
+	"internal/export/tables": "tier/iceberg, which is another module, uses it too",
 }
 
 // within reports whether a package is dir or below it.

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/remote/framing"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/schema"
-	"example.com/ledger/wire"
 )
 
 // A Step is the server's reaction to the next append. The zero Step acknowledges it.
@@ -63,7 +63,7 @@ func (s *server) serve(c net.Conn) {
 	defer func() { _ = c.Close() }()
 	var out []byte
 	for in := framing.NewReader(c, 4096); ; {
-		h, body, err := in.Frame(wire.BodyMax)
+		h, body, err := in.Frame(protocol.BodyMax)
 		if err != nil {
 			return
 		}
@@ -74,34 +74,34 @@ func (s *server) serve(c net.Conn) {
 		if response == nil {
 			continue
 		}
-		if out = wire.Append(out, h.Request, response); !step.Defer {
+		if out = protocol.Append(out, h.Request, response); !step.Defer {
 			_, _ = c.Write(out) // after a failure the next read fails too
 			out = nil
 		}
 	}
 }
 
-func (s *server) respond(h wire.Header, body []byte) (response wire.Message, step Step) {
+func (s *server) respond(h protocol.Header, body []byte) (response protocol.Message, step Step) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch h.Type {
-	case wire.TypeHello:
-		response = &wire.Welcome{Version: wire.Version, BodyMax: wire.BodyMax, Pending: 1024}
-	case wire.TypeStats:
-		response = &wire.Stats{JSON: fmt.Appendf(nil, `{"cluster":{"id":"%d"}}`, s.cluster)}
-	case wire.TypeOpen:
+	case protocol.TypeHello:
+		response = &protocol.Welcome{Version: protocol.Version, BodyMax: protocol.BodyMax, Pending: 1024}
+	case protocol.TypeStats:
+		response = &protocol.Stats{JSON: fmt.Appendf(nil, `{"cluster":{"id":"%d"}}`, s.cluster)}
+	case protocol.TypeOpen:
 		text, _ := json.Marshal(s.schema) // a valid schema always has a JSON form
-		response = &wire.Opened{Handle: 1, ID: [16]byte{1, s.stream}, BatchMax: 1 << 16,
+		response = &protocol.Opened{Handle: 1, ID: [16]byte{1, s.stream}, BatchMax: 1 << 16,
 			Width: uint32(s.schema.Width()), Schema: text}
-	case wire.TypeRead:
-		response = &wire.End{Published: s.next}
-	case wire.TypeAppend:
-		return s.append((len(body) - wire.AppendFields) / s.schema.Width())
+	case protocol.TypeRead:
+		response = &protocol.End{Published: s.next}
+	case protocol.TypeAppend:
+		return s.append((len(body) - protocol.AppendFields) / s.schema.Width())
 	}
 	return response, step
 }
 
-func (s *server) append(count int) (_ wire.Message, step Step) {
+func (s *server) append(count int) (_ protocol.Message, step Step) {
 	if len(s.steps) > 0 {
 		step, s.steps = s.steps[0], s.steps[1:]
 	}
@@ -112,9 +112,9 @@ func (s *server) append(count int) (_ wire.Message, step Step) {
 		s.cluster++
 	}
 	if step.Err != nil {
-		return wire.NewError(step.Err), step
+		return protocol.NewError(step.Err), step
 	}
 	first := s.next + 100
 	s.next = first + uint64(count)
-	return &wire.Appended{First: first, Count: uint32(count)}, step
+	return &protocol.Appended{First: first, Count: uint32(count)}, step
 }

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 )
 
 const (

@@ -3,9 +3,9 @@ package printing
 import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/digits"
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/reading/columns"
 	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
 )
 

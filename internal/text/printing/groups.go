@@ -1,7 +1,7 @@
 package printing
 
 import (
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 )

@@ -1,8 +1,8 @@
 package printing
 
 import (
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"

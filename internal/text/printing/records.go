@@ -15,12 +15,12 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/internal/parallel"
 	"example.com/ledger/internal/reading/columns"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

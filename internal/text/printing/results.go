@@ -6,7 +6,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/digits"
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"

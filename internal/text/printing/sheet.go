@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 )
 
 // sheetLines is the number of rows that are formatted at a time.

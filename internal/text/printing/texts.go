@@ -7,8 +7,8 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/dictfile"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/dictfile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/query"
 )

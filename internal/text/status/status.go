@@ -5,7 +5,7 @@ package status
 import (
 	"time"
 
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/internal/timemath"
 	"example.com/ledger/schema"

@@ -12,15 +12,15 @@ import (
 
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/export/tables"
 	"example.com/ledger/internal/format/savedkeys"
+	"example.com/ledger/internal/migrate"
 	"example.com/ledger/internal/testkit/longtest"
-	"example.com/ledger/migrate"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
-	"example.com/ledger/tier/tables"
 	"example.com/ledger/verify"
 )
 

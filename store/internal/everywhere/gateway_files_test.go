@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/unique"

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"

@@ -7,11 +7,11 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/internal/remote/framing"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 var sidedSchema = must(schema.New(schema.Nanosecond, schema.Field{Name: "price", Kind: schema.I64, Scale: 2},
@@ -78,15 +78,15 @@ func TestOlderClientsGetOnlyStreamsThatTheyReadRight(t *testing.T) {
 	check(t, db.Create(t.Context(), "own", store.Config{Schema: sidedSchema, Capacity: 16, Meanings: sides("1", "0")}))
 
 	for name, refused := range map[string]bool{"usual": false, "own": true} {
-		call := &wire.Call{JSON: []byte(`{"op":"describe","name":"` + name + `"}`)}
-		for _, request := range []wire.Message{&wire.Open{Name: name}, call} {
+		call := &protocol.Call{JSON: []byte(`{"op":"describe","name":"` + name + `"}`)}
+		for _, request := range []protocol.Message{&protocol.Open{Name: name}, call} {
 			c := must(net.Dial("tcp", strings.TrimPrefix(url, "ledger://")))
-			hello := wire.Append(nil, 0, &wire.Hello{Least: wire.Version, Greatest: wire.Version, Token: "secret"})
-			must(c.Write(wire.Append(hello, 1, request)))
+			hello := protocol.Append(nil, 0, &protocol.Hello{Least: protocol.Version, Greatest: protocol.Version, Token: "secret"})
+			must(c.Write(protocol.Append(hello, 1, request)))
 			in := framing.NewReader(c, 4096)
-			h, body, err := in.Frame(wire.BodyMax)
+			h, body, err := in.Frame(protocol.BodyMax)
 			for err == nil && h.Request == 0 {
-				h, body, err = in.Frame(wire.BodyMax)
+				h, body, err = in.Frame(protocol.BodyMax)
 			}
 			check(t, err)
 			if got := strings.Contains(string(body), "upgrade the client"); got != refused {

@@ -16,16 +16,16 @@ import (
 	"time"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/migrate"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/restoring"
-	"example.com/ledger/migrate"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
-	"example.com/ledger/wire"
 )
 
 // A rawOrder has any bytes as its ID. Batch tells which batch has stored it.
@@ -457,7 +457,7 @@ func TestUniqueRefusalReachesFlush(t *testing.T) {
 	}, "server", "cluster")
 }
 
-// olderConn hides from a client that its server accepts wire.Unique.
+// olderConn hides from a client that its server accepts protocol.Unique.
 type olderConn struct {
 	net.Conn
 	read int
@@ -465,7 +465,7 @@ type olderConn struct {
 
 func (c *olderConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	if at := wire.HeaderSize + 3 - c.read; at >= 0 && at < n { // the upper byte of the flags of Welcome
+	if at := protocol.HeaderSize + 3 - c.read; at >= 0 && at < n { // the upper byte of the flags of Welcome
 		b[at] &^= 8
 	}
 	c.read += n

@@ -9,7 +9,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/disk/volumetest"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"

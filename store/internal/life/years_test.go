@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/format/catalogue"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"

@@ -20,7 +20,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/replay"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"
 	"example.com/ledger/stream"

@@ -15,8 +15,8 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/migrate"
 	"example.com/ledger/internal/testkit/poll"
-	"example.com/ledger/migrate"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"

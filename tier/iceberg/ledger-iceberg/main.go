@@ -13,10 +13,10 @@ import (
 	"syscall"
 	"time"
 
+	"example.com/ledger/internal/export/tables"
 	"example.com/ledger/partition"
 	"example.com/ledger/tier"
 	"example.com/ledger/tier/iceberg"
-	"example.com/ledger/tier/tables"
 )
 
 const usage = `usage: ledger-iceberg [flags] DIR...

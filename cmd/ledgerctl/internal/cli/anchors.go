@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/tier/anchor"
 	"example.com/ledger/tier/bucket"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/client"
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cmd/ledgerctl/internal/benchmark"
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 )
 
 func newBench(a *app) *cobra.Command {

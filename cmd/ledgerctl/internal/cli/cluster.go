@@ -11,14 +11,14 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/spf13/cobra"
-
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/remote/address"
+	"example.com/ledger/internal/remote/protocol"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/wire"
+	"github.com/spf13/cobra"
 )
 
 func newCluster(a *app) *cobra.Command {
@@ -222,7 +222,7 @@ func (a *app) clusterStatus(ctx context.Context, servers string, l *listFlags) e
 		{Name: "release"}, {Name: "cluster_level", Kind: listing.Number}})
 	releases := releasesOf(ctx, at, best, heard)
 	var row listing.Row
-	err = writeRows(w, &row, best.Members, func(m wire.Member) {
+	err = writeRows(w, &row, best.Members, func(m protocol.Member) {
 		row.Uint(m.ID)
 		row.Text(best.Role(m))
 		state, lag := best.State(m)
@@ -256,7 +256,7 @@ func (a *app) clusterStatus(ctx context.Context, servers string, l *listFlags) e
 }
 
 // noteConnections explains why members are down.
-func (a *app) noteConnections(c *wire.Cluster) {
+func (a *app) noteConnections(c *protocol.Cluster) {
 	for _, m := range c.Members {
 		if m.Error != "" {
 			a.note("node %d cannot connect to node %d: %s", c.Node, m.ID, printable(m.Error))
@@ -277,11 +277,11 @@ func printable(text string) string {
 
 // clusterOfAll asks all servers at once, and returns what the one that leads says, or else the first
 // one. Servers that don't answer are waited for only as long as nobody says that he leads. heard has all answers.
-func clusterOfAll(ctx context.Context, at address.Servers) (best *wire.Cluster, heard []*wire.Cluster, err error) {
+func clusterOfAll(ctx context.Context, at address.Servers) (best *protocol.Cluster, heard []*protocol.Cluster, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	type answer struct {
-		now *wire.Cluster
+		now *protocol.Cluster
 		err error
 	}
 	servers := at.Nodes
@@ -321,8 +321,8 @@ func clusterOfAll(ctx context.Context, at address.Servers) (best *wire.Cluster, 
 }
 
 // askUnlistedLeader returns the view of a leader that has moved or joined, and otherwise the one that is known.
-func askUnlistedLeader(ctx context.Context, asked []string, known *wire.Cluster) *wire.Cluster {
-	i := slices.IndexFunc(known.Members, func(m wire.Member) bool { return m.ID == known.Leader })
+func askUnlistedLeader(ctx context.Context, asked []string, known *protocol.Cluster) *protocol.Cluster {
+	i := slices.IndexFunc(known.Members, func(m protocol.Member) bool { return m.ID == known.Leader })
 	if i < 0 || known.Leader == known.Node {
 		return known
 	}
@@ -344,7 +344,7 @@ func askUnlistedLeader(ctx context.Context, asked []string, known *wire.Cluster)
 const clusterLate = 300 * time.Millisecond
 
 // clusterOfOne asks one server.
-func clusterOfOne(ctx context.Context, at address.Servers) (*wire.Cluster, error) {
+func clusterOfOne(ctx context.Context, at address.Servers) (*protocol.Cluster, error) {
 	c, err := at.Dial(ctx, client.Options{})
 	if err != nil {
 		return nil, err
@@ -369,7 +369,7 @@ func nodeNumber(args []string) (uint64, error) {
 }
 
 // manage has a cluster make a change. If servers names only followers, it connects to their leader.
-func (a *app) manage(ctx context.Context, servers string, do wire.Change) (*wire.Cluster, error) {
+func (a *app) manage(ctx context.Context, servers string, do protocol.Change) (*protocol.Cluster, error) {
 	at, err := address.Parse(servers)
 	if err != nil {
 		return nil, err
@@ -386,7 +386,7 @@ func (a *app) manage(ctx context.Context, servers string, do wire.Change) (*wire
 	return now, err
 }
 
-func manageAt(ctx context.Context, at address.Servers, do wire.Change) (*wire.Cluster, error) {
+func manageAt(ctx context.Context, at address.Servers, do protocol.Change) (*protocol.Cluster, error) {
 	c, err := at.Dial(ctx, client.Options{})
 	if err != nil {
 		return nil, err

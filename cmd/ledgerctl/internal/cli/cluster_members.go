@@ -7,12 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
+	"github.com/spf13/cobra"
 )
 
 // nodeVerb is verb for a command that takes SERVERS and a node ID. An ID that is not required and not given is 0.
@@ -46,7 +45,7 @@ chooses a follower. Appends pause briefly during the transfer.
 		Example: "  ledgerctl cluster lead ledger://127.0.0.1:7481,127.0.0.1:7491 2",
 	}, false, func(ctx context.Context, servers string, to uint64) error {
 		defer a.waiting("the new leader to catch up and be elected")()
-		now, err := a.manage(ctx, servers, wire.Change{Lead: &to})
+		now, err := a.manage(ctx, servers, protocol.Change{Lead: &to})
 		if err != nil {
 			return err
 		}
@@ -67,7 +66,7 @@ maintenance. If the command fails, the node is not safe to stop.
 		Example: "  ledgerctl cluster drain ledger://127.0.0.1:7481,127.0.0.1:7491 2",
 	}, true, func(ctx context.Context, servers string, node uint64) error {
 		defer a.waiting("the other voters to be up and to catch up")()
-		if _, err := a.manage(ctx, servers, wire.Change{Drain: node}); err != nil {
+		if _, err := a.manage(ctx, servers, protocol.Change{Drain: node}); err != nil {
 			return err
 		}
 		a.note("node %d can be stopped", node)
@@ -85,7 +84,7 @@ as a new node. To remove the leader, first run ledgerctl cluster lead.
 ` + serversHelp,
 		Example: "  ledgerctl cluster remove ledger://127.0.0.1:7481,127.0.0.1:7491 3",
 	}, true, func(ctx context.Context, servers string, node uint64) error {
-		now, err := a.manage(ctx, servers, wire.Change{Remove: node})
+		now, err := a.manage(ctx, servers, protocol.Change{Remove: node})
 		if err != nil {
 			return err
 		}
@@ -129,7 +128,7 @@ cluster status. It is safe to retry.
 }
 
 func (a *app) setVoters(ctx context.Context, args []string) error {
-	var do wire.Change
+	var do protocol.Change
 	for i := range args[1:] {
 		node, err := nodeNumber(args[i : i+2])
 		if err != nil {
@@ -159,7 +158,7 @@ release.
 		Example: "  ledgerctl cluster upgrade ledger://127.0.0.1:7481,127.0.0.1:7491",
 		Args:    a.oneStream, ValidArgsFunction: cobra.NoFileCompletions,
 	}, func(ctx context.Context, args []string) error {
-		now, err := a.manage(ctx, args[0], wire.Change{Raise: true})
+		now, err := a.manage(ctx, args[0], protocol.Change{Raise: true})
 		if err == nil {
 			a.note("the cluster is at format level %d", now.Level)
 		}

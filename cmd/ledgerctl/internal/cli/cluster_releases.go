@@ -6,18 +6,18 @@ import (
 	"time"
 
 	"example.com/ledger/internal/remote/address"
-	"example.com/ledger/wire"
+	"example.com/ledger/internal/remote/protocol"
 )
 
 const releaseTimeout = 2 * time.Second
 
 // releasesOf returns the release of each member that has responded, or now does at its advertised address. Only a node
 // itself can tell, because in a rolling upgrade the leader is the last to run a release that could pass it on.
-func releasesOf(ctx context.Context, at address.Servers, best *wire.Cluster, heard []*wire.Cluster) map[uint64]string {
+func releasesOf(ctx context.Context, at address.Servers, best *protocol.Cluster, heard []*protocol.Cluster) map[uint64]string {
 	ctx, cancel := context.WithTimeout(ctx, releaseTimeout)
 	defer cancel()
 	releases := make(map[uint64]string)
-	note := func(views ...*wire.Cluster) {
+	note := func(views ...*protocol.Cluster) {
 		for _, own := range views {
 			if own != nil && own.ID == best.ID {
 				releases[own.Node] = own.Release
@@ -26,7 +26,7 @@ func releasesOf(ctx context.Context, at address.Servers, best *wire.Cluster, hea
 	}
 	note(heard...)
 	note(best)
-	asked := make([]*wire.Cluster, len(best.Members))
+	asked := make([]*protocol.Cluster, len(best.Members))
 	var asking sync.WaitGroup
 	for i, m := range best.Members {
 		if state, _ := best.State(m); state == "down" || m.Service == "" || releases[m.ID] != "" {

@@ -9,13 +9,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/remote/address"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/wire"
+	"github.com/spf13/cobra"
 )
 
 const (
@@ -132,7 +132,7 @@ func leaderless(err error) bool {
 }
 
 // votersUp counts the voters that a node is connected to, with itself, and all voters.
-func votersUp(c *wire.Cluster) (up, voters int) {
+func votersUp(c *protocol.Cluster) (up, voters int) {
 	for _, m := range c.Members {
 		if !m.Voter {
 			continue

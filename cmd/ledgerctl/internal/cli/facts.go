@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/status"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/store"

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/formula"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/internal/timemath"
 )

@@ -10,9 +10,9 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/importing"
+	"example.com/ledger/internal/text/listing"
 )
 
 // storedTime matches the date and the clock of a time, without the zeros at its end.

@@ -10,8 +10,8 @@ import (
 
 	"example.com/ledger/importer"
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/importing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/status"
 	"example.com/ledger/schema"
 )

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/listing"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/status"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"

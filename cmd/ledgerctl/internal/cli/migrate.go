@@ -9,7 +9,7 @@ import (
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/format/contents"
-	"example.com/ledger/migrate"
+	"example.com/ledger/internal/migrate"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

@@ -14,7 +14,7 @@ import (
 
 	"example.com/ledger/cmd/ledgerctl/internal/exporter"
 	"example.com/ledger/internal/errno"
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 )
 
 // errPipe: whoever read standard output has gone. It ends a reading verb quietly.

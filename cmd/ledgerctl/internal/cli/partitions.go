@@ -5,7 +5,7 @@ import (
 	"os"
 	"slices"
 
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/partition"
 )
 

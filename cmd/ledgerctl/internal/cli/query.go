@@ -18,7 +18,7 @@ import (
 	"example.com/ledger/cmd/ledgerctl/internal/exporter"
 	"example.com/ledger/importer"
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"

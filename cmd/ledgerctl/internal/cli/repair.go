@@ -11,7 +11,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"

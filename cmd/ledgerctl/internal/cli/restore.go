@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cmd/ledgerctl/internal/restore"
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/internal/format/snapshotlog"
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/status"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/retention"

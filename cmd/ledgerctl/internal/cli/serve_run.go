@@ -20,11 +20,11 @@ import (
 	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/errno"
 	"example.com/ledger/internal/remote/address"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/server"
 	"example.com/ledger/server/httpapi"
 	"example.com/ledger/server/web"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 const drainTimeDefault = 10 * time.Second
@@ -126,7 +126,7 @@ func (s *service) open() (doors []door, err error) {
 			}
 		}
 	}()
-	w := server.New(s.registry, server.Options{Access: s.access, TLS: s.tlsFor(wire.ALPN), Logger: s.log})
+	w := server.New(s.registry, server.Options{Access: s.access, TLS: s.tlsFor(protocol.ALPN), Logger: s.log})
 	s.wire = w
 	if !off(s.f.wire) {
 		l, err := listen(s.f.wire)

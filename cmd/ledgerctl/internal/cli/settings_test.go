@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 )
 

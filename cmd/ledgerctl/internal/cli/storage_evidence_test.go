@@ -9,11 +9,11 @@ import (
 
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/migrate"
 	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
-	"example.com/ledger/migrate"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

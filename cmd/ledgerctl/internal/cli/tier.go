@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"

@@ -11,7 +11,7 @@ import (
 
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"

@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/internal/export/tables"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/tier"
-	"example.com/ledger/tier/tables"
 )
 
 func newTierTables(a *app) *cobra.Command {

@@ -13,7 +13,7 @@ import (
 
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/host"
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"

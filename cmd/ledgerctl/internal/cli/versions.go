@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"
 )

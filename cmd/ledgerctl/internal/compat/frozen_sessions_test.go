@@ -12,6 +12,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/remote/framing"
+	"example.com/ledger/internal/remote/protocol"
 	serving "example.com/ledger/server"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -64,14 +65,14 @@ func checkOwners(t *testing.T, p program, fenced string) {
 	check(t, err)
 	old, err := hex.DecodeString(fenced)
 	check(t, err)
-	hello := wire.Append(nil, 0, &wire.Hello{Least: wire.Version, Greatest: wire.Version, Token: "frozen"})
-	_, err = c.Write(wire.Append(hello, 1, &wire.Open{Name: "fills", Producer: [16]byte{1}, Instance: [16]byte(old)}))
+	hello := protocol.Append(nil, 0, &protocol.Hello{Least: protocol.Version, Greatest: protocol.Version, Token: "frozen"})
+	_, err = c.Write(protocol.Append(hello, 1, &protocol.Open{Name: "fills", Producer: [16]byte{1}, Instance: [16]byte(old)}))
 	check(t, err)
-	var refusal wire.Error
+	var refusal protocol.Error
 	for in := framing.NewReader(c, 4096); refusal.Code == 0; {
-		h, body, err := in.Frame(wire.BodyMax)
+		h, body, err := in.Frame(protocol.BodyMax)
 		if check(t, err); h.Request == 1 {
-			check(t, wire.Decode(h, body, &refusal))
+			check(t, protocol.Decode(h, body, &refusal))
 		}
 	}
 	if !errors.Is(&refusal, wire.ErrFenced) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/server"
 )

@@ -17,7 +17,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 
 	"example.com/ledger/arrow"
-	"example.com/ledger/parquet"
+	"example.com/ledger/internal/export/parquet"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

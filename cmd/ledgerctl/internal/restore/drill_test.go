@@ -14,7 +14,7 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/format/contents"
-	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
 

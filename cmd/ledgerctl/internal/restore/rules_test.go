@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/format/backuplog"
-	"example.com/ledger/internal/metafile"
-	"example.com/ledger/migrate"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/migrate"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/host/tiering"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/store/local"

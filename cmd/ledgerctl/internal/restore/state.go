@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/tier"

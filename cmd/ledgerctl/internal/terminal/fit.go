@@ -5,7 +5,7 @@ import (
 
 	"github.com/jedib0t/go-pretty/v6/text"
 
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 )
 
 // gap is between columns.

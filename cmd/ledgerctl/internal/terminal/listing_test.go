@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 )
 
 var columns = []listing.Column{

@@ -4,7 +4,7 @@ package terminal
 import (
 	"io"
 
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 )
 
 // Options are for tables.

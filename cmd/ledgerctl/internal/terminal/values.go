@@ -3,7 +3,7 @@ package terminal
 import (
 	"strings"
 
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 )
 
 // centDecimals is how many decimals a number keeps even if they are zeros, so that money reads 10.50.

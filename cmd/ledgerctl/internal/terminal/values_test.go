@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/shapes"
 )
 

@@ -31,7 +31,7 @@ class FramesTest {
     @BeforeEach
     void connect() throws IOException {
         try (DirectoryStream<Path> files =
-                Files.newDirectoryStream(VectorsTest.ROOT.resolve("wire/testdata"), "*.golden")) {
+                Files.newDirectoryStream(VectorsTest.ROOT.resolve("internal/remote/protocol/testdata"), "*.golden")) {
             for (Path file : files) {
                 for (String line : Files.readAllLines(file)) {
                     int blank = line.lastIndexOf(' ');
