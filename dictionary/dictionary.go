@@ -225,6 +225,9 @@ func (d *Dictionary) Assign(field, text string) (uint64, error) {
 	if err := check(text); err != nil {
 		return 0, err
 	}
+	if strings.ContainsRune(text, utf8.RuneError) { // not in check, because a replica must take the stored strings
+		return 0, fmt.Errorf("%q is not valid UTF-8: U+FFFD stands for a character that was lost", text)
+	}
 	if d.t.Closed[field] {
 		return 0, fmt.Errorf("%w: %q is none of %s's", ErrClosed, text, field)
 	}

@@ -1,99 +1,93 @@
 package bucket
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/url"
-	"os"
-	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials/ec2rolecreds"
+	"github.com/aws/smithy-go/logging"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
 // anonymousFor is how long requests stay anonymous before the sources are tried again.
 const anonymousFor = time.Minute
 
-// A source is a place that may have credentials.
-type source struct {
-	name string
-	credentials.Provider
-	unused func(error) bool // reports whether an error only means that the source is not set up
-}
-
-// newRole returns the provider of the machine's role. Tests replace it.
-var newRole = func() credentials.Provider { return new(credentials.IAM) }
-
-// A chain provides the credentials of the first source that has any. Unlike the S3 client's own
-// chain, it fails if a source is set up and broken. credentials.Credentials serializes its calls.
-type chain struct {
-	sources   []source
-	current   *source                // the last one that had credentials
-	retryAt   time.Time              // while anonymous
-	anonymous atomic.Pointer[string] // why no source has credentials, or nil
-}
-
-func newChain() *chain {
-	return &chain{sources: []source{
-		{"environment", new(credentials.EnvAWS), nil},
-		{"MinIO environment", new(credentials.EnvMinio), nil},
-		{"AWS files", new(profile), noProfile},
-		{"role", newRole(), noRole},
-	}}
-}
-
-func noProfile(err error) bool {
-	if namedProfile() != "" {
-		return false
-	}
-	if _, homeErr := os.UserHomeDir(); homeErr != nil && homeErr.Error() == err.Error() {
-		return true
-	}
-	path, ok := errors.AsType[*fs.PathError](err) // a credential_process that cannot start has another Op
-	return ok && path.Op == "open" || strings.Contains(err.Error(), `section "default" does not exist`)
-}
-
-func noRole(error) bool {
-	return os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE")+os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI")+
-		os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI") == ""
+// A credentialSource gives the S3 client the keys in the environment, or else the credentials that Amazon's SDK finds.
+// It fails if a source is set up and broken. credentials.Credentials serializes its calls.
+type credentialSource struct {
+	region    string                 // of the bucket, for assuming a role; may be ""
+	renewAt   time.Time              // zero if the credentials do not expire
+	hasRole   bool                   // the machine's role has given credentials
+	anonymous atomic.Pointer[string] // why there are no credentials, or nil
 }
 
 // RetrieveWithCredContext implements credentials.Provider.
-func (c *chain) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
-	reasons := []string{"AWS_ACCESS_KEY_ID is not set"}
-	for i := range c.sources {
-		s := &c.sources[i]
-		v, err := s.RetrieveWithCredContext(cc)
-		switch {
-		case err != nil && s != c.current && s.unused != nil && s.unused(err):
-			reasons = append(reasons, fmt.Sprintf("%s: %v", s.name, err))
-		case errors.As(err, new(*url.Error)): // a network failure, which may pass
-			return credentials.Value{}, fmt.Errorf("credentials: %s: %w", s.name, err)
-		case err != nil: // not wrapped: a missing token file must not match fs.ErrNotExist like a missing object
-			return credentials.Value{}, fmt.Errorf("%w: %s: %v", ErrCredentials, s.name, err)
-		case (v.AccessKeyID == "") != (v.SecretAccessKey == ""):
-			return credentials.Value{}, fmt.Errorf("%w: %s: only one of the access key and the secret key is set",
-				ErrCredentials, s.name)
-		case v.AccessKeyID != "":
-			c.current = s
-			c.anonymous.Store(nil)
+func (s *credentialSource) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
+	s.anonymous.Store(nil)
+	// The SDK knows no variables of MinIO, and would pass over half a pair of keys for another identity.
+	for _, variables := range []credentials.Provider{new(credentials.EnvAWS), new(credentials.EnvMinio)} {
+		v, _ := variables.RetrieveWithCredContext(cc) // reading variables does not fail
+		if (v.AccessKeyID == "") != (v.SecretAccessKey == "") {
+			return v, fmt.Errorf("%w: environment: only one of the access key and the secret key is set", ErrCredentials)
+		}
+		if v.AccessKeyID != "" {
+			s.renewAt = time.Time{}
 			return v, nil
 		}
 	}
-	c.current, c.retryAt = nil, time.Now().Add(anonymousFor)
-	c.anonymous.Store(new(strings.Join(reasons, "; ")))
-	return credentials.Value{SignerType: credentials.SignatureAnonymous}, nil
+	ctx := context.Background()
+	if cc != nil && cc.Context != nil {
+		ctx = cc.Context
+	}
+	v, err := s.fromSDK(ctx)
+	switch {
+	case err == nil:
+		return v, nil
+	case ctx.Err() != nil, errors.As(err, new(*url.Error)): // a failure that may pass
+		return v, fmt.Errorf("credentials: %w", err)
+	}
+	// Not wrapped: a missing token file must not match fs.ErrNotExist like a missing object.
+	return v, fmt.Errorf("%w: %v", ErrCredentials, err)
+}
+
+// fromSDK reads the AWS files each time, so that a running server finds new keys.
+func (s *credentialSource) fromSDK(ctx context.Context) (credentials.Value, error) {
+	settings, err := config.LoadDefaultConfig(ctx, config.WithDefaultRegion(cmp.Or(s.region, "us-east-1")),
+		config.WithLogger(logging.Nop{}))
+	if err != nil {
+		return credentials.Value{}, err
+	}
+	asksMachine := aws.IsCredentialsProvider(settings.Credentials, (*ec2rolecreds.Provider)(nil)) // nothing is set up
+	found, err := settings.Credentials.Retrieve(ctx)
+	if err != nil && asksMachine && !s.hasRole && ctx.Err() == nil {
+		s.renewAt = time.Now().Add(anonymousFor)
+		s.anonymous.Store(new("AWS_ACCESS_KEY_ID is not set, no profile has any, and the machine has no role: " + err.Error()))
+		return credentials.Value{SignerType: credentials.SignatureAnonymous}, nil
+	}
+	if err != nil {
+		return credentials.Value{}, err
+	}
+	s.hasRole, s.renewAt = asksMachine, time.Time{}
+	if found.CanExpire { // a request must not outlast its credentials
+		s.renewAt = found.Expires.Add(-time.Until(found.Expires) / 5)
+	}
+	return credentials.Value{AccessKeyID: found.AccessKeyID, SecretAccessKey: found.SecretAccessKey,
+		SessionToken: found.SessionToken, SignerType: credentials.SignatureV4}, nil
 }
 
 // Retrieve implements credentials.Provider.
-func (c *chain) Retrieve() (credentials.Value, error) { return c.RetrieveWithCredContext(nil) }
+func (s *credentialSource) Retrieve() (credentials.Value, error) {
+	return s.RetrieveWithCredContext(nil)
+}
 
 // IsExpired implements credentials.Provider.
-func (c *chain) IsExpired() bool {
-	if c.current != nil {
-		return c.current.IsExpired()
-	}
-	return time.Now().After(c.retryAt)
+func (s *credentialSource) IsExpired() bool {
+	return !s.renewAt.IsZero() && time.Now().After(s.renewAt)
 }

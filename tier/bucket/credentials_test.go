@@ -14,8 +14,8 @@ import (
 	"example.com/ledger/tier/bucket"
 )
 
-// isolate removes every source of credentials, and points the role at a loopback server that has none.
-// It returns that server's URL, and the path of a credentials file that does not exist yet.
+// isolate removes every source of credentials, and turns the metadata service off.
+// It returns the URL of a loopback server that has no credentials, and the path of a credentials file that does not exist yet.
 func isolate(t *testing.T) (role, file string) {
 	for _, variable := range os.Environ() {
 		name, _, _ := strings.Cut(variable, "=")
@@ -28,7 +28,8 @@ func isolate(t *testing.T) (role, file string) {
 	t.Setenv("AWS_CONFIG_FILE", file+".config")
 	s := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(s.Close)
-	bucket.SetRoleEndpoint(t, s.URL)
+	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
+	t.Setenv("AWS_ENDPOINT_URL_STS", s.URL)
 	return s.URL, file
 }
 
@@ -41,15 +42,16 @@ func writeFile(t *testing.T, path, text string) {
 // TestBrokenCredentials: a source that is set up and fails is named, and no anonymous request follows.
 func TestBrokenCredentials(t *testing.T) {
 	for want, setUp := range map[string]func(t *testing.T, role, file string){
-		"only one of":    func(t *testing.T, _, _ string) { t.Setenv("AWS_ACCESS_KEY_ID", "made-up") },
-		"partial static": func(t *testing.T, _, file string) { writeFile(t, file, "[default]\naws_access_key_id=a\n") },
+		"only one of":         func(t *testing.T, _, _ string) { t.Setenv("AWS_ACCESS_KEY_ID", "made-up") },
+		"partial credentials": func(t *testing.T, _, file string) { writeFile(t, file, "[default]\naws_access_key_id=a\n") },
 		"venue": func(t *testing.T, _, file string) {
 			writeFile(t, file, "[other]\n")
 			t.Setenv("AWS_PROFILE", "venue")
 		},
-		"role: 404": func(t *testing.T, role, _ string) { t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", role) },
+		"404": func(t *testing.T, role, _ string) { t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", role) },
 		"missing-token": func(t *testing.T, _, file string) {
 			t.Setenv("AWS_WEB_IDENTITY_TOKEN_FILE", file+"missing-token")
+			t.Setenv("AWS_ROLE_ARN", "arn:aws:iam::111122223333:role/archive")
 		},
 	} {
 		t.Run("", func(t *testing.T) {

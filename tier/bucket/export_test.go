@@ -3,8 +3,6 @@ package bucket
 import (
 	"testing"
 	"time"
-
-	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
 // SetAnswerTimeout makes stores that are opened by the test wait so long for an answer.
@@ -19,11 +17,4 @@ func SetStallTimeout(t testing.TB, d time.Duration) {
 	old := stallTimeout
 	stallTimeout = d
 	t.Cleanup(func() { stallTimeout = old })
-}
-
-// SetRoleEndpoint makes stores that are opened by the test ask that URL for the machine's role.
-func SetRoleEndpoint(t testing.TB, url string) {
-	old := newRole
-	newRole = func() credentials.Provider { return &credentials.IAM{Endpoint: url} }
-	t.Cleanup(func() { newRole = old })
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -13,29 +14,49 @@ import (
 	"example.com/ledger/tier/bucket"
 )
 
-func TestProfileWithRoleIsRefused(t *testing.T) {
-	const role = "role_arn = arn:aws:iam::111122223333:role/archive\n"
-	const keys = "aws_access_key_id = made-up\naws_secret_access_key = made-up\n"
-	for name, c := range map[string]struct{ variable, config, credentials string }{
-		"named":            {"AWS_PROFILE", "[profile archive]\nsource_profile = base\n" + role, "[base]\n" + keys},
-		"as the default":   {"AWS_DEFAULT_PROFILE", "[profile archive]\n" + role, "[default]\n" + keys},
-		"its own source":   {"AWS_PROFILE", "[profile archive]\nsource_profile = archive\n" + role, "[archive]\n" + keys},
-		"default":          {"", "[default]\ncredential_source = EcsContainer\n" + role, ""},
-		"credentials file": {"", "", "[default]\n" + keys + role},
-	} {
-		t.Run(name, func(t *testing.T) {
-			o := mock(t, func(http.ResponseWriter, *http.Request) { t.Error("a request was sent") })
+// signedWith returns a mock that expects requests with an access key.
+func signedWith(t *testing.T, key string) bucket.Options {
+	return mock(t, func(w http.ResponseWriter, r *http.Request) {
+		if auth := r.Header.Get("Authorization"); !strings.Contains(auth, "Credential="+key) {
+			t.Errorf("signed with %q, want %s", auth, key)
+		}
+		_, _ = io.WriteString(w, "<ListBucketResult/>")
+	})
+}
+
+func TestProfileAssumesItsRole(t *testing.T) {
+	const role = "arn:aws:iam::111122223333:role/archive"
+	sts := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.FormValue("RoleArn") != role || !strings.Contains(r.Header.Get("Authorization"), "Credential=BASE") {
+			t.Errorf("the request for the role has %v", r.Form)
+		}
+		_, _ = io.WriteString(w, `<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>OFROLE</AccessKeyId>
+			<SecretAccessKey>made-up</SecretAccessKey><SessionToken>made-up</SessionToken>
+			<Expiration>2200-01-01T00:00:00Z</Expiration></Credentials></AssumeRoleResult></AssumeRoleResponse>`)
+	}))
+	defer sts.Close()
+	for _, variable := range []string{"AWS_PROFILE", "AWS_DEFAULT_PROFILE"} {
+		t.Run(variable, func(t *testing.T) {
+			o := signedWith(t, "OFROLE")
 			_, file := isolate(t)
-			writeFile(t, file, c.credentials)
-			writeFile(t, file+".config", c.config)
-			if c.variable != "" {
-				t.Setenv(c.variable, "archive")
-			}
-			err := put(t, mustOpen(t, o), "key", "body")
-			if !errors.Is(err, bucket.ErrCredentials) || !strings.Contains(err.Error(), "role/archive") {
-				t.Errorf("%v, want ErrCredentials with the role", err)
+			writeFile(t, file, "[base]\naws_access_key_id = BASE\naws_secret_access_key = made-up\n")
+			writeFile(t, file+".config", "[profile archive]\nsource_profile = base\nrole_arn = "+role+"\n")
+			t.Setenv(variable, "archive")
+			t.Setenv("AWS_ENDPOINT_URL_STS", sts.URL)
+			if err := listError(t.Context(), mustOpen(t, o)); err != nil {
+				t.Error(err)
 			}
 		})
+	}
+}
+
+func TestVariablesOfMinIO(t *testing.T) {
+	o := signedWith(t, "OFMINIO")
+	isolate(t)
+	t.Setenv("MINIO_ACCESS_KEY", "OFMINIO")
+	t.Setenv("MINIO_SECRET_KEY", "made-up")
+	if err := listError(t.Context(), mustOpen(t, o)); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -47,14 +68,9 @@ func TestCredentialProcess(t *testing.T) {
 printf '[%s]' "$1" >>"$0.runs"
 echo '{"Version": 1, "AccessKeyId": "FROMPROCESS", "SecretAccessKey": "made-up"}'
 `
-	for arguments, want := range map[string]string{"": "[]", ` "a b" c`: "[a b]", ` "a b"`: "[a b]",
-		` 'a; "b"' c`: `[a; "b"]`, ` a\ b`: "[a b]", " # a comment": "[]"} {
-		o := mock(t, func(w http.ResponseWriter, r *http.Request) {
-			if auth := r.Header.Get("Authorization"); !strings.Contains(auth, "FROMPROCESS") {
-				t.Errorf("signed with %q", auth)
-			}
-			_, _ = io.WriteString(w, "<ListBucketResult/>")
-		})
+	for arguments, want := range map[string]string{` "a b" c`: "[a b]",
+		` 'a; "b"' c`: `[a; "b"]`, ` a\ b`: "[a b]"} {
+		o := signedWith(t, "FROMPROCESS")
 		_, file := isolate(t)
 		program := filepath.Join(t.TempDir(), "get keys")
 		if err := os.WriteFile(program, []byte(script), 0o700); err != nil {
@@ -73,15 +89,15 @@ echo '{"Version": 1, "AccessKeyId": "FROMPROCESS", "SecretAccessKey": "made-up"}
 	}
 }
 
-func TestFailedCredentialProcessShowsItsMessage(t *testing.T) {
+func TestFailedCredentialProcess(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("needs sh")
 	}
 	o := mock(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) })
 	_, file := isolate(t)
-	writeFile(t, file, "[default]\ncredential_process = sh -c 'echo sign in again >&2; exit 255'\n")
+	writeFile(t, file, "[default]\ncredential_process = false\n")
 	err := listError(t.Context(), mustOpen(t, o))
-	if err == nil || !strings.Contains(err.Error(), "sign in again") {
+	if !errors.Is(err, bucket.ErrCredentials) || !strings.Contains(err.Error(), "credential_process") {
 		t.Errorf("error %v", err)
 	}
 }

@@ -42,7 +42,7 @@ type S3 struct {
 	o      Options
 	sse    encrypt.ServerSide
 
-	sources   *chain
+	sources   *credentialSource
 	creds     *credentials.Credentials // of sources
 	relocated atomic.Bool              // a response has corrected the region
 }
@@ -64,7 +64,7 @@ func openS3(name, prefix string, o Options) (*S3, error) {
 	if o.PathStyle {
 		lookup = minio.BucketLookupPath
 	}
-	sources := newChain()
+	sources := &credentialSource{region: o.Region}
 	creds := credentials.New(sources)
 	core, err := minio.NewCore(endpoint, &minio.Options{
 		Creds: creds, Secure: secure, Region: o.Region, BucketLookup: lookup,

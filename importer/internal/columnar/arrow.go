@@ -51,7 +51,7 @@ func OpenArrowFile(file io.ReaderAt, size int64) (*Reader, error) {
 	r := &Reader{}
 	a := &arrowSource{mem: &r.mem, size: size}
 	r.source = a
-	data, err := readFooter(file, size, "ARROW1", a.mem)
+	data, err := readFooter(file, size, a.mem)
 	if err != nil {
 		return nil, err
 	}
@@ -231,4 +231,16 @@ func (a *arrowSource) close() error {
 		return spill.Close()
 	}
 	return nil
+}
+
+func readFooter(file io.ReaderAt, size int64, mem *budget) (footer []byte, _ error) {
+	const magic = "ARROW1"
+	length, err := footerSize(file, size, magic)
+	if err != nil {
+		return nil, err
+	}
+	if err := resize(mem, &footer, length); err != nil {
+		return nil, err
+	}
+	return footer, readAt(file, footer, size-int64(4+len(magic))-length)
 }

@@ -128,8 +128,13 @@ func (r *arrayReader) read(v *Vector, n int) error {
 	switch f.layout {
 	case layoutBits:
 		data, err := r.values.take(int64(n+7) / 8)
-		unpack(v.Ints, data, 0, 1)
-		return err
+		if err != nil {
+			return err
+		}
+		for i := range v.Ints {
+			v.Ints[i] = int64(data[i/8] >> (i % 8) & 1)
+		}
+		return nil
 	case layoutFixed:
 		data, err := r.values.take(int64(n) * int64(f.width))
 		if err != nil {

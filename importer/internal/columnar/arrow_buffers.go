@@ -35,20 +35,25 @@ func newBatch(t flatTable, m message, fields []*arrowField) (*batch, error) {
 			return nil, damaged("the unknown compression %d", b.codec)
 		}
 	}
-	counts, next, buffers := cursor{data: t.structs(4, 8)}, 0, len(b.buffers)/pairSize
+	counts, next, buffers := t.structs(4, 8), 0, len(b.buffers)/pairSize
 	for i, f := range fields {
 		if f.node, f.buffer = i, next; f.layout == layoutViews {
-			f.variadic = int(min(counts.fixed(8), uint64(buffers)))
+			if len(counts) < 8 {
+				return nil, errBatch
+			}
+			f.variadic, counts = int(min(le.Uint64(counts), uint64(buffers))), counts[8:]
 		}
 		if next += f.buffers + f.variadic; next > buffers {
 			break
 		}
 	}
-	if t.err != nil || counts.err != nil || len(b.nodes) != len(fields)*pairSize || next > buffers {
-		return nil, damaged("a record batch does not match the schema")
+	if t.err != nil || len(b.nodes) != len(fields)*pairSize || next > buffers {
+		return nil, errBatch
 	}
 	return b, nil
 }
+
+var errBatch = damaged("a record batch does not match the schema")
 
 func pairAt(pairs []byte, i int) (first, second int64) {
 	return int64(le.Uint64(pairs[i*pairSize:])), int64(le.Uint64(pairs[i*pairSize+8:]))

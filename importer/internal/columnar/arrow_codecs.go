@@ -1,6 +1,7 @@
 package columnar
 
 import (
+	"errors"
 	"io"
 
 	"github.com/klauspost/compress/zstd"
@@ -66,4 +67,23 @@ func (d *decompressor) open(mem *budget, codec, window int64, frame io.Reader) (
 		return nil, damagedBuffer(err)
 	}
 	return d.zstd, nil
+}
+
+func readExactly(r io.Reader, dst []byte) error {
+	if _, err := io.ReadFull(r, dst); err != nil {
+		return err
+	}
+	return expectEnd(r)
+}
+
+// expectEnd reads the end of a compressed stream, which verifies its checksum.
+func expectEnd(r io.Reader) error {
+	switch _, err := io.ReadFull(r, make([]byte, 1)); {
+	case err == nil:
+		return errors.New("it does not have the declared size")
+	case errors.Is(err, io.EOF):
+		return nil
+	default:
+		return err
+	}
 }

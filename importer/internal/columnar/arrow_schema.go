@@ -256,3 +256,11 @@ func (a *arrowSource) flatten(f *arrowField, visible bool) {
 		a.flatten(child, visible && members)
 	}
 }
+
+// perSecond returns the resolution of a time unit, or 0.
+func perSecond(unit int64) int64 {
+	if unit < 0 || unit > 3 {
+		return 0
+	}
+	return [...]int64{1, 1e3, 1e6, 1e9}[unit]
+}

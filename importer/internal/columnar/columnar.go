@@ -1,8 +1,8 @@
 // Package columnar reads the flat columns of Parquet, Arrow IPC and segment files in typed batches.
 //
 // Only selected columns are decompressed, and every size that a file declares is checked before memory
-// is allocated for it. The readers of parquet-go and arrow-go do neither, so this package decodes those
-// formats itself. docs/binary-formats.md lists the types and the limits.
+// is allocated for it. parquet-go decodes the pages of Parquet. The reader of arrow-go loads all columns, so
+// this package decodes Arrow itself. docs/binary-formats.md lists the types and the limits.
 package columnar
 
 import (

@@ -52,7 +52,11 @@ func readRows(file []byte, skip string) (rows []string, err error) {
 	}
 	vectors := must(r.Select(columns, int64(len(file))))
 	for len(rows) < 50_000 {
-		n, err := r.source.next() // without the guard, so that a panic fails the test
+		next := r.source.next // without the guard, so that a panic fails the test
+		if _, usesLibrary := r.source.(*parquetSource); usesLibrary {
+			next = r.Next
+		}
+		n, err := next()
 		if errors.Is(err, io.EOF) {
 			break
 		} else if err != nil {

@@ -18,8 +18,9 @@ var errMetadata = damaged("invalid Arrow metadata")
 
 // integer reads a signed integer of a size in bytes.
 func (f *flatbuffer) integer(at, size int64) int64 {
-	c := cursor{data: f.slice(at, size)}
-	return int64(c.fixed(len(c.data))) << (64 - 8*size) >> (64 - 8*size)
+	var word [8]byte
+	copy(word[:], f.slice(at, size))
+	return int64(le.Uint64(word[:])) << (64 - 8*size) >> (64 - 8*size)
 }
 
 // follow returns the table that the offset at a position points to.

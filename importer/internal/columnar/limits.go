@@ -14,9 +14,8 @@ const (
 	memoryMin     = 128 << 20 // for pages, dictionaries and batches together
 	memoryPerByte = 64        // of the file on disk, if that allows more
 	metadataMax   = 64 << 20  // a footer or an Arrow message header
-	pageHeaderMax = 4 << 20
-	namesMax      = 8 << 20 // all column names together
-	columnsMax    = 1 << 16 // including structs and the members of nested types
+	namesMax      = 8 << 20   // all column names together
+	columnsMax    = 1 << 16   // including structs and the members of nested types
 	depthMax      = 64
 	valueMax      = 1 << 20
 	rowsMin       = 1 << 22 // any file may have this many rows,

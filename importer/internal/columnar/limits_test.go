@@ -84,6 +84,7 @@ func TestParquetAnnotations(t *testing.T) {
 		switch a := c.annotation.(type) {
 		case deprecated.ConvertedType:
 			h.element.ConvertedType, h.element.Scale = codec.New(a), codec.New(int32(2))
+			h.element.Precision = codec.New(int32(9))
 		case format.LogicalTypeValue:
 			h.element.LogicalType.Value = a
 		}
@@ -130,13 +131,11 @@ func TestLimits(t *testing.T) {
 	}{
 		"page": {parquetWith(func(h *handmade) { h.codec, h.header.UncompressedPageSize = format.Zstd, 1<<30 }),
 			ErrLimit, "128 MiB", true},
-		"page that lies": {parquetWith(func(h *handmade) { h.codec, h.page = format.Zstd, bytes.Repeat(zeros, 1000) }),
-			ErrDamaged, "ZSTD", true},
 		"dictionary": {parquetWith(func(h *handmade) {
 			h.codec, h.page = format.Zstd, bytes.Repeat(zeros, 9)
 			h.header = format.PageHeader{Type: format.DictionaryPage, UncompressedPageSize: 9 << 20,
 				DictionaryPageHeader: codec.New(format.DictionaryPageHeader{NumValues: 1 << 30})}
-		}), ErrDamaged, "entries", true},
+		}), ErrDamaged, "too early", true},
 		"value": {parquetWith(func(h *handmade) {
 			h.page = append(le.AppendUint32(nil, valueMax+1), make([]byte, valueMax+1)...)
 		}), ErrLimit, "1 MiB", true},

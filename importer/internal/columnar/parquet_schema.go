@@ -3,130 +3,55 @@ package columnar
 import (
 	"cmp"
 	"fmt"
+	"strings"
+	"time"
 
 	"github.com/parquet-go/parquet-go/deprecated"
 	"github.com/parquet-go/parquet-go/format"
 )
 
-// Members of the union LogicalType.
-const (
-	logicalString    = 1
-	logicalMap       = 2
-	logicalList      = 3
-	logicalEnum      = 4
-	logicalDecimal   = 5
-	logicalDate      = 6
-	logicalTime      = 7
-	logicalTimestamp = 8
-	logicalInteger   = 10
-	logicalUnknown   = 11
-	logicalJSON      = 12
-	logicalBSON      = 13
-	logicalUUID      = 14
-	logicalFloat16   = 15
-	logicalVariant   = 16
-	logicalGeometry  = 17
-	logicalGeography = 18
-)
-
-// A schemaElement is a node of a Parquet schema.
-type schemaElement struct {
-	name       []byte
-	physical   format.Type // -1 for a group
-	length     int64
-	repetition format.FieldRepetitionType
-	children   int64
-	annotation *Column // the logical or converted type; nil if there is none
+// annotationOf returns the logical or converted type of a node, or nil.
+func annotationOf(e *format.SchemaElement) *Column {
+	switch {
+	case e.LogicalType.Value != nil:
+		return new(logicalType(e.LogicalType.Value))
+	case e.ConvertedType.Valid:
+		return new(convertedType(e.ConvertedType.V, int64(e.Precision.V), int64(e.Scale.V)))
+	}
+	return nil
 }
 
-func readSchemaElement(t *thrift) schemaElement {
-	e := schemaElement{physical: -1}
-	converted, scale, precision := int64(-1), int64(0), int64(0)
-	for id := range t.fields {
-		switch id {
-		case 1:
-			e.physical = format.Type(t.integer())
-		case 2:
-			e.length = t.integer()
-		case 3:
-			e.repetition = format.FieldRepetitionType(t.integer())
-		case 4:
-			e.name = t.binary()
-		case 5:
-			e.children = t.integer()
-		case 6:
-			converted = t.integer()
-		case 7:
-			scale = t.integer()
-		case 8:
-			precision = t.integer()
-		case 10:
-			for member := range t.fields {
-				e.annotation = new(readLogicalType(t, member))
-			}
+func logicalType(logical format.LogicalTypeValue) Column {
+	resolution := func(unit format.TimeUnit) int64 {
+		if unit.Value == nil {
+			return 0
 		}
+		return int64(time.Second / unit.Value.Duration())
 	}
-	if e.annotation == nil && converted >= 0 {
-		e.annotation = new(convertedType(deprecated.ConvertedType(converted), precision, scale))
+	switch t := logical.(type) {
+	case *format.StringType, *format.EnumType, *format.JsonType:
+		return Column{Type: String}
+	case *format.DateType:
+		return Column{Type: Date}
+	case *format.NullType:
+		return Column{Type: Null}
+	case *format.UUIDType:
+		return Column{Type: UUID}
+	case *format.Float16Type:
+		return Column{Type: Float, Bits: 16}
+	case *format.DecimalType:
+		return decimalColumn(int64(t.Precision), int64(t.Scale))
+	case *format.IntType:
+		return Column{Type: Int, Bits: int(t.BitWidth), Unsigned: !t.IsSigned}
+	case *format.TimeType:
+		return Column{Type: Time, PerSecond: resolution(t.Unit), Zoned: t.IsAdjustedToUTC}
+	case *format.TimestampType:
+		return Column{Type: Timestamp, PerSecond: resolution(t.Unit), Zoned: t.IsAdjustedToUTC}
+	case *format.BsonType:
+		return unsupported("BSON")
 	}
-	return e
-}
-
-var plainLogicalTypes = map[int64]Column{
-	logicalString: {Type: String}, logicalEnum: {Type: String}, logicalJSON: {Type: String},
-	logicalDate: {Type: Date}, logicalUnknown: {Type: Null}, logicalUUID: {Type: UUID},
-	logicalFloat16: {Type: Float, Bits: 16},
-	logicalMap:     unsupported("map"), logicalList: unsupported("list"), logicalBSON: unsupported("BSON"),
-	logicalVariant: unsupported("variant"), logicalGeometry: unsupported("geometry"),
-	logicalGeography: unsupported("geography"),
-}
-
-func readLogicalType(t *thrift, member int64) (c Column) {
-	switch member {
-	case logicalDecimal:
-		var values [3]int64
-		for id := range t.fields {
-			if id == 1 || id == 2 {
-				values[id] = t.integer()
-			}
-		}
-		return decimalColumn(values[2], values[1])
-	case logicalInteger:
-		c.Type = Int
-		for id := range t.fields {
-			switch id {
-			case 1:
-				c.Bits = int(t.integer())
-			case 2:
-				c.Unsigned = !t.boolean()
-			}
-		}
-		return c
-	case logicalTime, logicalTimestamp:
-		if c.Type = Timestamp; member == logicalTime {
-			c.Type = Time
-		}
-		for id := range t.fields {
-			switch id {
-			case 1:
-				c.Zoned = t.boolean()
-			case 2:
-				for unit := range t.fields {
-					c.PerSecond = perSecond(unit)
-				}
-			}
-		}
-		return c
-	}
-	return cmp.Or(plainLogicalTypes[member], unsupported(fmt.Sprintf("logical type %d", member)))
-}
-
-// perSecond returns the resolution of a time unit, which both formats number alike, or 0.
-func perSecond(unit int64) int64 {
-	if unit < 0 || unit > 3 {
-		return 0
-	}
-	return [...]int64{1, 1e3, 1e6, 1e9}[unit]
+	name, _, _ := strings.Cut(fmt.Sprint(logical), "(") // such as LIST or GEOMETRY("OGC:CRS84")
+	return unsupported(strings.ToLower(name))
 }
 
 func convertedType(t deprecated.ConvertedType, precision, scale int64) Column {
@@ -160,37 +85,38 @@ var physicalTypes = map[format.Type]Column{
 	format.ByteArray: {Type: String, wide: true}, format.FixedLenByteArray: {Type: String, wide: true},
 }
 
-// column combines the physical type of a leaf with its annotation.
-func (e *schemaElement) column() Column {
-	stored, known := physicalTypes[e.physical]
-	fixed := e.physical == format.FixedLenByteArray
+// leafColumn combines the physical type of a leaf with its annotation.
+func leafColumn(e *format.SchemaElement) Column {
+	physical, length, annotation := e.Type.V, e.TypeLength.V, annotationOf(e)
+	stored, known := physicalTypes[physical]
+	fixed := physical == format.FixedLenByteArray
 	switch {
 	case !known:
-		return unsupported(fmt.Sprintf("physical type %d", e.physical))
-	case fixed && (e.length < 1 || e.length > valueMax):
-		return unsupported(fmt.Sprintf("binary of %d bytes (the limit is %d MiB)", e.length, valueMax>>20))
-	case e.annotation == nil:
+		return unsupported(fmt.Sprintf("physical type %d", physical))
+	case fixed && (length < 1 || length > valueMax):
+		return unsupported(fmt.Sprintf("binary of %d bytes (the limit is %d MiB)", length, valueMax>>20))
+	case annotation == nil:
 		return stored
 	}
-	c, fits := *e.annotation, true
+	c, fits := *annotation, true
 	switch c.Type {
 	case Int:
 		fits = stored.Type == Int && validBits(c.Bits) && c.Bits <= stored.Bits
 	case Decimal:
 		fits = stored.Type == Int || stored.Type == String
 	case Date:
-		fits = e.physical == format.Int32
+		fits = physical == format.Int32
 	case Time, Timestamp:
 		fits = stored.Type == Int && c.PerSecond > 0
 	case String:
 		fits = stored.Type == String
 	case UUID:
-		fits = fixed && e.length == 16
+		fits = fixed && length == 16
 	case Float:
-		fits = fixed && e.length == 2
+		fits = fixed && length == 2
 	}
 	if !fits {
-		return unsupported(fmt.Sprintf("%v with an invalid annotation", e.physical))
+		return unsupported(fmt.Sprintf("%v with an invalid annotation", physical))
 	}
 	c.wide = stored.wide
 	return c
@@ -198,75 +124,56 @@ func (e *schemaElement) column() Column {
 
 func validBits(n int) bool { return n == 8 || n == 16 || n == 32 || n == 64 }
 
-// width returns the size of a plain value, or 0 for booleans and byte arrays.
-func (e *schemaElement) width() int {
-	switch e.physical {
-	case format.Int96:
-		return 12
-	case format.FixedLenByteArray:
-		return int(e.length)
-	}
-	return physicalTypes[e.physical].Bits / 8
-}
-
 // A parquetLeaf says where and how a column is stored.
 type parquetLeaf struct {
 	Column
 	index    int // among the chunks of a row group
 	physical format.Type
-	width    int
-	defined  int64 // the definition level of a value that is not null
 }
 
 // A schemaGroup is a group whose children are being read.
 type schemaGroup struct {
-	prefix  string
-	left    int64
-	defined int64
-	hidden  bool // it is, or is inside, an unsupported column
+	prefix string
+	left   int32
+	hidden bool // it is, or is inside, an unsupported column
 }
 
-// readSchema flattens the schema. A list, a map or a variant becomes one unsupported column.
-func (p *parquetSource) readSchema(t *thrift) {
-	var open []schemaGroup
+// flatten returns the columns of a schema, which begins with its root. A list, a map or a variant becomes one
+// unsupported column.
+func flatten(elements []format.SchemaElement) (leaves []parquetLeaf, _ error) {
+	open, chunks := []schemaGroup{{left: elements[0].NumChildren.V}}, 0
 	var size schemaSize
-	p.leaves, p.chunks = nil, 0
-	for range t.elements {
-		e := readSchemaElement(t)
-		if open == nil {
-			open = append(open, schemaGroup{left: e.children})
-			continue
-		}
+	for _, e := range elements[1:] {
 		for len(open) > 1 && open[len(open)-1].left <= 0 {
 			open = open[:len(open)-1]
 		}
 		parent := &open[len(open)-1]
 		parent.left--
-		if err := size.add(len(parent.prefix)+len(e.name), len(open)); err != nil {
-			t.fail(err)
-			return
+		if err := size.add(len(parent.prefix)+len(e.Name), len(open)); err != nil {
+			return nil, err
 		}
-		name, group := parent.prefix+string(e.name), e.children > 0 || e.physical < 0
-		leaf := parquetLeaf{e.column(), p.chunks, e.physical, e.width(), parent.defined}
-		if e.repetition != format.Required {
-			leaf.defined++
-		}
-		visible := !parent.hidden
-		switch {
-		case e.repetition == format.Repeated:
+		isGroup, isVisible := e.NumChildren.V > 0 || !e.Type.Valid, !parent.hidden
+		leaf := parquetLeaf{leafColumn(&e), chunks, e.Type.V}
+		switch annotation := annotationOf(&e); {
+		case e.RepetitionType.V == format.Repeated:
 			leaf.Column = unsupported("list")
-		case group && e.annotation != nil:
-			leaf.Column = unsupported(cmp.Or(e.annotation.TypeName, "group"))
-		case group:
-			visible = false
+		case isGroup && annotation != nil:
+			leaf.Column = unsupported(cmp.Or(annotation.TypeName, "group"))
+		case isGroup:
+			isVisible = false
 		}
-		if leaf.Name, leaf.Nested = name, len(open) > 1; visible {
-			p.leaves = append(p.leaves, leaf)
+		leaf.Name, leaf.Nested = parent.prefix+e.Name, len(open) > 1
+		if isVisible {
+			leaves = append(leaves, leaf)
 		}
-		if group {
-			open = append(open, schemaGroup{name + ".", e.children, leaf.defined, parent.hidden || visible})
+		if isGroup {
+			open = append(open, schemaGroup{leaf.Name + ".", e.NumChildren.V, parent.hidden || isVisible})
 		} else {
-			p.chunks++
+			chunks++
 		}
 	}
+	if chunks == 0 {
+		return nil, damaged("the footer has no columns")
+	}
+	return leaves, nil
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -77,8 +78,7 @@ func recognizeFile(f *source.File, given source.Settings) (string, *table, error
 		return "", nil, err
 	}
 	begins := func(mark string) bool { return bytes.HasPrefix(start, []byte(mark)) }
-	// Without its mark and its zeros, the ASCII of UTF-16 is recognizable.
-	text := bytes.TrimLeft(bytes.ReplaceAll(start, []byte{0}, nil), "\ufeff\ufffd")
+	text, _ := io.ReadAll(textio.NewReader(bytes.NewReader(start))) // reading from memory does not fail
 	switch {
 	case begins("PAR1"), begins("PARE"):
 		return recognizeColumnar("parquet", f)

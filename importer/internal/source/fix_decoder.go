@@ -54,7 +54,7 @@ func openFIX(r *Reader, p Preset, rules *fix.Rules, skipChecks bool) (decoder, e
 		return nil, err
 	}
 	p = p.withoutFees()
-	scanner := fix.NewScanner(textio.FromUTF16(r.all), skipChecks)
+	scanner := fix.NewScanner(textio.NewReader(r.all), skipChecks)
 	d := &fixDecoder{r: r, names: p.wantedTags(), scanner: scanner}
 	if err := d.bind(p); err != nil {
 		return nil, err

@@ -20,8 +20,7 @@ import (
 	"example.com/ledger/internal/text/ctxio"
 )
 
-// windowMax limits the window of zstd and the dictionary of xz, in bytes. Earlier releases read
-// zstd --long=29, which needs this much.
+// windowMax limits the window of zstd, in bytes. Earlier releases read zstd --long=29, which needs this much.
 const windowMax = 512 << 20
 
 var errWindow = fmt.Errorf("decompressing it needs a window of more than %d MiB: decompress it first", windowMax>>20)
@@ -219,7 +218,7 @@ func decompress(r io.ReadCloser) (io.ReadCloser, error) {
 			return closers{zstdReader{z}, []func() error{func() error { z.Close(); return nil }, r.Close}}, nil
 		}
 	case bytes.HasPrefix(mark, []byte{0xfd, '7', 'z', 'X', 'Z', 0}):
-		d, err = xz.NewReader(newXZGuard(br))
+		d, err = xz.NewReader(br)
 	}
 	if err != nil {
 		r.Close()

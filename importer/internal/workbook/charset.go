@@ -1,7 +1,6 @@
 package workbook
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/xml"
 	"errors"
@@ -9,7 +8,8 @@ import (
 	"strings"
 
 	"golang.org/x/text/encoding/htmlindex"
-	"golang.org/x/text/encoding/unicode"
+
+	"example.com/ledger/internal/text/textio"
 )
 
 var (
@@ -17,23 +17,7 @@ var (
 	errCharset   = errors.New("it is neither UTF-8 nor UTF-16: save the workbook again, or the sheet as CSV")
 )
 
-// fromUTF16 converts a part to UTF-8 if it begins like XML in UTF-16, with or without a byte order mark.
-func fromUTF16(part io.Reader) (text io.Reader, converted bool) {
-	buffered := bufio.NewReader(part)
-	start, _ := buffered.Peek(2) // package zip returns an error again on the next read
-	var order unicode.Endianness
-	switch string(start) {
-	case "\xff\xfe", "<\x00":
-		order = unicode.LittleEndian
-	case "\xfe\xff", "\x00<":
-		order = unicode.BigEndian
-	default:
-		return buffered, false
-	}
-	return unicode.UTF16(order, unicode.UseBOM).NewDecoder().Reader(buffered), true
-}
-
-// unicodeOnly is a CharsetReader for the result of fromUTF16. It accepts the encodings that ECMA-376 allows.
+// unicodeOnly is a CharsetReader for the result of textio.NewReader. It accepts the encodings that ECMA-376 allows.
 func unicodeOnly(label string, text io.Reader) (io.Reader, error) {
 	switch strings.ToLower(label) {
 	case "utf-16", "utf-16le", "utf-16be":
@@ -44,8 +28,7 @@ func unicodeOnly(label string, text io.Reader) (io.Reader, error) {
 
 // unmarshal decodes a part that describes other parts. Such a part may also declare a legacy character set.
 func unmarshal(content []byte, into any) error {
-	text, converted := fromUTF16(bytes.NewReader(content))
-	decoder := xml.NewDecoder(text)
+	decoder, converted := xml.NewDecoder(textio.NewReader(bytes.NewReader(content))), false
 	decoder.CharsetReader = func(label string, rest io.Reader) (io.Reader, error) {
 		if _, err := unicodeOnly(label, rest); err == nil || converted {
 			return rest, nil

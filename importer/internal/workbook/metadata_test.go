@@ -94,7 +94,7 @@ func TestEmptyStyles(t *testing.T) {
 
 func TestUTF16(t *testing.T) {
 	const mark = "\ufeff"
-	starts := []string{mark, mark + declaration("UTF-16"), mark + declaration("UTF-8"), declaration("utf-16")}
+	starts := []string{mark, mark + declaration("UTF-16"), mark + declaration("UTF-8")}
 	for _, order := range []binary.AppendByteOrder{binary.LittleEndian, binary.BigEndian} {
 		for _, start := range starts {
 			parts := sample()

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf16"
+
+	"example.com/ledger/internal/text/textio"
 )
 
 const (
@@ -34,7 +36,7 @@ func (b *Book) scan(name string) (*scanner, error) {
 		return nil, err
 	}
 	s := &scanner{name: name, part: part}
-	s.text, _ = fromUTF16(part)
+	s.text = textio.NewReader(part)
 	s.decoder = xml.NewDecoder(s)
 	s.decoder.CharsetReader = unicodeOnly
 	return s, nil

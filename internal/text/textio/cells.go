@@ -2,11 +2,8 @@ package textio
 
 import (
 	"cmp"
-	"encoding/binary"
 	"errors"
-	"math/bits"
 	"strings"
-	"unsafe"
 )
 
 var (
@@ -46,24 +43,12 @@ func split(cells []string, text, delimiter string, inside bool) (_ []string, ope
 	return cells, false, err
 }
 
-// splitPlain is split for a line without quotes. It examines eight bytes at a time.
+// splitPlain is split for a line without quotes.
 func splitPlain(cells []string, line string, delimiter byte) []string {
-	const ones, low = 0x0101010101010101, 0x7f7f7f7f7f7f7f7f
-	b, pattern := unsafe.Slice(unsafe.StringData(line), len(line)), ones*uint64(delimiter)
-	from, i := 0, 0
-	for ; i+8 <= len(b); i += 8 {
-		x := binary.LittleEndian.Uint64(b[i:]) ^ pattern
-		for found := ^((x&low + low) | x | low); found != 0; found &= found - 1 { // the top bit of each zero byte
-			at := i + bits.TrailingZeros64(found)/8
-			cells, from = append(cells, trimBlanks(line[from:at])), at+1
-		}
+	for cell := range strings.SplitSeq(line, string([]byte{delimiter})) {
+		cells = append(cells, trimBlanks(cell))
 	}
-	for ; i < len(b); i++ {
-		if b[i] == delimiter {
-			cells, from = append(cells, trimBlanks(line[from:i])), i+1
-		}
-	}
-	return append(cells, trimBlanks(line[from:]))
+	return cells
 }
 
 func trimBlanks(s string) string {

@@ -243,7 +243,7 @@ func (c *CSV) readRow(wait bool) error {
 		}
 		line := alias(trimLineEnd(b))
 		if !c.open {
-			line = strings.TrimPrefix(line, byteOrderMark) // of concatenated files
+			line = strings.TrimPrefix(line, "\ufeff") // of concatenated files
 			c.row.plain = strings.IndexByte(line, '"') < 0
 			if c.open = !c.row.plain && c.endsInQuote(line, false); !c.open {
 				c.row.text = line

@@ -74,12 +74,10 @@ func TestCSV(t *testing.T) {
 		{"a long cell", "time,px\n1,\"" + strings.Repeat("2,3\n", LineMax/4+1), "2:end", "within 262144"},
 		{"many columns", strings.Repeat("a,", ColumnsMax+1), "1:no header", "16384 columns"},
 	} {
-		inputs := [][]byte{[]byte(c.in), []byte(byteOrderMark + c.in)}
+		inputs := [][]byte{[]byte(c.in), []byte("\ufeff" + c.in)}
 		for _, order := range []unicode.Endianness{unicode.LittleEndian, unicode.BigEndian} {
-			for _, mark := range []unicode.BOMPolicy{unicode.UseBOM, unicode.IgnoreBOM} {
-				b, _ := unicode.UTF16(order, mark).NewEncoder().Bytes([]byte(c.in))
-				inputs = append(inputs, b)
-			}
+			b, _ := unicode.UTF16(order, unicode.UseBOM).NewEncoder().Bytes([]byte(c.in))
+			inputs = append(inputs, b)
 		}
 		for i, in := range inputs {
 			for _, r := range []io.Reader{bytes.NewReader(in), iotest.OneByteReader(bytes.NewReader(in))} {
@@ -92,10 +90,19 @@ func TestCSV(t *testing.T) {
 	}
 }
 
-func TestBrokenUTF16StaysInvalid(t *testing.T) {
-	got, err := io.ReadAll(&decoder{r: strings.NewReader("\xff\xfe=\xd8\x00\xde=\xd8a\x00b")})
-	if want := "😀\xffa\xff"; string(got) != want || err != nil {
-		t.Errorf("%q, %v; want %q", got, err, want)
+func TestUTF16NeedsItsMark(t *testing.T) {
+	for _, text := range []string{"a\x00,\x00b\x00\n\x00", "\x00a\x00,\x00b\x00\n"} {
+		if _, err := NewLines(strings.NewReader(text)).First(); !errors.Is(err, ErrNotText) {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
+
+func TestReaderReturnsAllThatHasArrived(t *testing.T) {
+	const size = 50_000
+	in := io.MultiReader(strings.NewReader(strings.Repeat("x", size)), iotest.ErrReader(errors.New("waited")))
+	if n, err := NewReader(in).Read(make([]byte, 2*size)); n != size || err != nil {
+		t.Errorf("%d bytes, %v", n, err)
 	}
 }
 

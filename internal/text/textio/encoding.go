@@ -3,33 +3,50 @@ package textio
 import (
 	"bufio"
 	"bytes"
-	"encoding/binary"
 	"fmt"
 	"io"
-	"slices"
-	"unicode/utf16"
-	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
-// A decoder passes text on as UTF-8 without a byte order mark, with LF or CRLF line ends. Bytes that are not
-// valid UTF-8 stay as they are: only the cells that are used have to be valid.
+// NewReader returns the text of r as UTF-8. A byte order mark selects UTF-8 or UTF-16 and is removed. Without one the
+// bytes are unchanged: only the cells that are used have to be valid. Broken UTF-16 becomes U+FFFD.
+func NewReader(r io.Reader) io.Reader {
+	raw := bufio.NewReaderSize(r, 64<<10)
+	return textReader{raw, transform.NewReader(raw, unicode.BOMOverride(transform.Nop))}
+}
+
+type textReader struct {
+	raw  *bufio.Reader
+	text io.Reader // of raw
+}
+
+// Read returns all that has arrived. A transform.Reader returns 4 KiB at most, which a caller would take for a pause
+// in the input, and so for the end of a batch.
+func (t textReader) Read(p []byte) (n int, err error) {
+	for {
+		var more int
+		more, err = t.text.Read(p[n:])
+		n += more
+		if err != nil || n == len(p) || t.raw.Buffered() == 0 {
+			return n, err
+		}
+	}
+}
+
+// A decoder passes text on with LF or CRLF line ends.
 type decoder struct {
 	r       io.Reader
 	err     error // of r
-	started bool  // the encoding is known
 	decided bool  // the kind of line end is known
 	returns bool  // a CR ends a line
 	afterCR bool
 }
 
-// Read implements io.Reader. The first call needs room for at least four bytes.
-func (d *decoder) Read(p []byte) (n int, err error) {
-	if !d.started {
-		n = d.start(p)
-	}
-	if n == 0 {
-		n = d.more(p)
-	}
+// Read implements io.Reader.
+func (d *decoder) Read(p []byte) (int, error) {
+	n := d.more(p)
 	if !d.decided {
 		n = d.findLineEnd(p, n)
 	}
@@ -42,23 +59,6 @@ func (d *decoder) Read(p []byte) (n int, err error) {
 func (d *decoder) more(p []byte) (n int) {
 	if d.err == nil {
 		n, d.err = d.r.Read(p)
-	}
-	return n
-}
-
-// start detects the encoding, and returns how many bytes of text it has left in p.
-func (d *decoder) start(p []byte) (n int) {
-	d.started = true
-	for n < min(4, len(p)) && d.err == nil {
-		n += d.more(p[n:])
-	}
-	if rest, ok := bytes.CutPrefix(p[:n], []byte(byteOrderMark)); ok {
-		return copy(p, rest)
-	}
-	order, mark := detectUTF16(p[:n])
-	if order != nil {
-		d.r, d.err = &utf16Reader{r: d.r, err: d.err, order: order, in: slices.Clone(p[mark:n])}, nil
-		return 0
 	}
 	return n
 }
@@ -94,104 +94,6 @@ func (d *decoder) replaceReturns(p []byte) (n int) {
 		}
 	}
 	return n
-}
-
-const byteOrderMark = "\ufeff"
-
-// detectUTF16 returns the byte order of UTF-16 text and the length of its mark, or nil for other input.
-// Without a mark, the zero bytes of ASCII characters show the order.
-func detectUTF16(b []byte) (order binary.ByteOrder, mark int) {
-	b = b[:min(len(b), 1024)&^1]
-	most := len(b) / 8 // a quarter of the characters
-	for _, o := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
-		if len(b) >= 2 && o.Uint16(b) == 0xfeff {
-			return o, 2
-		}
-		ascii, control := 0, false
-		for unit := range slices.Chunk(b, 2) {
-			u := o.Uint16(unit)
-			if u < utf8.RuneSelf {
-				ascii++
-			}
-			control = control || u < ' ' && u != '\t' && u != '\n' && u != '\r'
-		}
-		if ascii > max(most, 1) && !control {
-			order, most = o, ascii
-		}
-	}
-	return order, 0
-}
-
-// A utf16Reader converts UTF-16 to UTF-8. A broken character becomes an invalid byte rather than U+FFFD,
-// so that a cell that has one is refused and not changed.
-type utf16Reader struct {
-	r     io.Reader
-	err   error
-	order binary.ByteOrder
-	in    []byte // not converted yet
-	out   bytes.Buffer
-}
-
-// Read implements io.Reader.
-func (u *utf16Reader) Read(p []byte) (int, error) {
-	for u.convert(); u.out.Len() == 0; u.convert() {
-		if u.err != nil {
-			return 0, u.err
-		}
-		u.in = slices.Grow(u.in, LineMax/2)
-		var n int
-		n, u.err = u.r.Read(u.in[len(u.in):cap(u.in)])
-		u.in = u.in[:len(u.in)+n]
-	}
-	return u.out.Read(p)
-}
-
-func (u *utf16Reader) convert() {
-	const invalid = 0xff
-	in := u.in
-	for len(in) >= 2 {
-		r, size := rune(u.order.Uint16(in)), 2
-		if utf16.IsSurrogate(r) {
-			if len(in) < 4 {
-				break
-			}
-			if r, size = utf16.DecodeRune(r, rune(u.order.Uint16(in[2:]))), 4; r == utf8.RuneError {
-				u.out.WriteByte(invalid)
-				in = in[2:]
-				continue
-			}
-		}
-		u.out.WriteRune(r)
-		in = in[size:]
-	}
-	if len(in) > 0 && u.err == io.EOF {
-		u.out.WriteByte(invalid)
-		in = nil
-	}
-	u.in = append(u.in[:0], in...)
-}
-
-// FromUTF16 returns a reader that converts r to UTF-8 if it is UTF-16, and otherwise changes nothing. It is for input
-// whose line ends must stay as they are.
-func FromUTF16(r io.Reader) io.Reader { return &maybeUTF16{source: r} }
-
-type maybeUTF16 struct {
-	source  io.Reader
-	decoded io.Reader // nil before the first Read
-}
-
-func (m *maybeUTF16) Read(p []byte) (int, error) {
-	if m.decoded != nil {
-		return m.decoded.Read(p)
-	}
-	buffered := bufio.NewReaderSize(m.source, 16)
-	m.decoded = buffered
-	head, _ := buffered.Peek(4) // Read returns the error
-	if order, mark := detectUTF16(head); order != nil {
-		_, _ = buffered.Discard(mark) // it is buffered
-		m.decoded = &utf16Reader{r: buffered, order: order}
-	}
-	return m.decoded.Read(p)
 }
 
 // MarkSize is the number of bytes that IsZip and IsOldWorkbook need.

@@ -35,9 +35,9 @@ type Lines struct {
 	long      []byte // such a line, if it does not fit the buffer
 }
 
-// NewLines returns the lines of r, which is UTF-8 or UTF-16. Lines end with LF, CRLF or CR.
+// NewLines returns the lines of r, whose encodings are those of NewReader. Lines end with LF, CRLF or CR.
 func NewLines(r io.Reader) *Lines {
-	text := &decoder{r: r}
+	text := &decoder{r: NewReader(r)}
 	return &Lines{r: bufio.NewReaderSize(text, LineMax), text: text}
 }
 
@@ -81,7 +81,7 @@ func (l *Lines) binary() error {
 		return ErrOldWorkbook
 	}
 	if b, _, _ = bytes.Cut(b, []byte("\n")); bytes.IndexByte(b, 0) >= 0 {
-		return fmt.Errorf("%w or UTF-16: it is binary", ErrNotText)
+		return fmt.Errorf("%w: it is binary, or UTF-16 without a byte order mark; save it as UTF-8", ErrNotText)
 	}
 	return nil
 }

@@ -162,6 +162,9 @@ func (p *Parser) unknownName(text string) error {
 // to NFC, so that one ID has one stored form. Package schema cannot do that, because it links no Unicode tables.
 func PutID(f schema.Field, dst, text []byte) error {
 	if f.Kind != schema.UUID && !isASCII(text) && utf8.Valid(text) {
+		if strings.ContainsRune(string(text), utf8.RuneError) {
+			return fmt.Errorf("%w: %s: %.40q has U+FFFD, which stands for a character that was lost", schema.ErrID, f.Name, text)
+		}
 		composed, _ := dictionary.Composed(string(text))
 		text = []byte(composed)
 	}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -16,6 +15,7 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/text/printing"
+	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/store/audit"
@@ -145,7 +145,8 @@ func (a *app) checkFile(path string, f *checkFlags) error {
 	}
 	var checkpoints []evidence.Checkpoint
 	proof, err := readEvidenceFile(path, func(text []byte) (_ *evidence.Proof, err error) {
-		if !bytes.HasPrefix(bytes.TrimLeft(text, "\ufeff \t\r\n"), []byte("ledger/")) {
+		decoded, _ := textio.Decode(text) // ParseProof refuses what is no text
+		if !strings.HasPrefix(strings.TrimSpace(decoded), "ledger/") {
 			return evidence.ParseProof(text)
 		}
 		checkpoints, err = evidence.ParseCheckpoints(text)

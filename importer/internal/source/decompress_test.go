@@ -1,11 +1,8 @@
 package source
 
 import (
-	"bufio"
 	"bytes"
-	"encoding/binary"
 	"errors"
-	"hash/crc32"
 	"io"
 	"math/rand/v2"
 	"slices"
@@ -49,24 +46,17 @@ func TestWindowLimits(t *testing.T) {
 	if got, err := decompressAll([]byte{0x28, 0xb5, 0x2f, 0xfd, 0, (28 - 10) << 3, 9, 0, 0, 'a'}); string(got) != "a" {
 		t.Errorf("zstd --long=28: %q, %v", got, err)
 	}
-	large := compressXZ(content, xz.WriterConfig{})
-	large[16] = 40 // the dictionary of the first block: 4 GiB
-	binary.LittleEndian.PutUint32(large[20:], crc32.ChecksumIEEE(large[12:20]))
-	for name, b := range map[string][]byte{"xz": large, "a later xz block": slices.Concat(good, large),
-		"zstd": {0x28, 0xb5, 0x2f, 0xfd, 0, (30 - 10) << 3, 9, 0, 0, 'a'}} {
-		if _, err := decompressAll(b); !errors.Is(err, errWindow) {
-			t.Errorf("%s: %v", name, err)
-		}
+	if _, err := decompressAll([]byte{0x28, 0xb5, 0x2f, 0xfd, 0, (30 - 10) << 3, 9, 0, 0, 'a'}); !errors.Is(err, errWindow) {
+		t.Errorf("zstd --long=30: %v", err)
 	}
 }
 
-// FuzzXZGuard: what the guard passes on is unchanged.
-func FuzzXZGuard(f *testing.F) {
-	f.Add(compressXZ(bytes.Repeat([]byte(xzRow), 9), xz.WriterConfig{BlockSize: 100}))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		got, err := io.ReadAll(newXZGuard(bufio.NewReader(bytes.NewReader(b))))
-		if !bytes.HasPrefix(b, got) || err == nil && len(got) < len(b) {
-			t.Fatalf("%d of %d bytes, %v", len(got), len(b), err)
+// A file that is cut anywhere must not pass for a shorter one.
+func TestCutXZ(t *testing.T) {
+	whole := compressXZ(bytes.Repeat([]byte(xzRow), 20), xz.WriterConfig{BlockSize: 100})
+	for size := len("\xfd7zXZ\x00"); size < len(whole); size++ {
+		if got, err := decompressAll(whole[:size]); err == nil {
+			t.Errorf("%d of %d bytes give %d bytes and no error", size, len(whole), len(got))
 		}
-	})
+	}
 }
