@@ -218,13 +218,31 @@ func decompress(r io.ReadCloser) (io.ReadCloser, error) {
 			return closers{zstdReader{z}, []func() error{func() error { z.Close(); return nil }, r.Close}}, nil
 		}
 	case bytes.HasPrefix(mark, []byte{0xfd, '7', 'z', 'X', 'Z', 0}):
-		d, err = xz.NewReader(br)
+		d, err = xz.NewReader(bufio.NewReader(&wholeXZ{r: br}))
 	}
 	if err != nil {
 		r.Close()
 		return nil, err
 	}
 	return closers{d, []func() error{r.Close}}, nil
+}
+
+// A wholeXZ fails if an xz file lacks its last mark. The library takes a cut before a block for the end of the file.
+type wholeXZ struct {
+	r   io.Reader
+	end []byte // the last two bytes before any padding
+}
+
+func (w *wholeXZ) Read(p []byte) (int, error) {
+	const mark = "YZ"
+	n, err := w.r.Read(p)
+	content := bytes.TrimRight(p[:n], "\x00")
+	w.end = append(w.end, content[max(len(content)-len(mark), 0):]...)
+	w.end = w.end[max(len(w.end)-len(mark), 0):]
+	if errors.Is(err, io.EOF) && string(w.end) != mark {
+		err = io.ErrUnexpectedEOF
+	}
+	return n, err
 }
 
 // A zstdReader names the limit that a frame exceeds.
