@@ -131,13 +131,15 @@ class MeaningsTest(ServerTest):
         s.append([(3, 0, 7)])
         self.assertEqual(self.client.sql(f"select side from {s.name} order by seq").rows, [("buy",), ("sell",), ("0",)])
 
-    def test_unstated_side_warns_until_it_is_stated(self) -> None:
+    def test_unstated_side_has_no_words_until_it_is_stated(self) -> None:
         name = self.create("side:u8 px:i64").name
         self.ctl("alter", self.url(name), "--values=side:{}")  # create has stated the standard codes
         s = self.connect().stream(name)
         s.append([(1, 1, 0)])
-        self.assertWarnsRegex(lc.LedgerWarning, "alter DIR --values", self.client.sql, f"from {s.name}")
-        self.assertWarnsRegex(lc.LedgerWarning, "alter DIR --values", s.read().to_pandas, names=True)
+        self.assertEqual(self.client.sql(f"select side from {s.name}").rows, [(1,)])
+        purchases = f"from {s.name} where side = 'buy'"
+        self.assertRaisesRegex(lc.UnsupportedError, "alter DIR --values", self.client.sql, purchases)
+        self.assertRaisesRegex(lc.UnsupportedError, "alter DIR --values", s.read().to_pandas, names=True)
         self.client.sql(f"select px from {s.name}")
         self.ctl("alter", self.url(s.name), "--values=side:{1=buy,0=sell}", "--null=px=0")
         self.assertEqual(s.read().to_polars(names=True).select("side", "px").rows(), [("buy", None)])
@@ -162,7 +164,7 @@ class MeaningsTest(ServerTest):
     def test_order_events_do_not_silently_count_as_fills(self) -> None:
         events = self.create("qty:u32 kind:u8", "--values=kind:{1=new,2=execute}")
         events.append([(1, 100, "new"), (2, 40, "execute")])
-        self.assertWarnsRegex(lc.LedgerWarning, "order events", self.client.sql, f"select sum(qty) from {events.name}")
+        self.assertRaisesRegex(lc.UnsupportedError, "net_fills", self.client.sql, f"select sum(qty) from {events.name}")
         for table in f"net_fills.{events.name}", f"{events.name} where kind = 'execute'":
             self.assertEqual(self.client.sql(f"select sum(qty) from {table}").rows, [(40,)])
         fills = self.create("qty:u32 kind:u8", "--values=kind:{1=new,2=execute}")
@@ -173,7 +175,7 @@ class MeaningsTest(ServerTest):
         states = self.create("qty:u32 status:u8")
         states.append([(1, 100, 1)])
         for statement in f"select sum(qty) from {states.name}", f"select qty from net_fills.{states.name}":
-            self.assertWarnsRegex(lc.LedgerWarning, "--holds", self.client.sql, statement)
+            self.assertRaisesRegex(lc.UnsupportedError, "--holds", self.client.sql, statement)
         self.ctl("alter", self.url(states.name), "--holds=orders")
         self.assertRaisesRegex(lc.LedgerError, "states of orders", self.client.sql, f"from net_fills.{states.name}")
         self.ctl("alter", self.url(states.name), "--holds=fills")

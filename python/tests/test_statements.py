@@ -77,7 +77,11 @@ class StatementTest(ServerTest):
         with warnings.catch_warnings():
             warnings.simplefilter("error", lc.LedgerWarning)
             self.assertEqual(self.client.sql(f"select count(*), sum(last_qty) from net_fills.{s.name}").rows, [(2, 10)])
-        self.assertWarnsRegex(lc.LedgerWarning, "net_fills", self.client.sql, f"select sum(last_qty) from {s.name}")
+        self.assertRaisesRegex(lc.UnsupportedError, "net_fills", self.client.sql, f"select sum(last_qty) from {s.name}")
+        s.append([(5, 8, 0, 0, 0, 10), (6, 8, 6, 5, 10, 0)])  # a fill of 4 is missing
+        net = f"select sum(last_qty) from net_fills.{s.name}"
+        self.assertRaisesRegex(lc.IncompleteError, "fills missing", self.client.sql, net)
+        self.assertEqual(self.client.sql(net, partial=True).rows, [(16,)])
 
     def test_an_empty_side_of_a_quote_has_no_price(self) -> None:
         s = self.create("bid_px:i64:2 bid_qty:u32 ask_px:i64:2 ask_qty:u32")
@@ -94,6 +98,10 @@ class StatementTest(ServerTest):
         with self.assertWarnsRegex(lc.LedgerWarning, "finds no trade"):
             partial = s.query("query", select="sum(qty)", by="sym", partial=True)
         self.assertEqual(partial.rows, caught.exception.result.rows)
+        net = f"select qty from net_fills.{s.name} order by qty"
+        self.assertRaisesRegex(lc.IncompleteError, "finds no trade", self.client.sql, net)
+        with self.assertWarnsRegex(lc.LedgerWarning, "finds no trade"):
+            self.assertEqual(self.client.sql(net, partial=True).rows, [(5,), (7,)])
 
     def test_a_missing_string_is_null_in_every_table(self) -> None:
         s = self.create("sym:u16 account:u16 side:u8 px:i64:2 qty:u32", SIDES)
@@ -101,21 +109,23 @@ class StatementTest(ServerTest):
         for table in s.name, f"positions.{s.name}":
             self.assertEqual(self.client.sql(f"select sym from {table} order by sym").rows, [("A",), (None,)])
 
-    def test_busts_of_other_records_are_not_noted(self) -> None:
+    def test_only_a_sum_of_busted_records_is_refused(self) -> None:
         s = self.create("qty:u32 trade:u64 flags:u32 desk:char8")
         s.append([(1, 5, 1, 0, "north"), (2, 7, 2, 0, "south"), (3, 5, 1, 512, "")])
         with warnings.catch_warnings():
             warnings.simplefilter("error", lc.LedgerWarning)
-            self.assertEqual(self.client.sql(f"select qty from {s.name} where desk = 'south'").rows, [(7,)])
+            self.assertEqual(self.client.sql(f"select sum(qty) from {s.name} where desk = 'south'").rows, [(7,)])
         for condition in "desk = 'north'", "desk in ('north', 'south')", "desk = 'south' or desk is null":
-            self.assertWarnsRegex(lc.LedgerWarning, "busts", self.client.sql, f"from {s.name} where {condition}")
+            statement = f"select sum(qty) from {s.name} where {condition}"
+            self.assertRaisesRegex(lc.UnsupportedError, "net_fills", self.client.sql, statement)
+        self.assertEqual(self.client.sql(f"select sum(qty) from {s.name} where flags = 0").rows, [(12,)])
         result = s.query("query", select="sum(qty)", amendments="apply")
         self.assertEqual((result.notes, result.stats), ([], {"amendments_applied": 1}))
 
-    def test_stored_busts_warn_the_caller(self) -> None:
-        with self.assertWarnsRegex(lc.LedgerWarning, r"net_fills\.reports") as caught:
-            self.client.sql("select sum(qty) from reports where kind = 'execute'")
-        self.assertEqual(caught.filename, __file__)
+    def test_a_refused_sum_prints_no_row(self) -> None:
+        done = self.command(self.url(""), "select sum(qty) from reports where kind = 'execute'")
+        self.assertEqual((done.returncode, done.stdout), (1, ""))
+        self.assertIn("net_fills.reports", done.stderr)
 
     def test_a_time_range_with_dropped_records_fails(self) -> None:
         s = self.create("n:u32", "--capacity=1024")
@@ -130,15 +140,6 @@ class StatementTest(ServerTest):
             self.assertEqual(self.client.sql(count.format("00:10"), partial=True).rows, [(3072 - next(s.read())["n"],)])
         self.assertEqual(self.client.sql(count.format("00:20")).rows, [(3072 - 1200,)])
         self.assertEqual(self.client.sql(f"select n from {s.name} order by ts limit 1").rows, [(next(s.read())["n"],)])
-
-    def test_sides_with_other_codes_warn(self) -> None:
-        for sell in 2, -1:
-            s = self.create("side:i8")
-            s.append([(1, 1), (2, sell)])
-            with self.assertWarnsRegex(lc.LedgerWarning, "1 may not mean sell"):
-                self.client.sql(f"from {s.name} where side = 'sell'")
-            with self.assertWarnsRegex(lc.LedgerWarning, "1 may not mean sell"):
-                s.read().to_pandas(names=True)
 
     def test_names_nulls_and_parameters(self) -> None:
         s = self.create("sym:u16 side:u8 kind:u8 venue_ts:i64 px:i32:2", SIDES)

@@ -23,8 +23,8 @@ class WarningsTest(ServerTest):
     def test_notes_of_queries(self) -> None:
         s = self.create("sym:u16 px:i64 qty:i64 side:u8 taker_acct:u32", "--values=side:{0=buy,1=sell}")
         s.append([(NOW, "ESH7", 5, 1, "buy", 1)])
-        with self.assertWarnsRegex(LedgerWarning, "symbols that marks lacks.*ESH7") as caught:
-            s.query("positions", marks="symbol,price\nESZ6,50\n")
+        with self.assertWarnsRegex(LedgerWarning, "marks has no price") as caught:
+            s.query("positions", marks="symbol,price\nESZ6,50\n", partial=True)
         self.assertEqual(caught.filename, __file__)
         with no_warning():
             s.query("positions")
@@ -35,18 +35,18 @@ class WarningsTest(ServerTest):
 
     def test_truth_value_as_side(self) -> None:
         s = self.create("side:u8 kind:u8")
-        self.assertWarnsRegex(LedgerWarning, "True is stored as sell", s.append, [(NOW, True, False)])
+        self.assertRaisesRegex(TypeError, "True may be either", s.append, [(NOW, True, False)])
         table = pyarrow.table({"ts": [NOW], "side": [False], "kind": [True]})
-        self.assertWarnsRegex(LedgerWarning, "False as buy", s.append_table, table)
-        self.assertEqual([(r["side"], r["kind"]) for r in s.read()], [(1, 0), (0, 1)])
+        self.assertRaisesRegex(TypeError, "False may be either", s.append_table, table)
+        s.append([(NOW, 1, False), (NOW, 0, True)])
         self.assertEqual([r["seq"] for r in s.find("kind", True)], [1])
 
     def test_missing_time(self) -> None:
         s = self.create("venue_ts:i64 n:u8")
         s.append([(NOW, NOW, 1), (NOW, None, 1)])
-        for read in (lambda: s.read().to_arrow(portable=True), s.dataset().to_table):
-            self.assertWarnsRegex(LedgerWarning, 'nulls={"venue_ts": 0}', read)
+        self.assertWarnsRegex(LedgerWarning, 'nulls={"venue_ts": 0}', s.read().to_arrow, portable=True)
         with no_warning():
+            self.assertEqual(s.dataset().to_table()["venue_ts"].null_count, 1)
             for table in s.read().to_arrow(), next(s.read().arrow_batches()):
                 self.assertEqual(table["venue_ts"].null_count, 1)
             self.assertEqual(s.dataset(nulls={"venue_ts": 0}).to_table()["venue_ts"].null_count, 1)

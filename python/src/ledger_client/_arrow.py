@@ -107,13 +107,6 @@ def code_names(values: Any, codes: Codes) -> Any:
     return load().array(names, load().string()).take(distinct.indices)
 
 
-def warn_of_other_sides(place: str, names: Any) -> None:
-    """FIX has 1 for a purchase and 2 for a sale, and others have 1 and -1. The built-in names would misread them."""
-    found = sorted(names.unique().drop_null().to_pylist())
-    if "sell" in found and len(found) > 1 and "buy" not in found:
-        _notes.warn(place, f"the sides read as {found}, without a 0 (buy), so 1 may not mean sell")
-
-
 def with_names(table: Any, columns: Mapping[str, Codes]) -> Any:
     """Translates integers, and the strings that the stream states."""
     for at, field in enumerate(table.schema):

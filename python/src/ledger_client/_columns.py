@@ -54,7 +54,7 @@ class Columns:
     def __init__(self, target: Target, dictionary: Dictionary, nulls: dict[str, int], decimals: str | None) -> None:
         self.named: dict[str, Codes] = {}  # the fields whose values are shown as words
         if decimals == FOR_SQL:
-            named = target.meanings.named()
+            named = {name: c for name, c in target.meanings.named().items() if not c.warning}  # never a guess
             self.named = {name: c for name, c in named.items() if c.are_own or name not in dictionary.texts}
             optional = [f for f in target.schema.fields if f.is_time or (f.name in dictionary.texts and not f.scale)]
             nulls = {f.name: 0 for f in optional} | target.meanings.nulls
@@ -66,6 +66,8 @@ class Columns:
         # Polars adds up an int32 column in 32 bits, and wraps without an error.
         narrow = {f.name for f in portable if f.type == pyarrow.int32() and f.name in target.schema.names}
         widened = [f.with_type(pyarrow.int64()) if f.name in narrow else f for f in portable]
+        self._optional_times = {f.name for f in target.schema.fields if f.is_time and f.name != "ts"}
+        widened = [f.with_nullable(True) if f.name in self._optional_times else f for f in widened]
         self.schema = pyarrow.schema([f.with_type(for_engine(f.type, decimals)) for f in widened], portable.metadata)
         fields = {f.name: f for f in ((PARTITION,) if target.parts else ()) + target.schema.columns}
         times = {nanos_name(name, fields): f for name, f in fields.items() if f.is_time}
@@ -98,9 +100,10 @@ class Columns:
         stored = _arrow.with_nulls(stored, self._nulls.get(field.name))
         if self._declared.get(field.name) != self._nulls.get(field.name):  # the caller has named a further one
             stored = _arrow.with_nulls(stored, self._declared.get(field.name))
-        _arrow.warn_of_missing_times(self._stream, stored, field)
-        if column.name != field.name:
+        if column.name != field.name:  # the nanoseconds keep their 0: with a null, pandas would round the column
             return stored
+        if field.name in self._optional_times:
+            stored = _arrow.with_nulls(stored, 0)
         if codes:
             if codes.are_own and field.name in dictionary.texts:
                 stored = self._decode(stored, field, dictionary.texts[field.name])

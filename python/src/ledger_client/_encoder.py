@@ -226,9 +226,13 @@ class Encoder:
             raise kind(f"expected a string, got {type(value).__name__}; stored codes need raw=True")
         if is_missing(value):
             raise TypeError(f"expected a number, got {value}; fill it in, or name a value in append_table's nulls")
-        if isinstance(value, bool) and self._standard.get(name) == "side":
-            _notes.warn(self._target.name, 'the side True is stored as sell, and False as buy; pass "buy" or "sell"')
+        if isinstance(value, bool) and self._standard.get(name) == "side" and self._is_known(name):
+            raise TypeError(f'the side {value} may be either; pass "buy" or "sell"')
         return to_integer(value, field, self._schema.unit)
+
+    def _is_known(self, name: str) -> bool:
+        """Reports whether the field's codes have a meaning. Otherwise a later statement can give True and False one."""
+        return self._target.meanings.codes[name].are_known
 
     def _log_distant_date(self, name: str, count: int) -> None:
         """Uses the log, because a program may mean the count and turn warnings into errors."""

@@ -133,3 +133,7 @@ class Meanings:
                 found[f.name] = codes
         has_sides = any(codes.role == "side" for codes in found.values())
         return {name: codes for name, codes in found.items() if codes.stated or has_sides}
+
+
+def unstated_sides(field: str) -> str:
+    return f"the meaning of {field} is not stated; state it: ledgerctl alter DIR --values '{field}:{{0=buy,1=sell}}'"

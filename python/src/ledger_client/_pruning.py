@@ -56,7 +56,7 @@ class Ranges:
             elif values != field.limits and field is not PARTITION and field.name != "seq":
                 low, high = (to_decimal(value, field.scale) for value in (values.start, values.stop - 1))
                 condition = f"{field.name} >= {low:f} && {field.name} <= {high:f}"
-                if field.is_time and 0 in values:  # an absent time is in no range, but the table shows it as 1970
+                if field.is_time and 0 in values:  # an absent time is in no range, but has 0 nanoseconds
                     condition = f"({condition} || {field.name} == 0)"
                 conditions.append(condition)
         if conditions and not any(c.name[0].isdigit() for c in self._columns.all):  # a number could name such a field

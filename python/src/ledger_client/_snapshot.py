@@ -15,7 +15,7 @@ from . import _arrow, _call, _query
 from ._columns import PARTITION
 from ._cursor import Span
 from ._dictionary import Dictionary
-from ._errors import CompactedError, GapError, LedgerError, ProtocolError, UnsupportedError
+from ._errors import CompactedError, GapError, IncompleteError, ProtocolError, UnsupportedError
 from ._notes import Note
 from ._pruning import Ranges
 from ._scan import Scan, Step
@@ -91,20 +91,6 @@ class Snapshot:
             yield from self._batches(index, scan, fields)
             self._check_pin(index)
 
-    def may_be_amended(self, ranges: Ranges) -> bool:
-        """Asks whether amendments concern a filter's strings too. The server has judged a scan by its ranges alone."""
-        filters, equalities = ranges.filters(), ranges.equalities()
-        if not equalities:
-            return True
-        filters["where"] = " && ".join(filter(None, [filters.get("where"), *equalities]))
-        filters |= {"reverse": True, "limit": 1}
-        notes: list[Note] = []
-        try:
-            self._resolve(Scan(self._target, follow=False, filters=filters, on_note=notes.append))
-        except LedgerError:  # as for a string that the field lacks
-            return True
-        return bool(notes)
-
     def _scan(self, index: int, fields: list[str], ranges: Ranges, where: str | None) -> Scan:
         part, end = self._parts[index], self._ends[index]
         if self._pins:
@@ -141,7 +127,7 @@ class Snapshot:
             for step in steps:
                 if not isinstance(step, Step):
                     continue
-                if isinstance(step.problem, GapError) and self._partial:
+                if isinstance(step.problem, (GapError, IncompleteError)) and self._partial:
                     scan.note(Note(str(step.problem), "result", "warning"))
                 elif step.problem:
                     raise step.problem

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import numbers
+import re
 from collections.abc import Callable, Generator, Iterator, Mapping
 from decimal import Decimal
 from typing import Any
@@ -10,22 +11,22 @@ from typing import Any
 import duckdb
 import pyarrow
 
-from ._arrow import warn_of_other_sides, with_names, with_nulls
+from ._arrow import with_names, with_nulls
 from ._columns import FOR_SQL, for_engine
 from ._dataset import Dataset, Source
 from ._dictionary import Dictionary
 from ._errors import LedgerError, NotFoundError, UnsupportedError
-from ._meanings import Codes
+from ._meanings import Codes, unstated_sides
 from ._notes import Note, warn
 from ._portable import portable_table
 from ._pruning import Ranges
 from ._snapshot import Snapshot
+from ._sql_sums import Sums
 from ._stream import Stream
 from ._wire import Code
 
 _NET_FILLS = "net_fills"
 _QUERIES = ("orders", "positions")  # like _NET_FILLS, schemas that have a table for each stream
-_SAMPLE_ROWS = 1000
 _SUMS = ("sum", "fsum", "sumkahan", "kahan_sum", "weighted_avg", "wavg")
 _SETTINGS = (
     # DuckDB takes a dataset for one row, and would join by comparing every pair of records.
@@ -55,16 +56,23 @@ def execute(
         for schema, name in _named_tables(nodes, streams):
             tables.add(schema, name)
         try:
-            yield db.sql(statement, params=_bindable(params))
+            relation = db.sql(statement, params=_bindable(params))
+            if any(str(node.get("function_name")).lower() in _SUMS for node in nodes):
+                relation.execute()  # so that a wrong sum is refused before its first row
+                tables.check_fills(has_sums=True)
+                yield relation
+            else:
+                yield relation
+                tables.check_fills(has_sums=False)
         except (duckdb.Error, OSError) as e:  # a reader of Arrow raises the latter
             if failure := tables.failure():
                 raise failure from None
             if isinstance(e, duckdb.CatalogException) and "Table with name" in str(e):
                 raise _not_found(e, streams) from None
+            if isinstance(e, duckdb.ConversionException):
+                tables.check_side_words(str(e))
             raise
-        tables.warn()
-        tables.check_fills(has_sums=any(str(node.get("function_name")).lower() in _SUMS for node in nodes))
-        tables.check_sides(statement)
+        tables.warn(statement)
 
 
 def _bindable(value: object) -> object:
@@ -137,7 +145,7 @@ class _Tables:
         self._pinned: dict[str, tuple[Stream, Snapshot]] = {}
         self._sources: list[Source] = []
         self._net: list[Source] = []  # those of _NET_FILLS
-        self._scanned: dict[str, list[Ranges]] = {}  # of the stored records, by stream
+        self._scanned: dict[Source, list[Ranges]] = {}
         self._notes: dict[tuple[str, Note], None] = {}
 
     def add(self, schema: str, name: str) -> None:
@@ -155,8 +163,7 @@ class _Tables:
             self._sources.append(source)
             if schema == _NET_FILLS:
                 self._net.append(source)
-            else:
-                source.on_scan = self._scanned.setdefault(name, []).append
+            source.on_scan = self._scanned.setdefault(source, []).append
             table = Dataset(source, snapshot, None)
         columns = "*" if schema in _QUERIES else _without_absent_quotes(stream)
         if schema == "main" and columns == "*":
@@ -182,58 +189,33 @@ class _Tables:
         return next((source.failure for source in self._sources if source.failure), None)
 
     def check_fills(self, has_sums: bool) -> None:
-        """Warns where order events count as fills, unless the statement has used a field that tells them apart."""
-        warned: dict[tuple[str, str], None] = {}
-        for source in self._sources:
-            meanings = self._pinned[source.name][0]._target.meanings
-            holds, is_net = meanings.holds, source in self._net
+        """Refuses a statement that has taken other records for fills, or has added up fills that are in doubt."""
+        for source, scans in self._scanned.items():
+            stream, snapshot = self._pinned[source.name]
+            meanings = stream._target.meanings
             adds_quantities = has_sums and meanings.field_of("qty") in source.fields_read
-            if source.fields_read.intersection(holds.fields) or not (is_net or adds_quantities):
-                continue
-            if holds.last_fills:
-                if not is_net:
-                    text = "it holds reports, whose repeats and busts count"
-                    warned[source.name, f"{text}; {_NET_FILLS}.{source.name} has the net fills"] = None
-            elif holds.warning:
-                warned[source.name, holds.warning] = None
-            elif holds.fills and not is_net and self._has_order_events(source.name, holds.fills):
-                text = "it holds order events as well as fills, and all of them count"
-                warned[source.name, f"{text}; {_NET_FILLS}.{source.name} has only the fills"] = None
-        for name, text in warned:
-            warn(name, text)
+            sums = Sums(stream, snapshot.end, source.fields_read, scans)
+            if source in self._net:
+                sums.check_net(adds_quantities and not self._partial)
+            elif adds_quantities:
+                sums.check_stored()
 
-    def _has_order_events(self, name: str, fills: str) -> bool:
-        try:
-            return bool(list(self._pinned[name][0].read(where=f"!({fills})", limit=1, amendments="ignore")))
-        except LedgerError:  # the statement did not need these records
-            return True
+    def check_side_words(self, failure: str) -> None:
+        """Explains why DuckDB could not compare a side with a word: unstated sides stay numbers."""
+        for name, (stream, _) in self._pinned.items():
+            for field, codes in stream._target.meanings.codes.items():
+                if codes.warning and re.search("'(buy|sell)'", failure):
+                    raise UnsupportedError(f"{name}: {unstated_sides(field)}") from None
 
-    def check_sides(self, statement: str) -> None:
-        """Warns once for each stream whose sides the statement has used, and that may be misread."""
-        for name, source in {s.name: s for s in self._sources if "side" in s.fields_read}.items():
+    def warn(self, statement: str) -> None:
+        for name, note in self._notes:
+            if note.kind != "amendments":  # a table has the stored records, and check_fills has judged their sums
+                note.give(name)
+        for name in {source.name for source in self._sources if "side" in source.fields_read}:
             stream, snapshot = self._pinned[name]
             codes = stream._target.meanings.codes.get("side")
-            if not codes or codes.are_own:
-                continue
-            if codes.warning:
-                warn(name, codes.warning)
-            elif "side" in snapshot.dictionary.texts:
+            if codes and not codes.are_own and "side" in snapshot.dictionary.texts:
                 _warn_of_spellings(name, codes, statement)
-            elif "side" in source.columns.named and "side" in statement.lower():
-                # The first records tell, because the statement's own condition may have hidden a side.
-                with contextlib.suppress(LedgerError):  # the statement did not need these records
-                    first = Dataset(source, snapshot, None).head(_SAMPLE_ROWS, columns=["side"])
-                    warn_of_other_sides(name, first["side"])
-
-    def warn(self) -> None:
-        for name, note in self._notes:
-            is_of_stored = "read as stored" in note.text and name in self._scanned
-            if is_of_stored and not any(map(self._pinned[name][1].may_be_amended, self._scanned[name])):
-                continue
-            text = note.text.replace(
-                'amendments="apply" gives the net records', f"{_NET_FILLS}.{name} has the net fills"
-            )
-            note._replace(text=text).give(name)
 
 
 def _warn_of_spellings(stream: str, codes: Codes, statement: str) -> None:

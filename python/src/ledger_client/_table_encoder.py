@@ -297,8 +297,9 @@ def _as_list(columns: list[Stored], at: int) -> list[Any]:
 def _first_difference(rounded: Any, exact: Any) -> int:
     """Returns the first row in which two columns of times differ by their microseconds, or -1."""
     same = pc.equal(portable_column("ts", rounded), portable_column("ts", exact))
-    both_null = pc.and_(rounded.is_null(), exact.is_null())
-    return int(pc.coalesce(same, both_null).index(False).as_py())
+    lacks_exact = pc.fill_null(pc.equal(exact.cast(pyarrow.int64()), 0), True)  # a dataset has 0 there for no time
+    both_absent = pc.and_(rounded.is_null(), lacks_exact)
+    return int(pc.coalesce(same, both_absent).index(False).as_py())
 
 
 def _distinct(column: Any) -> tuple[list[Any], Any]:

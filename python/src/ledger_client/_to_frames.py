@@ -4,9 +4,9 @@ import contextlib
 import importlib
 from typing import Any
 
-from . import _notes
-from ._arrow import load, narrowed, warn_of_other_sides, with_names
-from ._meanings import Codes
+from ._arrow import load, narrowed, with_names
+from ._errors import UnsupportedError
+from ._meanings import Codes, unstated_sides
 
 _POLARS_DIGITS = 38
 _SUM_SCALE_MAX = 18  # leaves 20 digits for the whole part of a sum
@@ -54,12 +54,10 @@ class ToFrames:
 
     def _frame_table(self, floats: bool, names: bool) -> Any:
         pa, named = load(), self._named_columns() if names else {}
-        table = with_names(self.to_arrow(), named)
         for name, codes in named.items():
             if codes.warning:
-                _notes.warn("names=True", codes.warning)
-            elif codes.role == "side" and not codes.are_own and table.column_names.count(name) == 1:
-                warn_of_other_sides("names=True", table[name])
+                raise UnsupportedError(f"names=True: {unstated_sides(name)}")
+        table = with_names(self.to_arrow(), named)
         wide = pa.decimal128(_U64_DIGITS, 0)  # a u64 field in SQL
         for at, field in enumerate(table.schema):
             if field.type in (pa.uint64(), wide):  # both libraries lack many operations on the wider types
