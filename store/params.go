@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"encoding"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"slices"
 
 	"example.com/ledger/query"
+	"example.com/ledger/report"
 	"example.com/ledger/schema"
 )
 
@@ -15,8 +17,8 @@ import (
 // parameter that is compared with one field is converted as an append would convert it for that field. This conversion
 // lets a parameter also be an enum, a time.Duration or the bytes of an ID.
 //
-// The exception is an integer compared with a decimal field: 101 means 101.00, not 1.01, and the store warns of that
-// once. To pass cents or another scaled integer, use query.Scaled, or a type whose MarshalText prints 101 as 1.01.
+// An integer other than 0 is refused beside a decimal field, unless the stream's struct has a decimal type there:
+// 101 may mean 101.00 or 1.01. Pass a query.Scaled, or a type whose MarshalText prints the number.
 func (s *Stream) Fill(ctx context.Context, condition string, params ...any) (string, error) {
 	params = slices.Clone(params)
 	compared := queries.ParamFields(condition, s.Schema())
@@ -36,7 +38,7 @@ func (s *Stream) paramFor(ctx context.Context, fields []schema.Member, param any
 	hasStrings := func() bool {
 		if known == nil {
 			d, failure := s.DictionaryOnDemand(ctx)
-			known, err = new(failure == nil && d.Has(fields[0].Name)), failure
+			known, err = new(failure == nil && d.Has(fields[0].Name)), cmp.Or(err, failure)
 		}
 		return *known
 	}
@@ -44,7 +46,9 @@ func (s *Stream) paramFor(ctx context.Context, fields []schema.Member, param any
 		if len(fields) == 1 {
 			value = s.fields.Param(fields[0].Field, s.Schema().Unit(), value, hasStrings)
 		}
-		s.warnOfBareInteger(fields, value)
+		if err == nil {
+			err = s.checkBareInteger(fields, value)
+		}
 		return value
 	}
 	list := reflect.ValueOf(param)
@@ -59,17 +63,20 @@ func (s *Stream) paramFor(ctx context.Context, fields []schema.Member, param any
 	return values, err
 }
 
-func (s *Stream) warnOfBareInteger(fields []schema.Member, value any) {
-	at := slices.IndexFunc(fields, func(m schema.Member) bool { return m.Scale > 0 })
+// checkBareInteger refuses an integer that may be a count of whole units, or a stored value with its decimals.
+func (s *Stream) checkBareInteger(fields []schema.Member, value any) error {
+	isScaledInteger := func(m schema.Member) bool { return m.Scale > 0 && !s.fields.HasDecimalType(m.Name) }
+	at := slices.IndexFunc(fields, isScaledInteger)
 	if at < 0 {
-		return
+		return nil
 	}
 	v := reflect.ValueOf(value)
 	_, hasText := value.(encoding.TextMarshaler)
 	isInteger := v.CanInt() || v.CanUint()
-	if isInteger && !hasText && !v.IsZero() {
-		s.warn(fmt.Sprintf("%s has %d decimals, and an integer parameter counts whole units; "+
-			"pass query.Scaled{Steps: n, Scale: %[2]d} for a struct's value, or Scale: 0 for whole units",
-			fields[at].Name, fields[at].Scale))
+	if !isInteger || hasText || v.IsZero() {
+		return nil
 	}
+	return &report.ArgumentError{Message: fmt.Sprintf("%s has %d decimals, so the parameter %v has two readings; pass "+
+		"query.Scaled{Steps: n, Scale: %[2]d} for a record's value, or Scale: 0 for whole units",
+		fields[at].Name, fields[at].Scale, value)}
 }

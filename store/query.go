@@ -73,7 +73,7 @@ func Query[T any](ctx context.Context, s *Stream, name string, args report.Args)
 	}
 	rows := make([]T, len(table.Rows))
 	request := report.Request{Name: name, Args: args}
-	if err = fields.UseOwnSides(ctx, table, s, request, s.warn); err == nil {
+	if err = fields.UseOwnSides(ctx, table, s, request); err == nil {
 		err = fields.Results(ctx, structs.ValuesOf(rows), table, s, request)
 	}
 	if err != nil {

@@ -1,6 +1,7 @@
 package store_test
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"
+	"example.com/ledger/stream"
 )
 
 type sidedState[Side any] struct {
@@ -37,6 +39,10 @@ func TestOrdersGiveATypeItsOwnSides(t *testing.T) {
 	isOfSides := func(note string) bool { return strings.Contains(note, "to its tag") }
 	if own[0].Side != 1 || standard[0].Side != shapes.Buy || slices.ContainsFunc(notes, isOfSides) {
 		t.Errorf("the sides are %d and %d, with the warnings %q", own[0].Side, standard[0].Side, notes)
+	}
+	_, err := store.Query[struct{ Side uint8 }](t.Context(), orders.Stream(), "orders", nil)
+	if !errors.Is(err, stream.ErrSchemaMismatch) {
+		t.Errorf("a plain integer may expect either codes, and gives %v", err)
 	}
 }
 
@@ -73,8 +79,6 @@ func TestOrdersHaveTheSidesOfTheStruct(t *testing.T) {
 	checkSides(t, stored, lettered{"B"}, lettered{"A"})
 	checkSides(t, stored, named{1}, named{2})
 	checkSides(t, stored, standard{shapes.Buy}, standard{shapes.Sell})
-	type plain struct{ Side uint8 }
-	checkSides(t, stored, plain{0}, plain{1})
 	type signedState struct {
 		TS             time.Time
 		Order, Px, Qty int64
@@ -82,7 +86,8 @@ func TestOrdersHaveTheSidesOfTheStruct(t *testing.T) {
 		Status         string `ledger:"status,dict"`
 		CumQty         int64
 	}
-	checkSides(t, []signedState{{now, 1, 10, 5, 1, "NEW", 0}, {now, 2, 11, 5, -1, "NEW", 0}}, plain{0}, plain{1})
+	checkSides(t, []signedState{{now, 1, 10, 5, 1, "NEW", 0}, {now, 2, 11, 5, -1, "NEW", 0}},
+		signed{1}, signed{-1})
 
 	type worded struct {
 		TS             time.Time
@@ -97,4 +102,24 @@ func TestOrdersHaveTheSidesOfTheStruct(t *testing.T) {
 	words := []worded{{now, 1, 10, 5, "BUY", "NEW", 0}, {now, 2, 11, 5, "SELL", "NEW", 0}}
 	checkSides(t, words, word{"BUY"}, word{"SELL"})
 	checkSides(t, words, flagged{true}, flagged{false})
+}
+
+func TestAStructNeedsTheSymbolThatAQueryAdds(t *testing.T) {
+	type fill struct {
+		TS  time.Time
+		Sym string `ledger:"sym,dict"`
+		Px  int64
+	}
+	db := must(local.Open(t.TempDir(), local.Options{}))
+	defer func() { _ = db.Close() }()
+	fills := must(store.Ensure[fill](t.Context(), db, "fills", store.Config{Capacity: 1024}))
+	must(fills.Append(t.Context(), []fill{{time.Now(), "A", 10}, {time.Now(), "B", 20}}))
+	args := report.Args{"select": "max(px) as high"}
+	if rows, err := store.Query[struct{ High int64 }](t.Context(), fills.Stream(), "query", args); err == nil {
+		t.Errorf("nothing tells the rows %v apart", rows)
+	}
+	args["where"] = `sym == "B"`
+	if rows := must(store.Query[struct{ High int64 }](t.Context(), fills.Stream(), "query", args)); rows[0].High != 20 {
+		t.Errorf("the rows are %v", rows)
+	}
 }

@@ -24,6 +24,7 @@ func (internalAPI) Ensure(ctx context.Context, db *Store, name string, o OpenOpt
 	if err != nil {
 		return nil, err
 	}
+	c.Meanings = nil // they follow from the program's types, and only a new stream takes them
 	if _, err := s.checkConfig(ctx, c); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}

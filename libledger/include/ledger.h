@@ -270,7 +270,7 @@ int64_t ledger_flush(ledger_handle producer, int64_t timeout, ledger_error *erro
  *   where=CONDITION     such as `sym == ? && qty > 100`, with one param=VALUE for each ?; a field with "dict" is
  *                       compared with strings, and not with symbols
  *   int_param=N         is param for an integer that may be a row's member. A symbol stands for its string, unless
- *                       the field has strings of digits. For a decimal it counts whole units. Both cases warn once.
+ *                       the field has strings of digits, which warns once. For a decimal, only 0 is accepted.
  *   int_param=N:SIZE    also gives the size of its type. Among digits, a symbol of the field's size is refused.
  *   last=N, limit=N, reverse=true
  *   follow=true         continues with new records; with last=0 it reads only those

@@ -49,7 +49,7 @@ private:
 template <class Self> class Filter : public Builder<Self> {
 public:
     // Takes a string, an integer, an enum, an ID or a symbol for each ?. A price is a Scaled, or a string such as
-    // "10.25": an integer counts whole units, with a warning.
+    // "10.25": an integer other than 0 is refused there.
     template <class... Values> Self &where(std::string_view condition, const Values &...values) {
         (add(values), ...);
         return this->set("where", condition);

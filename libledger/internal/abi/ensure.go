@@ -81,6 +81,7 @@ func Ensure(h Handle, name string, layout Layout, list []string) (Handle, error)
 	if err != nil {
 		return 0, err
 	}
+	c.Meanings = sideMeanings(version, sides)
 	ctx, cancel := parent.call()
 	defer cancel()
 	opened, err := stores.Ensure(ctx, parent.db, name, o, c, create, symbolic)
@@ -134,6 +135,15 @@ func checkSymbolic(ctx context.Context, s *store.Stream, symbolic []string) erro
 		}
 	}
 	return nil
+}
+
+// sideMeanings returns what a new stream states if its side is among the fields with Ledger's codes, or nil.
+func sideMeanings(version *schema.Schema, fields string) *schema.Meanings {
+	_, hasSide := version.Member(roles.Side)
+	if !hasSide || !slices.Contains(strings.Split(fields, ","), roles.Side) {
+		return nil
+	}
+	return &schema.Meanings{Values: map[string]map[string]string{roles.Side: {"0": "buy", "1": "sell", "2": "none"}}}
 }
 
 // checkSides refuses a program that has Ledger's codes for sides in fields whose stated values contradict them.

@@ -32,7 +32,7 @@ func (c *condition) addInteger(value string) error {
 	return nil
 }
 
-// fill puts parameters into a condition. An integer selects the rows that hold it, or else there is a warning.
+// fill puts parameters into a condition. An integer selects the rows that hold it, or is refused.
 func (s *openStream) fill(where string, params []any) (_ string, err error) {
 	compared := query.Internal(access.Key{}).ParamFields(where, s.stream.Schema())
 	for i := range params {
@@ -46,7 +46,9 @@ func (s *openStream) fill(where string, params []any) (_ string, err error) {
 		}
 		f := s.symbolField(compared[i][0].Name)
 		if f == nil {
-			s.warnOfUnits(compared[i], n.digits)
+			if err := s.checkUnits(compared[i], n.digits); err != nil {
+				return "", err
+			}
 			continue
 		}
 		params[i], err = s.symbolParam(f, n)
@@ -90,22 +92,23 @@ func (s *openStream) symbolParam(f *symbolField, n integer) (any, error) {
 	return text, nil
 }
 
-// warnOfUnits warns if a condition reads an integer in another unit than the one that a row's member counts.
-func (s *openStream) warnOfUnits(fields []schema.Member, digits string) {
+// checkUnits refuses an integer that a condition would read in another unit than the one that a row's member counts.
+func (s *openStream) checkUnits(fields []schema.Member, digits string) error {
 	at := slices.IndexFunc(fields, func(m schema.Member) bool { return m.Scale > 0 })
 	if at >= 0 && digits != "0" {
-		s.warnOnce(fmt.Sprintf("%s has %d decimals, and an integer parameter counts whole units; pass ledger::Scaled "+
-			"with the scale %[2]d for a row's value, or 0 for whole units", fields[at].Name, fields[at].Scale))
+		return fmt.Errorf("%w: %s has %d decimals, so the parameter %s has two readings; pass ledger::Scaled with the "+
+			"scale %[3]d for a row's value, or 0 for whole units", ErrArgument, fields[at].Name, fields[at].Scale, digits)
 	}
 	if fields[0].Name != "ts" && !fields[0].IsTime() {
-		return
+		return nil
 	}
 	unit := s.stream.Schema().Unit()
 	ts, err := query.ParseBound(unit, digits)
 	if err == nil && strconv.FormatInt(ts, 10) != digits {
-		s.warnOnce(fmt.Sprintf("%s counts %v, but an integer parameter was read as a Unix time in another unit; "+
-			"pass text with the unit, such as 5%[2]v", fields[0].Name, unit))
+		return fmt.Errorf("%w: %s counts %v, but the parameter %s looks like a Unix time in another unit; pass text "+
+			"with the unit, such as 5%[3]v", ErrArgument, fields[0].Name, unit, digits)
 	}
+	return nil
 }
 
 func (s *openStream) warnOnce(text string) {

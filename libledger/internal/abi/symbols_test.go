@@ -130,8 +130,8 @@ func TestAMemberSelectsItsRowOrWarns(t *testing.T) {
 			warning string
 		}{
 			{"sym", acme, 1, ""}, {"sym", 0, 3, ""}, {"sym", 70000, 2, ""}, {"sym", digits, 0, "strings of digits"},
-			{"qty", -5, 1, ""}, {"px", 0, 3, ""}, {"px", 100, 2, "has 2 decimals"}, {"px", 1, 1, ""},
-			{"ts", 3, 3, ""}, {"ts", 1_791_815_400, 0, "another unit"},
+			{"qty", -5, 1, ""}, {"px", 0, 3, ""},
+			{"ts", 3, 3, ""},
 		} {
 			rows := make([]trade, 2)
 			reader := must(Scan(s, []string{"where=" + c.field + " == ?", fmt.Sprint("int_param=", c.member)}))
@@ -140,6 +140,12 @@ func TestAMemberSelectsItsRowOrWarns(t *testing.T) {
 			isTold := strings.Contains(note, c.warning) && (note == "") == (c.warning == "")
 			if n > 1 || rows[0].Trade != c.trade || !isTold {
 				t.Errorf("%v: got %v and the warning %q", c, rows[:n], note)
+			}
+		}
+		for field, member := range map[string]string{"px": "100", "ts": "1791815400"} {
+			_, err := Scan(s, []string{"where=" + field + " == ?", "int_param=" + member})
+			if !errors.Is(err, ErrArgument) {
+				t.Errorf("%s == %s has two readings, and gives %v", field, member, err)
 			}
 		}
 	}

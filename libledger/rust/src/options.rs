@@ -44,7 +44,7 @@ macro_rules! options {
 macro_rules! filter {
     () => {
         /// Selects records, with a value for each `?`: `filter("sym == ? && qty > ?", &[&"ACME", &100])`.
-        /// A row's symbol stands for its string. A price is a [`Scaled`]: an integer counts whole units, and warns.
+        /// A row's symbol stands for its string. A price is a [`Scaled`]: an integer other than 0 is refused.
         pub fn filter(self, condition: &str, values: &[&dyn Display]) -> Self {
             values.iter().fold(self.set("where", condition), |options, &value| {
                 if is_integer(value) {

@@ -2,6 +2,7 @@ package everywhere
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
 	"slices"
@@ -198,12 +199,9 @@ func TestOwnValuesAreParameters(t *testing.T) {
 			findsOnly(t, s, 0, "ts - venue_ts == ? && px * ? > ?", time.Hour, 2, query.Scaled{Steps: 201_0000, Scale: 4})
 		}
 		warned()
-		for batch, err := range fills.Scan(ctx, store.ScanRequest{Where: "px >= ?", Params: []any{all[0].Px}}) {
-			t.Errorf("an integer no longer counts whole units: %v, %v", batch, err)
+		if _, err := fills.Stream().Fill(ctx, "px >= ?", all[0].Px); !errors.Is(err, query.ErrInvalid) {
+			t.Errorf("an integer beside a scaled field has two readings, and gives %v", err)
 		}
-		warned("query.Scaled")
-		findsOnly(t, fills.Stream(), 0, "px == ?", 101)
-		warned()
 
 		type result struct {
 			High, Prices int64

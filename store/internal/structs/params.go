@@ -57,6 +57,15 @@ func (s *Struct) Param(f schema.Field, unit schema.Unit, value any, hasStrings f
 	return value
 }
 
+// HasDecimalType reports whether the struct has a field whose values are not the stored integers. s may be nil.
+func (s *Struct) HasDecimalType(name string) bool {
+	if s == nil || s.field(name) == nil {
+		return false
+	}
+	_, form, _ := s.field(name).stored() // cannot fail: the field was validated when the struct was bound
+	return form > integer
+}
+
 // adaptParam converts a value of the struct field's own type to a form that query.Fill understands: it removes a
 // wrapper, applies a Converter or JSON methods, and converts time units. Other values are returned unchanged.
 func (s *Struct) adaptParam(f schema.Field, unit schema.Unit, value any) any {

@@ -12,15 +12,14 @@ import (
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
 )
 
 // UseOwnSides converts the side column of an order listing from Ledger's codes (0 buy, 1 sell) to the values that the
 // struct expects. Those values come from the field's tag or type, or else from the stream.
 //
-// A plain integer field is not converted, because programs may rely on Ledger's codes. Such a field causes a warning if
-// the stream uses other codes.
-func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stream, of report.Request,
-	warn func(string)) error {
+// A plain integer field is refused if the stream uses other codes, because the program may expect either.
+func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stream, of report.Request) error {
 	listsStates, _ := strconv.ParseBool(of.Args["state"])
 	at := slices.IndexFunc(table.Columns, func(c report.Column) bool { return c.Name == roles.Side })
 	own := slices.IndexFunc(s.fields, func(f field) bool { return f.Name == roles.Side })
@@ -40,9 +39,8 @@ func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stre
 		return d.Err()
 	}
 	if f.isPlainInteger() {
-		warn(f.label + " gets Ledger's codes in a list of orders, 0 for buy and 1 for sell, and not the values of " +
-			"the stream; to choose, add buy=VALUE,sell=VALUE to its tag")
-		return d.Err()
+		return fmt.Errorf("%w: %s may expect Ledger's codes for sides or the values of the stream; to choose, add "+
+			"buy=VALUE,sell=VALUE to its tag", stream.ErrSchemaMismatch, f.label)
 	}
 	values := map[string]string{}
 	for _, value := range slices.Backward(slices.Sorted(maps.Keys(words))) { // backward, so that the first value wins

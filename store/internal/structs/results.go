@@ -30,6 +30,22 @@ type results struct {
 	dictionary *dictionary.Dictionary // nil until a cell needs it
 }
 
+// checkAddedKey refuses a struct without the symbol, if the query has added that to its keys. The struct would get
+// rows that nothing tells apart.
+func (s *Struct) checkAddedKey(columns []string, from Stream, of report.Request) error {
+	stated, _ := roles.Parse(of.Args["role"]) // nil if the query has no role argument
+	symbol := roles.Resolve(from.Versions(), from.Schema(), nil, stated).Field(roles.Symbol)
+	addsKeys := slices.Contains([]string{"query", "candles", "bars", "levels"}, of.Name)
+	isAsked := slices.ContainsFunc(strings.Split(of.Args["by"], ","), func(key string) bool {
+		return strings.TrimSpace(key) == symbol
+	})
+	if !addsKeys || isAsked || !slices.Contains(columns, symbol) || s.field(symbol) != nil {
+		return nil
+	}
+	return fmt.Errorf("%w: the prices are of several symbols, and %v has no field for %s; add one, or select one symbol",
+		stream.ErrSchemaMismatch, s.typ, symbol)
+}
+
 // Results converts the first to.n rows of a query's result into the destination structs, which must be zeroed.
 func (s *Struct) Results(ctx context.Context, to Values, table *report.Table, from Stream, of report.Request) error {
 	r := results{stream: from, schema: from.Schema(), request: of}
@@ -37,6 +53,9 @@ func (s *Struct) Results(ctx context.Context, to Values, table *report.Table, fr
 	var names []string
 	for _, c := range table.Columns {
 		names = append(names, c.Name)
+	}
+	if err := s.checkAddedKey(names, from, of); err != nil {
+		return err
 	}
 	r.listing = of.Name == "latest" && len(names) > 0 && codetext.IsListing(names[0])
 	for _, f := range s.fields {

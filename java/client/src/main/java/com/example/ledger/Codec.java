@@ -6,4 +6,9 @@ interface Codec<T> {
     void encode(T value, Batch batch);
 
     T decode(Batch batch, int record);
+
+    /** Returns whether a value has the stored integer of a field with decimals, and no BigDecimal. */
+    default boolean isScaledInteger(Field field) {
+        return false;
+    }
 }

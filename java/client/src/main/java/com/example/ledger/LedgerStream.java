@@ -1,13 +1,11 @@
 package com.example.ledger;
 
-import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * A plain stream, a partition set or one partition. This object keeps the schema version with which it was opened. It
@@ -24,7 +22,6 @@ public final class LedgerStream<T> {
 
     private final Codec<T> codec;
     private final Set<Producer<?>> producers; // of the client
-    private final Set<Field> warned = ConcurrentHashMap.newKeySet();
 
     LedgerStream(Nodes nodes, Target target, Codec<T> codec, Appender appender, Set<Producer<?>> producers) {
         this.nodes = nodes;
@@ -225,7 +222,7 @@ public final class LedgerStream<T> {
      * @param scan the records to read
      */
     public StreamReader<T> scan(Scan scan) {
-        warnOfDecimals(scan.besideIntegers);
+        checkIntegers(scan.besideIntegers);
         return StreamReader.open(new Scanner(nodes, target, scan, nodes.maxStaleness), codec);
     }
 
@@ -242,7 +239,7 @@ public final class LedgerStream<T> {
             throw new IllegalArgumentException("an empty string is no ID");
         }
         Scan scan = Scan.all().where(schema().field(field).name() + " in ?", ids);
-        warnOfDecimals(scan.besideIntegers);
+        checkIntegers(scan.besideIntegers);
         List<T> found = new ArrayList<>();
         Scanner scanner = new Scanner(nodes, target, scan.ignoreAmendments(), 0);
         try (StreamReader<T> reader = StreamReader.open(scanner, codec)) {
@@ -259,7 +256,7 @@ public final class LedgerStream<T> {
      *     start.
      */
     public StreamConsumer<T> consume(String name, Scan scan) {
-        warnOfDecimals(scan.besideIntegers);
+        checkIntegers(scan.besideIntegers);
         StreamConsumer<T> consumer = new StreamConsumer<>(Subscription.of(nodes, target, name, scan), codec);
         consumer.start();
         return consumer;
@@ -276,24 +273,24 @@ public final class LedgerStream<T> {
     }
 
     /**
-     * {@return the result of {@link Conditions#fill}, for a query on this stream} Like a scan, it warns once if an
-     * integer is compared with a field that has decimals.
+     * {@return the result of {@link Conditions#fill}, for a query on this stream} Like a scan, it refuses an
+     * integer beside a component that is an integer with {@link Scale}.
      *
      * @param condition text such as {@code px >= ?}
      * @param parameters a value for each ?
      */
     public String fill(String condition, Object... parameters) {
         String filled = Conditions.fill(condition, parameters);
-        warnOfDecimals(Conditions.besideIntegers(condition, parameters));
+        checkIntegers(Conditions.besideIntegers(condition, parameters));
         return filled;
     }
 
-    private void warnOfDecimals(Set<String> besideIntegers) {
+    private void checkIntegers(Set<String> besideIntegers) {
         for (Field field : schema().fields()) {
-            if (field.scale() > 0 && besideIntegers.contains(field.name()) && warned.add(field)) {
-                Nodes.LOG.log(Level.WARNING, "{0}: {1} has {2} decimals, and an integer parameter counts whole units; "
-                        + "pass BigDecimal.valueOf(n, {2}) for a component, or BigDecimal.valueOf(n) for whole units",
-                        name(), field.name(), field.scale());
+            if (besideIntegers.contains(field.name()) && codec.isScaledInteger(field)) {
+                throw new IllegalArgumentException(name() + ": " + field.name() + " has decimals, so an integer has two "
+                        + "readings; pass BigDecimal.valueOf(n, " + field.scale() + ") for a component, or "
+                        + "BigDecimal.valueOf(n) for whole units");
             }
         }
     }

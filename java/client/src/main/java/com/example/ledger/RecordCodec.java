@@ -27,6 +27,12 @@ final class RecordCodec<T> implements Codec<T> {
                 .asType(methodType(Object.class, Object[].class));
     }
 
+    @Override
+    public boolean isScaledInteger(Field field) {
+        return field.scale() > 0
+                && columns.stream().anyMatch(c -> c.field().name().equals(field.name()) && c.type() != BigDecimal.class);
+    }
+
     private static Column column(RecordType.Component c, Schema schema) {
         boolean primitive = c.type().isPrimitive();
         MethodHandle getter = MethodHandles.explicitCastArguments( // which turns a boolean into 0 or 1

@@ -187,25 +187,16 @@ class GuestTest {
     }
 
     @Test
-    void anIntegerBesideADecimalWarnsOnce() {
+    void anIntegerBesideAScaledLongIsRefused() {
         open(counting, 1);
         LedgerStream<Elsewhere> stream = ledger.ensure("prices", Elsewhere.class, UNSYNCED);
         Elsewhere row = new Elsewhere(1, "A", 10100);
         stream.append(List.of(row));
-        List<String> warnings = new CopyOnWriteArrayList<>();
-        Logger log = Logger.getLogger(Nodes.LOG.getName());
-        log.setFilter(line -> !warnings.add(line.getMessage()));
-        try {
-            assertEquals(List.of(row), stream.find("px", List.of(BigDecimal.valueOf(row.px(), 2))));
-            stream.fill("px > ? and seq < ? || px * ? > 1 && order in ['px?', ?]", 0, 5, 2, 7);
-            assertEquals(List.of(), warnings);
-            stream.scan(Scan.all().where("px between 1 and ?", row.px()).where("seq < 9").limit(1)).close();
-            assertEquals(1, warnings.size());
-            assertEquals(List.of(row), stream.find("px", List.of(101)));
-            assertEquals(1, warnings.size());
-        } finally {
-            log.setFilter(null);
-        }
+        assertEquals(List.of(row), stream.find("px", List.of(BigDecimal.valueOf(row.px(), 2))));
+        stream.fill("px > ? and seq < ? || px * ? > 1 && order in ['px?', ?]", 0, 5, 2, 7);
+        Scan scan = Scan.all().where("px between 1 and ?", row.px()).where("seq < 9").limit(1);
+        assertThrows(IllegalArgumentException.class, () -> stream.scan(scan));
+        assertThrows(IllegalArgumentException.class, () -> stream.find("px", List.of(101)));
     }
 
     @Test
