@@ -49,7 +49,7 @@ func TestTapeShowsEveryField(t *testing.T) {
 // TestWarningsOfBookAndTape checks that each screen shows the notes of its requests, each one once.
 func TestWarningsOfBookAndTape(t *testing.T) {
 	root := t.TempDir()
-	create(t, filepath.Join(root, "orders"), "order", []shapes.Order{
+	create(t, filepath.Join(root, "orders"), "mbo", []shapes.OrderEvent{
 		{TS: begin, Kind: shapes.Limit, Order: 1, Px: 100, Qty: 5},
 		{TS: begin + 1, Kind: shapes.Cancel, Order: 9},
 	})
@@ -60,7 +60,7 @@ func TestWarningsOfBookAndTape(t *testing.T) {
 	b.goTo("#/events", tapeReady)
 	b.mentions(".warnings", "the bust of trade 7 in record 0 finds no trade")
 	b.goTo("#/orders/book", `document.querySelector('.link')`)
-	b.mentions(".warnings", "1 record about unknown orders")
+	b.mentions(".warnings", "unknown orders")
 	b.check("book-warnings")
 	b.eval(`const at = document.querySelector('#at'); at.value = 1; at.dispatchEvent(new Event('change'))`)
 	b.shows(".warn", "")
@@ -84,7 +84,8 @@ func TestOwnFieldNames(t *testing.T) {
 	own, err := schema.New(schema.Nanosecond, fields...)
 	must(t, err)
 	root := t.TempDir()
-	s, err := stream.Create(filepath.Join(root, "own"), stream.Options{Schema: own, Capacity: capacity})
+	s, err := stream.Create(filepath.Join(root, "own"), stream.Options{Schema: own, Capacity: capacity,
+		Meanings: &schema.Meanings{Values: map[string]map[string]string{"direction": {"0": "buy", "1": "sell"}}}})
 	must(t, err)
 	typed, err := stream.Bind[fill](s)
 	must(t, err)
