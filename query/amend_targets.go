@@ -119,7 +119,8 @@ func (l *chainLink) orderVouchesFor(t *chainLink) bool {
 // dayVouchesFor reports whether t is a fill of the amendment's day and symbol. An ExecID is unique within a day, and
 // many amendments have the time of their trade, by another clock or with fewer digits than the fill has.
 func (l *chainLink) dayVouchesFor(t *chainLink) bool {
-	return t.flags == 0 && t.day == l.day && t.sym == l.sym
+	leavesSymbolToOrder := l.isBust() && l.sym == 0 && l.order != "" && l.order == t.order
+	return t.flags == 0 && t.day == l.day && (t.sym == l.sym || leavesSymbolToOrder)
 }
 
 func (l *chainLink) isBust() bool { return l.flags&shapes.FlagBust != 0 }

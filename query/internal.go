@@ -2,10 +2,12 @@ package query
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/roles"
+	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
@@ -74,26 +76,18 @@ func (internalAPI) AmendedFilters(ctx context.Context, f *Filter, q *Query, ends
 	return filters, nil
 }
 
-// MayBeAmended reports whether an amendment in [from, to) follows a record that f may select. It is for a warning, and
-// so asks the bucket only for segments that a scan would read, and passes over what it cannot read.
-func (internalAPI) MayBeAmended(ctx context.Context, f *Filter, v *stream.Snapshot, from, to stream.Seq) bool {
-	flagged := From(v).flaggedParts(v, f.t, uint64(from), uint64(to))
-	lookup := f.lookupIn(v)
-	found, _ := anyFlagged(ctx, f.s, flagged, func(p part) bool {
-		if !p.Remote() {
-			return p.err != nil
-		}
-		_, ruledOut := lookup.Skip(uint64(p.First), uint64(p.End))
-		return ruledOut > 0 || !f.May(p.Part)
-	})
-	return found
-}
-
-// JudgeAmendments reports whether a read of the stored records of q, which has no groups, needs a warning of busts and
-// corrections. Ask HasAmendments first. A warning is not certain if the decision would cost too much, or has failed.
-// isUnaffected, which may be nil, reports whether the result is the same if they are applied.
-func (internalAPI) JudgeAmendments(ctx context.Context, q *Query, isUnaffected func() bool) (warns, isCertain bool) {
-	return q.judgeAmendments(ctx, isUnaffected)
+// SelectsAmendment reports whether f selects a bust or correction in [from, to). It is for a note, and so asks the
+// bucket only for segments that a scan would read, and passes over what it cannot read.
+func (internalAPI) SelectsAmendment(ctx context.Context, f *Filter, v *stream.Snapshot, from, to stream.Seq) bool {
+	flagged, err := ParseWhere(f.s, fmt.Sprintf("flags >= %d && flags & %d != 0", shapes.FlagCorrect, amendmentBits))
+	if err != nil {
+		return false
+	}
+	q := From(v).Workers(1).Seqs(from, to).Where(And(flagged, f.t.pred())).OnMissing(func(*stream.DroppedError) {})
+	for _, err := range q.Limit(1).storedRows(ctx, "ts") {
+		return err == nil
+	}
+	return false
 }
 
 // MayHold reports whether f can select a record that has the same values as rec in the named fields.

@@ -2,12 +2,8 @@ package report
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"fmt"
 	"regexp"
-	"slices"
-	"strconv"
 
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
@@ -31,58 +27,34 @@ var (
 	amendmentModes = map[string]query.AmendmentMode{"apply": query.ApplyAmendments, "ignore": query.IgnoreAmendments}
 )
 
-// An amendmentLog turns the amendments that a query finds into notes and statistics.
+// An amendmentLog turns the amendments that a query finds into doubts and statistics.
 type amendmentLog struct {
 	query.AmendmentOptions
-	x                    *execution
-	executions           bool
-	busted               bool // a selected trade was
-	applied              int
-	unmatched, ambiguous amendmentCount
-	cleared, moved       amendmentCount
-	doubtful             []query.Amendment
-}
-
-type amendmentCount struct {
-	n       int
-	example query.Amendment
-}
-
-func (c *amendmentCount) add(a query.Amendment) {
-	if c.n++; c.n == 1 {
-		c.example = a
-	}
+	x          *execution
+	executions bool
+	busted     bool // a selected trade was
+	isOfOther  bool // see readsOther
+	hasDropped bool
+	applied    int
+	doubtful   []query.Amendment
 }
 
 func (x *execution) newAmendmentLog() *amendmentLog {
-	l := &amendmentLog{x: x, executions: x.holdsExecutions()}
+	l := &amendmentLog{x: x, executions: x.holdsExecutions(), hasDropped: x.view.HasDropped()}
 	l.Mode, l.OnAmendment = amendmentModes[x.args["amendments"]], l.add
 	return l
 }
 
 func (l *amendmentLog) add(a query.Amendment) {
 	l.busted = l.busted || a.Bust && a.Matched && a.Selected
-	if a.Selected && a.Cleared != "" {
-		l.cleared.add(a)
-	}
-	if a.Selected && a.Moved {
-		l.moved.add(a)
-	}
 	if a.Selected && a.Matched {
 		l.applied++
 	}
 	l.addDoubt(a)
-	switch {
-	case !a.Matched && (a.Selected || a.Ambiguous):
-		l.unmatched.add(a)
-	case a.Ambiguous:
-		l.ambiguous.add(a)
-	}
 }
 
 func (l *amendmentLog) addDoubt(a query.Amendment) {
-	isUncertain := !a.Matched || a.Cleared != "" || a.Moved
-	if a.Ambiguous || (a.Selected && isUncertain) {
+	if a.Doubt(false) != "" {
 		l.doubtful = append(l.doubtful, a)
 	}
 }
@@ -97,40 +69,40 @@ func (l *amendmentLog) reportApplied() {
 // takeDoubts reports the applied amendments, and returns the doubts about those since the last call.
 func (l *amendmentLog) takeDoubts() (doubts []tradeDoubt) {
 	l.reportApplied()
-	x := l.x
-	day := int64(dayLength.Seconds()) * x.schema.Unit().PerSecond()
-	hasDropped := slices.ContainsFunc(x.view.Snapshots, func(snap *stream.Snapshot) bool { return snap.Oldest() > 0 })
 	for _, a := range l.doubtful {
-		d := tradeDoubt{from: a.TradeTime, to: a.TradeTime}
-		d.symbol, d.anySymbol = l.symbolOf(a)
-		what := "correction"
-		if a.Bust {
-			what = "bust"
+		if d, isDoubted := l.doubtOf(a); isDoubted {
+			doubts = append(doubts, d)
 		}
-		what += fmt.Sprintf(" of trade %s in record %d", cmp.Or(a.ID, strconv.FormatUint(a.Trade, 10)), a.Seq)
-		switch {
-		case !a.Matched && !a.Ambiguous && hasDropped: // the result lacks the trade in any case
-			continue
-		case !a.Matched: // a venue amends a trade on the same day or the next
-			d.doubt, d.from, d.to = doubtf("the %s finds no trade", what), a.Time-day, a.Time
-		case a.Ambiguous:
-			d.doubt, d.from = doubtf("the %s fits several trades", what), a.TradeTime-day
-		case a.Moved:
-			d.doubt, d.anySymbol = doubtf("the %s has another symbol than its trade", what), true
-		default:
-			d.doubt = doubtf("the %s has no %s, which may be 0 or unchanged", what, a.Cleared)
-		}
-		doubts = append(doubts, d)
 	}
 	l.doubtful = nil
 	return doubts
+}
+
+// doubtOf returns the trades that an amendment leaves in doubt, if there are any.
+func (l *amendmentLog) doubtOf(a query.Amendment) (_ tradeDoubt, isDoubted bool) {
+	x := l.x
+	day := int64(dayLength.Seconds()) * x.schema.Unit().PerSecond()
+	d := tradeDoubt{doubt: doubt(a.Doubt(l.hasDropped)), from: a.TradeTime, to: a.TradeTime}
+	d.symbol, d.anySymbol = l.symbolOf(a)
+	switch {
+	case !a.Matched: // a venue amends a trade on the same day or the next
+		d.from, d.to = a.Time-day, a.Time
+	case a.Ambiguous:
+		d.from = a.TradeTime - day
+	}
+	return d, d.doubt != ""
+}
+
+// readsOther tells the log that the amendments may be those of another stream than the query's own.
+func (l *amendmentLog) readsOther(v *View) {
+	l.isOfOther, l.hasDropped = true, l.hasDropped || v.HasDropped()
 }
 
 // symbolOf returns the symbol of an amendment's trade. isUnknown means that any symbol may be concerned.
 func (l *amendmentLog) symbolOf(a query.Amendment) (symbol uint64, isUnknown bool) {
 	x := l.x
 	m, ok := x.schema.Member(x.sym)
-	if !ok || m.Kind.IsID() || a.Stream >= len(x.view.Snapshots) || x.joined != nil {
+	if !ok || m.Kind.IsID() || a.Stream >= len(x.view.Snapshots) || x.joined != nil || l.isOfOther {
 		return 0, true
 	}
 	if a.Matched {
@@ -144,32 +116,12 @@ func (l *amendmentLog) symbolOf(a query.Amendment) (symbol uint64, isUnknown boo
 	return symbol, symbol == 0
 }
 
-// noteCounts reports and resets the counts.
-func (l *amendmentLog) noteCounts() {
-	note := func(c *amendmentCount, what string) {
-		if c.n > 0 {
-			l.x.noteAs(NoteAmendments, "busts and corrections: %d %s (see record %d, trade %s)",
-				c.n, what, c.example.Seq, cmp.Or(c.example.ID, strconv.FormatUint(c.example.Trade, 10)))
-		}
-		c.n = 0
-	}
-	l.reportApplied()
-	ambiguous := "applied to the latest of several trades with the same id"
-	if l.executions {
-		ambiguous = "applied to the likeliest fill or in stored order, because IDs, symbols and times are ambiguous"
-	}
-	note(&l.ambiguous, ambiguous)
-	note(&l.cleared, "set "+l.cleared.example.Cleared+" to 0, although the sender may only have omitted the value")
-	note(&l.moved, "moved the fill to another symbol")
-	note(&l.unmatched, "left out, because the trade is unknown or was dropped")
-}
-
 // ofSelectedOrders returns the log for a list of orders. That query amends the fills of all orders, and applies its
 // condition afterwards. So the amendments are counted again, for the part of it that an order shares with its fills.
 func (l *amendmentLog) ofSelectedOrders(ctx context.Context, where query.Pred) *amendmentLog {
 	x := l.x
 	f, err := x.filter(where)
-	if err != nil || !l.executions || l.applied+l.unmatched.n+l.ambiguous.n == 0 {
+	if err != nil || !l.executions || l.applied+len(l.doubtful) == 0 {
 		return l
 	}
 	var shared []string

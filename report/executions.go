@@ -56,7 +56,6 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 		return x.listOrders(ctx, nil, o, amendments, append([]query.Event{}, events...))
 	}
 	x.noteOrders(slices.DeleteFunc(slices.Clone(events), func(e query.Event) bool { return e.Amendment != nil }))
-	amendments.noteCounts()
 	snap, split := x.view.Snapshots[0], len(x.view.Snapshots) > 1
 	if split {
 		columns = slices.Insert(columns, 0, countColumn("partition"))
@@ -72,8 +71,8 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 			columns = append(columns, textColumn(name))
 		}
 	}
-	inLegs := x.ordersInLegs(events)
-	if len(inLegs) > 0 {
+	doubts := x.withholdEvents(events, amendments.takeDoubts())
+	if doubts != nil {
 		columns = append(columns, noteColumn())
 	}
 	kinds := x.roles().Codes(roles.Kind)
@@ -81,23 +80,19 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 	if err != nil {
 		return err
 	}
-	for _, e := range events {
+	for i, e := range events {
 		if split {
 			p.Row.Int(int64(e.Stream))
 		}
 		p.Time(e.Time)
 		p.Row.Text(cmp.Or(printing.AmendmentName(e), printing.KindName(&kinds, e.Record)))
 		p.Row.Uint(uint64(e.Seq))
-		var doubts []doubt
-		if inLegs[e.Order] {
-			e.Filled, doubts = query.Value{}, []doubt{"the fills have several symbols; --where selects one"}
-		}
 		p.Cells(e.Price, e.Quantity, e.Filled)
 		for _, id := range ids {
 			p.Row.Text(id(e.Record))
 		}
-		if len(inLegs) > 0 {
-			p.Row.Text(x.doubts.cell(doubts...))
+		if doubts != nil {
+			p.Row.Text(x.doubts.cell(doubts[i]...))
 		}
 		if err := p.End(x.w.Write); err != nil {
 			return err
@@ -127,24 +122,6 @@ func (x *execution) noteOrders(events []query.Event) {
 		x.note("%d orders have this id, and are listed one after the other; --where selects one by %s, %s or %s",
 			orders, day.Name, roleName(snap, "session"), cmp.Or(roleName(snap, "order"), "order"))
 	}
-}
-
-// ordersInLegs returns the orders whose fills have several symbols, so that their sum is no quantity of the order.
-func (x *execution) ordersInLegs(events []query.Event) map[int]bool {
-	sym, hasSymbol := x.schema.Member(x.sym)
-	kinds := x.roles().Codes(roles.Kind)
-	firsts, inLegs := map[int][]byte{}, map[int]bool{}
-	for _, e := range events {
-		if !hasSymbol || e.Amendment != nil || kinds.In(e.Record) != int64(shapes.Execute) {
-			continue
-		}
-		if firsts[e.Order] == nil {
-			firsts[e.Order] = sym.Bytes(e.Record)
-		} else if !slices.Equal(firsts[e.Order], sym.Bytes(e.Record)) {
-			inLegs[e.Order] = true
-		}
-	}
-	return inLegs
 }
 
 // checkExecutionScope refuses a reconciliation whose key has fills of several days or sessions in one stream, because

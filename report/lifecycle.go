@@ -211,6 +211,7 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 	if v != nil {
 		fills, fillsSplit = x.from(v), len(v.Snapshots) > 1
 		fillSnapshot = v.Snapshots[0]
+		amendments.readsOther(v)
 	}
 	if o.Name, err = x.orderName(o); err != nil {
 		return err
@@ -238,7 +239,10 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 	if fills != nil && !warned {
 		amendments.noteUnapplied(ctx, fillSnapshot, fills)
 	}
-	amendments.noteCounts()
+	doubts := x.withholdEvents(events, amendments.takeDoubts())
+	if doubts != nil {
+		columns = append(columns, noteColumn())
+	}
 	if ordersSplit || fillsSplit {
 		columns = slices.Insert(columns, 0, countColumn("partition"))
 	}
@@ -252,7 +256,13 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 		} else if ordersSplit || fillsSplit {
 			p.Row.Empty()
 		}
-		if err := p.Events(&kinds, events[i:i+1], x.w.Write); err != nil {
+		write := func(row *Row) error {
+			if doubts != nil {
+				row.Text(x.doubts.cell(doubts[i]...))
+			}
+			return x.w.Write(row)
+		}
+		if err := p.Events(&kinds, events[i:i+1], write); err != nil {
 			return err
 		}
 	}

@@ -10,11 +10,11 @@ import (
 )
 
 // idStrings returns the dictionary by which accounts or orders in different fields are matched.
-// With the argument raw, an unreadable dictionary counts as empty.
+// With the argument raw, an unreadable dictionary counts as empty if there is only one such field.
 func (x *execution) idStrings(ctx context.Context, source Source) (*dictionary.Dictionary, error) {
 	d, err := source.Dictionary(ctx)
-	if err != nil && x.args.flag("raw") {
-		x.note("ids are matched by number, which is wrong if they are strings: %v", err)
+	matchesFields := x.args.has("fills") || x.args.has("marks") || x.hasField(x.makerField())
+	if err != nil && x.args.flag("raw") && !matchesFields {
 		return dictionary.New(x.view.ID), nil
 	} else if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDictionary, err)
@@ -30,8 +30,10 @@ type accountNames struct {
 
 func (x *execution) accountNames(ctx context.Context) (accountNames, error) {
 	d, err := x.idStrings(ctx, x.source)
-	return accountNames{d, x.args["taker"], cmp.Or(x.args["maker"], "maker_acct"), x.sym}, err
+	return accountNames{d, x.args["taker"], x.makerField(), x.sym}, err
 }
+
+func (x *execution) makerField() string { return cmp.Or(x.args["maker"], "maker_acct") }
 
 // makerOnly returns the name of an account that only the maker's field has.
 func (n accountNames) makerOnly(account uint64) (string, bool) {
@@ -48,9 +50,9 @@ func (n accountNames) conflict(p query.Position) bool {
 	return named && maker != taker
 }
 
-// noteUnnamedMakers warns if makers without a string are booked under the names of takers.
-func (x *execution) noteUnnamedMakers(ctx context.Context, n accountNames, o *query.Opening) {
-	if !x.hasField(n.maker) || n.Len(n.maker) >= n.Len(n.taker) {
+// checkUnnamedMakers refuses makers without a string, which would be booked under the names of takers.
+func (x *execution) checkUnnamedMakers(ctx context.Context, n accountNames, o *query.Opening) {
+	if x.args.flag("raw") || !x.hasField(n.maker) || n.Len(n.maker) >= n.Len(n.taker) {
 		return
 	}
 	for i, snap := range x.view.Snapshots {
@@ -61,8 +63,8 @@ func (x *execution) noteUnnamedMakers(ctx context.Context, n accountNames, o *qu
 		unnamed := query.And(x.holds, query.Gt(n.maker, n.Len(n.maker)), query.Le(n.maker, n.Len(n.taker)))
 		for rows, err := range query.From(snap).Seqs(from, to).Where(unnamed).Limit(1).Rows(ctx, n.maker) {
 			if err == nil { // the positions have read the same records
-				x.note("%s holds numbers without a name, such as %v; they count as the accounts with these codes in %s",
-					n.maker, rows.At(0, 0), n.taker)
+				x.refuse(invalid("%s holds numbers without a name, such as %v; if they are the codes of the accounts "+
+					"in %s, give --raw-values", n.maker, rows.At(0, 0), n.taker))
 				return
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -92,11 +93,12 @@ func TestPositionsOfNamedAccounts(t *testing.T) {
 	}
 	mixed := newNamedJournal(t, accountFields, "1 bob 1", "7 '1 4").run(t, "positions", nil, Options{})
 	wantCells(t, mixed, 0, 2, "[[1 -3] [7 4] [bob -1]]")
-	for notes, row := range []string{"ann 0 1", "ann 1 1"} {
-		if got := newNamedJournal(t, accountFields, row).run(t, "positions", nil, Options{}); len(got.Notes) != notes {
-			t.Errorf("%s: notes %q", row, got.Notes)
-		}
+	wantCells(t, newNamedJournal(t, accountFields, "ann 0 1").run(t, "positions", nil, Options{}), 0, 2, "[[ann 1]]")
+	unnamed := newNamedJournal(t, accountFields, "ann 1 1")
+	if err := Run(t.Context(), unnamed, Request{Name: "positions"}, new(Table), Options{}); !errors.Is(err, query.ErrInvalid) {
+		t.Errorf("a maker without a name: %v", err)
 	}
+	wantCells(t, unnamed.run(t, "positions", Args{"raw": "1"}, Options{}), 0, 2, "[[1 0]]")
 }
 
 func TestOlderPositionsLoadIfRight(t *testing.T) {

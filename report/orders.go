@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"example.com/ledger/internal/roles"
@@ -122,10 +121,13 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	}
 	traded := cmp.Or(fills, x.view)
 	columns := x.orderColumns(traded.Snapshots[0])
-	var amended map[string]doubt
+	var amended orderDoubts
 	if events == nil {
 		amendments.noteUnapplied(ctx, traded.Snapshots[0], x.from(traded))
-		amended = amendments.ofSelectedOrders(ctx, holds).doubtsByOrder()
+		if fills != nil {
+			amendments.readsOther(fills)
+		}
+		amended = amendments.ofSelectedOrders(ctx, holds).doubtsOfOrders()
 		x.noteOrderList(ctx, list)
 	} else {
 		columns = append(columns, textColumn("events"))
@@ -138,10 +140,7 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	}
 	left := x.args.number("limit")
 	for order := range list.All {
-		if d, isDoubted := amended[string(order.IDText)]; isDoubted {
-			order.Filled, order.Open, order.Average = query.Value{}, query.Value{}, query.Value{}
-			order.Status, order.IsUndecided, order.Notes = "unknown", true, append(order.Notes, string(d))
-		}
+		amended.withhold(order)
 		x.printOrder(p, order)
 		if events != nil {
 			p.Row.Text(strings.Trim(fmt.Sprint(order.Events), "[]"))
@@ -155,30 +154,6 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 		}
 	}
 	return nil
-}
-
-// doubtsByOrder returns the doubts about amendments by the OrderID in their records. In a stream that does not hold
-// executions, an amendment names no order, so doubtsByOrder only counts the doubts in a note.
-func (l *amendmentLog) doubtsByOrder() map[string]doubt {
-	x := l.x
-	order, hasOrder := x.schema.Member(x.roles().Field(roles.Order))
-	if !l.executions || !hasOrder || !order.Kind.IsID() {
-		l.noteCounts()
-		return nil
-	}
-	byOrder := map[string]doubt{}
-	for _, a := range slices.Clone(l.doubtful) {
-		l.doubtful = []query.Amendment{a}
-		doubts := l.takeDoubts()
-		if a.Stream >= len(x.view.Snapshots) || len(doubts) == 0 {
-			continue
-		}
-		if record, err := x.view.Snapshots[a.Stream].Get(nil, a.Seq); err == nil { // the query has just read it
-			byOrder[string(order.AppendID(nil, order.Bytes(record)))] = doubts[0].doubt
-		}
-	}
-	l.reportApplied()
-	return byOrder
 }
 
 // checkOrderMeanings refuses a stream in which nothing is known to tell what has become of an order. A role that is

@@ -427,7 +427,7 @@ func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], e
 	r.doubtMissingFees(ctx, whole)
 	r.keepSavedDoubts()
 	r.noteFillOrder(*r.options.Order)
-	r.noteUnnamedMakers(ctx, r.names.accountNames, r.options.Opening)
+	r.checkUnnamedMakers(ctx, r.names.accountNames, r.options.Opening)
 	r.amendments.noteUnapplied(ctx, r.view.Snapshots[0], q)
 	r.doubtAmendments()
 	if !r.args.flag("save") {
@@ -465,7 +465,7 @@ func (r *positionsRun) review(ctx context.Context, list iter.Seq[query.Position]
 	r.noteUnnamedSymbol(ctx, names)
 	r.doubtMixedPrices(names, list)
 	r.noteSimilarAccounts(names, list)
-	r.noteSecondCurrency(names, list)
+	r.doubtSecondCurrency(names, list)
 	if r.args.has("fees") && r.hasField(names.maker) {
 		r.note("the fees in %s are the taker's, and the maker has none", r.args["fees"])
 	}

@@ -197,17 +197,21 @@ func (n accountNames) hasSecondCurrency() bool {
 	return false
 }
 
-// noteSecondCurrency warns of the instruments whose profit cannot be computed.
-func (x *execution) noteSecondCurrency(names accountNames, list iter.Seq[query.Position]) {
-	if !x.holdsExecutions() || !names.hasSecondCurrency() {
+// doubtSecondCurrency doubts the profits of instruments whose cost is only the quantity times the rate.
+func (r *positionsRun) doubtSecondCurrency(names accountNames, list iter.Seq[query.Position]) {
+	if !r.holdsExecutions() || !names.hasSecondCurrency() {
 		return
 	}
 	for p := range list {
-		if p.SecondCurrency {
-			x.note("symbols such as %.60q are dealt in their second currency: their cost is only the quantity times "+
-				"the rate, and a profit is left empty", names.symbol(p))
-			return
+		if !p.SecondCurrency {
+			continue
 		}
+		d := positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: profitCells, IfClosed: true,
+			Reason: "the symbol is dealt in its second currency, so its profit is unknown"}
+		if r.prices != nil {
+			d.Cells, d.IfClosed = profitCells|markCells, false
+		}
+		r.withhold(d)
 	}
 }
 

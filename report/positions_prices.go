@@ -191,15 +191,14 @@ func (r *positionsRun) takeLastPrices(ctx context.Context, q *query.Query, other
 	return nil
 }
 
-// reviewMarks names the open positions without a price, and doubts the prices that may be old or in other units.
+// reviewMarks doubts the open positions whose price is missing, or may be old or in other units.
 func (r *positionsRun) reviewMarks(ctx context.Context, list iter.Seq[query.Position]) {
-	const examples = 20
-	lacking := map[string]bool{}
 	for p := range list {
 		switch symbol := r.names.symbol(p); {
 		case p.Quantity.Rat().Sign() == 0:
 		case r.prices.bySymbol[symbol] == nil:
-			lacking[symbol] = true
+			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: markCells,
+				Reason: "--marks has no price for the symbol"})
 		case r.args.has("marks") && r.names.hasPrices(symbol, dividedPrice) && isInPercent(r.prices.bySymbol[symbol], p):
 			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: markCells,
 				Reason: "the prices of this bond are stored per unit, so --marks needs 0.985 for 98.5"})
@@ -207,10 +206,6 @@ func (r *positionsRun) reviewMarks(ctx context.Context, list iter.Seq[query.Posi
 			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: markCells,
 				Reason: "the stream of --marks has dropped records that may have a later price"})
 		}
-	}
-	if names := slices.Sorted(maps.Keys(lacking)); len(names) > 0 {
-		r.note("symbols that --marks lacks have no unrealised profit: %d, such as %.60q", len(names),
-			names[:min(examples, len(names))])
 	}
 	r.noteOldMarks(ctx, list)
 }

@@ -148,6 +148,7 @@ func reconcile(ctx context.Context, x *execution) error {
 	if !x.args.has("key") && !amendments.executions {
 		return invalid("--key is required: name the fields that identify a record")
 	}
+	amendments.readsOther(&View{Snapshots: []*stream.Snapshot{right.snapshot}})
 	amendments.amendBoth(left.query, left.snapshot, right.query, right.snapshot)
 	for _, s := range []*comparedStream{left, right} {
 		if !holdsExecutions(s.snapshot) { // package query compares the net fills of those by itself
@@ -172,16 +173,34 @@ func reconcile(ctx context.Context, x *execution) error {
 	if err := cmp.Or(left.setPrinter(leftNames, raw), right.setPrinter(rightNames, raw)); err != nil {
 		return err
 	}
-	amendments.noteCounts()
+	doubts := slices.Compact(amendments.takeDoubts())
 	if err := x.checkExecutionScope(ctx, r, left, right); err != nil {
 		return err
 	}
 	x.noteAs(NoteSummary, "%d equal, %d differing, %d missing, %d extra; compared: %s",
 		r.Equal, r.Differing, r.Missing, r.Extra, cmp.Or(strings.Join(leftNames[r.Keys:], ", "), "only the key"))
-	w := &differenceWriter{result: r, left: left, right: right, w: x.w}
-	err = x.beginRows(w.columns())
-	for i := 0; i < r.Len() && err == nil; i++ {
-		err = cmp.Or(w.write(r.At(i)), context.Cause(x.request))
+	return x.writeDifferences(&differenceWriter{result: r, left: left, right: right, w: x.w}, doubts)
+}
+
+// writeDifferences ends with a row for each doubt, because its trade may differ or may be equal.
+func (x *execution) writeDifferences(w *differenceWriter, doubts []tradeDoubt) error {
+	columns := w.columns()
+	w.hasNotes = len(doubts) > 0
+	if w.hasNotes {
+		columns = withNote(columns)
+	}
+	err := x.beginRows(columns)
+	for i := 0; i < w.result.Len() && err == nil; i++ {
+		err = cmp.Or(w.write(w.result.At(i)), context.Cause(x.request))
+	}
+	for i := 0; i < len(doubts) && err == nil; i++ {
+		w.row.Reset()
+		w.row.Text("unknown")
+		for w.row.Len() < len(columns)-1 {
+			w.row.Empty()
+		}
+		w.row.Text(x.doubts.cell(doubts[i].doubt))
+		err = w.w.Write(&w.row)
 	}
 	return err
 }
@@ -236,6 +255,7 @@ type differenceWriter struct {
 	left, right *comparedStream
 	w           Writer
 	row         Row
+	hasNotes    bool
 }
 
 func (w *differenceWriter) columns() []Column {
@@ -282,6 +302,9 @@ func (w *differenceWriter) write(d query.Difference) error {
 			row.Text(w.result.Fields[d.Fields[i]].Left)
 			w.left.value(row, d.Left, d.Fields[i])
 			w.right.value(row, d.Right, d.Fields[i])
+		}
+		if w.hasNotes {
+			row.Empty()
 		}
 		if err := w.w.Write(row); err != nil {
 			return err

@@ -3,6 +3,7 @@ package report
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/partition"
@@ -101,4 +102,9 @@ func (x *execution) partitionKey() string {
 		return keyed.PartitionKey()
 	}
 	return ""
+}
+
+// HasDropped reports whether the first records of a partition are gone.
+func (v *View) HasDropped() bool {
+	return slices.ContainsFunc(v.Snapshots, func(snap *stream.Snapshot) bool { return snap.Oldest() > 0 })
 }

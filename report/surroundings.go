@@ -77,17 +77,18 @@ func (x *execution) useFileEnds(ctx context.Context, q *query.Query) {
 		ends, known, err := source.FileEnds(ctx, partition)
 		x.fileEnds[partition] = ends
 		if err != nil {
-			x.note("the order of fills with equal times is judged without the history of imports: %v", err)
+			x.refuse(fmt.Errorf("the order of fills with equal times depends on the history of imports: %w; "+
+				"--order seq takes them as stored", err))
 		}
-		if known > 0 {
-			x.noteForgottenFiles(ctx, x.view.Snapshots[partition], known)
+		if known > 0 && !x.args.has("opening") {
+			x.checkForgottenFiles(ctx, x.view.Snapshots[partition], known)
 		}
 		return ends
 	})
 }
 
-// noteForgottenFiles warns of fills before known that share a date without a time. Only their file shows their order.
-func (x *execution) noteForgottenFiles(ctx context.Context, snap *stream.Snapshot, known stream.Seq) {
+// checkForgottenFiles refuses fills before known that share a date without a time. Only their file shows their order.
+func (x *execution) checkForgottenFiles(ctx context.Context, snap *stream.Snapshot, known stream.Seq) {
 	zoneStep := 15 * 60 * x.schema.Unit().PerSecond() // midnight in any time zone is a multiple
 	previous := int64(-1)
 	q := query.From(snap).Where(query.And(x.holds, query.Lt("seq", known)))
@@ -97,8 +98,9 @@ func (x *execution) noteForgottenFiles(ctx context.Context, snap *stream.Snapsho
 		}
 		for i, ts := range rows.Bits(0) {
 			if ts == previous && ts%zoneStep == 0 {
-				x.note("the ends of the oldest imported files are forgotten, so fills with only a date, such as record %d, "+
-					"may count in reverse; unless --opening includes them, give one that does", rows.Seq(i))
+				x.refuse(invalid("the ends of the oldest imported files are forgotten, so the order of fills with "+
+					"only a date, such as record %d, is unknown; give an --opening that includes them, or --order seq",
+					rows.Seq(i)))
 				return
 			}
 			previous = ts

@@ -57,7 +57,7 @@ type NoteKind string
 const (
 	NoteResult        NoteKind = "result"         // a query's result may not be what was meant
 	NoteSummary       NoteKind = "summary"        // counts what a query was asked to do
-	NoteAmendments    NoteKind = "amendments"     // busts or corrections were not applied, or not with certainty
+	NoteAmendments    NoteKind = "amendments"     // a scan has passed on busts or corrections as stored
 	NoteTombstones    NoteKind = "tombstones"     // the reader may miss deletions
 	NoteIncomplete    NoteKind = "incomplete"     // the argument partial has accepted empty cells
 	NoteUnknownString NoteKind = "unknown_string" // see AllowUnknown

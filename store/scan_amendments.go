@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 
 	"example.com/ledger/internal/access"
@@ -98,10 +99,10 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 		return err
 	}
 	q := query.From(v.Snapshots...).Workers(s.workers).Within(s.memory)
-	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments, OnAmendment: s.noteDoubtful()})
 	first := v.Snapshots[0]
-	hasLastFills := roles.Resolve(first.Versions(), first.Schema(), nil, nil).Holds().HasLastFill
-	if hasLastFills || query.HoldsExecutions(first.Versions(), first.Schema()) {
+	meanings := roles.Resolve(first.Versions(), first.Schema(), nil, nil)
+	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments, OnAmendment: s.collectDoubts(meanings, v.HasDropped())})
+	if meanings.Holds().HasLastFill || query.HoldsExecutions(first.Versions(), first.Schema()) {
 		// The dictionary is optional for a scan, so ignore a failure to load it.
 		if d, err := s.loader()(ctx); err == nil {
 			queries.UseNames(q, d)
@@ -116,6 +117,38 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	}
 	return err
 }
+
+// collectDoubts returns the callback that fills s.doubts. A scan reads every field, and a correction often omits a
+// label such as a desk, so only an amount that has become 0 is a doubt.
+func (s *scanner) collectDoubts(meanings roles.Resolver, hasDropped bool) func(query.Amendment) {
+	s.doubts = nil
+	isAmount := func(field string) bool {
+		m, _ := meanings.Schema.Member(field)
+		return m.Scale > 0 || field == meanings.Field(roles.Price) || field == meanings.Field(roles.Quantity)
+	}
+	return func(a query.Amendment) {
+		if !slices.ContainsFunc(strings.Split(a.Cleared, ", "), isAmount) {
+			a.Cleared = ""
+		}
+		if doubt := a.Doubt(hasDropped); doubt != "" {
+			s.doubts = append(s.doubts, doubt)
+		}
+	}
+}
+
+// A netError lists the busts and corrections that leave a scan's net records undecided.
+type netError []string
+
+func (e netError) Error() string {
+	const most = 3
+	text := "the net records are incomplete: " + strings.Join(e[:min(len(e), most)], "; ")
+	if len(e) > most {
+		text += fmt.Sprintf("; and %d more", len(e)-most)
+	}
+	return text
+}
+
+func (netError) Unwrap() []error { return []error{report.ErrUndecided, query.ErrIncomplete} }
 
 // A memberSource is a report.Source that may be one partition of a set.
 type memberSource interface {

@@ -2,7 +2,6 @@ package store
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"example.com/ledger/internal/access"
@@ -18,8 +17,6 @@ import (
 const (
 	storedNote = "there are busts or corrections, and all records are read as stored; " +
 		"--amendments apply gives the net records"
-	perhapsStoredNote = "there are busts or corrections, and all records are read as stored, so busts may concern the " +
-		"result; --amendments apply gives the net records"
 	followedNote = "a bust or correction is passed on as stored; " +
 		"a read that does not follow gives the net records with --amendments apply"
 	tombstonesNote = "compaction has removed expired tombstones, which may be later than --since; " +
@@ -107,76 +104,14 @@ func (s *scanner) noteRecords(ctx context.Context, v *report.View) {
 		return
 	}
 	for i, span := range s.cursor {
-		if queries.MayBeAmended(ctx, s.filter, v.Snapshots[i], span.Next.Seq, span.End) {
-			warns, isCertain := s.judgeAmendments(ctx, v)
-			if !isCertain {
-				s.note(report.NoteAmendments, perhapsStoredNote)
-			} else if warns {
+		if queries.SelectsAmendment(ctx, s.filter, v.Snapshots[i], span.Next.Seq, span.End) {
+			s.watchesFlags = r.Limit > 0 // the scan may end before the amendment
+			if !s.watchesFlags {
 				s.note(report.NoteAmendments, storedNote)
 			}
 			return
 		}
 	}
-}
-
-// judgeAmendments decides whether to warn that busts or corrections affect the scan's records, and reports whether it
-// is certain. It also considers trades before the scan's range, because the request may be one page of a longer read.
-func (s *scanner) judgeAmendments(ctx context.Context, v *report.View) (warns, isCertain bool) {
-	const memoryMax = 16 << 20
-	source, isLimited := s.source.(budgetedSource)
-	var shared *query.Budget
-	if isLimited {
-		shared, _ = source.QueryMemory()
-	}
-	memory := query.NewBudget(shared, memoryMax)
-	defer memory.Reset()
-	keyed, knowsKey := s.source.(report.KeyedSource)
-	// One partition is not enough to decide, because a bust and its trade may be in different partitions.
-	isPartition := !v.Partitioned && knowsKey && keyed.PartitionKey() != ""
-	if isPartition || slices.ContainsFunc(v.Snapshots, s.mayReachBucket) {
-		return true, false
-	}
-	_, selected, _ := queries.Split(s.filter)
-	q := query.From(v.Snapshots...).Workers(s.workers).Within(memory).Where(selected)
-	// The dictionary is optional for a scan, so ignore a failure to load it.
-	if d, err := s.loader()(ctx); err == nil {
-		queries.UseNames(q, d)
-	}
-	if !v.Partitioned {
-		queries.Pin(q, []stream.Seq{s.cursor[0].End})
-		s.endAtLimit(ctx, q)
-	}
-	return queries.JudgeAmendments(ctx, q, nil)
-}
-
-// mayReachBucket reports whether the scan's condition may select records in the bucket. If so, judgeAmendments gives
-// up, because a warning is not worth downloading those records.
-func (s *scanner) mayReachBucket(snap *stream.Snapshot) bool {
-	if len(snap.Tiered()) == 0 {
-		return false
-	}
-	for p, err := range stream.Internal(access.Key{}).Outline(snap, 0, snap.End()) {
-		if err == nil && p.Remote() && s.filter.May(p) {
-			return true
-		}
-	}
-	return false
-}
-
-// endAtLimit restricts q to the records that a forward scan with a small Limit will reach.
-func (s *scanner) endAtLimit(ctx context.Context, q *query.Query) {
-	const few = 1000
-	if s.request.Limit == 0 || s.request.Limit > few || s.request.Reverse {
-		return
-	}
-	first, end := *q, s.cursor[0].Next.Seq
-	for rows, err := range first.Where(query.Ge("seq", end)).Limit(int(s.request.Limit)).Rows(ctx, "ts") {
-		if err != nil {
-			return
-		}
-		end = rows.Seq(rows.Len()-1) + 1
-	}
-	q.Where(query.Lt("seq", end))
 }
 
 func canBeAmended(snap *stream.Snapshot) bool {
@@ -199,8 +134,8 @@ func expiredSince(ctx context.Context, snap *stream.Snapshot, since int64) bool 
 	return true
 }
 
-// noteFollowed warns once when a scan with Follow first delivers a bust or correction.
-func (s *scanner) noteFollowed(r Records) {
+// noteDelivered gives a note when a scan first delivers a bust or correction.
+func (s *scanner) noteDelivered(r Records) {
 	_ = disk.Guard(func() error { // ignore an error: the caller gets it again when it reads the records
 		field, _ := r.Segment.Schema().Index("flags")
 		flags, err := r.Segment.Values(field)
@@ -212,32 +147,11 @@ func (s *scanner) noteFollowed(r Records) {
 		})
 		return nil
 	})
-	if !s.watchesFlags {
+	switch {
+	case s.watchesFlags:
+	case s.request.Follow:
 		s.note(report.NoteAmendments, followedNote)
-	}
-}
-
-// noteDoubtful returns a callback that warns of doubtful busts and corrections, such as those whose trade is unknown or
-// ambiguous. Each kind of problem is reported only once.
-func (s *scanner) noteDoubtful() func(query.Amendment) {
-	given := map[string]bool{}
-	note := func(what string, a query.Amendment) {
-		if a.Selected && !given[what] {
-			given[what] = true
-			s.note(report.NoteAmendments, fmt.Sprintf("a bust or correction %s (see record %d)", what, a.Seq))
-		}
-	}
-	return func(a query.Amendment) {
-		if !a.Matched {
-			note("is left out, because its trade is unknown or was dropped", a)
-		} else if a.Ambiguous {
-			note("is applied to the likeliest of several trades", a)
-		}
-		if a.Cleared != "" {
-			note("sets "+a.Cleared+" to 0, although the sender may only have omitted the value", a)
-		}
-		if a.Moved {
-			note("moves its fill to another symbol", a)
-		}
+	default:
+		s.note(report.NoteAmendments, storedNote)
 	}
 }

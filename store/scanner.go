@@ -62,6 +62,7 @@ type scanner struct {
 	amended      []*query.Filter   // with AmendmentsApply, each partition's filter that applies busts and corrections
 	pinned       []stream.Position // for each partition, where the search for busts and corrections ended
 	memory       *query.Budget     // limits the memory of the filters in s.amended; may be nil
+	doubts       netError          // about those filters
 	watchesFlags bool              // warn when the first bust or correction is delivered
 
 	all      positions // a reusable Records.At (0, 1, 2...) for batches in which every record matches
@@ -85,6 +86,9 @@ func (s *scanner) run(ctx context.Context) error {
 		if err = follow.Sleep(ctx, partition.DelayDefault); err == nil {
 			err = s.resolveWithinBudget(ctx)
 		}
+	}
+	if err == nil && s.doubts != nil { // first, so that an HTTP server can still send a status
+		err = s.emit(Records{}, s.doubts)
 	}
 	if err == nil && s.request.Checkpoints {
 		err = s.emit(Records{}, nil)
@@ -164,7 +168,7 @@ func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.
 
 func (s *scanner) emit(r Records, err error) error {
 	if s.watchesFlags && r.Len() > 0 {
-		s.noteFollowed(r)
+		s.noteDelivered(r)
 	}
 	r.Cursor = s.copyCursor()
 	if !s.yield(r, err) {

@@ -105,6 +105,7 @@ func (a *api) operation(doc object, method, path string, op object) {
 	maps.Copy(base, own)
 	if strings.HasSuffix(path, "/positions") {
 		base.Set("taker", "order")
+		base.Set("partial", "1") // the samples of marks lack symbols
 	}
 	if strings.HasSuffix(path, "/orders") {
 		base.Set("partial", "1") // the stream has no fills

@@ -164,6 +164,9 @@ func (p *page) take(step store.Records, err error) error {
 	switch gap, dropped := errors.AsType[*stream.DroppedError](err); {
 	case dropped:
 		return p.gap(gap)
+	case errors.Is(err, report.ErrUndecided) && !p.strict:
+		p.noteEarly(err.Error())
+		return nil
 	case err != nil:
 		return p.staleIfBehind(err)
 	case step.Len() > 0:

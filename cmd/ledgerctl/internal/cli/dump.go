@@ -86,7 +86,7 @@ func latestDefinition() report.Definition {
 	return all[slices.IndexFunc(all, func(d report.Definition) bool { return d.Name == "latest" })]
 }
 
-const amendmentsHelp = `Busts and corrections are copied as stored, with a warning. --amendments apply
+const amendmentsHelp = `Busts and corrections are copied as stored, with a note. --amendments apply
 gives the net records: it leaves out busts and their trades, and gives corrected
 trades their final values.`
 

@@ -196,7 +196,7 @@ func (e *exportRun) write(ctx context.Context, w io.Writer) error {
 	r.Checkpoints, r.Progress = true, bar.set
 	var sink exporter.Sink
 	for records, err := range e.source.Scan(ctx, r) {
-		err = e.passUnconfirmed(&e.flags.recordFlags, err)
+		err = e.passIncomplete(&e.flags.recordFlags, err)
 		if gap, ok := errors.AsType[*stream.DroppedError](err); ok {
 			err = e.passGap(&e.flags.recordFlags, gap)
 			if err == nil {

@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/query"
+	"example.com/ledger/report"
 	"example.com/ledger/stream"
 )
 
@@ -35,11 +36,16 @@ func (a *app) passGap(f *recordFlags, gap *stream.DroppedError) error {
 	return &hintedError{lackError{gap}, "--partial leaves them out"}
 }
 
-// passUnconfirmed returns a scan's error, unless the flags accept the lack of a crashed writer's last records.
-func (a *app) passUnconfirmed(f *recordFlags, err error) error {
-	if !f.partial || !errors.Is(err, stream.ErrUnconfirmed) {
-		return err
+// passIncomplete returns a scan's error, unless the flags accept the lack of a crashed writer's last records, or net
+// records that a bust or correction leaves in doubt.
+func (a *app) passIncomplete(f *recordFlags, err error) error {
+	isUndecided := errors.Is(err, report.ErrUndecided)
+	switch {
+	case f.partial && (isUndecided || errors.Is(err, stream.ErrUnconfirmed)):
+		a.note("ledgerctl: %s", oneLine(err))
+		return nil
+	case isUndecided:
+		return &hintedError{err, "--partial accepts them"}
 	}
-	a.note("ledgerctl: %s", oneLine(err))
-	return nil
+	return err
 }

@@ -52,8 +52,6 @@ func TestCommandsApplyAmendments(t *testing.T) {
 		prints(t, line+" --amendments apply", want)
 		if strings.HasPrefix(line, "query") || strings.Contains(line, "--latest-by") {
 			prints(t, line, want)
-		} else {
-			notesThat(t, line, "--amendments apply")
 		}
 		if _, notes := succeeds(t, line+" --amendments ignore"); strings.Contains(notes, "bust") {
 			t.Errorf("%s: %s", line, notes)

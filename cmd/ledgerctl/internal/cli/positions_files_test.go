@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"strings"
 	"testing"
 
 	"example.com/ledger/internal/format/producer"
@@ -28,8 +27,11 @@ func TestForgottenFileEndsAreNamed(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if _, notes := succeeds(t, "positions s"); strings.Contains(notes, "forgotten") != (files > 2) {
-			t.Errorf("%d files: notes %q", files, notes)
+		if files > 2 {
+			isMisuse(t, "positions s", "forgotten")
+			succeeds(t, "positions s --order seq")
+		} else {
+			succeeds(t, "positions s")
 		}
 	}
 }

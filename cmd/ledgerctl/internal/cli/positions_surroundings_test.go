@@ -10,9 +10,9 @@ func TestCorrectionsChangeWhatTheyState(t *testing.T) {
 	add := newExecutions(t, "")
 	add(on(12, "E1,,0,O1,A,ESZ6,buy,5,10,2.50"), on(12, "E2,E1,256,O1,B,ESZ6,buy,5,10,2.50"),
 		on(12, "E3,E2,256,O1,,ES,none,7,10,0"))
-	const dump = "dump s --amendments apply --columns account,sym,side,px,fee"
+	const dump = "dump s --amendments apply --columns account,sym,side,px,fee --partial"
 	prints(t, dump, "B,ESZ6,0,7,0.00")
-	notesThat(t, dump, "sets fee to 0")
+	notesThat(t, dump, "E2 in record 2")
 	withholds(t, "positions s --fees fee", "E2 in record 2")
 	add(on(12, "E4,E3,256,O1,,NQZ6,buy,7,10,1"))
 	prints(t, dump, "B,NQZ6,0,7,1.00")

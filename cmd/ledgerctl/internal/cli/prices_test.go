@@ -11,15 +11,15 @@ func TestMarks(t *testing.T) {
 	writeInput(t, "m.csv", "symbol,close\nX,8.5\nY,\n")
 	writeInput(t, "i.csv", "symbol,multiplier\nX,50\nY,1\n")
 	const columns = "avg_px mark unrealised"
-	hasRows(t, "positions s --marks m.csv --instruments i.csv", columns, "6.5 8.5 400", "9 - -")
-	hasRows(t, "positions s --marks m.csv --lots", columns, "5 8.5 3.5", "7 8.5 4.5", "9 - -")
-	notesThat(t, "positions s --marks m.csv", `["Y"]`)
+	hasRows(t, "positions s --marks m.csv --instruments i.csv --partial", columns, "6.5 8.5 400", "9 - -")
+	hasRows(t, "positions s --marks m.csv --lots --partial", columns, "5 8.5 3.5", "7 8.5 4.5", "9 - -")
+	isIncomplete(t, "positions s --marks m.csv", "--marks has no price")
 	succeeds(t, "create p --shape trade --unit ms --capacity 64 --durability os")
 	appendText(t, "p --learn sym", `ts,sym,px,trade,flags 2026-10-12T16:00:00Z,Y,10,1,0 2026-10-12T17:00:00Z,Y,99,2,0
 		2026-10-13T09:00:00Z,Y,0,2,512 2026-10-13T10:00:00Z,X,6,3,0`)
 	hasRows(t, "positions s --marks p", columns, "6.5 6 -2", "9 10 -2")
 	for _, end := range []string{"--day 2026-10-12", "--until 2026-10-13"} {
-		hasRows(t, "positions s --marks p "+end, columns, "6.5 - -", "9 10 -2")
+		hasRows(t, "positions s --partial --marks p "+end, columns, "6.5 - -", "9 10 -2")
 	}
 	writeInput(t, "m.csv", "symbol,price\nX,8\nX,9\n")
 	failsWith(t, "positions s --marks m.csv", "another price")

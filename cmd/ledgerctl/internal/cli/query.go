@@ -330,7 +330,7 @@ type differenceListing struct {
 
 // Write implements listing.Writer.
 func (l differenceListing) Write(row *listing.Row) error {
-	*l.found = true
+	*l.found = *l.found || string(row.Cell(0)) != "unknown" // that row is a doubt, which has its own exit code
 	return l.Writer.Write(row)
 }
 

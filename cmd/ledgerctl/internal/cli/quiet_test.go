@@ -64,12 +64,10 @@ func TestNotesOfStoredRecordsAndCounts(t *testing.T) {
 	correctedStream(t)
 	const stored = "busts or corrections"
 	for line, want := range map[string]string{
-		`dump s`:                                       stored,
-		`dump s --limit 2`:                             stored,
-		`dump s --where exec=="E2"`:                    stored,
-		`dump s --where exec=="E6"`:                    stored,
-		`dump s --until 2026-10-12T14:40:00Z`:          stored,
-		`positions s --stats`:                          ": 1 applied",
+		`dump s`:                    stored,
+		`dump s --limit 20`:         stored,
+		`dump s --where exec=="E6"`: stored,
+		`positions s --stats`:       ": 1 applied",
 		`positions s --stats --where account=="south"`: ": 0 applied",
 		`orders s --stats --where account=="north"`:    ": 1 applied",
 		`orders s --stats --where account=="south"`:    ": 0 applied",
@@ -116,7 +114,7 @@ func TestDoubtsConcernTheListedOrders(t *testing.T) {
 	}
 }
 
-// The note must be there exactly if applying the amendments gives other records. A query counts the net ones.
+// The note must be there exactly if an amendment is among the records. A query counts the net ones.
 func TestNotesOfRandomAmendments(t *testing.T) {
 	t.Chdir(t.TempDir())
 	random := rand.New(rand.NewPCG(1, 2))
@@ -142,9 +140,10 @@ func TestNotesOfRandomAmendments(t *testing.T) {
 			stored, notes := succeeds(t, line)
 			net, _ := succeeds(t, line+" --amendments apply")
 			hasRows(t, strings.Replace(line, "dump", "query", 1), "count", fmt.Sprint(strings.Count(net, "\n")-1))
-			if differs := stored != net; differs != (notes != "") {
+			hasAmendment := strings.Contains(stored, ",256,") || strings.Contains(stored, ",512,")
+			if hasAmendment != (notes != "") {
 				t.Errorf("%s: notes %q\nstored: %s\nnet: %s", line, notes, stored, net)
-			} else if differs {
+			} else if hasAmendment {
 				noted++
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/printing"
+	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
@@ -121,12 +122,14 @@ func (a *app) printRecords(ctx context.Context, s *store.Stream, r store.ScanReq
 		} else if err == nil && r.Follow && (records.Cursor.Remaining() == 0 || s.Partitions() > 0) {
 			err = errors.Join(p.Flush(), a.out.Flush())
 		}
-		err = a.passUnconfirmed(f, err)
+		err = a.passIncomplete(f, err)
 		switch gap, dropped := errors.AsType[*stream.DroppedError](err); {
 		case dropped:
 			if err := a.passGap(f, gap); err != nil {
 				return errors.Join(append(damage, p.Flush(), err)...)
 			}
+		case errors.Is(err, report.ErrUndecided): // the other records are printed all the same
+			damage = append(damage, err)
 		case !r.Follow && (errors.Is(err, stream.ErrCorrupt) || errors.Is(err, stream.ErrFault)):
 			if !slices.ContainsFunc(damage, func(old error) bool { return old.Error() == err.Error() }) {
 				damage = append(damage, err)

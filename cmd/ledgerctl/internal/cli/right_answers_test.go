@@ -109,3 +109,27 @@ func TestATableHasTheRowsOfCSV(t *testing.T) {
 		t.Errorf("the table is %q", got)
 	}
 }
+
+func TestEveryReaderOfNetTradesShowsADoubt(t *testing.T) {
+	const cause = "the correction of trade 2 in record 2 has no px"
+	t.Chdir(t.TempDir())
+	succeeds(t, "create o --field order:u64 --field sym:u32 --field side:u8 --field px:i64 --field qty:i64 --role kind= "+
+		"--values side:{0=buy,1=sell}")
+	appendText(t, "o --learn sym", `ts,order,sym,side,px,qty 2026-10-12T09:00:00Z,11,A,buy,10,5
+		2026-10-12T09:00:01Z,12,A,buy,10,6`)
+	succeeds(t, "create s --field trade:u64 --field order:u64 --field sym:u32 --field px:i64 --field qty:i64 "+
+		"--field flags:u32")
+	appendText(t, "s --learn sym", `ts,trade,order,sym,px,qty,flags 2026-10-12T10:00:00Z,1,11,A,10,5,0
+		2026-10-12T10:01:00Z,2,12,A,10,6,0 2026-10-12T10:02:00Z,2,12,A,0,4,256`)
+	for _, line := range []string{"orders o s", "lifecycle o s 12", "reconcile s s --key trade",
+		"dump s --amendments apply"} {
+		if partial, _ := succeeds(t, line+" --partial"); partial != isIncomplete(t, line, cause) {
+			t.Errorf("%s: --partial prints other rows: %s", line, partial)
+		}
+	}
+	isIncomplete(t, "export s --amendments apply -o net.csv", cause)
+	hasRows(t, "orders o s --partial", "order filled status", "11 5 filled", "12 - unknown")
+	hasRows(t, "lifecycle o s 12 --partial", "event qty filled", "order 6 0", "fill - -")
+	hasRows(t, "lifecycle o s 11", "event filled", "order 0", "fill 5")
+	hasRows(t, "dump s --amendments apply --where order==11", "qty", "5")
+}

@@ -1,0 +1,56 @@
+package report
+
+import (
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/query"
+)
+
+// orderDoubts are the doubts about busts and corrections that concern a list of orders.
+type orderDoubts struct {
+	byID   map[string]doubt // in executions, whose amendments have an OrderID
+	trades []tradeDoubt     // in other streams
+}
+
+// doubtsOfOrders is takeDoubts for a list of orders.
+func (l *amendmentLog) doubtsOfOrders() orderDoubts {
+	x := l.x
+	order, hasOrder := x.schema.Member(x.roles().Field(roles.Order))
+	if !l.executions || !hasOrder || !order.Kind.IsID() {
+		return orderDoubts{trades: l.takeDoubts()}
+	}
+	byID := map[string]doubt{}
+	for _, a := range l.doubtful {
+		d, isDoubted := l.doubtOf(a)
+		if !isDoubted || a.Stream >= len(x.view.Snapshots) {
+			continue
+		}
+		if record, err := x.view.Snapshots[a.Stream].Get(nil, a.Seq); err == nil { // the query has just read it
+			byID[string(order.AppendID(nil, order.Bytes(record)))] = d.doubt
+		}
+	}
+	l.reportApplied()
+	return orderDoubts{byID: byID}
+}
+
+// withhold empties what an order has filled, if a doubt concerns the order.
+func (d orderDoubts) withhold(o *query.Order) {
+	cause := d.byID[string(o.IDText)]
+	for i := 0; i < len(d.trades) && cause == ""; i++ {
+		if d.trades[i].mayBeOf(o) {
+			cause = d.trades[i].doubt
+		}
+	}
+	if cause != "" {
+		o.Filled, o.Open, o.Average = query.Value{}, query.Value{}, query.Value{}
+		o.Status, o.IsUndecided, o.Notes = "unknown", true, append(o.Notes, string(cause))
+	}
+}
+
+// mayBeOf reports whether an order has traded in the symbol and within the times of a doubt.
+func (d tradeDoubt) mayBeOf(o *query.Order) bool {
+	first, hasTraded := o.FirstFill.Int64()
+	last, _ := o.Last.Int64()
+	symbol, hasSymbol := o.Symbol.Int64()
+	isOtherSymbol := hasSymbol && !d.anySymbol && uint64(symbol) != d.symbol
+	return hasTraded && !isOtherSymbol && first <= d.to && d.from <= last
+}
