@@ -321,7 +321,7 @@ test-arm64-quick: ## the same for the short tier of the assembly and of the code
 .PHONY: test-libledger-packaged
 
 test-python: ## the Python package against real servers; .ci/install lists what PYTHON needs
-	PYTHON=$(PYTHON) $(TEST) -v ./python ./examples/python
+	PYTHON=$(PYTHON) $(TEST) -v ./python
 
 test-java: test-java-maven ## test-java-maven, and the conformance suite with the Java client
 	$(FAST) $(TEST) -parallel $(PARALLEL) ./internal/testkit/clients -client java

@@ -19,7 +19,6 @@ const (
 	netNumbered = "floor: the same, AppendOnce"
 	netLedger   = "Ledger"
 	netLedgerN  = "Ledger, a connection each"
-	netStore    = "Ledger, through store"
 	netTail     = "Ledger, until a tail has it"
 	netNATS     = "NATS JetStream"
 	netGRPC     = "gRPC stream, same engine"
@@ -48,9 +47,9 @@ func askNetwork(r *run) (*report.Question, map[string][]report.Chart, error) {
 			}
 		}
 	}
-	add(false, 1, 1, netFloor, netLedger, netStore, netTail, netNATS, netGRPC)
+	add(false, 1, 1, netFloor, netLedger, netTail, netNATS, netGRPC)
 	add(false, 64, 1, netFloor, netLedger, netLedgerN, netNATS, netGRPC)
-	add(true, 1, 1, netFloor, netLedger, netStore, netNATS)
+	add(true, 1, 1, netFloor, netLedger, netNATS)
 	add(true, 64, 1, netLedger, netNATS)
 	add(false, 1, 4096, netEmbedded, netNumbered, netLedger, netGRPC)
 	row := func(j networkJob) *report.Row {

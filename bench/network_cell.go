@@ -40,7 +40,7 @@ type network struct {
 var networks = map[string]func(spec) (network, error){
 	netFloor: pingNetwork, netEmbedded: embeddedNetwork, netNumbered: embeddedNetwork,
 	netLedger: ledgerNetwork, netLedgerN: ledgerNetwork, netNATS: natsNetwork, netGRPC: grpcNetwork,
-	netTail: tailNetwork, netStore: storeNetwork,
+	netTail: tailNetwork,
 }
 
 // appendOver has callers append for a while, each waiting for its answers.
@@ -215,12 +215,12 @@ func newHost(s spec) (h host, err error) {
 	return h, nil
 }
 
-func (h host) dial(ctx context.Context) (*client.Client, *client.Stream, error) {
+func (h host) dial(ctx context.Context) (*client.Client, *store.Stream, error) {
 	c, err := client.Dial(ctx, h.address, client.Options{Token: "bench"})
 	if err != nil {
 		return nil, nil, err
 	}
-	s, err := c.OpenWith(ctx, "fills", client.StreamOptions{Schema: shapes.FillSchema()})
+	s, err := c.Store().Open(ctx, "fills", store.OpenOptions{Schema: shapes.FillSchema()})
 	return c, s, err
 }
 
@@ -238,7 +238,7 @@ func ledgerNetwork(s spec) (n network, err error) {
 		return n, err
 	}
 	ctx := context.Background()
-	streams, clients := make([]*client.Stream, s.Goroutines), make([]*client.Client, 0, s.Goroutines)
+	streams, clients := make([]*store.Stream, s.Goroutines), make([]*client.Client, 0, s.Goroutines)
 	for i := range streams {
 		if i > 0 && s.Engine == netLedger {
 			streams[i] = streams[0]
@@ -251,44 +251,21 @@ func ledgerNetwork(s spec) (n network, err error) {
 		clients, streams[i] = append(clients, c), opened
 	}
 	n.call = func(k int, recs []byte) error {
-		_, _, err := streams[k].Append(ctx, recs)
+		_, err := streams[k].Append(ctx, recs)
 		return err
 	}
 	if s.Batch > 1 { // one caller, who doesn't wait
-		var last *client.Pending
-		n.call = func(_ int, recs []byte) (err error) {
-			last, err = streams[0].AppendAsync(ctx, recs)
+		p, err := streams[0].OpenProducer(ctx, "", store.ProducerOptions{})
+		if err != nil {
+			return n, err
+		}
+		n.call = func(_ int, recs []byte) error {
+			_, err := p.Send(ctx, recs)
 			return err
 		}
-		n.flush = func() error {
-			_, _, err := last.Wait(ctx)
-			return err
-		}
+		n.flush = func() error { return p.Flush(ctx) }
 	}
 	n.close = func() error { return h.close(clients...) }
-	return n, nil
-}
-
-// storeNetwork is ledgerNetwork with the API of package store.
-func storeNetwork(s spec) (n network, err error) {
-	h, err := newHost(s)
-	if err != nil {
-		return n, err
-	}
-	ctx := context.Background()
-	c, _, err := h.dial(ctx)
-	if err != nil {
-		return n, err
-	}
-	fills, err := c.Store().Open(ctx, "fills", store.OpenOptions{Write: true})
-	if err != nil {
-		return n, err
-	}
-	n.call = func(_ int, recs []byte) error {
-		_, err := fills.Append(ctx, recs)
-		return err
-	}
-	n.close = func() error { return errors.Join(fills.Close(), h.close(c)) }
 	return n, nil
 }
 
@@ -313,11 +290,11 @@ func tailNetwork(s spec) (n network, err error) {
 	arrived := make(chan stream.Seq, 1)
 	go func() {
 		defer close(arrived)
-		for b, err := range tailed.Tail(ctx, 0) {
+		for step, err := range tailed.Scan(ctx, store.ScanRequest{Follow: true}) {
 			if err != nil {
 				return
 			}
-			arrived <- b.End()
+			arrived <- step.Cursor[0].Next.Seq
 		}
 	}()
 	n.call = func(_ int, recs []byte) error {

@@ -46,15 +46,12 @@ func TestUpgrade(t *testing.T) {
 		if err != nil {
 			t.Fatal(c.url, err)
 		}
-		names, err := cl.Streams(ctx)
+		names, err := cl.Store().List(ctx)
 		if err != nil || len(names) != 1 {
 			t.Errorf("%s: %v, %v", c.url, names, err)
 		}
-		s, err := cl.Open(ctx, names[0])
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, _, err := s.Append(ctx, make([]byte, s.Schema().Width())); err != nil {
+		s := open(t, cl, names[0])
+		if _, err := s.Append(ctx, make([]byte, s.Schema().Width())); err != nil {
 			t.Error(err)
 		}
 		if err := cl.Close(); err != nil {

@@ -42,47 +42,18 @@ type appends struct {
 
 	// Memory that is used again, because the collector would otherwise take half the time of a producer's Send.
 	queueMemory   []*batch // all of it; queue has moved on from its beginning
-	sparePendings []Pending
+	sparePendings []promise
 	spareBatches  *[]*batch // from batchLists; nil while the queue is empty
 	message       protocol.AppendRecords
 	group         protocol.AppendGroup
 }
 
-// Append appends a batch of records in the form of docs/spec/format.md, all or nothing, and
-// returns their numbers, [first, end). What is on disk then is the stream's Durability.
-// If the connection breaks meanwhile the batch is sent again, and appended once.
-//
-// Errors: those of stream.Stream.Append, and stream.ErrProducerWindow for a batch that was
-// appended, but the server has forgotten where. When ctx ends and the batch is on its way, the
-// error is ErrFateUnknown as well as the context's; the Client goes on trying to append
-// it until it is closed. An empty batch does nothing.
-func (s *Stream) Append(ctx context.Context, recs []byte) (first, end stream.Seq, err error) {
-	p, err := s.AppendAsync(ctx, recs)
-	if err != nil {
-		return 0, 0, err
-	}
-	return p.Wait(ctx)
-}
-
-// AppendAt is Append on the condition that the first record gets the number want;
-// otherwise the error is stream.ErrSeqMismatch and nothing is appended.
-func (s *Stream) AppendAt(ctx context.Context, want stream.Seq, recs []byte) (first,
-	end stream.Seq, err error) {
-	done, err := s.appendBatch(ctx, recs, &want)
-	return done.First, done.End, err
-}
-
-// AppendAsync is Append without the wait for the answer. It waits only while too much is
-// unanswered. Batches are appended in the order of the calls; recs may be used again when
-// it returns.
-func (s *Stream) AppendAsync(ctx context.Context, recs []byte) (*Pending, error) {
-	return s.submit(ctx, protocol.AnySeq, recs)
-}
-
 // emptyFields are what comes before an append's records in its frame.
 var emptyFields [protocol.HeaderSize + protocol.AppendFields]byte
 
-func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending, error) {
+// submit queues a copy of a batch, and waits only while too much is unanswered. Batches are appended in the order of
+// the calls. If the connection breaks, the batch is sent again, and appended once.
+func (s *wireStream) submit(ctx context.Context, want uint64, recs []byte) (*promise, error) {
 	r, err := s.submitGuarded(ctx, &submission{rows: recs, want: want, guard: codeguard.From(ctx, s.schema)})
 	return r.pending, err
 }
@@ -95,7 +66,7 @@ type submission struct {
 	count uint32 // set by countRecords
 }
 
-func (s *Stream) countRecords(next *submission) error {
+func (s *wireStream) countRecords(next *submission) error {
 	size, width, n := len(next.rows), s.schema.Width(), 1
 	if size != width {
 		n = size / width
@@ -112,12 +83,12 @@ func (s *Stream) countRecords(next *submission) error {
 	return nil
 }
 
-func (s *Stream) submitGuarded(ctx context.Context, next *submission) (receipt, error) {
+func (s *wireStream) submitGuarded(ctx context.Context, next *submission) (receipt, error) {
 	if err := s.countRecords(next); err != nil {
 		return receipt{}, err
 	}
 	if next.count == 0 {
-		p := &Pending{s: s}
+		p := &promise{s: s}
 		p.state.Store(finished)
 		return receipt{pending: p}, nil
 	}
@@ -173,21 +144,21 @@ func (s *Stream) submitGuarded(ctx context.Context, next *submission) (receipt, 
 
 // weightOf returns how much of the room a batch takes. The small ones of a store.Producer take none: its own window
 // bounds them.
-func (s *Stream) weightOf(size int) int64 {
+func (s *wireStream) weightOf(size int) int64 {
 	if s.sole && size <= smallBatchBytes {
 		return 0
 	}
 	return min(max(int64(size), unansweredLeast), unansweredBytes)
 }
 
-// enqueue puts a batch at the end of the queue, and returns its Pending. appends.mu must be held.
-func (s *Stream) enqueue(b *batch) *Pending {
+// enqueue puts a batch at the end of the queue, and returns its promise. appends.mu must be held.
+func (s *wireStream) enqueue(b *batch) *promise {
 	a := &s.appends
 	if len(a.queue) == 0 {
 		a.expireWindow()
 	}
 	if len(a.sparePendings) == 0 {
-		a.sparePendings = make([]Pending, 64)
+		a.sparePendings = make([]promise, 64)
 	}
 	b.pending = &a.sparePendings[0]
 	a.sparePendings = a.sparePendings[1:]
@@ -205,11 +176,11 @@ func (s *Stream) enqueue(b *batch) *Pending {
 }
 
 // indexOf returns the place of an append in the queue, or -1. mu must be held.
-func (a *appends) indexOf(p *Pending) int {
+func (a *appends) indexOf(p *promise) int {
 	return slices.IndexFunc(a.queue, func(b *batch) bool { return b.pending == p })
 }
 
-func (s *Stream) awaken() {
+func (s *wireStream) awaken() {
 	select {
 	case s.wake <- struct{}{}:
 	default:
@@ -217,7 +188,7 @@ func (s *Stream) awaken() {
 }
 
 // withdraw takes an append out of the queue that is not with the server and never was.
-func (s *Stream) withdraw(p *Pending) bool {
+func (s *wireStream) withdraw(p *promise) bool {
 	a := &s.appends
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -236,7 +207,7 @@ func (s *Stream) withdraw(p *Pending) bool {
 }
 
 // finish takes an append out of the queue with its result. appends.mu must be held.
-func (s *Stream) finish(i int, first uint64, err error) {
+func (s *wireStream) finish(i int, first uint64, err error) {
 	a := &s.appends
 	p := a.queue[i]
 	if i == 0 && len(a.queue) > 1 { // without moving the others
@@ -263,7 +234,7 @@ func (s *Stream) finish(i int, first uint64, err error) {
 }
 
 // refused ends an append that is not sent again. appends.mu must be held.
-func (s *Stream) refused(i int, err error) {
+func (s *wireStream) refused(i int, err error) {
 	s.appends.renewals = 0
 	if s.ordered {
 		s.appends.fail = err
@@ -272,14 +243,14 @@ func (s *Stream) refused(i int, err error) {
 }
 
 // granted goes on sending when the server takes more. The caller kicks the link.
-func (s *Stream) granted() {
+func (s *wireStream) granted() {
 	s.appends.mu.Lock()
 	defer s.appends.mu.Unlock()
 	s.send()
 }
 
 // lost is called when the link breaks. run sends again what was unanswered.
-func (s *Stream) lost(l *link) {
+func (s *wireStream) lost(l *link) {
 	a := &s.appends
 	a.mu.Lock()
 	defer a.mu.Unlock()

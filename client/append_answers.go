@@ -8,8 +8,8 @@ import (
 	"example.com/ledger/wire"
 )
 
-// answers are a Stream as the receiver of what its appends are answered with.
-type answers struct{ *Stream }
+// answers are a wireStream as the receiver of what its appends are answered with.
+type answers struct{ *wireStream }
 
 // lost does nothing: the link tells the stream once, for all its appends.
 func (answers) lost(*link) {}
@@ -18,7 +18,7 @@ var errOutOfOrder = fmt.Errorf("%w: appends were acknowledged out of order", wir
 
 // receive applies the outcomes of one frame's batches, as if each had had a response of its own.
 func (r answers) receive(l *link, h protocol.Header, body []byte) (bool, error) {
-	s, a := r.Stream, &r.appends
+	s, a := r.wireStream, &r.appends
 	var one [1]protocol.Outcome
 	outcomes, remembered, err := decodeOutcomes(one[:0], h, body)
 	if err != nil {
@@ -96,7 +96,7 @@ func (a *producerState) expects(outcomes []protocol.Outcome, batches uint32) boo
 }
 
 // apply gives the oldest unanswered batches their outcome. appends.mu must be held.
-func (s *Stream) apply(o protocol.Outcome) {
+func (s *wireStream) apply(o protocol.Outcome) {
 	a := &s.appends
 	for left := int(o.Batches); left > 0; {
 		if o.Error != nil || a.queue[a.kept].size() > left {

@@ -50,7 +50,7 @@ func (a *appends) mayLead(b *batch) bool {
 	return b.weight == 0 && !b.given && b.combinable() && a.combines() && b.codesHold(a.link)
 }
 
-// unbundle gives each batch its own entry and Pending. mu must be held.
+// unbundle gives each batch its own entry and promise. mu must be held.
 func (a *appends) unbundle() {
 	a.joinable = nil
 	if a.bundled == 0 {
@@ -71,7 +71,7 @@ func (a *appends) unbundle() {
 
 // splitOff moves the batches that have joined b to the end of queue.
 func (a *appends) splitOff(queue []*batch, b *batch) []*batch {
-	pendings := make([]Pending, b.joined)
+	pendings := make([]promise, b.joined)
 	b.pending.ownDetails().unbundled = pendings
 	rows, length := b.rows, len(b.rows)/b.size()
 	b.rows, b.joined = rows[:length], 0

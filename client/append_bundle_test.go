@@ -13,7 +13,7 @@ import (
 // Most batches are as long as the one before, so they wait in bundles. Connections break, and the server refuses
 // the batches whose key another writer has stored.
 func TestBundledBatchesKeepTheirOutcomes(t *testing.T) {
-	f := newFixture(t, 0, false)
+	f := newFixture(t, 0)
 	random := rand.New(rand.NewPCG(123, 1))
 	fills := must(store.Bind[shapes.Fill](f.Stream))
 	p := must(fills.OpenProducer(f.ctx, "gateway", store.ProducerOptions{Unique: "taker"}))
@@ -67,7 +67,7 @@ func TestBundledBatchesKeepTheirOutcomes(t *testing.T) {
 }
 
 func TestBundledBatchesHaveNumbersBeforeTheirOutcomes(t *testing.T) {
-	f := newFixture(t, 0, false)
+	f := newFixture(t, 0)
 	p := must(f.OpenProducer(f.ctx, "gateway", store.ProducerOptions{}))
 	for i := range 2000 {
 		pending := must(p.Send(f.ctx, rows(f.Schema(), i, 1)))

@@ -36,10 +36,10 @@ func (a *appends) awaitsCodes() bool {
 
 // verifyCodes verifies the queued batches for a link, and refuses those that fail. It returns the error instead if
 // later batches depend on such a batch, or if another attempt may succeed.
-func (s *Stream) verifyCodes(ctx context.Context, l *link) error {
+func (s *wireStream) verifyCodes(ctx context.Context, l *link) error {
 	for _, b := range s.appends.unverified(l) {
 		var err error
-		b.rows, b.guard, err = b.guard.Settle(ctx, l.epoch, b.rows, s.Learn)
+		b.rows, b.guard, err = b.guard.Settle(ctx, l.epoch, b.rows, s.learn)
 		if l.broken() { // another link may have answered
 			return errLost
 		}
@@ -69,7 +69,7 @@ func (a *appends) unverified(l *link) (copies []batch) {
 }
 
 // settleCodes applies the outcome of one batch's verification.
-func (s *Stream) settleCodes(verified *batch, l *link, outcome error) error {
+func (s *wireStream) settleCodes(verified *batch, l *link, outcome error) error {
 	a := &s.appends
 	a.mu.Lock()
 	defer a.mu.Unlock()

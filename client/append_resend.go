@@ -16,7 +16,7 @@ const electionTries = 3
 
 // run brings the appends to the server again after a link broke or the server could not
 // take them, until the Client is closed.
-func (s *Stream) run() {
+func (s *wireStream) run() {
 	a, ctx := &s.appends, s.ctx
 	for {
 		select {
@@ -60,7 +60,7 @@ func (s *Stream) run() {
 
 // restore sends what is unanswered over a link that works. It returns an error where
 // trying again is in vain.
-func (s *Stream) restore(ctx context.Context) error {
+func (s *wireStream) restore(ctx context.Context) error {
 	l, err := s.client.live(ctx)
 	var handle uint32
 	if err == nil {
@@ -82,7 +82,7 @@ func (s *Stream) restore(ctx context.Context) error {
 		}
 		var refused *protocol.Error
 		if errors.As(err, &refused) && !refused.Retry || errors.Is(err, stream.ErrStreamChanged) ||
-			errors.Is(err, stream.ErrSchemaMismatch) || errors.Is(err, errLegacy) {
+			errors.Is(err, stream.ErrSchemaMismatch) {
 			return err
 		}
 		return nil // the next turn tries again
@@ -128,7 +128,7 @@ func (a *producerState) overtaken() bool {
 }
 
 // abandon ends all appends with an error, and those to come.
-func (s *Stream) abandon(err error) {
+func (s *wireStream) abandon(err error) {
 	a := &s.appends
 	a.mu.Lock()
 	defer a.mu.Unlock()

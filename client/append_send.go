@@ -44,15 +44,15 @@ func (a *appends) expireWindow() {
 	}
 }
 
-// combines reports whether batches may travel in groups on the present link.
-func (a *appends) combines() bool { return a.link.welcome.Groups && !a.apart }
+// combines reports whether batches may travel in groups.
+func (a *appends) combines() bool { return !a.apart }
 
 // combinable reports whether the batch can be part of a group.
 func (p *batch) combinable() bool { return p.want == protocol.AnySeq && p.frame == nil }
 
 // send gives the link those that are not with the server yet, as far as it takes them, and reports whether it took
 // any. appends.mu must be held; the link's Flush or Kick follows.
-func (s *Stream) send() (sent bool) {
+func (s *wireStream) send() (sent bool) {
 	a := &s.appends
 	for a.link != nil && a.fail == nil && !a.broken && !a.pause && a.sent < len(a.queue) {
 		room := a.room()
@@ -123,7 +123,7 @@ func (a *appends) nextFrame(room int) []*batch {
 
 // sendFrame gives the link a frame with the next batches, which it returns, if the server takes one now. It holds the
 // link's mutex, so that no other stream uses up the credit in between.
-func (s *Stream) sendFrame(room int) (batches []*batch, request uint64) {
+func (s *wireStream) sendFrame(room int) (batches []*batch, request uint64) {
 	a, l := &s.appends, s.appends.link
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -173,7 +173,7 @@ func (a *appends) makeGroup(batches []*batch) int64 {
 }
 
 // takesAppend reports whether the server takes a frame of the stream's appends now. mu must be held.
-func (l *link) takesAppend(s *Stream) bool {
+func (l *link) takesAppend(s *wireStream) bool {
 	if l.waiting == nil || l.leaving || l.credit <= 0 {
 		return false
 	}
@@ -186,7 +186,7 @@ func (l *link) takesAppend(s *Stream) bool {
 }
 
 // beginAppend returns the request for a frame of the stream's appends. mu must be held until that is put.
-func (l *link) beginAppend(s *Stream) uint64 {
+func (l *link) beginAppend(s *wireStream) uint64 {
 	if s.pipelined {
 		l.pipelined++
 	}

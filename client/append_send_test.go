@@ -12,7 +12,7 @@ import (
 func TestWindowExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for idle, want := range map[time.Duration]int{windowLife / 2: protocol.GroupMax, 2 * windowLife: windowLeast} {
-			s := new(Stream)
+			s := new(wireStream)
 			s.appends.remembered, s.appends.rememberedAt = protocol.GroupMax, time.Now()
 			time.Sleep(idle)
 			s.enqueue(s.appends.newBatch(make([]byte, 16), nil))

@@ -44,16 +44,16 @@ type producerState struct {
 	tries    int // how often in a row the server could not take the first one
 	renewals int // for the first batch of the queue
 
-	// These tell Stream.run what to do.
+	// These tell wireStream.run what to do.
 	pause bool  // wait before the batches are sent again
 	moved error // the link's node doesn't lead: go to another one
 	renew bool  // the server does not know the producer: call renewProducer
 	fail  error // final
 }
 
-// A producerKind has the facts about a Stream on which the rules depend.
+// A producerKind has the facts about a wireStream on which the rules depend.
 type producerKind struct {
-	ordered, random, declared bool // as in Stream
+	ordered, random, declared bool // as in wireStream
 	otherNodes                bool // the client has more than one address
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/server"
 	"example.com/ledger/shapes"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -39,20 +40,20 @@ func BenchmarkAppend(b *testing.B) {
 		b.Fatal(err)
 	}
 	defer c.Close()
-	s, err := c.Open(b.Context(), "a")
+	s, err := c.Store().Open(b.Context(), "a", store.OpenOptions{})
 	if err != nil {
 		b.Fatal(err)
 	}
 	const batch = 4096
 	recs := rows(s.Schema(), 0, batch)
 	b.SetBytes(int64(len(recs)))
-	var last *Pending
+	p := must(s.OpenProducer(b.Context(), "", store.ProducerOptions{}))
 	for b.Loop() {
-		if last, err = s.AppendAsync(b.Context(), recs); err != nil {
+		if _, err := p.Send(b.Context(), recs); err != nil {
 			b.Fatal(err)
 		}
 	}
-	if _, _, err := last.Wait(b.Context()); err != nil {
+	if err := p.Flush(b.Context()); err != nil {
 		b.Fatal(err)
 	}
 	b.ReportMetric(float64(batch*b.N)/b.Elapsed().Seconds(), "records/s")

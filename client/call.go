@@ -8,7 +8,6 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
@@ -16,17 +15,8 @@ import (
 	"example.com/ledger/wire"
 )
 
-var (
-	// errLegacy means that the connection's server has no protocol.Call. Nothing was sent.
-	errLegacy = disk.Sentinel("not supported by the server's release: upgrade the server", errors.ErrUnsupported)
-	// errNoIDFields means that the server could not parse the request's schema. Nothing was sent.
-	errNoIDFields = disk.Sentinel("the server's release does not support "+metafile.ExtendedFields+
-		": upgrade the server", errors.ErrUnsupported)
-	// errNoMeanings means that the server cannot store the request's meanings. Nothing was sent.
-	errNoMeanings = disk.Sentinel("the server's release cannot store meanings: upgrade the server", errors.ErrUnsupported)
-	// errTooLarge means that a request does not fit in a frame. Nothing was sent.
-	errTooLarge = disk.Sentinel("the request exceeds the server's limit of 8 MiB", stream.ErrOption)
-)
+// errTooLarge means that a request does not fit in a frame. Nothing was sent.
+var errTooLarge = disk.Sentinel("the request exceeds the server's limit of 8 MiB", stream.ErrOption)
 
 // results queues the frames of a call's response. The body of a Result is replaced by its data.
 type results struct{ flow }
@@ -49,32 +39,11 @@ type itemFunc func(wirecall.Item) error
 
 // invoke sends a call and passes the items of the response to f.
 func (l *link) invoke(ctx context.Context, request wirecall.Request, f itemFunc) error {
-	err := l.invokeOnce(ctx, request, f)
-	reads := request.Op == wirecall.OpScan || request.Op == wirecall.OpQuery
-	if err == nil || !reads {
-		return err
-	}
-	if plain, ok := withoutRefusedOption(request, err); ok {
-		return l.invokeOnce(ctx, plain, f)
-	}
-	return adviseUpgrade(request, err)
-}
-
-func (l *link) invokeOnce(ctx context.Context, request wirecall.Request, f itemFunc) error {
-	request.IDFields = l.welcome.IDFields && request.Op == wirecall.OpOpen.Name
-	if !l.welcome.AllowUnknown {
-		request = withoutAllowUnknown(request)
-	}
+	request.IDFields = request.Op == wirecall.OpOpen.Name
 	text, err := json.Marshal(request)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %w", stream.ErrOption, err)
-	case !l.welcome.IDFields && hasExtendedFields(request):
-		return fmt.Errorf("%s %s: %w", request.Op, request.Name, errNoIDFields)
-	case l.welcome.Version < protocol.VersionMeanings && (request.Config.Meanings != nil || request.Change.Meanings != nil):
-		return fmt.Errorf("%s %s: %w", request.Op, request.Name, errNoMeanings)
-	case !l.welcome.Calls:
-		return fmt.Errorf("%s %s: %w", request.Op, request.Name, errLegacy)
 	case protocol.CallFields+len(text)+len(request.Rows) > protocol.BodyMax:
 		return fmt.Errorf("%s %s: %w", request.Op, request.Name, errTooLarge)
 	}
@@ -118,12 +87,6 @@ func (l *link) invokeOnce(ctx context.Context, request wirecall.Request, f itemF
 		return fmt.Errorf("%w: the response ends within an item", wire.ErrProtocol)
 	}
 	return err
-}
-
-// hasExtendedFields reports whether a request would give a stream an ID field or a long field name.
-func hasExtendedFields(r wirecall.Request) bool {
-	return metafile.ExtendedSchema(r.Config.Schema) || metafile.ExtendedChange(r.Change.Schema) ||
-		r.Config.History != nil && metafile.Extended(r.Config.History)
 }
 
 // deliver passes the complete items of b to f, and moves the rest to the start of b.
@@ -221,5 +184,5 @@ const uncertainTries = 8
 // beyondServer reports whether a scan or query that failed may succeed on downloaded records.
 func beyondServer(err error) bool {
 	f, ok := errors.AsType[*wirecall.Failure](err)
-	return ok && f.Limit || errors.Is(err, errLegacy) || errors.Is(err, errTooLarge)
+	return (ok && f.Limit) || errors.Is(err, errTooLarge)
 }

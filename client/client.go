@@ -1,14 +1,17 @@
-// Package client appends to and reads the streams of a ledger server, with the words
-// and the errors of package stream.
+// Package client connects to a ledger server or cluster. Package store/connect calls it for a URL. Call Dial yourself
+// to set Options, such as TLS or credentials that change:
+//
+//	c, err := client.Dial(ctx, "ledger.example.com:7481", client.Options{Token: token})
+//	if err != nil {
+//		return err
+//	}
+//	db := c.Store()
+//	defer db.Close()
 //
 // A Client has one connection, which all its streams share, and which it makes again
 // when it breaks. What was under way then goes on: batches are numbered, so that one
 // that is sent again is appended once, and reads go on where they were. Every call
 // has a context, which bounds how long it waits for the server.
-//
-// Programs should use package store, opened with store/connect or Client.Store. It has the same pipelined appends and
-// takeover, and adds structs, partitions, queries and exclusive consumers. Use this package for its Options, and to
-// manage a cluster.
 package client
 
 import (
@@ -65,7 +68,7 @@ type Options struct {
 // Errors of this package alone; those of package stream and package wire come from
 // the server as themselves.
 var (
-	// ErrClosed: the Client or the Stream has been closed.
+	// ErrClosed: the Client or the stream has been closed.
 	ErrClosed = stream.ErrClosed
 	// ErrFateUnknown: the batch may have been appended or not.
 	ErrFateUnknown = wire.ErrFateUnknown
@@ -85,11 +88,12 @@ type Client struct {
 	cancel    context.CancelFunc
 	work      sync.WaitGroup // goroutines of links and streams
 
-	dialing chan struct{} // taken by who makes a link
-	pinned  bool          // o.Cluster is final; always true once Dial has returned
-	watcher watcher
-	keyring keyring
-	outage  outage
+	dialing    chan struct{} // taken by who makes a link
+	pinned     bool          // o.Cluster is final; always true once Dial has returned
+	standalone string        // the address of the standalone server that Dial has chosen; "" for a cluster
+	watcher    watcher
+	keyring    keyring
+	outage     outage
 
 	mu   sync.Mutex
 	link *link
@@ -145,6 +149,9 @@ func Dial(ctx context.Context, address string, o Options) (*Client, error) {
 		return nil, err
 	}
 	c.link, c.o.Cluster, c.pinned = l, l.node.ID, true
+	if l.node.ID == "" {
+		c.standalone = l.at.address
+	}
 	c.latest.Store(l)
 	return c, nil
 }

@@ -9,76 +9,48 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/shapes"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
 func TestClient(t *testing.T) {
 	for _, d := range []stream.Durability{stream.Commit, stream.Sealed, stream.Os} {
 		t.Run(d.String(), func(t *testing.T) {
-			h := newHost(t, newRoot(t, d, "a", "b"), server.Options{})
-			c := h.dial(Options{})
-			ctx := t.Context()
-			if names, err := c.Streams(ctx); err != nil || !slices.Equal(names, []string{"a", "b"}) {
-				t.Fatalf("Streams: %v, %v", names, err)
+			ctx, c := t.Context(), newHost(t, newRoot(t, d, "a", "b"), server.Options{}).dial(Options{})
+			if names, err := c.Store().List(ctx); err != nil || !slices.Equal(names, []string{"a", "b"}) {
+				t.Fatalf("List: %v, %v", names, err)
 			}
 			s := open(t, c, "a")
-			if !s.Schema().Equal(shapes.FillSchema()) || s.Durability() != d || s.ReadOnly() {
-				t.Fatalf("opened %v, %v", s.Schema(), s.Durability())
+			if !s.Schema().Equal(shapes.FillSchema()) {
+				t.Fatalf("opened %v", s.Schema())
 			}
-			first, end, err := s.Append(ctx, rows(s.Schema(), 0, 3))
-			if err != nil || first != 0 || end != 3 {
-				t.Fatalf("Append: %d, %d, %v; want 0, 3", first, end, err)
+			if done := must(s.Append(ctx, rows(s.Schema(), 0, 3)))[0]; done.First != 0 || done.End != 3 {
+				t.Fatalf("Append: %+v; want 0, 3", done)
 			}
-			if _, _, err := s.AppendAt(ctx, 2, rows(s.Schema(), 9, 1)); !errors.Is(err,
-				stream.ErrSeqMismatch) || errors.Is(err, ErrFateUnknown) {
-				t.Fatalf("AppendAt 2: %v, want ErrSeqMismatch", err)
+			_, err := s.AppendWith(ctx, rows(s.Schema(), 9, 1), stream.AppendOptions{At: new(stream.Seq(2))})
+			if !errors.Is(err, stream.ErrSeqMismatch) || errors.Is(err, ErrFateUnknown) {
+				t.Fatalf("append at 2: %v, want ErrSeqMismatch", err)
 			}
-			if first, end, err = s.AppendAt(ctx, 3, rows(s.Schema(), 3, 1)); err != nil ||
-				first != 3 || end != 4 {
-				t.Fatalf("AppendAt 3: %d, %d, %v; want 3, 4", first, end, err)
+			done := must(s.AppendWith(ctx, rows(s.Schema(), 3, 1), stream.AppendOptions{At: new(stream.Seq(3))}))[0]
+			if done.First != 3 || done.End != 4 {
+				t.Fatalf("append at 3: %+v; want 3, 4", done)
 			}
-			if _, _, err := s.Append(ctx, make([]byte, 5)); !errors.Is(err, stream.ErrBatchSize) {
-				t.Fatalf("5 bytes: %v, want ErrBatchSize", err)
+			wantError(t, failure(s.Append(ctx, make([]byte, 5))), stream.ErrBatchSize)
+			all, _ := scanAll(t, s, store.ScanRequest{From: new(stream.Seq(1)), To: new(stream.Seq(99))})
+			if got := times(s.Schema(), all); !slices.Equal(got, []int64{1, 2, 3}) {
+				t.Fatalf("Scan: %v", got)
 			}
-			if err := s.WaitDurable(ctx, 9); !errors.Is(err, stream.ErrRange) {
-				t.Fatalf("WaitDurable above the end: %v, want ErrRange", err)
+			now := must(s.Describe(ctx))[0]
+			if now.Stats.Records != 4 || now.Config.Capacity != 8192 || now.Config.Durability != d {
+				t.Fatalf("Describe: %+v", now)
 			}
-			now, err := s.Cursors(ctx)
-			if err != nil || now.Published != 4 || d == stream.Commit && now.Durable != 4 {
-				t.Fatalf("Cursors: %+v, %v", now, err)
-			}
-			var got []int64
-			for b, err := range s.Range(ctx, 1, 99) {
-				if err != nil {
-					t.Fatal(err)
-				}
-				if b.First != 1 || b.End() != 4 || b.Len() != 3 {
-					t.Errorf("batch [%d, %d)", b.First, b.End())
-				}
-				got = append(got, times(s.Schema(), b.Rows)...)
-			}
-			if !slices.Equal(got, []int64{1, 2, 3}) {
-				t.Fatalf("Range: %v", got)
-			}
-			f, err := s.Stats(ctx)
-			if err != nil || f.Name != "a" || f.Stats.Records != 4 || f.Capacity != 8192 ||
-				f.Durability != d.String() {
-				t.Fatalf("Stats: %+v, %v", f, err)
-			}
-			if _, err := c.Open(ctx, "none"); !errors.Is(err, stream.ErrNotFound) {
-				t.Fatalf("Open of none: %v, want ErrNotFound", err)
-			}
-			if err := c.Close(); err != nil {
-				t.Fatal(err)
-			}
-			if _, _, err := s.Append(ctx, rows(s.Schema(), 4, 1)); !errors.Is(err, ErrClosed) {
-				t.Fatalf("Append after Close: %v, want ErrClosed", err)
-			}
+			wantError(t, failure(c.Store().Open(ctx, "none", store.OpenOptions{})), stream.ErrNotFound)
+			wantError(t, c.Close(), nil)
+			wantError(t, failure(s.Append(ctx, rows(s.Schema(), 4, 1))), ErrClosed)
 		})
 	}
 }
@@ -111,88 +83,62 @@ func TestClusterIsWatched(t *testing.T) {
 // TestTail: a tail gets what is there, and then each record once, in order.
 func TestTail(t *testing.T) {
 	h := newHost(t, newRoot(t, stream.Commit, "a"), server.Options{})
-	s := open(t, h.dial(Options{}), "a")
-	reader := open(t, h.dial(Options{}), "a")
+	s, reader := open(t, h.dial(Options{}), "a"), open(t, h.dial(Options{}), "a")
 	const batches, size = 200, 7
-	if _, _, err := s.Append(t.Context(), rows(s.Schema(), 0, size)); err != nil {
-		t.Fatal(err)
-	}
+	p := must(s.OpenProducer(t.Context(), "", store.ProducerOptions{}))
+	must(p.Append(t.Context(), rows(s.Schema(), 0, size)))
 	go func() {
 		for i := 1; i < batches; i++ {
-			if _, err := s.AppendAsync(context.Background(), rows(s.Schema(), i*size, size)); err != nil {
+			if _, err := p.Send(context.Background(), rows(s.Schema(), i*size, size)); err != nil {
 				t.Error(err)
 				return
 			}
 		}
 	}()
-	next := int64(0)
-	for b, err := range reader.Tail(t.Context(), 0) {
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, at := range times(s.Schema(), b.Rows) {
-			if at != next {
-				t.Fatalf("record %d came where %d was due", at, next)
-			}
-			next++
-		}
-		if next == batches*size {
-			break
-		}
+	all, _ := scanAll(t, reader, store.ScanRequest{Follow: true, Limit: batches * size})
+	if got := times(s.Schema(), all); !slices.Equal(got, times(s.Schema(), rows(s.Schema(), 0, batches*size))) {
+		t.Errorf("the tail got %v", got)
 	}
 }
 
-// TestRewound: a reader hears that numbers which it has passed belong to other records.
-func TestRewound(t *testing.T) {
-	root := newRoot(t, stream.Os, "a")
-	h := newHost(t, root, server.Options{})
-	c := h.dial(Options{})
-	s := open(t, c, "a")
-	if _, _, err := s.Append(t.Context(), rows(s.Schema(), 0, 5)); err != nil {
-		t.Fatal(err)
-	}
-	h.stop(t.Context())
-	dir, backup := filepath.Join(root, "a"), filepath.Join(t.TempDir(), "backup")
-	if _, err := restoring.Copy(t.Context(), dir, backup); err != nil {
-		t.Fatal(err)
-	}
-	h.start()
-	if _, _, err := s.Append(t.Context(), rows(s.Schema(), 5, 3)); err != nil {
-		t.Fatal(err)
-	}
-	var at stream.Position
-	for b, err := range s.Range(t.Context(), 0, 8) {
-		if err != nil {
-			t.Fatal(err)
-		}
-		at = b.Next()
-	}
-	h.stop(t.Context()) // and the backup is restored
-	if err := errors.Join(os.RemoveAll(dir), os.Rename(backup, dir)); err != nil {
-		t.Fatal(err)
-	}
-	h.start()
-	if _, _, err := open(t, h.dial(Options{}), "a").Append(t.Context(), rows(s.Schema(), 90, 4)); err != nil {
-		t.Fatal(err)
-	}
+// wantRewind checks that a tail from record 8 goes back to record 5, which has the time 90 now.
+func wantRewind(t *testing.T, s *store.Stream, at store.Cursor) {
+	t.Helper()
 	var rewound *stream.RewoundError
-	for b, err := range s.Resume(t.Context(), at) {
+	for step, err := range s.Scan(t.Context(), store.ScanRequest{Resume: at, Follow: true}) {
 		if rewound == nil {
 			if !errors.As(err, &rewound) || rewound.From != 8 || rewound.To != 5 {
 				t.Fatalf("the first pair has %v, want a rewind from 8 to 5", err)
 			}
 			continue
 		}
-		if err != nil || b.First != 5 || schema.Time(b.Rows) != 90 {
-			t.Fatalf("after the rewind: record %d, %v", b.First, err)
+		if record := must(must(step, err).AppendRows(nil)); schema.Seq(record) != 5 || schema.Time(record) != 90 {
+			t.Fatalf("after the rewind: record %d at %d", schema.Seq(record), schema.Time(record))
 		}
 		break
 	}
-	at.Stream[0]++
-	for _, err := range s.Resume(t.Context(), at) {
-		if !errors.Is(err, stream.ErrStreamChanged) {
-			t.Fatalf("another stream's position: %v, want ErrStreamChanged", err)
-		}
+}
+
+// TestRewound: a reader hears that numbers which it has passed belong to other records.
+func TestRewound(t *testing.T) {
+	ctx, root := t.Context(), newRoot(t, stream.Os, "a")
+	h := newHost(t, root, server.Options{})
+	s := open(t, h.dial(Options{}), "a")
+	must(s.Append(ctx, rows(s.Schema(), 0, 5)))
+	h.stop(ctx)
+	dir, backup := filepath.Join(root, "a"), filepath.Join(t.TempDir(), "backup")
+	must(restoring.Copy(ctx, dir, backup))
+	h.start()
+	must(s.Append(ctx, rows(s.Schema(), 5, 3)))
+	_, at := scanAll(t, s, store.ScanRequest{})
+	h.stop(ctx) // and the backup is restored
+	wantError(t, errors.Join(os.RemoveAll(dir), os.Rename(backup, dir)), nil)
+	h.start()
+	must(open(t, h.dial(Options{}), "a").Append(ctx, rows(s.Schema(), 90, 4)))
+	wantRewind(t, s, at)
+	at[0].Next.Stream[0]++
+	for _, err := range s.Scan(ctx, store.ScanRequest{Resume: at, Follow: true}) {
+		wantError(t, err, stream.ErrStreamChanged)
 	}
 }
 
@@ -201,35 +147,21 @@ func TestRewound(t *testing.T) {
 func TestLargeBatches(t *testing.T) {
 	h := newHost(t, newRoot(t, stream.Os, "a"), server.Options{})
 	s := open(t, h.dial(Options{}), "a")
+	p := must(s.OpenProducer(t.Context(), "", store.ProducerOptions{}))
 	const batches = 12
 	batch := rows(s.Schema(), 0, s.BatchMax())
-	var pending []*Pending
+	var pending []*store.Pending
 	for range batches {
-		p, err := s.AppendAsync(t.Context(), batch)
-		if err != nil {
-			t.Fatal(err)
-		}
-		pending = append(pending, p)
+		pending = append(pending, must(p.Send(t.Context(), batch)))
 	}
 	for i, p := range pending {
-		if first, _, err := p.Wait(t.Context()); err != nil || first != stream.Seq(i*s.BatchMax()) {
-			t.Fatalf("batch %d: first %d, %v", i, first, err)
+		if first := must(p.Wait(t.Context()))[0].First; first != stream.Seq(i*s.BatchMax()) {
+			t.Fatalf("batch %d: first %d", i, first)
 		}
 	}
-	end := stream.Seq(0)
-	for b, err := range s.Range(t.Context(), 0, protocol.AnySeq) {
-		if err != nil {
-			t.Fatal(err)
-		}
-		if b.First != end {
-			t.Fatalf("a batch begins at %d, want %d", b.First, end)
-		}
-		end = b.End()
+	all, _ := scanAll(t, s, store.ScanRequest{})
+	if !slices.Equal(times(s.Schema(), all), slices.Repeat(times(s.Schema(), batch), batches)) {
+		t.Fatalf("%d bytes of records, want %d, or others", len(all), batches*len(batch))
 	}
-	if want := stream.Seq(batches * s.BatchMax()); end != want {
-		t.Fatalf("%d records, want %d", end, want)
-	}
-	if _, _, err := s.Append(t.Context(), append(batch, batch...)); !errors.Is(err, stream.ErrBatchTooLarge) {
-		t.Fatalf("twice the largest batch: %v, want ErrBatchTooLarge", err)
-	}
+	wantError(t, failure(s.Append(t.Context(), append(batch, batch...))), stream.ErrBatchTooLarge)
 }

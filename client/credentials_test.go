@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
@@ -44,13 +45,13 @@ func TestRenewedToken(t *testing.T) {
 	c.latest.Load().fail(errLost)
 	listed := make(chan error, 1)
 	go func() {
-		_, err := c.Streams(t.Context())
+		_, err := c.Store().List(t.Context())
 		listed <- err
 	}()
 	poll.Until(t, "the new token is refused", func() bool { return c.outage.reasons() != "" })
 	check(access.Reload())
 	check(<-listed)
-	if _, err := leaked.Streams(t.Context()); !errors.Is(err, wire.ErrUnauthorized) {
+	if _, err := leaked.Store().List(t.Context()); !errors.Is(err, wire.ErrUnauthorized) {
 		t.Errorf("with the old token: %v", err)
 	}
 }
@@ -66,7 +67,7 @@ func TestOutageIsReported(t *testing.T) {
 		const reasons = "cannot connect to a: moved; cannot connect to b: moved"
 		for want, timeout := range []time.Duration{2 * time.Second, 20 * time.Second, 20 * time.Second} {
 			ctx, cancel := context.WithTimeout(t.Context(), timeout)
-			_, err := c.Streams(ctx)
+			_, err := c.askCluster(ctx, &protocol.Stats{})
 			cancel()
 			if !errors.Is(err, context.DeadlineExceeded) || !os.IsTimeout(err) || !strings.Contains(err.Error(), reasons) {
 				t.Errorf("the error is %v", err)

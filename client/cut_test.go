@@ -11,8 +11,11 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/internal/remote/protocol"
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
+	"example.com/ledger/shapes"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -94,14 +97,15 @@ func TestCutConnections(t *testing.T) {
 	var writers sync.WaitGroup
 	for k := range clients {
 		s := openThrough(t, h, dial)
+		producer := must(s.OpenProducer(t.Context(), "", store.ProducerOptions{}))
 		writers.Go(func() {
-			var pending []*Pending
+			var pending []*store.Pending
 			for i := range batches {
 				b := rows(s.Schema(), i, 1+i%5)
 				for at := 0; at < len(b); at += s.Schema().Width() {
 					binary.LittleEndian.PutUint64(b[at+8:], uint64(k*batches+i))
 				}
-				q, err := s.AppendAsync(context.Background(), b)
+				q, err := producer.Send(context.Background(), b)
 				if err != nil {
 					t.Errorf("client %d, batch %d: %v", k, i, err)
 					return
@@ -109,7 +113,7 @@ func TestCutConnections(t *testing.T) {
 				pending = append(pending, q)
 			}
 			for i, q := range pending {
-				if _, _, err := q.Wait(context.Background()); err != nil {
+				if _, err := q.Wait(context.Background()); err != nil {
 					t.Errorf("client %d, batch %d: %v", k, i, err)
 				}
 			}
@@ -123,12 +127,10 @@ func TestCutConnections(t *testing.T) {
 	var tailed []byte
 	seen := make(map[int64]int)
 	newest := make([]int64, clients)
-	for b, err := range reader.Tail(t.Context(), 0) {
-		if err != nil {
-			t.Fatal(err)
-		}
-		tailed = append(tailed, b.Rows...)
-		for _, at := range times(reader.Schema(), b.Rows) {
+	for step, err := range reader.Scan(t.Context(), store.ScanRequest{Follow: true}) {
+		got := must(must(step, err).AppendRows(nil))
+		tailed = append(tailed, got...)
+		for _, at := range times(reader.Schema(), got) {
 			seen[at]++
 			if k := at / batches; at%batches < newest[k] {
 				t.Fatalf("client %d: batch %d came after batch %d", k, at%batches, newest[k])
@@ -148,13 +150,7 @@ func TestCutConnections(t *testing.T) {
 			}
 		}
 	}
-	var stored []byte
-	for b, err := range open(t, h.dial(Options{}), "a").Range(t.Context(), 0, protocol.AnySeq) {
-		if err != nil {
-			t.Fatal(err)
-		}
-		stored = append(stored, b.Rows...)
-	}
+	stored, _ := scanAll(t, open(t, h.dial(Options{}), "a"), store.ScanRequest{})
 	if !bytes.Equal(stored, tailed) {
 		t.Errorf("the tail had %d bytes, and the stream has %d others", len(tailed), len(stored))
 	}
@@ -167,7 +163,7 @@ func TestCutConnections(t *testing.T) {
 
 // openThrough connects through a proxy, which may cut the first tries, too.
 func openThrough(t *testing.T, h *host,
-	dial func(ctx context.Context, network, address string) (net.Conn, error)) *Stream {
+	dial func(ctx context.Context, network, address string) (net.Conn, error)) *store.Stream {
 	t.Helper()
 	for {
 		c, err := Dial(t.Context(), h.address, Options{Token: "secret", Dial: dial, DeadTimeout: patience})
@@ -184,43 +180,33 @@ func openThrough(t *testing.T, h *host,
 // TestProducerRestarts: a program that keeps its id finds out what it had appended, and
 // one program at a time has the id.
 func TestProducerRestarts(t *testing.T) {
+	longtest.Slow(t) // a busy name is tried for seconds
+	t.Parallel()
 	h := newHost(t, newRoot(t, stream.Commit, "a"), server.Options{})
-	ctx, id := t.Context(), StreamOptions{Producer: stream.ProducerID{7}}
+	ctx, record := t.Context(), rows(shapes.FillSchema(), 0, 1)
+	claim := func(c *Client, o store.ProducerOptions) (*store.Producer[byte], error) {
+		return open(t, c, "a").OpenProducer(ctx, "gateway", o)
+	}
 	first := h.dial(Options{})
-	s, err := first.OpenWith(ctx, "a", id)
-	if err != nil {
-		t.Fatal(err)
+	p := must(claim(first, store.ProducerOptions{}))
+	for range 3 {
+		must(p.Append(ctx, record))
 	}
-	for i := range 3 {
-		if _, _, err := s.Append(ctx, rows(s.Schema(), i, 1)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if _, err := h.dial(Options{}).OpenWith(ctx, "a", id); !errors.Is(err, wire.ErrProducerBusy) {
-		t.Fatalf("a second program: %v, want ErrProducerBusy", err)
-	}
-	if err := first.Close(); err != nil {
-		t.Fatal(err)
-	}
+	wantError(t, failure(claim(h.dial(Options{}), store.ProducerOptions{})), wire.ErrProducerBusy)
+	wantError(t, first.Close(), nil)
 	c := h.dial(Options{})
-	for s = nil; s == nil; { // the server hears of the close a little later
-		if s, err = c.OpenWith(ctx, "a", id); err != nil && !errors.Is(err, wire.ErrProducerBusy) {
-			t.Fatal(err)
-		}
+	poll.UntilNil(t, "the server has noticed the close", func() (err error) {
+		p, err = claim(c, store.ProducerOptions{})
+		return err
+	})
+	if p.Newest() != 3 {
+		t.Fatalf("the newest number is %d, want 3", p.Newest())
 	}
-	if s.Newest() != 3 {
-		t.Fatalf("the newest number is %d, want 3", s.Newest())
+	if at := must(p.Append(ctx, record))[0].First; at != 3 {
+		t.Fatalf("Append: %d; want 3", at)
 	}
-	if at, _, err := s.Append(ctx, rows(s.Schema(), 3, 1)); err != nil || at != 3 {
-		t.Fatalf("Append: %d, %v; want 3", at, err)
-	}
-	id.Takeover = true
-	if _, err := h.dial(Options{}).OpenWith(ctx, "a", id); err != nil {
-		t.Fatal(err)
-	}
-	if _, _, err := s.Append(ctx, rows(s.Schema(), 4, 1)); !errors.Is(err, wire.ErrFenced) {
-		t.Fatalf("Append after a takeover: %v, want ErrFenced", err)
-	}
+	must(claim(h.dial(Options{}), store.ProducerOptions{Takeover: true}))
+	wantError(t, failure(p.Append(ctx, record)), wire.ErrFenced)
 }
 
 // TestServerRestarts: clients go on with the next server as if nothing had happened.
@@ -233,9 +219,8 @@ func TestServerRestarts(t *testing.T) {
 	go func() {
 		defer close(done)
 		for i := range batches {
-			if first, _, err := s.Append(context.Background(),
-				rows(s.Schema(), i, 1)); err != nil || int(first) != i {
-				t.Errorf("batch %d: number %d, %v", i, first, err)
+			if done, err := s.Append(context.Background(), rows(s.Schema(), i, 1)); err != nil || int(done[0].First) != i {
+				t.Errorf("batch %d: %v, %v", i, done, err)
 				return
 			}
 			progress <- i

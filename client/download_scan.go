@@ -17,11 +17,7 @@ import (
 // fetch scans a request's range without Where, Last and Limit. It may exceed the range of times.
 func (s source) fetch(ctx context.Context, r store.ScanRequest, emit stepFunc) error {
 	r.Where, r.Last, r.Limit = "", nil, 0
-	err := s.scanOnServer(ctx, &r, emit)
-	if errors.Is(err, errLegacy) && !s.set && r.Amendments != "apply" {
-		return s.legacyFetch(ctx, r, emit)
-	}
-	return err
+	return s.scanOnServer(ctx, &r, emit)
 }
 
 // scanHere runs a scan that the server cannot, by filtering records as they arrive.

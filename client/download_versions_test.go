@@ -18,7 +18,7 @@ func TestDownloadKeepsVersions(t *testing.T) {
 	t.Parallel()
 	for name, partitions := range map[string]int{"plain": 0, "set": 3} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t, partitions, false)
+			f := newFixture(t, partitions)
 			handles, saved := []*store.Stream{f.Stream}, []string{""}
 			for i, c := range []schema.Change{
 				{Add: []schema.NewField{{Field: schema.Field{Name: "fee", Kind: schema.U32}, Default: 7}}},

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
 
 	"example.com/ledger/client/internal/streamcopy"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
@@ -170,21 +172,21 @@ func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) 
 		return d, err
 	}
 	defer h.release()
-	span, err := h.resolve(ctx, scan)
-	if err != nil {
-		return d, err
+	start, end := stream.Seq(0), stream.Seq(h.opened.Published)
+	if scan.To != nil {
+		end = min(end, *scan.To)
 	}
 	// The copy lacks the times of dropped records, so the server decides whether the range reaches back to those.
 	knowsStart := scan.From == nil && (scan.Since != nil || scan.Until != nil) && !strings.Contains(scan.Where, "ts")
-	if scan.From == nil {
-		if span.Next.Seq, err = s.startOf(ctx, scan); err != nil {
-			return d, err
-		}
+	if scan.From != nil {
+		start = *scan.From
+	} else if start, err = s.startOf(ctx, scan); err != nil {
+		return d, err
 	}
-	from, to, err := h.withinTimes(ctx, span, scan)
-	setsFrom := knowsStart || from > span.Next.Seq
+	from, to, err := h.withinTimes(ctx, start, end, scan)
+	setsFrom := knowsStart || from > start
 	if err == nil && scan.From == nil && setsFrom { // the argument from hides the dropped prefix
-		err = s.fetch(ctx, store.ScanRequest{From: new(stream.Seq), To: new(min(span.Next.Seq, to))},
+		err = s.fetch(ctx, store.ScanRequest{From: new(stream.Seq), To: new(min(start, to))},
 			func(_ store.Records, problem error) error {
 				if gap, ok := errors.AsType[*stream.DroppedError](problem); ok {
 					return w.Event(report.Event{Gap: &report.Gap{DroppedError: *gap, Prefix: true}})
@@ -201,4 +203,22 @@ func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) 
 		r.Args["from"] = strconv.FormatUint(uint64(from), 10)
 	}
 	return d, err
+}
+
+// withinTimes narrows the range [start, end) to the request's times. The result includes all gaps.
+func (s *wireStream) withinTimes(ctx context.Context, start, end stream.Seq,
+	r store.ScanRequest) (from, to stream.Seq, err error) {
+	hasTimes := r.Since != nil || r.Until != nil
+	if !hasTimes || start >= end {
+		return start, end, nil
+	}
+	since, until := cmp.Or(r.Since, new(int64(math.MinInt64))), cmp.Or(r.Until, new(int64(math.MaxInt64)))
+	var span protocol.Span
+	err = s.call(ctx, &span, func(handle uint32) protocol.Message {
+		return &protocol.Span{Handle: handle, Since: *since, Until: *until, From: uint64(start), To: uint64(end)}
+	})
+	if span.From == span.To {
+		return end, end, err
+	}
+	return stream.Seq(span.From), stream.Seq(span.To), err
 }

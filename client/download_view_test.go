@@ -15,7 +15,7 @@ import (
 )
 
 func TestDownloadFindsAmendments(t *testing.T) {
-	f := newFixture(t, 0, false)
+	f := newFixture(t, 0)
 	s := must(stream.Create(filepath.Join(f.host.root, "trades"),
 		stream.Options{Schema: shapes.TradeSchema(), Capacity: 1024, Durability: stream.Os}))
 	for i, trade := range []shapes.Trade{{Trade: 1, Qty: 1}, {Trade: 2, Qty: 2}, {Trade: 3, Qty: 4},
@@ -44,7 +44,7 @@ func TestDownloadFindsAmendments(t *testing.T) {
 }
 
 func TestDownloadKeepsLineage(t *testing.T) {
-	f := newFixture(t, 0, false)
+	f := newFixture(t, 0)
 	dir := filepath.Join(f.host.root, "orders")
 	s := must(stream.Create(dir, stream.Options{Schema: shapes.OrderSchema(), Capacity: 1024, Durability: stream.Os}))
 	wantError(t, s.Close(), nil)

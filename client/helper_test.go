@@ -5,12 +5,14 @@ import (
 	"errors"
 	"net"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/shapes"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -105,13 +107,29 @@ func (h *host) dial(o Options) *Client {
 	return c
 }
 
-func open(t *testing.T, c *Client, name string) *Stream {
+func open(t *testing.T, c *Client, name string) *store.Stream {
 	t.Helper()
-	s, err := c.Open(t.Context(), name)
+	s, err := c.Store().Open(t.Context(), name, store.OpenOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return s
+}
+
+// openWriter returns the handle on which store.Stream.Append would append, which has a random producer.
+func openWriter(t *testing.T, c *Client, name string) *wireStream {
+	t.Helper()
+	return must(c.open(t.Context(), name, streamOptions{ID: open(t, c, name).ID()}, true))
+}
+
+// scanAll returns the records of a scan, and its last cursor.
+func scanAll(t *testing.T, s *store.Stream, r store.ScanRequest) (all []byte, cursor store.Cursor) {
+	t.Helper()
+	for step, err := range s.Scan(t.Context(), r) {
+		wantError(t, err, nil)
+		all, cursor = must(step.AppendRows(all)), slices.Clone(step.Cursor)
+	}
+	return all, cursor
 }
 
 // rows are records whose times count from first.

@@ -11,9 +11,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-// ErrOtherCluster: the only servers that respond are not members of the Client's cluster. A cluster
-// that was created from a backup, or recovered from a single node, is a different cluster. Dial again
-// to use it. It is also stream.ErrStreamChanged.
+// ErrOtherCluster: the only servers that respond are not members of the Client's cluster, or not its
+// standalone server. A cluster that was created from a backup, or recovered from a single node, is a different cluster.
+// Dial again to use it. It is also stream.ErrStreamChanged.
 var ErrOtherCluster = follow.ErrOtherCluster
 
 // errReplaced is both stream.ErrStreamChanged and, since the opened stream is gone, stream.ErrNotFound.
@@ -73,6 +73,10 @@ func (c *Client) checkCluster(ctx context.Context, l *link) error {
 			"again; if a node has lost its disk, replace it with ledgerctl cluster join --replace",
 			ErrOtherCluster, l.at.address, describeCluster(l.node.ID), describeCluster(c.o.Cluster))
 	}
+	if c.standalone != "" && l.at.address != c.standalone { // a restored backup has the same stream IDs
+		return fmt.Errorf("%w: %s is another standalone server than %s; to use it, connect again, or give a standby "+
+			"the address of the server that it replaces", ErrOtherCluster, l.at.address, c.standalone)
+	}
 	return nil
 }
 
@@ -95,19 +99,4 @@ func describeCluster(id string) string {
 		return "a standalone server"
 	}
 	return "a node of cluster " + id
-}
-
-// checkStream verifies that a server opened the expected stream. The caller holds s.opening.
-func (s *Stream) checkStream(l *link, opened *protocol.Opened) error {
-	if s.id != [16]byte{} && opened.ID != s.id { // a server that does not compare IDs itself
-		return fmt.Errorf("%w: %s", errReplaced, s.name)
-	}
-	// Standalone servers have no cluster ID, and a backup keeps the stream's ID. Its lineage differs.
-	moved := s.address != "" && s.address != l.at.address
-	if moved && s.client.o.Cluster == "" && opened.Lineage != s.lineage {
-		return fmt.Errorf("%w: %s at %s has a different history than at %s",
-			errReplaced, s.name, l.at.address, s.address)
-	}
-	s.id, s.address, s.lineage = opened.ID, l.at.address, opened.Lineage
-	return nil
 }

@@ -36,8 +36,6 @@ type link struct {
 
 	abandoned atomic.Int32 // see abandonHandle
 
-	noteUnlocked sync.Once // that the server does not lock consumer names
-
 	ctx    context.Context // ends when the link breaks
 	cancel context.CancelCauseFunc
 
@@ -47,8 +45,8 @@ type link struct {
 	pace    framing.Pace
 	credit  int64 // bytes of appends that may be sent
 	leaving bool  // the server takes nothing more
-	handles map[*Stream]uint32
-	writers map[*Stream]bool // streams whose appends go over this link
+	handles map[*wireStream]uint32
+	writers map[*wireStream]bool // streams whose appends go over this link
 
 	pipelined uint32 // unanswered frames of all pipelines
 	starved   bool   // one of them waits for that number to fall
@@ -102,7 +100,7 @@ func (c *Client) newLink(ctx context.Context, at endpoint, token string) (*link,
 	}
 	l := &link{
 		client: c, at: at, c: conn, in: framing.NewReader(conn, 64<<10), waiting: make(map[uint64]receiver),
-		credit: protocol.CreditDefault, handles: make(map[*Stream]uint32), writers: make(map[*Stream]bool),
+		credit: protocol.CreditDefault, handles: make(map[*wireStream]uint32), writers: make(map[*wireStream]bool),
 	}
 	l.ctx, l.cancel = context.WithCancelCause(context.Background())
 	l.out = framing.NewWriter(conn, c.o.DeadTimeout, l.fail)
@@ -134,7 +132,7 @@ func (l *link) introduce(token string) error {
 	if err := l.upgrade(); err != nil {
 		return err
 	}
-	l.out.Put(0, &protocol.Hello{Least: protocol.Version, Greatest: protocol.VersionMeanings, Token: token})
+	l.out.Put(0, &protocol.Hello{Least: protocol.Version, Greatest: protocol.Version, Token: token})
 	l.out.Flush()
 	h, body, err := l.in.Frame(protocol.BodyMax)
 	if err != nil {
@@ -143,7 +141,14 @@ func (l *link) introduce(token string) error {
 	if h.Type == protocol.TypeError {
 		return refusal(h, body)
 	}
-	return protocol.Decode(h, body, &l.welcome)
+	if err := protocol.Decode(h, body, &l.welcome); err != nil {
+		return err
+	}
+	if !l.welcome.HasAllFeatures() {
+		return fmt.Errorf("%w: %s lacks features that this client needs: upgrade the server", wire.ErrProtocol,
+			l.at.address)
+	}
+	return nil
 }
 
 // explainGreeting adds the likely cause to an error in place of the server's first frame.

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http/httptest"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -18,6 +19,7 @@ import (
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -81,11 +83,12 @@ func (v *valve) forward(ctx context.Context, near net.Conn, to string) {
 
 // A loneCaller appends one record at a time.
 type loneCaller struct {
-	t     *testing.T
-	host  *host
-	valve *valve
-	s     *Stream
-	next  stream.Seq
+	t      *testing.T
+	host   *host
+	valve  *valve
+	s      *wireStream
+	stored *store.Stream // on the same connection
+	next   stream.Seq
 }
 
 func newLoneCaller(t *testing.T) *loneCaller { return newSecureLoneCaller(t, nil) }
@@ -99,16 +102,16 @@ func newSecureLoneCaller(t *testing.T, secure *tls.Config) *loneCaller {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	return &loneCaller{t: t, host: h, valve: v, s: open(t, c, "a")}
+	return &loneCaller{t: t, host: h, valve: v, s: openWriter(t, c, "a"), stored: open(t, c, "a")}
 }
 
 func (c *loneCaller) append() {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
 	defer cancel()
-	first, _, err := c.s.Append(ctx, rows(c.s.Schema(), int(c.next), 1))
-	if err != nil || first != c.next {
-		c.t.Fatalf("got record %d, %v; want %d", first, err, c.next)
+	done, err := c.s.appendBatch(ctx, rows(c.s.schema, int(c.next), 1), nil)
+	if err != nil || done.First != c.next {
+		c.t.Fatalf("got record %d, %v; want %d", done.First, err, c.next)
 	}
 	c.next++
 }
@@ -160,10 +163,10 @@ func TestEveryKindOfRequestIsRead(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	for name, request := range map[string]func() error{
-		"call":   func() error { _, err := c.s.Cursors(ctx); return err },
-		"invoke": func() error { _, err := c.s.client.Streams(ctx); return err },
-		"range": func() error {
-			for _, err := range c.s.Range(ctx, 0, 1) {
+		"call":   func() error { _, err := c.s.client.askCluster(ctx, &protocol.Stats{}); return err },
+		"invoke": func() error { _, err := c.stored.Describe(ctx); return err },
+		"scan": func() error {
+			for _, err := range c.stored.Scan(ctx, store.ScanRequest{Limit: 1}) {
 				if err != nil {
 					return err
 				}
@@ -171,7 +174,7 @@ func TestEveryKindOfRequestIsRead(t *testing.T) {
 			return nil
 		},
 		"receipt": func() error {
-			p, err := c.s.AppendAsync(ctx, rows(c.s.Schema(), int(c.next), 1))
+			p, err := c.s.submit(ctx, protocol.AnySeq, rows(c.s.schema, int(c.next), 1))
 			if err != nil {
 				return err
 			}
@@ -204,7 +207,7 @@ func cancelWhileReading(t *testing.T, c *loneCaller) {
 		l := c.untilCallersRead()
 		ctx, cancel := context.WithCancel(t.Context())
 		c.valve.limit.Store(limit)
-		p, err := c.s.AppendAsync(ctx, rows(c.s.Schema(), int(c.next), 1))
+		p, err := c.s.submit(ctx, protocol.AnySeq, rows(c.s.schema, int(c.next), 1))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -258,7 +261,7 @@ func TestIdleLinkNoticesDisconnect(t *testing.T) {
 func TestResponseIsReadWithoutWait(t *testing.T) {
 	c := newLoneCaller(t)
 	l := c.untilCallersRead()
-	p, err := c.s.AppendAsync(t.Context(), rows(c.s.Schema(), 0, 1))
+	p, err := c.s.submit(t.Context(), protocol.AnySeq, rows(c.s.schema, 0, 1))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -277,19 +280,16 @@ func TestTailSharesLinkWithCaller(t *testing.T) {
 		from, count := c.next, 1+random.IntN(20)
 		var others sync.WaitGroup
 		others.Go(func() {
-			next := from
-			for b, err := range c.s.Tail(ctx, from) {
-				if err != nil || b.First != next || times(c.s.Schema(), b.Rows)[0] != int64(next) {
-					t.Errorf("got record %d, %v; want %d", b.First, err, next)
-					return
-				}
-				if next = b.End(); next == from+stream.Seq(count) {
-					return
-				}
+			var got []byte
+			for step, err := range c.stored.Scan(ctx, store.ScanRequest{From: &from, Follow: true, Limit: uint64(count)}) {
+				got = must(must(step, err).AppendRows(got))
+			}
+			if want := rows(c.s.schema, int(from), count); !slices.Equal(times(c.s.schema, got), times(c.s.schema, want)) {
+				t.Errorf("the tail from %d got %v", from, times(c.s.schema, got))
 			}
 		})
 		others.Go(func() {
-			if _, _, err := c.s.Span(ctx, 0, from, 0, 1); err != nil {
+			if _, _, err := c.s.withinTimes(ctx, 0, from, store.ScanRequest{Until: new(int64(1))}); err != nil {
 				t.Error(err)
 			}
 		})

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/wiretest"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -35,11 +36,11 @@ func TestUnknownOutcome(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), patience)
 			defer cancel()
 			h := host{t: t, address: wiretest.Serve(t, c.steps...)}
-			s := open(t, h.dial(Options{}), "a")
-			pending := make([]*Pending, len(c.unknown))
+			s := openWriter(t, h.dial(Options{}), "a")
+			pending := make([]*promise, len(c.unknown))
 			for i := range pending {
 				var err error
-				if pending[i], err = s.AppendAsync(ctx, rows(s.Schema(), i, 1)); err != nil {
+				if pending[i], err = s.submit(ctx, protocol.AnySeq, rows(s.schema, i, 1)); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -10,12 +10,12 @@ import (
 	"example.com/ledger/stream"
 )
 
-// An append has two parts. The caller may keep its Pending for ever, so that is as small as it can be. Its batch is
+// An append has two parts. The caller may keep its promise for ever, so that is as small as it can be. Its batch is
 // needed only while it is in the queue, and is then used for another append.
 
-// A Pending is an append under way.
-type Pending struct {
-	s       *Stream
+// A promise is an append under way.
+type promise struct {
+	s       *wireStream
 	first   stream.Seq // set before state
 	number  uint64     // the same; 0 if it is not stored
 	count   uint32
@@ -23,7 +23,7 @@ type Pending struct {
 	details atomic.Pointer[pendingDetails] // set once, under appends.mu
 }
 
-// The bits of a Pending's state.
+// The bits of a promise's state.
 const (
 	finished = 1 << iota
 	repeated
@@ -37,11 +37,12 @@ type pendingDetails struct {
 	done chan struct{} // made under appends.mu by the first who has to wait, and closed when it is finished
 	err  error         // set before the state
 
-	unbundled []Pending // of the batches that had joined it; set before the state
+	unbundled []promise // of the batches that had joined it; set before the state
 }
 
-// Wait returns when the batch is appended, or why it was not. See Append.
-func (p *Pending) Wait(ctx context.Context) (first, end stream.Seq, err error) {
+// Wait returns when the batch is appended, or why it was not. When ctx ends and the batch is on its way, the error is
+// ErrFateUnknown as well as the context's, and the Client goes on trying to append the batch until it is closed.
+func (p *promise) Wait(ctx context.Context) (first, end stream.Seq, err error) {
 	if p.await(ctx) {
 		return p.outcome()
 	}
@@ -54,13 +55,13 @@ func (p *Pending) Wait(ctx context.Context) (first, end stream.Seq, err error) {
 	return 0, 0, fmt.Errorf("%w: %w", ErrFateUnknown, p.s.client.explain(ctx.Err()))
 }
 
-func (p *Pending) isFinished() bool { return p.state.Load()&finished != 0 }
+func (p *promise) isFinished() bool { return p.state.Load()&finished != 0 }
 
 // isRepeated reports whether the server had the batch from an earlier attempt.
-func (p *Pending) isRepeated() bool { return p.state.Load()&repeated != 0 }
+func (p *promise) isRepeated() bool { return p.state.Load()&repeated != 0 }
 
 // outcome is Wait for an append that is finished.
-func (p *Pending) outcome() (first, end stream.Seq, err error) {
+func (p *promise) outcome() (first, end stream.Seq, err error) {
 	if d := p.details.Load(); d != nil && d.err != nil {
 		return 0, 0, d.err
 	}
@@ -68,7 +69,7 @@ func (p *Pending) outcome() (first, end stream.Seq, err error) {
 }
 
 // await waits for the outcome, and reports false if ctx ends first.
-func (p *Pending) await(ctx context.Context) bool {
+func (p *promise) await(ctx context.Context) bool {
 	p.readResponse(ctx)
 	if p.isFinished() {
 		return true
@@ -81,14 +82,14 @@ func (p *Pending) await(ctx context.Context) bool {
 }
 
 // readResponse lets the caller that waits for the append read its response.
-func (p *Pending) readResponse(ctx context.Context) {
+func (p *promise) readResponse(ctx context.Context) {
 	if d := p.details.Load(); d != nil && d.lone != nil && !p.isFinished() {
 		d.lone.readResponse(ctx, d.loneRequest)
 	}
 }
 
 // done returns a channel that is closed once the append is finished.
-func (p *Pending) done() <-chan struct{} {
+func (p *promise) done() <-chan struct{} {
 	p.s.appends.mu.Lock()
 	defer p.s.appends.mu.Unlock()
 	d := p.ownDetails()
@@ -102,7 +103,7 @@ func (p *Pending) done() <-chan struct{} {
 }
 
 // ownDetails returns the details, which it makes if necessary. appends.mu must be held.
-func (p *Pending) ownDetails() *pendingDetails {
+func (p *promise) ownDetails() *pendingDetails {
 	if p.details.Load() == nil {
 		p.details.Store(new(pendingDetails))
 	}
@@ -110,7 +111,7 @@ func (p *Pending) ownDetails() *pendingDetails {
 }
 
 // finish sets the outcome. appends.mu must be held.
-func (p *Pending) finish(first stream.Seq, again bool, err error) {
+func (p *promise) finish(first stream.Seq, again bool, err error) {
 	p.first = first
 	if err != nil {
 		p.ownDetails().err = err
@@ -128,7 +129,7 @@ func (p *Pending) finish(first stream.Seq, again bool, err error) {
 // A batch is an append in a stream's queue. It is guarded by appends.mu, and nothing may refer to it or to its rows
 // outside of that.
 type batch struct {
-	pending *Pending
+	pending *promise
 	rows    []byte
 	frame   []byte // of a large batch: room for the header and the fields, and then rows
 	want    uint64

@@ -71,6 +71,7 @@ func TestUnlistedLeaderOnAnotherMachineNeedsTLS(t *testing.T) {
 	for _, plaintext := range []bool{false, true} {
 		o := Options{Token: "secret", Dial: dial, DeadTimeout: patience, Plaintext: plaintext}
 		c := must(Dial(t.Context(), h.address+","+h.address, o))
+		c.standalone = "" // as in a cluster
 		c.leave(c.latest.Load(), &wire.LeaderError{Service: named})
 		l := must(c.connect(t.Context()))
 		if followed := l.at.address == named; followed != plaintext {

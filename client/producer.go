@@ -10,7 +10,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// How often a Stream renews its producer for one batch. A cluster below format level 5 ignores that a
+// How often a wireStream renews its producer for one batch. A cluster below format level 5 ignores that a
 // producer is new, so only another random ID can help there.
 const (
 	renewalsMax     = 32
@@ -41,8 +41,8 @@ func (a *appends) untouched() bool {
 	return a.base <= 1 && a.sent == 0 && a.certain()
 }
 
-// chooseProducer gives the Stream a random producer ID.
-func (s *Stream) chooseProducer() {
+// chooseProducer gives the wireStream a random producer ID.
+func (s *wireStream) chooseProducer() {
 	_, _ = rand.Read(s.producer[:]) // never fails
 	s.instance = producer.Anonymous(producer.ID(s.producer))
 }
@@ -57,7 +57,7 @@ func (a *producerState) renewable(k producerKind) bool {
 // renewProducer replaces a random producer ID that the server does not know, or declares a named one new.
 // That is safe only while no queued batch may have been appended. A named producer is not declared
 // earlier, because such an Open does not register the instance for a later takeover.
-func (s *Stream) renewProducer() {
+func (s *wireStream) renewProducer() {
 	a := &s.appends
 	a.mu.Lock()
 	wanted := a.renew
@@ -80,7 +80,7 @@ func (s *Stream) renewProducer() {
 	if !renew {
 		return
 	}
-	// Reads may be using the handle. Breaking the link would put other streams' appends in doubt.
+	// A Learn may be using the handle. Breaking the link would put other streams' appends in doubt.
 	if l, handle := s.takeHandle(); handle != 0 {
 		l.abandonHandle()
 	}

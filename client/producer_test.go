@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/server"
@@ -22,16 +23,10 @@ func TestForgottenRandomProducerIsReplaced(t *testing.T) {
 	t.Parallel()
 	h := newHost(t, newRoot(t, stream.Commit, "a"), server.Options{})
 	c := h.dial(Options{})
-	random := open(t, c, "a")
-	named, err := c.OpenWith(t.Context(), "a", StreamOptions{Producer: stream.ProducerID{1}})
-	for _, s := range []*Stream{random, named} {
-		if err == nil {
-			_, _, err = s.Append(t.Context(), rows(s.Schema(), 0, 1))
-		}
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	random, s := openWriter(t, c, "a"), open(t, c, "a")
+	named := must(s.OpenProducer(t.Context(), "gateway", store.ProducerOptions{}))
+	must(random.appendBatch(t.Context(), rows(s.Schema(), 0, 1), nil))
+	must(named.Append(t.Context(), rows(s.Schema(), 0, 1)))
 	h.stop(context.Background())
 	var table producer.Table
 	table.ForgetAll()
@@ -40,19 +35,17 @@ func TestForgottenRandomProducerIsReplaced(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.start()
-	if _, err := random.Cursors(t.Context()); err != nil { // so that no batch goes to the old connection
-		t.Fatal(err)
-	}
-	if _, _, err := named.Append(t.Context(), rows(named.Schema(), 9, 1)); !errors.Is(err, stream.ErrProducerUnknown) {
+	must(s.Describe(t.Context())) // so that no batch goes to the old connection
+	if _, err := named.Append(t.Context(), rows(s.Schema(), 9, 1)); !errors.Is(err, stream.ErrProducerUnknown) {
 		t.Errorf("a named producer got %v, want ErrProducerUnknown", err)
 	}
 	before := must(c.live(t.Context()))
 	random.appends.mu.Lock()
 	random.appends.tries = renewalsMax // as after a long election
 	random.appends.mu.Unlock()
-	var sent []*Pending
+	var sent []*promise
 	for i := range 3 {
-		p, err := random.AppendAsync(t.Context(), rows(random.Schema(), i, 1))
+		p, err := random.submit(t.Context(), protocol.AnySeq, rows(s.Schema(), i, 1))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -75,23 +68,17 @@ func TestForgottenRandomProducerIsReplaced(t *testing.T) {
 }
 
 func TestStopOnError(t *testing.T) {
-	h := newHost(t, newRoot(t, stream.Commit, "a"), server.Options{})
-	s, err := h.dial(Options{}).OpenWith(t.Context(), "a",
-		StreamOptions{Producer: stream.ProducerID{1}, StopOnError: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	refused, err := s.submit(t.Context(), 7, rows(s.Schema(), 0, 1))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, _, next := s.Append(t.Context(), rows(s.Schema(), 1, 1))
-	_, _, err = refused.Wait(t.Context())
+	ctx, c := t.Context(), newHost(t, newRoot(t, stream.Commit, "a"), server.Options{}).dial(Options{})
+	stored := open(t, c, "a")
+	s := must(c.open(ctx, "a", streamOptions{ID: stored.ID(), Producer: stream.ProducerID{1}, StopOnError: true}, false))
+	refused := must(s.submit(ctx, 7, rows(s.schema, 0, 1)))
+	_, next := s.appendBatch(ctx, rows(s.schema, 1, 1), nil)
+	_, _, err := refused.Wait(ctx)
 	if !errors.Is(err, stream.ErrSeqMismatch) || !errors.Is(next, stream.ErrSeqMismatch) {
 		t.Errorf("got %v and %v, want ErrSeqMismatch for both", err, next)
 	}
-	if now, err := s.Cursors(t.Context()); err != nil || now.Published != 0 {
-		t.Errorf("%d records, %v; want none", now.Published, err)
+	if n := must(stored.Describe(ctx))[0].Stats.Records; n != 0 {
+		t.Errorf("%d records, want none", n)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 const abandonedMax = 512
 
 // release ends the stream's appends and frees its handle.
-func (s *Stream) release() {
+func (s *wireStream) release() {
 	s.cancel()
 	s.abandon(ErrClosed)
 	s.opening <- struct{}{}
@@ -19,10 +19,6 @@ func (s *Stream) release() {
 }
 
 func (l *link) release(handle uint32) {
-	if !l.welcome.Calls {
-		l.abandonHandle()
-		return
-	}
 	l.out.Put(0, &protocol.Release{Handle: handle})
 	l.out.Kick()
 }
@@ -38,7 +34,7 @@ func (l *link) releaseUnclaimed(r reply) {
 
 // takeHandle removes the stream from the current link, and returns its handle there or 0. The caller
 // holds s.opening.
-func (s *Stream) takeHandle() (*link, uint32) {
+func (s *wireStream) takeHandle() (*link, uint32) {
 	s.client.mu.Lock()
 	l := s.client.link
 	s.client.mu.Unlock()
@@ -58,7 +54,7 @@ func (l *link) abandonHandle() {
 }
 
 // ended reports whether all further appends would fail.
-func (s *Stream) ended() bool {
+func (s *wireStream) ended() bool {
 	s.appends.mu.Lock()
 	defer s.appends.mu.Unlock()
 	return s.appends.fail != nil

@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/segment"
 	"example.com/ledger/server"
 	"example.com/ledger/shapes"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -51,7 +52,7 @@ func TestSpan(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, metafile.DropsFile), drops, 0o640); err != nil {
 		t.Fatal(err)
 	}
-	s := open(t, newHost(t, root, server.Options{}).dial(Options{}), "a")
+	s := openWriter(t, newHost(t, root, server.Options{}).dial(Options{}), "a")
 	for range 300 {
 		from, to := random.Uint64N(count), random.Uint64N(count+10)
 		since := random.Int64N(count + 20)
@@ -68,7 +69,14 @@ func TestSpan(t *testing.T) {
 				end = i + 1
 			}
 		}
-		a, b, err := s.Span(t.Context(), stream.Seq(from), stream.Seq(to), since, until)
+		if first == end {
+			first, end = to, to
+		}
+		if from >= to {
+			continue
+		}
+		r := store.ScanRequest{Since: &since, Until: &until}
+		a, b, err := s.withinTimes(t.Context(), stream.Seq(from), stream.Seq(to), r)
 		if err != nil || a != stream.Seq(first) || b != stream.Seq(end) {
 			t.Fatalf("records [%d, %d) at [%d, %d): [%d, %d), %v, want [%d, %d)", from, to, since, until, a, b, err, first, end)
 		}

@@ -21,7 +21,6 @@ import (
 //
 // Scans, following queries and appends continue after a reconnect without loss or duplicates. Other
 // changes are sent again, and if the retry fails, the error also wraps ErrFateUnknown.
-// What an older server cannot do fails with errors.ErrUnsupported.
 func (c *Client) Store() *store.Store {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -95,28 +94,18 @@ func (b *backend) Close() error { return b.client.Close() }
 
 // List implements store.Backend.
 func (b *backend) List(ctx context.Context) (names []string, err error) {
-	if err = b.do(ctx, wirecall.Request{Op: wirecall.OpList}, 0, &names); errors.Is(err, errLegacy) {
-		return b.client.Streams(ctx)
-	}
+	err = b.do(ctx, wirecall.Request{Op: wirecall.OpList}, 0, &names)
 	return names, err
 }
 
 // Create implements store.Backend.
 func (b *backend) Create(ctx context.Context, name string, c store.Config) error {
-	err := b.do(ctx, wirecall.Request{Op: wirecall.OpCreate, Name: name, Config: c}, wirecall.Changes, nil)
-	if errors.Is(err, errLegacy) {
-		return b.legacyCreate(ctx, name, c)
-	}
-	return err
+	return b.do(ctx, wirecall.Request{Op: wirecall.OpCreate, Name: name, Config: c}, wirecall.Changes, nil)
 }
 
 // Remove implements store.Backend.
 func (b *backend) Remove(ctx context.Context, name string) error {
-	err := b.do(ctx, wirecall.Request{Op: wirecall.OpRemove, Name: name}, wirecall.Changes, nil)
-	if errors.Is(err, errLegacy) {
-		return b.legacyManage(ctx, protocol.Change{Drop: name})
-	}
-	return err
+	return b.do(ctx, wirecall.Request{Op: wirecall.OpRemove, Name: name}, wirecall.Changes, nil)
 }
 
 // Open implements store.Backend.
@@ -140,9 +129,6 @@ func (b *backend) Open(ctx context.Context, name string, o store.OpenOptions) (s
 		}
 		return err
 	})
-	if errors.Is(err, errLegacy) {
-		opened, err = b.legacyOpen(ctx, name, o)
-	}
 	if d.history = historyOf(opened); d.history != nil {
 		d.schema = d.history.Newest().Schema
 	}

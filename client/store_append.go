@@ -41,7 +41,7 @@ func (p *part) Append(ctx context.Context, rows []byte, o stream.AppendOptions) 
 		return store.Appended{}, err
 	}
 	defer p.d.slots.Release(1)
-	var w *Stream
+	var w *wireStream
 	err := p.locked(ctx, func() (err error) {
 		if p.writer == nil || p.writer.ended() {
 			err = p.d.whileOpen(ctx, p.openWriter)
@@ -61,8 +61,8 @@ func (p *part) openWriter(ctx context.Context) (err error) {
 	if p.writer != nil {
 		p.writer.release()
 	}
-	o := StreamOptions{ID: p.id, Schema: p.d.schema, watch: p.d.watch.Load()}
-	p.writer, err = p.d.client.OpenWith(ctx, p.name, o)
+	o := streamOptions{ID: p.id, Schema: p.d.schema, watch: p.d.watch.Load()}
+	p.writer, err = p.d.client.open(ctx, p.name, o, true)
 	if err == nil {
 		// Roles and capacity can change while the handle is open, so the server checks each batch.
 		p.writer.opened.ReadOnly, p.writer.opened.BatchMax = false, rowsMax
@@ -70,7 +70,7 @@ func (p *part) openWriter(ctx context.Context) (err error) {
 	return err
 }
 
-func (s *Stream) appendBatch(ctx context.Context, rows []byte, at *stream.Seq) (done store.Appended, err error) {
+func (s *wireStream) appendBatch(ctx context.Context, rows []byte, at *stream.Seq) (done store.Appended, err error) {
 	want := uint64(protocol.AnySeq)
 	if at != nil {
 		if want = uint64(*at); want == protocol.AnySeq {
@@ -91,9 +91,6 @@ func (p *part) appendNumbered(ctx context.Context, rows []byte,
 	r := p.address(wirecall.Request{Op: wirecall.OpAppend.Name}, 0)
 	r.Producer, r.Number, r.New, r.At, r.Rows = o.Producer, o.Number, o.NewProducer, o.At, rows
 	unknown, err := p.d.mutate(ctx, r, &done, func(l *link) error { return p.verifyCodes(ctx, l, rows) })
-	if errors.Is(err, errLegacy) {
-		done, err = p.legacyAppend(ctx, rows, o)
-	}
 	decided := err == nil || refusedAfterLookup(err) || errors.Is(err, stream.ErrProducerWindow)
 	if unknown && !decided && !errors.Is(err, ErrFateUnknown) {
 		err = fmt.Errorf("%w: %w", ErrFateUnknown, err)
@@ -111,12 +108,6 @@ func refusedAfterLookup(err error) bool {
 // Sync implements store.Log.
 func (p *part) Sync(ctx context.Context) error {
 	_, err := wirecall.OpSync.Send(ctx, p, wirecall.Request{})
-	if errors.Is(err, errLegacy) {
-		s, err := p.handle(ctx)
-		if err != nil || s.Durability() == stream.Commit || s.Durability() == stream.Replicated {
-			return err
-		}
-	}
 	if err != nil {
 		return err
 	}
@@ -125,9 +116,5 @@ func (p *part) Sync(ctx context.Context) error {
 
 // Producer implements store.Log.
 func (p *part) Producer(ctx context.Context, id stream.ProducerID) (uint64, error) {
-	newest, err := wirecall.OpProducer.Send(ctx, p, wirecall.Request{Producer: id})
-	if errors.Is(err, errLegacy) {
-		return p.legacyNewest(ctx, id)
-	}
-	return newest, err
+	return wirecall.OpProducer.Send(ctx, p, wirecall.Request{Producer: id})
 }

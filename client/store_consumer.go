@@ -24,8 +24,8 @@ func (p *part) Consumer(name string) store.Consumer {
 // protocol.ActionLock the requests stay on that handle, and fail once its link is gone.
 type consumerSender struct {
 	part *part
-	own  *Stream // the handle for the lock; nil if none was asked for
-	link *link   // nil unless the name is locked
+	own  *wireStream // the handle for the lock; nil if none was asked for
+	link *link       // nil unless the name is locked
 
 	confirmed time.Time // when the lock was last asked for and given
 }
@@ -58,19 +58,12 @@ func (c *consumerSender) send(ctx context.Context, m *protocol.Commit) (now prot
 
 func (c *consumerSender) lock(ctx context.Context, l *link, m *protocol.Commit) (err error) {
 	p := c.part
-	if !l.welcome.ConsumerLocks {
-		l.noteUnlocked.Do(func() {
-			p.d.note("the consumer name %s is not locked: upgrade the server, or run one loop per name", m.Name)
-		})
-		c.link = l // the next node may have locks
-		return nil
-	}
 	asked := time.Now()
 	if c.link == l && asked.Sub(c.confirmed) < confirmationLife && p.d.client.ClusterID() == "" {
 		return nil
 	}
 	if c.own == nil {
-		c.own, err = p.d.client.open(ctx, p.name, StreamOptions{ID: p.id}, false)
+		c.own, err = p.d.client.open(ctx, p.name, streamOptions{ID: p.id}, false)
 	}
 	if err == nil {
 		err = c.own.sendCommit(ctx, l, m, &protocol.End{})
@@ -92,10 +85,10 @@ func (c *consumerSender) unlock() {
 	c.own, c.link = nil, nil
 }
 
-func (s *Stream) sendCommit(ctx context.Context, l *link, m *protocol.Commit, now *protocol.End) (err error) {
+func (s *wireStream) sendCommit(ctx context.Context, l *link, m *protocol.Commit, now *protocol.End) (err error) {
 	if m.Handle, err = s.handle(ctx, l); err != nil {
 		return err
 	}
-	m.HasHorizon = l.welcome.Horizons
+	m.HasHorizon = true
 	return l.call(ctx, m, now)
 }

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -10,7 +9,6 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/remote/wirecall"
-	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
 
@@ -63,12 +61,6 @@ func (s source) dictionary(ctx context.Context, brief bool) (*dictionary.Diction
 	c.mu.Unlock()
 	var got wirecall.Dictionary
 	from, err := s.askDictionary(ctx, &r, &got)
-	if brief && errors.Is(err, stream.ErrOption) { // an older server
-		return s.dictionary(ctx, false)
-	}
-	if errors.Is(err, errLegacy) {
-		got, err = s.d.members()[0].legacyDictionary(ctx)
-	}
 	if err != nil {
 		return nil, err
 	}

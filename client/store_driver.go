@@ -172,8 +172,8 @@ func (s source) Send(ctx context.Context, r wirecall.Request, t wirecall.Traits,
 }
 
 // openHandle opens a plain stream or one partition for reading. The caller releases it.
-func (s source) openHandle(ctx context.Context) (*Stream, error) {
+func (s source) openHandle(ctx context.Context) (*wireStream, error) {
 	bound := cmp.Or(wait.Staleness(ctx, s.d.stale), new(store.AnyStaleness))
-	o := StreamOptions{ID: s.id, MaxStaleness: bound, Schema: s.d.schema}
+	o := streamOptions{ID: s.id, MaxStaleness: bound, Schema: s.d.schema}
 	return s.d.client.open(ctx, s.name, o, false)
 }

@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/shapes"
@@ -42,7 +41,6 @@ type fixture struct {
 	direct *store.Stream // the same stream without the network
 	notes  []string
 
-	legacy       atomic.Bool  // new connections see a Welcome without Calls
 	lose         atomic.Bool  // the next read breaks its connection
 	budget       atomic.Int64 // if positive, a connection breaks after it has read so many bytes
 	bytes, dials atomic.Int64
@@ -61,9 +59,6 @@ func (c *observedConn) Write(b []byte) (int, error) {
 
 func (c *observedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	if flags := protocol.HeaderSize + 2 - c.read; flags >= 0 && flags < int64(n) && c.f.legacy.Load() {
-		b[flags] &^= 8
-	}
 	c.read += int64(n)
 	c.f.bytes.Add(int64(n))
 	if budget := c.f.budget.Load(); budget > 0 && c.read > budget || n > 0 && c.f.lose.Swap(false) {
@@ -72,12 +67,11 @@ func (c *observedConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-func newFixture(t *testing.T, partitions int, legacy bool) *fixture {
+func newFixture(t *testing.T, partitions int) *fixture {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	t.Cleanup(cancel)
 	f := &fixture{ctx: ctx, host: newHost(t, t.TempDir(), server.Options{})}
-	f.legacy.Store(legacy)
 	c := store.Config{Schema: shapes.FillSchema(), Capacity: 16384, Durability: stream.Os, Partitions: partitions}
 	if partitions > 0 {
 		c.Key = "taker"
@@ -98,11 +92,10 @@ func newFixture(t *testing.T, partitions int, legacy bool) *fixture {
 	return f
 }
 
-// eachKind runs a test with a plain stream, a set, and a plain stream on a legacy server.
+// eachKind runs a test with a plain stream and a set.
 func eachKind(t *testing.T, test func(*testing.T, *fixture)) {
-	t.Run("plain", func(t *testing.T) { test(t, newFixture(t, 0, false)) })
-	t.Run("set", func(t *testing.T) { test(t, newFixture(t, 3, false)) })
-	t.Run("legacy", func(t *testing.T) { test(t, newFixture(t, 0, true)) })
+	t.Run("plain", func(t *testing.T) { test(t, newFixture(t, 0)) })
+	t.Run("set", func(t *testing.T) { test(t, newFixture(t, 3)) })
 }
 
 // fill appends records with the times from first up to end.

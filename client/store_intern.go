@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"example.com/ledger/dictionary"
@@ -26,7 +25,8 @@ func (d *driver) Intern(ctx context.Context, field string, entries []dictionary.
 		}
 	}
 	if len(entries) == 0 {
-		return []uint64{}, d.declare(ctx, field)
+		_, err := d.intern(ctx, field, nil) // declares that the field holds strings
+		return []uint64{}, err
 	}
 	n := fitting(entries)
 	if n == len(entries) {
@@ -43,20 +43,6 @@ func (d *driver) Intern(ctx context.Context, field string, entries []dictionary.
 		codes, entries = append(codes, more...), entries[n:]
 	}
 	return codes, nil
-}
-
-// declare makes a field one of strings. An older server accepts the request and does nothing, so only its dictionary
-// can tell. A client that may not read it has to trust the server.
-func (d *driver) declare(ctx context.Context, field string) error {
-	if _, err := d.intern(ctx, field, nil); err != nil {
-		return err
-	}
-	stored, err := d.whole().DictionaryOnDemand(ctx)
-	if err == nil && !stored.Has(field) {
-		return fmt.Errorf("%w: this server cannot declare that %s holds strings: upgrade the server",
-			errors.ErrUnsupported, field)
-	}
-	return nil
 }
 
 // fitting returns how many of the entries go into the next request.
@@ -100,9 +86,6 @@ func (d *driver) checkEntries(ctx context.Context, field string, entries []dicti
 
 func (d *driver) intern(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
 	codes, err := wirecall.OpIntern.Send(ctx, d, wirecall.Request{Field: field, Entries: entries})
-	if errors.Is(err, errLegacy) {
-		return d.members()[0].legacyIntern(ctx, field, entries)
-	}
 	if err == nil && len(codes) != len(entries) {
 		return nil, fmt.Errorf("%w: %d codes for %d strings", wire.ErrProtocol, len(codes), len(entries))
 	}

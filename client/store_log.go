@@ -5,11 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync/atomic"
 
 	"example.com/ledger/internal/remote/evidencecall"
-	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -29,10 +27,9 @@ type part struct {
 
 	durability stream.Durability // at Open
 
-	busy     *semaphore.Weighted // guards the handles, which are opened on first use
-	reader   *Stream
-	writer   *Stream
-	producer *legacyProducer
+	busy   *semaphore.Weighted // guards the handles, which are opened on first use
+	reader *wireStream
+	writer *wireStream
 }
 
 // locked calls f with exclusive access to the handles.
@@ -48,11 +45,11 @@ func (p *part) locked(ctx context.Context, f func() error) error {
 }
 
 // handle returns the handle for requests other than appends.
-func (p *part) handle(ctx context.Context) (s *Stream, err error) {
+func (p *part) handle(ctx context.Context) (s *wireStream, err error) {
 	err = p.locked(ctx, func() (err error) {
 		if p.reader == nil {
 			err = p.d.whileOpen(ctx, func(ctx context.Context) (err error) {
-				p.reader, err = p.d.client.open(ctx, p.name, StreamOptions{ID: p.id}, false)
+				p.reader, err = p.d.client.open(ctx, p.name, streamOptions{ID: p.id}, false)
 				return err
 			})
 		}
@@ -65,12 +62,11 @@ func (p *part) handle(ctx context.Context) (s *Stream, err error) {
 func (p *part) close() {
 	_ = p.busy.Acquire(context.Background(), 1) // fails only if the context ends
 	defer p.busy.Release(1)
-	for _, s := range []*Stream{p.reader, p.writer} {
+	for _, s := range []*wireStream{p.reader, p.writer} {
 		if s != nil {
 			s.release()
 		}
 	}
-	p.closeProducer()
 }
 
 // ID implements store.Log.
@@ -82,22 +78,16 @@ func (p *part) Source() report.Source { return p.source }
 // Describe implements store.Log.
 func (p *part) Describe(ctx context.Context) (store.Description, error) {
 	d, err := wirecall.OpDescribe.Send(ctx, p, wirecall.Request{})
-	if errors.Is(err, errLegacy) {
-		return p.legacyDescribe(ctx)
-	}
 	d.Config.Schema = cmp.Or(d.Config.Schema, p.d.schema)
 	d.Stats.FilesErr, d.Stats.ConsumersErr = d.FilesErr.Err(), d.ConsumersErr.Err()
 	return d.Description, err
 }
 
-// Imports implements store.Log. A legacy server recognizes imports only by their producer IDs.
+// Imports implements store.Log.
 func (p *part) Imports(ctx context.Context) ([]byte, error) {
 	file, err := wirecall.OpImports.Send(ctx, p, wirecall.Request{})
 	if errors.Is(err, wire.ErrAccess) { // the append role is enough for a writer
 		file, err = wirecall.OpImports.Send(ctx, p, wirecall.Request{Write: true})
-	}
-	if errors.Is(err, errLegacy) {
-		return nil, nil
 	}
 	return file, err
 }
@@ -105,20 +95,12 @@ func (p *part) Imports(ctx context.Context) ([]byte, error) {
 // Seal implements store.Log.
 func (p *part) Seal(ctx context.Context) (from, to stream.Seq, err error) {
 	sealed, err := wirecall.OpSeal.Send(ctx, p, wirecall.Request{})
-	if errors.Is(err, errLegacy) {
-		if _, err = p.legacyChange(ctx, protocol.Change{Seal: p.name}); err == nil {
-			p.d.note("sealed %s; the server's release does not report which records", p.name)
-		}
-	}
 	return sealed.First, sealed.End, err
 }
 
 // Alter implements store.Log.
 func (p *part) Alter(ctx context.Context, c stream.Change) (store.Config, error) {
 	config, err := wirecall.OpAlter.Send(ctx, p, wirecall.Request{Change: c})
-	if errors.Is(err, errLegacy) {
-		config, err = p.legacyAlter(ctx, c)
-	}
 	if err == nil {
 		p.setBatchMax(2 * config.Capacity)
 	}
@@ -160,9 +142,6 @@ func (p *part) Evidence(ctx context.Context, e evidencecall.Request) (a evidence
 		})
 	} else {
 		err = p.d.do(ctx, r, 0, &a)
-	}
-	if errors.Is(err, stream.ErrOption) && strings.Contains(err.Error(), `unknown field "evidence"`) {
-		err = fmt.Errorf("tamper evidence of %s: %w", p.name, errLegacy) // released servers have no code for this
 	}
 	a.Remote = true
 	return a, err

@@ -12,10 +12,10 @@ import (
 	"example.com/ledger/wire"
 )
 
-// A pipeline is a Stream as a store.Pipeline.
+// A pipeline is a wireStream as a store.Pipeline.
 type pipeline struct {
 	store.Extension
-	*Stream
+	*wireStream
 	want uint64 // the sequence number that the next batch must get, or protocol.AnySeq
 
 	receipts []receipt // the newest, which share an allocation
@@ -25,7 +25,7 @@ type pipeline struct {
 // OpenPipeline implements store.Log.
 func (p *part) OpenPipeline(ctx context.Context, id stream.ProducerID,
 	o store.ProducerOptions) (store.Pipeline, error) {
-	w, err := p.openPipeline(ctx, StreamOptions{Producer: id, Takeover: o.Takeover, NewProducer: o.New})
+	w, err := p.openPipeline(ctx, streamOptions{Producer: id, Takeover: o.Takeover, NewProducer: o.New})
 	if err != nil {
 		return nil, err
 	}
@@ -88,9 +88,8 @@ func (p *pipeline) acknowledgedEarlier() (id stream.ProducerID, number uint64) {
 
 // AppendAhead returns a pipeline whose batches are appended as by calls of Append: the first with o, and the others
 // with the numbers that follow. Unlike a store.Producer it holds no name, so identical imports can run at once.
-// On a server that cannot share a producer, also after a reconnect, it fails with errors.ErrUnsupported.
 func (p *part) AppendAhead(ctx context.Context, o stream.AppendOptions) (store.Pipeline, error) {
-	w, err := p.openPipeline(ctx, StreamOptions{Producer: o.Producer, shared: o.Number > 0})
+	w, err := p.openPipeline(ctx, streamOptions{Producer: o.Producer, shared: o.Number > 0})
 	if err != nil {
 		return nil, err
 	}
@@ -101,20 +100,12 @@ func (p *part) AppendAhead(ctx context.Context, o stream.AppendOptions) (store.P
 	return w, nil
 }
 
-func (p *part) openPipeline(ctx context.Context, o StreamOptions) (*pipeline, error) {
+func (p *part) openPipeline(ctx context.Context, o streamOptions) (*pipeline, error) {
 	o.StopOnError, o.ID, o.Schema = true, p.id, p.d.schema
 	o.watch = p.d.watch.Load()
 	anonymous := o.Producer == stream.ProducerID{}
-	var s *Stream
-	err := p.d.whileOpen(ctx, func(ctx context.Context) error {
-		l, err := p.d.client.live(ctx)
-		if err != nil {
-			return err
-		}
-		// Without Calls, a server frees a name only when the connection ends.
-		if !anonymous && !l.welcome.Calls {
-			return fmt.Errorf("pipelined batches of this producer: %w", errLegacy)
-		}
+	var s *wireStream
+	err := p.d.whileOpen(ctx, func(ctx context.Context) (err error) {
 		for try := 0; ; try++ { // the server frees a name shortly after its producer is closed
 			s, err = p.d.client.open(ctx, p.name, o, anonymous)
 			if !errors.Is(err, wire.ErrProducerBusy) || try == uncertainTries || pause(ctx, try) != nil {
@@ -134,7 +125,7 @@ func (p *part) openPipeline(ctx context.Context, o StreamOptions) (*pipeline, er
 	}
 	s.pipelined = true
 	s.opened.BatchMax = rowsMax // the capacity can change while the handle is open
-	return &pipeline{Stream: s, want: protocol.AnySeq, backend: p.d.backend}, nil
+	return &pipeline{wireStream: s, want: protocol.AnySeq, backend: p.d.backend}, nil
 }
 
 // Send implements store.Pipeline.
@@ -173,11 +164,11 @@ func (p *pipeline) Close() {
 
 // A receipt is a batch as a store.Receipt. It never withdraws the batch, because that would end the producer.
 type receipt struct {
-	pending *Pending
-	place   int // in the bundle that has the Pending
+	pending *promise
+	place   int // in the bundle that has the promise
 }
 
-// current follows a batch out of a bundle that was taken apart. Its Pending must be finished, or appends.mu held.
+// current follows a batch out of a bundle that was taken apart. Its promise must be finished, or appends.mu held.
 func (r *receipt) current() receipt {
 	if r.place == 0 {
 		return *r

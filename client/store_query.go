@@ -44,9 +44,7 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 		if q.delivered > 0 || q.follows || !beyondServer(err) && busy < busyTries {
 			return err
 		}
-		if !errors.Is(err, errLegacy) {
-			s.d.note("%v; downloading the records to run the query here", err)
-		}
+		s.d.note("%v; downloading the records to run the query here", err)
 		return s.queryHere(ctx, r, w)
 	})
 }

@@ -25,7 +25,7 @@ import (
 var tooLong = strings.Repeat(" ", 5000)
 
 func TestQueryTransfersLittle(t *testing.T) {
-	f := newFixture(t, 3, false)
+	f := newFixture(t, 3)
 	symbols := make([]string, 3000)
 	for i := range symbols {
 		symbols[i] = fmt.Sprintf("%0200d", i)
@@ -45,7 +45,7 @@ func TestQueryTransfersLittle(t *testing.T) {
 }
 
 func TestDictionaryNeverShrinks(t *testing.T) {
-	f := newFixture(t, 0, false)
+	f := newFixture(t, 0)
 	path := filepath.Join(f.host.root, "s", "dictionary.json")
 	must(f.Intern(f.ctx, "sym", "A"))
 	older := must(os.ReadFile(path))
@@ -60,7 +60,7 @@ func TestDictionaryNeverShrinks(t *testing.T) {
 }
 
 func TestPanicInAScanEndsItsRequest(t *testing.T) {
-	f := newFixture(t, 0, false)
+	f := newFixture(t, 0)
 	f.fill(0, 10)
 	func() {
 		defer func() { _ = recover() }()
@@ -90,13 +90,12 @@ func TestScanSurvivesDisconnects(t *testing.T) {
 	})
 }
 
-func TestFollowMovesBetweenReleases(t *testing.T) {
-	f := newFixture(t, 0, false)
+func TestFollowSurvivesDisconnects(t *testing.T) {
+	f := newFixture(t, 0)
 	f.fill(0, 3)
 	var got []int64
 	for step, err := range f.Scan(f.ctx, store.ScanRequest{Last: new(uint64(1)), Limit: 4, Follow: true}) {
 		got = append(got, times(f.Schema(), must(must(step, err).AppendRows(nil)))...)
-		f.legacy.Store(!f.legacy.Load())
 		f.disconnect()
 		f.fill(2+len(got), 3+len(got))
 	}
@@ -125,9 +124,6 @@ func TestDownloadEqualsServer(t *testing.T) {
 			}
 			if i&8 != 0 {
 				r.Since, r.Until = new(random.Int64N(250)), new(200+random.Int64N(150))
-			}
-			if i&8 != 0 && strings.HasSuffix(t.Name(), "legacy") { // such a server knows no times of dropped records
-				r.Since, r.Until = nil, nil
 			}
 			if i&16 != 0 && f.Partitions() == 0 {
 				r.From, r.To = new(stream.Seq(random.IntN(300))), new(stream.Seq(200+random.IntN(300)))
@@ -186,7 +182,7 @@ func (w *watchedTable) Event(e report.Event) error {
 }
 
 func TestFollowingQueryResumes(t *testing.T) {
-	f := newFixture(t, 0, false)
+	f := newFixture(t, 0)
 	const second = 1_000_000_000
 	f.fill(-2*second, 1-2*second)
 	w, next := new(watchedTable), -1
@@ -210,14 +206,14 @@ func TestFollowingQueryResumes(t *testing.T) {
 }
 
 func TestInterruptedQueryIsNotRepeated(t *testing.T) {
-	f := newFixture(t, 0, false)
+	f := newFixture(t, 0)
 	f.fill(0, 20_000)
 	f.budget.Store(150_000)
 	wantError(t, failure(f.Query(f.ctx, "query", report.Args{"select": "count", "by": "taker"})), errLost)
 }
 
 func TestErrorsKeepTheirIdentity(t *testing.T) {
-	f := newFixture(t, 0, false)
+	f := newFixture(t, 0)
 	f.makeGaps()
 	_, err := f.Query(f.ctx, "query", report.Args{"where": "qty >"})
 	if e, ok := errors.AsType[*report.ArgumentError](err); !ok || e.Text != "qty >" || e.Pos != 5 {
@@ -237,7 +233,7 @@ func TestErrorsKeepTheirIdentity(t *testing.T) {
 }
 
 func TestScanContinuesAfterCorruption(t *testing.T) {
-	f := newFixture(t, 0, false)
+	f := newFixture(t, 0)
 	f.fill(0, 5000)
 	for n := 5000; n < 5010; n++ { // reuse the first journal, or recovery would rebuild its segment
 		must(f.Seal(f.ctx))

@@ -21,7 +21,7 @@ import (
 func TestQueryWithTooManyGroupsRunsOnClient(t *testing.T) {
 	longtest.Slow(t)
 	const groups = 100_001
-	f := newFixture(t, 2, false)
+	f := newFixture(t, 2)
 	f.fill(0, groups)
 	args := report.Args{"select": "count", "by": "taker"}
 	if answered := must(f.direct.Query(f.ctx, "query", args)); len(answered.Rows) != groups {
@@ -46,7 +46,7 @@ func TestQueryWithTooManyGroupsRunsOnClient(t *testing.T) {
 func (f *fixture) loseResponse() { f.lose.Store(true) }
 
 func TestRetryAfterGrowth(t *testing.T) {
-	f := newFixture(t, 1, false)
+	f := newFixture(t, 1)
 	part := must(f.Partition(0))
 	must(part.Append(f.ctx, rows(f.Schema(), 0, 1)))
 	wantError(t, f.direct.Grow(f.ctx, 2), nil)
@@ -67,7 +67,7 @@ func TestRetryAfterGrowth(t *testing.T) {
 }
 
 func TestRetriedChangeHasUnknownOutcome(t *testing.T) {
-	f := newFixture(t, 1, false)
+	f := newFixture(t, 1)
 	for i, change := range []func() error{
 		func() error { return f.db.Create(f.ctx, "new", store.Config{Schema: f.Schema(), Capacity: 256}) },
 		func() error { return f.db.Remove(f.ctx, "new") },
@@ -81,7 +81,7 @@ func TestRetriedChangeHasUnknownOutcome(t *testing.T) {
 }
 
 func TestRetriedGrowthSucceeds(t *testing.T) {
-	f := newFixture(t, 1, false)
+	f := newFixture(t, 1)
 	f.loseResponse()
 	wantError(t, f.Grow(f.ctx, 3), nil)
 	wantError(t, f.Grow(f.ctx, 3), nil)
@@ -92,7 +92,7 @@ func TestRetriedGrowthSucceeds(t *testing.T) {
 }
 
 func TestCorruptSetIsListed(t *testing.T) {
-	f := newFixture(t, 1, false)
+	f := newFixture(t, 1)
 	wantError(t, os.WriteFile(filepath.Join(f.host.root, "s", partition.SettingsFile), []byte("x"), 0o600), nil)
 	if names := must(f.db.List(f.ctx)); !slices.Equal(names, []string{"s"}) {
 		t.Errorf("got %q, want the set", names)

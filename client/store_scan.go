@@ -38,9 +38,7 @@ func (s source) Scan(ctx context.Context, request store.ScanRequest) iter.Seq2[s
 			if !beyondServer(err) {
 				return err
 			}
-			if !errors.Is(err, errLegacy) {
-				s.d.note("%v; downloading the records to filter them here", err)
-			}
+			s.d.note("%v; downloading the records to filter them here", err)
 			return s.scanHere(ctx, r, emit)
 		})
 		if err != nil && !errors.Is(err, errStopped) {
@@ -57,10 +55,6 @@ func (s source) scanOnServer(ctx context.Context, r *store.ScanRequest, emit ste
 		call.MaxStaleness = wait.Staleness(ctx, call.MaxStaleness)
 		call.Scan = *r
 		var sessions wirecall.Sessions
-		if !l.welcome.Sessions { // it would refuse them
-			call.Scan.Resume = slices.Clone(r.Resume)
-			sessions.Set(call.Scan.Resume)
-		}
 		err = l.invoke(ctx, call, func(item wirecall.Item) (err error) {
 			var step store.Records
 			var problem error
@@ -76,7 +70,7 @@ func (s source) scanOnServer(ctx context.Context, r *store.ScanRequest, emit ste
 			case wirecall.KindEvent:
 				var e report.Event
 				if err = item.JSON(&e); err == nil && r.OnEvent != nil {
-					r.OnEvent(withKind(e))
+					r.OnEvent(e)
 				} else if err == nil && r.OnNote != nil {
 					r.OnNote(e.Note)
 				}

@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"example.com/ledger/internal/remote/protocol"
@@ -18,11 +17,10 @@ type guarding struct {
 	rule    unique.Rule
 	known   uint64 // the producer checks the records below; guarded by appends.mu
 	lineage uint64 // in which that number counts
-	warn    func() // of a server that cannot check
 }
 
 // Guard makes the server check the pipeline's batches against those of other producers. It precedes the first Send.
-func (p *pipeline) Guard(ctx context.Context, r unique.Rule, known stream.Seq, warn func()) error {
+func (p *pipeline) Guard(ctx context.Context, r unique.Rule, known stream.Seq) error {
 	select {
 	case p.opening <- struct{}{}:
 		defer func() { <-p.opening }()
@@ -30,18 +28,19 @@ func (p *pipeline) Guard(ctx context.Context, r unique.Rule, known stream.Seq, w
 		return ctx.Err()
 	}
 	p.appends.mu.Lock()
-	p.guarding = &guarding{rule: r, known: uint64(known), lineage: p.opened.Lineage, warn: warn}
+	p.guarding = &guarding{rule: r, known: uint64(known), lineage: p.opened.Lineage}
+	lineage := p.appends.lineage
 	p.appends.mu.Unlock()
 	p.client.mu.Lock()
 	l := p.client.link
 	p.client.mu.Unlock()
 	l.mu.Lock()
-	handle := l.handles[p.Stream]
+	handle := l.handles[p.wireStream]
 	l.mu.Unlock()
 	if handle == 0 {
 		return nil // the next handle is guarded when it is opened
 	}
-	err := p.guardHandle(ctx, l, handle)
+	err := p.guardHandle(ctx, l, handle, lineage)
 	if errors.Is(err, errLost) || errors.Is(err, wire.ErrShutdown) {
 		l.fail(errLost)
 		return nil
@@ -49,22 +48,16 @@ func (p *pipeline) Guard(ctx context.Context, r unique.Rule, known stream.Seq, w
 	return err
 }
 
-// guardHandle sends the stream's rule, if it has one. The caller holds s.opening.
-func (s *Stream) guardHandle(ctx context.Context, l *link, handle uint32) error {
+// guardHandle sends the stream's rule, if it has one. lineage is that of the handle.
+// The caller holds s.opening.
+func (s *wireStream) guardHandle(ctx context.Context, l *link, handle uint32, lineage uint64) error {
 	g := s.guarding
 	if g == nil {
 		return nil
 	}
-	if !l.welcome.Unique && len(g.rule.Fields) > 1 {
-		return fmt.Errorf("a unique key of two fields: %w", errLegacy)
-	}
-	if !l.welcome.Unique { // such a producer has always worked there, as the only one for its keys
-		g.warn()
-		return nil
-	}
 	s.appends.mu.Lock()
-	if g.lineage != s.lineage { // other records may have the numbers of those that the producer has seen
-		g.known, g.lineage = 0, s.lineage
+	if g.lineage != lineage { // other records may have the numbers of those that the producer has seen
+		g.known, g.lineage = 0, lineage
 	}
 	m := &protocol.Unique{Handle: handle, AllowGaps: g.rule.AllowGaps, Known: g.known, Window: g.rule.Window,
 		Fields: g.rule.Fields}
@@ -92,15 +85,5 @@ func (p *batch) keyRefusal(err error) error {
 
 // SurveyKeys is unique.NewSurvey at the server.
 func (p *part) SurveyKeys(ctx context.Context, fields []string, after int64) (unique.Survey, error) {
-	s, err := wirecall.OpKeys.Send(ctx, p, wirecall.Request{Fields: fields, After: after})
-	if !errors.Is(err, stream.ErrOption) && !errors.Is(err, errors.ErrUnsupported) {
-		return s, err
-	}
-	// An older server saves no keys.
-	s.Before, s.Unsaved = unique.Never, unique.Never
-	s.Gone, err = wirecall.OpGone.Send(ctx, p, wirecall.Request{})
-	if errors.Is(err, errors.ErrUnsupported) { // Guard has warned of this one
-		s.Gone, err = unique.Never, nil
-	}
-	return s, err
+	return wirecall.OpKeys.Send(ctx, p, wirecall.Request{Fields: fields, After: after})
 }

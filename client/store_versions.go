@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
 
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/schema"
@@ -46,12 +45,10 @@ func (d *driver) schemaTag(id [16]byte) *uint32 {
 func (s source) currentVersions(ctx context.Context) (*schema.History, error) {
 	var d wirecall.Description
 	err := s.d.attempt(ctx, func(l *link) error {
-		if d = (wirecall.Description{}); !l.welcome.Versions {
-			return nil
-		}
+		d = wirecall.Description{}
 		return l.invoke(ctx, s.read(wirecall.OpDescribe.Name), into(&d))
 	})
-	if err != nil && !errors.Is(err, errLegacy) {
+	if err != nil {
 		return nil, err
 	}
 	meanings := s.d.history.Meanings().Newest(d.Config.Meanings)

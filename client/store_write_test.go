@@ -31,44 +31,33 @@ func TestStoreAppendsOnce(t *testing.T) {
 }
 
 func TestExplicitProducers(t *testing.T) {
-	for name, legacy := range map[string]bool{"current": false, "legacy": true} {
-		t.Run(name, func(t *testing.T) {
-			f := newFixture(t, 0, legacy)
-			for i, first := range []int{0, 1, 2, 3, 0, 3, 2} {
-				o := stream.AppendOptions{Producer: stream.ProducerID{1, byte(first / 2)}, Number: uint64(1 + first%2),
-					At: new(stream.Seq(first))}
-				done := must(f.AppendWith(f.ctx, rows(f.Schema(), first, 1), o))[0]
-				if int(done.First) != first || done.Repeated != (i > 3) {
-					t.Errorf("append %d: %+v", i, done)
-				}
-			}
-			o := stream.AppendOptions{Producer: stream.ProducerID{1}, Number: 2}
-			wantError(t, failure(f.AppendWith(f.ctx, rows(f.Schema(), 9, 1), o)), stream.ErrProducer)
-			if newest := must(f.Producer(f.ctx, o.Producer)); newest != 2 {
-				t.Errorf("newest batch %d, want 2", newest)
-			}
-			if err := f.Sync(f.ctx); legacy || err != nil {
-				wantError(t, err, errors.ErrUnsupported)
-			}
-		})
+	f := newFixture(t, 0)
+	for i, first := range []int{0, 1, 2, 3, 0, 3, 2} {
+		o := stream.AppendOptions{Producer: stream.ProducerID{1, byte(first / 2)}, Number: uint64(1 + first%2),
+			At: new(stream.Seq(first))}
+		done := must(f.AppendWith(f.ctx, rows(f.Schema(), first, 1), o))[0]
+		if int(done.First) != first || done.Repeated != (i > 3) {
+			t.Errorf("append %d: %+v", i, done)
+		}
 	}
+	o := stream.AppendOptions{Producer: stream.ProducerID{1}, Number: 2}
+	wantError(t, failure(f.AppendWith(f.ctx, rows(f.Schema(), 9, 1), o)), stream.ErrProducer)
+	if newest := must(f.Producer(f.ctx, o.Producer)); newest != 2 {
+		t.Errorf("newest batch %d, want 2", newest)
+	}
+	wantError(t, f.Sync(f.ctx), nil)
 }
 
 func TestClosedStreamsReleaseHandles(t *testing.T) {
 	longtest.Slow(t)
-	t.Parallel()
-	for name, legacy := range map[string]bool{"current": false, "legacy": true} {
-		t.Run(name, func(t *testing.T) {
-			f := newFixture(t, 0, legacy)
-			for i := range 520 { // with two handles each
-				s := must(f.db.Open(f.ctx, "s", store.OpenOptions{}))
-				must(s.Append(f.ctx, rows(f.Schema(), i, 1)))
-				_, _, err := must(s.Consumer(f.ctx, "c")).Position(f.ctx)
-				wantError(t, errors.Join(err, s.Close()), nil)
-			}
-			if !legacy && f.dials.Load() != 1 {
-				t.Errorf("%d connections, want 1", f.dials.Load())
-			}
-		})
+	f := newFixture(t, 0)
+	for i := range 520 { // with two handles each
+		s := must(f.db.Open(f.ctx, "s", store.OpenOptions{}))
+		must(s.Append(f.ctx, rows(f.Schema(), i, 1)))
+		_, _, err := must(s.Consumer(f.ctx, "c")).Position(f.ctx)
+		wantError(t, errors.Join(err, s.Close()), nil)
+	}
+	if f.dials.Load() != 1 {
+		t.Errorf("%d connections, want 1", f.dials.Load())
 	}
 }

@@ -12,16 +12,8 @@ import (
 	"example.com/ledger/wire"
 )
 
-// Learn returns the numbers that stand for texts in a field of the stream, such as symbols, and gives
-// the next ones to those that have none: all of them or, with an error, none. They are as durable as
-// records of a Commit stream then, and a record may hold them. A text keeps its number, so that
-// Learn may be called again. What all numbers stand for is in the Figures.
-//
-// Errors: wire.ErrAccess without the role append, stream.ErrOption for what can't be a text of
-// the field.
-//
-// Deprecated: Use a struct with dictionary strings (see store.Ensure), or store.Stream.Intern.
-func (s *Stream) Learn(ctx context.Context, field string, texts ...string) ([]uint64, error) {
+// learn returns the codes of strings in a field, and assigns the next codes to new strings. It may be repeated.
+func (s *wireStream) learn(ctx context.Context, field string, texts ...string) ([]uint64, error) {
 	for _, text := range texts {
 		if err := checkUTF8(field, text); err != nil {
 			return nil, err

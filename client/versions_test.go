@@ -1,7 +1,6 @@
 package client
 
 import (
-	"errors"
 	"slices"
 	"testing"
 
@@ -28,36 +27,32 @@ func TestVersionSurvivesReconnect(t *testing.T) {
 		ok(err)
 		return now.Schema
 	}
-	first := open(t, c, "fills")
-	second, err := c.OpenWith(ctx, "fills", StreamOptions{Schema: add("x", 7), Producer: stream.ProducerID{1}})
-	ok(err)
+	in := func(version *schema.Schema) *store.Stream {
+		s := must(c.Store().Open(ctx, "fills", store.OpenOptions{Schema: version}))
+		must(s.Append(ctx, rows(version, 0, 1))) // opens the handle
+		return s
+	}
+	first := in(admin.Schema())
+	second := in(add("x", 7))
 	newest := add("y", 8)
 	h.stop(ctx)
 	h.start()
-	third, err := c.OpenWith(ctx, "fills", StreamOptions{Schema: newest})
-	ok(err)
-	if late := open(t, c, "fills"); !late.Schema().Equal(first.Schema()) || late.Versions().Len() != 3 {
-		t.Errorf("a stream that names no version has %v, of %d", late.Schema(), late.Versions().Len())
+	third := in(newest)
+	for _, s := range []*store.Stream{first, second} {
+		must(s.Append(ctx, rows(s.Schema(), 0, 1)))
 	}
-	for i, s := range []*Stream{first, second, third} {
-		_, _, err := s.Append(ctx, rows(s.Schema(), i, 1))
-		ok(err)
-	}
-	for s, want := range map[*Stream][]int64{second: {7, 0, 0}, third: {8, 8, 0}} {
+	for s, want := range map[*store.Stream][]int64{second: {7, 0, 0, 7, 0}, third: {8, 8, 0, 8, 8}} {
 		var got []int64
-		for b, err := range s.Range(ctx, 0, 3) {
-			ok(err)
-			for record := range slices.Chunk(b.Rows, s.Schema().Width()) {
-				got = append(got, s.Schema().Int(record, s.Schema().NumFields()-1))
-			}
+		all, _ := scanAll(t, s, store.ScanRequest{})
+		for record := range slices.Chunk(all, s.Schema().Width()) {
+			got = append(got, s.Schema().Int(record, s.Schema().NumFields()-1))
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("the last field of %v is %v, want %v", s.Schema(), got, want)
 		}
 	}
-	other, err := newest.WithUnit(schema.Millisecond)
-	ok(err)
-	if _, err := c.OpenWith(ctx, "fills", StreamOptions{Schema: other}); !errors.Is(err, stream.ErrSchemaMismatch) {
-		t.Errorf("an unknown version: %v", err)
+	scaled, micros := must(newest.WithScale("px", 4)), must(newest.WithUnit(schema.Microsecond))
+	for _, other := range []*schema.Schema{scaled, micros} {
+		wantError(t, failure(c.Store().Open(ctx, "fills", store.OpenOptions{Schema: other})), stream.ErrSchemaMismatch)
 	}
 }

@@ -125,7 +125,7 @@ func TestPackage(t *testing.T) {
 	}
 }
 
-// TestInstall installs the package with pip, and uses it from a copy of ledger.py outside a clone.
+// TestInstall installs the package with pip, and uses it outside a clone.
 func TestInstall(t *testing.T) {
 	longtest.SlowSequential(t)
 	require(t, "pip", "setuptools")
@@ -139,24 +139,12 @@ assert version >= (70, 1) or version >= (64,) and u.find_spec("wheel")`
 	copyFiles(t, clone, "python/pyproject.toml")
 	copyFiles(t, clone, "python/src")
 	copyFiles(t, clone, "python/LICENSE")
-	copyFiles(t, elsewhere, "examples/python/ledger.py")
-	elsewhere = filepath.Join(elsewhere, "examples", "python")
-
-	// -S hides all other installed packages.
-	out, err := python(t, elsewhere, []string{"PYTHONPATH="}, "-S", "ledger.py")
-	if err == nil || !strings.Contains(out, "pip install") || strings.Contains(out, "Traceback") {
-		t.Errorf("a copy of ledger.py without the package: %v: %s", err, out)
-	}
-	out, err = python(t, clone, nil, "-m", "pip", "install", "--no-build-isolation", "--no-index", "--no-cache-dir",
+	out, err := python(t, clone, nil, "-m", "pip", "install", "--no-build-isolation", "--no-index", "--no-cache-dir",
 		"--disable-pip-version-check", "--target", site, "./python")
 	if err != nil {
 		t.Fatalf("pip: %v: %s", err, out)
 	}
-	out, err = python(t, elsewhere, []string{"PYTHONPATH=" + site}, "-S", "-c",
-		"import ledger, ledger_client; print(ledger.Stream.__module__, ledger_client.connect.__name__)")
-	if err != nil || out != "ledger_client.legacy connect\n" {
-		t.Errorf("importing the installed package: %v: %s", err, out)
-	}
+	// -S hides all other installed packages.
 	out, err = python(t, elsewhere, []string{"PYTHONPATH=" + site}, "-S", "-c",
 		"import importlib.metadata as m, ledger_client; print(m.version('ledger-client'), ledger_client.__version__)")
 	if want := ledger.Version() + " " + ledger.Version() + "\n"; err != nil || out != want {

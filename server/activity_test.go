@@ -4,7 +4,6 @@ import (
 	"maps"
 	"testing"
 
-	"example.com/ledger/client"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -16,11 +15,11 @@ func TestRefusalsCountByReason(t *testing.T) {
 		s.grant("reader read *", "writer read,append *")
 		wantError(t, "a stranger", dialRaw(t, s.address).hello("stranger"), wire.ErrUnauthorized)
 		wantError(t, "a call", s.dial("reader").Store().Remove(ctx, "a"), ErrAccess)
-		_, err := s.dial("reader").OpenWith(ctx, "missing", client.StreamOptions{})
+		_, err := s.dial("reader").Store().Open(ctx, "missing", store.OpenOptions{})
 		wantError(t, "an open", err, stream.ErrNotFound)
-		a := s.open("writer", "a", client.StreamOptions{})
+		a := s.open("writer", "a")
 		check(t, appendRecord(ctx, a))
-		_, _, err = a.AppendAt(ctx, 0, rows(a.Schema(), 0, 1))
+		_, err = a.AppendWith(ctx, rows(a.Schema(), 0, 1), stream.AppendOptions{At: new(stream.Seq)})
 		wantError(t, "an append", err, stream.ErrSeqMismatch)
 		b, err := s.dial("reader").Store().Open(ctx, "b", store.OpenOptions{})
 		check(t, err)

@@ -155,10 +155,10 @@ func TestStalledSyncDoesNotStallTheConnection(t *testing.T) {
 	for i := range uint64(20) {
 		c.wantAppended(c.ask(oneRecord(c.b, 0)), i)
 	}
-	tail := c.ask(&protocol.Read{Follow: true, Handle: c.b, To: protocol.AnySeq, Lineage: protocol.AnyLineage})
-	check(t, c.want(tail, &protocol.Records{}))
+	tail := c.ask(followCall("b"))
+	check(t, c.want(tail, &protocol.Result{}))
 	c.send(tail, protocol.Bare(protocol.TypeCancel))
-	wantError(t, "a cancelled tail", c.want(tail, &protocol.End{}), context.Canceled)
+	wantError(t, "a cancelled tail", c.failureOfCall(tail), context.Canceled)
 	c.resume()
 	c.wantAppended(c.request, c.first)
 	c.wantAppended(behind, c.first+1)
@@ -243,7 +243,7 @@ func TestSharedConnectionSyncsInTheQueue(t *testing.T) {
 	for _, other := range []struct{ request, response protocol.Message }{
 		{oneRecord(c.b, 0), &protocol.Appended{}},
 		{oneRecord(unsynced, 0), &protocol.Appended{}},
-		{&protocol.Wait{Handle: c.b}, &protocol.End{}},
+		{&protocol.Stats{}, &protocol.Stats{}},
 	} {
 		for range 100 {
 			c.settle(t)

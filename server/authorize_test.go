@@ -1,13 +1,13 @@
 package server
 
 import (
+	"iter"
 	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
 
-	"example.com/ledger/client"
-	"example.com/ledger/internal/remote/protocol"
+	"example.com/ledger/store"
 	"golang.org/x/text/encoding/unicode"
 )
 
@@ -52,18 +52,17 @@ func FuzzAccessComment(f *testing.F) {
 
 func TestReaderCannotDisturbProducer(t *testing.T) {
 	atEachSite(t, func(t *testing.T, s *site) {
-		ctx, as := bounded(t), client.StreamOptions{Producer: gatewayID}
+		ctx := bounded(t)
 		s.grant("desk read *", "gateway append *")
-		s.open("desk", "a", as) // must not occupy the producer
-		gateway := s.open("gateway", "a", as)
+		check(t, errorOf(s.raw("desk").openAs(gatewayID, 1, false))) // must not occupy the producer
+		gateway := s.gateway("gateway", store.ProducerOptions{})
 		check(t, appendRecord(ctx, gateway))
-		_, err := s.dial("desk").OpenWith(ctx, "a", client.StreamOptions{Producer: gatewayID, Takeover: true})
-		wantError(t, "takeover by a reader", err, ErrAccess)
+		wantError(t, "takeover by a reader", errorOf(s.raw("desk").openAs(gatewayID, 2, true)), ErrAccess)
 		check(t, appendRecord(ctx, gateway))
 
 		s.grant("gateway read *") // it no longer occupies the producer either
 		wantError(t, "append after the role ended", appendRecord(ctx, gateway), ErrAccess)
-		if n := s.open("ops", "a", as).Newest(); n != 2 {
+		if n := s.gateway("ops", store.ProducerOptions{}).Newest(); n != 2 {
 			t.Errorf("the successor continues after batch %d, want 2", n)
 		}
 	})
@@ -72,25 +71,34 @@ func TestReaderCannotDisturbProducer(t *testing.T) {
 func TestNarrowedRoleEndsTail(t *testing.T) {
 	atEachSite(t, func(t *testing.T, s *site) {
 		s.grant("desk read a b")
-		c, tails := s.raw("desk"), map[string]uint64{}
+		ctx, c := bounded(t), s.dial("desk")
+		tails := map[string]func() (store.Records, error, bool){}
 		for _, name := range []string{"a", "b"} {
-			handle := c.open(&protocol.Open{Name: name}).Handle
-			tails[name] = c.ask(&protocol.Read{Follow: true, Handle: handle, To: protocol.AnySeq, Lineage: protocol.AnyLineage})
-			check(t, c.want(tails[name], &protocol.Records{}))
+			next, stop := iter.Pull2(openStream(t, c, name).Scan(ctx, store.ScanRequest{Last: new(uint64(1)), Follow: true}))
+			defer stop()
+			_, err, _ := next()
+			check(t, err)
+			tails[name] = next
 		}
 		s.grant("desk read b", "desk append a")
-		wantError(t, "idle tail of the lost stream", c.want(tails["a"], &protocol.Records{}), ErrAccess)
-		check(t, appendRecord(bounded(t), s.open("ops", "b", client.StreamOptions{})))
-		check(t, c.want(tails["b"], &protocol.Records{}))
+		_, err, _ := tails["a"]()
+		wantError(t, "idle tail of the lost stream", err, ErrAccess)
+		check(t, appendRecord(ctx, s.open("ops", "b")))
+		if step, err, _ := tails["b"](); err != nil || step.Len() != 1 {
+			t.Errorf("the other tail got %d records, %v", step.Len(), err)
+		}
 	})
 }
 
 func TestConsumersOfNestedPrincipals(t *testing.T) {
 	s := startSite(t, newRoot(t, "a"), false)
 	s.grant("desk read *", "desk.eu read *")
-	desk, eu := s.open("desk", "a", client.StreamOptions{}), s.open("desk.eu", "a", client.StreamOptions{})
-	check(t, eu.Consumer("desk.eu.risk").Commit(bounded(t), 1))   //nolint:staticcheck // a released API
-	check(t, desk.Consumer("desk.us.risk").Commit(bounded(t), 1)) //nolint:staticcheck // a released API
-	//nolint:staticcheck // a released API
-	wantError(t, "another principal's consumer", desk.Consumer("desk.eu.risk").Reset(bounded(t), 0), ErrAccess)
+	reset := func(who, name string) error {
+		c, err := s.open(who, "a").Consumer(bounded(t), name)
+		check(t, err)
+		return c.Reset(bounded(t), 1)
+	}
+	check(t, reset("desk.eu", "desk.eu.risk"))
+	check(t, reset("desk", "desk.us.risk"))
+	wantError(t, "another principal's consumer", reset("desk", "desk.eu.risk"), ErrAccess)
 }

@@ -90,12 +90,6 @@ func (x *call) onStore(ctx context.Context) (any, error) {
 	if x.readsDictionary() && errors.Is(err, wire.ErrStale) { // an election must not end a tail
 		s, err = x.open(ctx, store.OpenOptions{MaxStaleness: new(store.AnyStaleness)})
 	}
-	if err == nil && x.Op == wirecall.OpOpen.Name && !x.IDFields {
-		err = checkOlderClient(x.Name, s.Versions())
-	}
-	if err == nil {
-		err = x.conn.checkMeanings(x.Name, s.Versions())
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -152,9 +146,6 @@ func (x *call) onScan(ctx context.Context, s *store.Stream) error {
 	if registry.laneOf(x.conn.who, x.Name, s.Schema(), x.Scan, x.MaxStaleness) == registry.lookups {
 		x.pages = x.conn.lookupPages // other scans keep their pages while they wait for a slot
 		steps = watchLookup(x.Scan, steps, func() { x.pages = x.conn.pages })
-	}
-	if x.Arrow == nil && x.Scan.Follow {
-		return x.scan(s, x.conn.paced(ctx, x.Scan.Resume, steps))
 	}
 	if x.Arrow == nil {
 		return x.scan(s, steps)

@@ -64,9 +64,12 @@ func (r *response) addEvent(e report.Event) error {
 	}{e, e.Kind.Severity(), wording.Parts(e.Note)})
 }
 
+// resultBytes is how many bytes of items go into one frame.
+const resultBytes = 512 << 10
+
 // send writes all items, even beyond the client's credit.
 func (r *response) send() error {
-	for data := range slices.Chunk(r.items, recordsBytes) {
+	for data := range slices.Chunk(r.items, resultBytes) {
 		if err := r.sendFrame(data); err != nil {
 			return err
 		}

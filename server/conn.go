@@ -30,8 +30,6 @@ type conn struct {
 	log    *slog.Logger
 	who    *Principal // nil until there is a credential
 
-	version uint16 // of the protocol, as both speak it
-
 	certificate atomic.Pointer[clientCertificate] // nil if the credential is a token
 
 	ctx    context.Context // ends with the connection
@@ -41,7 +39,7 @@ type conn struct {
 	appends atomic.Bool   // the client has sent one
 	ended   chan struct{} // closed when no request is left
 
-	records chan struct{} // taken by the one read that copies records, or looks for times
+	records chan struct{} // taken by the one Span that looks for times
 	queries atomic.Int32  // that are running and do not follow
 	names   atomic.Int32  // of consumers, locked by handles that do not count toward handlesMax
 	tags    dictionaryTags
@@ -138,7 +136,6 @@ func (c *conn) welcome() error {
 		c.refuse(err)
 		return err
 	}
-	c.version = min(hello.Greatest, protocol.VersionMeanings)
 	c.log = c.log.With("principal", who.Name())
 	admitted := c.server.admit(who)
 	c.who = who
@@ -156,12 +153,9 @@ func (c *conn) welcome() error {
 		return wire.ErrShutdown
 	}
 	c.ready = true
-	c.out.Put(0, &protocol.Welcome{
-		Version: c.version, ReadOnly: c.server.registry.ReadOnly(), Moves: true, BodyMax: protocol.BodyMax,
-		Pending: uint32(limits.Pending), Server: c.server.id, StreamIDs: true, Calls: true, Versions: true,
-		Horizons: true, Sessions: true, IDFields: true, ConsumerLocks: true, Shared: true, Arrow: true, Unique: true,
-		Groups: true, AllowUnknown: true,
-	})
+	welcome := protocol.NewWelcome(uint32(limits.Pending))
+	welcome.ReadOnly, welcome.Server = c.server.registry.ReadOnly(), c.server.id
+	c.out.Put(0, welcome)
 	c.granted.Store(appendsBytes - protocol.CreditDefault)
 	c.out.Put(0, &protocol.Grant{Bytes: appendsBytes - protocol.CreditDefault})
 	c.out.Kick()
@@ -193,9 +187,9 @@ func (c *conn) closeWrite() {
 }
 
 func (c *conn) authenticate(hello *protocol.Hello) (*Principal, error) {
-	if hello.Least > protocol.VersionMeanings || hello.Greatest < protocol.Version {
-		return nil, fmt.Errorf("%w: versions %d to %d, and the server has %d to %d", wire.ErrProtocol,
-			hello.Least, hello.Greatest, protocol.Version, protocol.VersionMeanings)
+	if hello.Least > protocol.Version || hello.Greatest < protocol.Version {
+		return nil, fmt.Errorf("%w: the client has the versions %d to %d, and the server has %d: upgrade the older one",
+			wire.ErrProtocol, hello.Least, hello.Greatest, protocol.Version)
 	}
 	access := c.server.o.Access
 	if access == nil {
@@ -266,8 +260,8 @@ func (c *conn) read() error {
 	}
 }
 
-// unpooledMax is the largest body that gets memory of its own, appends apart. A tail owns its body
-// for as long as it runs, and must not hold a large pooled buffer or part of the budget meanwhile.
+// unpooledMax is the largest body that gets memory of its own, appends apart. A small request must not hold
+// a large pooled buffer or part of the budget while it runs.
 const unpooledMax = 128
 
 // readBody reads the body that follows a header. The caller owns the buffer.

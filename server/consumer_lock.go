@@ -76,12 +76,6 @@ func (l *consumerLock) lock(h *Handle, name string) error {
 	return nil
 }
 
-func (l *consumerLock) holds(name string) bool {
-	l.mu.RLock()
-	defer l.mu.RUnlock()
-	return l.name == name
-}
-
 // check returns stream.ErrConsumerBusy if the name was lost. The caller holds l.mu.
 func (l *consumerLock) check(h *Handle) error {
 	term, err := h.registry.mode.leaderTerm()

@@ -9,8 +9,10 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/shapes"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -46,15 +48,15 @@ func TestClientLeavesSilentLeader(t *testing.T) {
 		client.Options{Token: testToken, Dial: dial, DeadTimeout: 2 * patience})
 	check(t, err)
 	defer func() { check(t, c.Close()) }()
-	s, err := c.Open(ctx, "a")
-	check(t, err)
-	check(t, appendRecord(ctx, s))
+	s := openStream(t, c, "a")
+	p := openProducer(t, s, stream.ProducerID{}, store.ProducerOptions{})
+	check(t, appendRecord(ctx, p))
 
-	now, err := c.Cluster(ctx)
+	now, err := client.Internal(access.Key{}).Cluster(ctx, c)
 	check(t, err)
 	old := members[now.Node-1]
 	silent.Store(old.address)
-	pending, err := s.AppendAsync(ctx, rows(s.Schema(), 1, 1))
+	pending, err := p.Send(ctx, rows(s.Schema(), 1, 1))
 	check(t, err)
 	byLeader(t, ctx, members, func(n *cluster.Node) error {
 		if n != old.node && n.Leader().Here {
@@ -63,7 +65,7 @@ func TestClientLeavesSilentLeader(t *testing.T) {
 		_ = old.node.Transfer(ctx, 0) // repeated until another node leads
 		return cluster.ErrNotLeader
 	})
-	if first, _, err := pending.Wait(ctx); err != nil || first != stream.Seq(1) {
-		t.Errorf("the batch is at %d, %v; want 1", first, err)
+	if done, err := pending.Wait(ctx); err != nil || done[0].First != 1 {
+		t.Errorf("the batch is at %v, %v; want 1", done, err)
 	}
 }

@@ -118,9 +118,6 @@ var errAgeUnknown = fmt.Errorf("%w: this server does not run the cluster node", 
 // ageUnknown reports whether the server reads a cluster's stream without being its node.
 func (h *Handle) ageUnknown() bool { return h.writer == nil && h.replicated() }
 
-// Staleness returns how old at most what is read here is, if the server is a cluster's node and knows.
-func (h *Handle) Staleness() (age time.Duration, ok bool) { return h.registry.Staleness() }
-
 // replicated reports whether the stream is a cluster's. Of one that is appended to here it needs no lock.
 func (h *Handle) replicated() bool {
 	r, reads := h.View.(*stream.Reader)

@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/restoring"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -24,25 +26,26 @@ func firstError[B any](batches iter.Seq2[B, error]) error {
 
 func errorOf[T any](_ T, err error) error { return err }
 
-// everyOperation tries all that a client's handle can do.
-func everyOperation(ctx context.Context, s *client.Stream) map[string]error {
-	c := s.Consumer("risk") //nolint:staticcheck // a released API
-	_, _, span := s.Span(ctx, 0, 3, 0, 3)
+// everyOperation tries all that a client's stream can do.
+func everyOperation(t *testing.T, s *store.Stream) map[string]error {
+	ctx := bounded(t)
+	c, err := s.Consumer(ctx, "risk")
+	check(t, err)
+	_, _, position := c.Position(ctx)
 	return map[string]error{
-		//nolint:staticcheck // a released API
-		"span": span, "learn": errorOf(s.Learn(ctx, "sym", "AAPL")), "append": appendRecord(ctx, s),
-		"range": firstError(s.Range(ctx, 0, 3)), "tail": firstError(s.Tail(ctx, 0)), "wait": s.WaitDurable(ctx, 1),
-		"stats": errorOf(s.Stats(ctx)), "cursors": errorOf(s.Cursors(ctx)), "position": errorOf(c.Position(ctx)),
-		"remove": c.Remove(ctx), "commit": c.Commit(ctx, 1), "reset": c.Reset(ctx, 1), "hold": c.Hold(ctx, 1),
+		"intern": errorOf(s.Intern(ctx, "sym", "AAPL")), "append": appendRecord(ctx, s), "sync": s.Sync(ctx),
+		"scan": firstError(s.Scan(ctx, store.ScanRequest{})), "tail": firstError(s.Scan(ctx, store.ScanRequest{Follow: true})),
+		"query": sumOf(ctx, s), "describe": errorOf(s.Describe(ctx)), "position": position, "remove": c.Remove(ctx),
+		"commit": c.Commit(ctx, stream.Position{Stream: s.ID(), Seq: 1}), "reset": c.Reset(ctx, 1), "hold": c.Hold(ctx, 1),
 	}
 }
 
-func wantUntouched(t *testing.T, s *client.Stream) {
+func wantUntouched(t *testing.T, s *store.Stream) {
 	t.Helper()
-	f, err := s.Stats(bounded(t))
+	d, err := s.Dictionary(bounded(t))
 	check(t, err)
-	if f.Stats.NextSeq != 3 || len(f.Texts) > 0 || len(f.Stats.Consumers) > 0 {
-		t.Errorf("the other stream was changed: %+v", f)
+	if stats := statsOf(t, s); stats.NextSeq != 3 || len(d.Texts()) > 0 || len(stats.Consumers) > 0 {
+		t.Errorf("the other stream was changed: %+v, %v", stats, d.Texts())
 	}
 }
 
@@ -51,21 +54,23 @@ func TestHandleOfRecreatedStream(t *testing.T) {
 		t.Skip("Windows cannot replace a directory that is in use")
 	}
 	atEachSite(t, func(t *testing.T, s *site) {
-		ctx, as := bounded(t), client.StreamOptions{Producer: gatewayID}
-		old := s.open("ops", "a", as)
+		ctx, old := bounded(t), s.open("ops", "a")
+		oldGateway := openProducer(t, old, gatewayID, store.ProducerOptions{})
 		s.recreate("a")
-		//nolint:staticcheck // a released API
-		wantError(t, "learn, first of all", errorOf(old.Learn(ctx, "sym", "AAPL")), stream.ErrStreamChanged)
-		successor := s.open("ops", "a", as) // the old handle does not occupy its producer
+		wantError(t, "intern, first of all", errorOf(old.Intern(ctx, "sym", "AAPL")), stream.ErrStreamChanged)
+		successor := s.open("ops", "a")
+		gateway := openProducer(t, successor, gatewayID, store.ProducerOptions{}) // the old handle does not occupy it
+		wantError(t, "the old producer", appendRecord(ctx, oldGateway), stream.ErrStreamChanged)
 		for _, when := range []string{"same connection", "after a reconnect"} {
-			for name, err := range everyOperation(ctx, old) {
+			for name, err := range everyOperation(t, old) {
 				wantError(t, name+", "+when, err, stream.ErrStreamChanged)
 			}
 			wantUntouched(t, successor)
 			s.disconnect()
 		}
-		check(t, appendRecord(ctx, successor))
-		wantError(t, "open by ID", errorOf(s.dial("ops").OpenWith(ctx, "a", client.StreamOptions{ID: old.ID()})),
+		check(t, appendRecord(ctx, gateway))
+		c := s.raw("ops")
+		wantError(t, "open by ID", c.want(c.ask(&protocol.Open{Name: "a", Stream: old.ID()}), &protocol.Opened{}),
 			stream.ErrStreamChanged)
 	})
 }
@@ -85,7 +90,7 @@ func TestNodeHandlesOfRecreatedStream(t *testing.T) {
 	wantError(t, "position", errorOf(consumer.Position(ctx)), stream.ErrStreamChanged)
 	_, _, err = h.Append(ctx, rows(h.Schema(), 0, 1), stream.AppendOptions{})
 	wantError(t, "append", err, stream.ErrStreamChanged)
-	wantUntouched(t, s.open("ops", "a", client.StreamOptions{}))
+	wantUntouched(t, s.open("ops", "a"))
 }
 
 // TestNoFailoverToCopy: a server or cluster made from a backup has the same stream IDs.
@@ -99,17 +104,19 @@ func TestNoFailoverToCopy(t *testing.T) {
 			check(t, errorOf(restoring.Copy(ctx, filepath.Join(root, "a"), filepath.Join(backup, "a"))))
 			original, other := startSite(t, root, clustered[0]), startSite(t, backup, clustered[1])
 			c := original.dial("ops", other.address)
-			s, err := c.Open(ctx, "a")
-			check(t, err)
+			s := openStream(t, c, "a")
+			p := openProducer(t, s, gatewayID, store.ProducerOptions{})
 			original.stop()
-			for name, err := range everyOperation(ctx, s) {
-				if !errors.Is(err, stream.ErrStreamChanged) || errors.Is(err, client.ErrOtherCluster) != clustered[0] {
+			results := everyOperation(t, s)
+			results["producer"] = appendRecord(ctx, p)
+			for name, err := range results {
+				if !errors.Is(err, stream.ErrStreamChanged) || !errors.Is(err, client.ErrOtherCluster) {
 					t.Errorf("%s: %v", name, err)
 				}
 			}
-			wantUntouched(t, other.open("ops", "a", client.StreamOptions{ID: s.ID()}))
+			wantUntouched(t, other.open("ops", "a"))
 			if clustered[0] {
-				_, err = client.Dial(ctx, other.address, client.Options{Token: "ops", Cluster: c.ClusterID()})
+				_, err := client.Dial(ctx, other.address, client.Options{Token: "ops", Cluster: c.ClusterID()})
 				wantError(t, "dial by cluster ID", err, client.ErrOtherCluster)
 			}
 		})
@@ -121,18 +128,20 @@ func TestMovedDirectory(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("Windows cannot replace a directory that is in use")
 	}
-	for name, operation := range map[string]func(context.Context, *client.Stream) error{
-		"append": appendRecord,
-		"range":  func(ctx context.Context, s *client.Stream) error { return firstError(s.Range(ctx, 0, 3)) },
+	for name, operation := range map[string]func(context.Context, *store.Stream) error{
+		"append": func(ctx context.Context, s *store.Stream) error { return appendRecord(ctx, s) },
+		"scan": func(ctx context.Context, s *store.Stream) error {
+			return firstError(s.Scan(ctx, store.ScanRequest{}))
+		},
 	} {
 		s, ctx := startSite(t, newRoot(t, "a"), false), bounded(t)
-		old, h := s.open("ops", "a", client.StreamOptions{}), acquire(t, s.server.registry, "a")
+		old, h := s.open("ops", "a"), acquire(t, s.server.registry, "a")
 		check(t, operation(ctx, old))
 		s.recreate("a")
 		_, _, err := h.Append(ctx, rows(h.Schema(), 0, 1), stream.AppendOptions{})
 		wantError(t, "Handle.Append", err, stream.ErrStreamChanged)
 		time.Sleep(identityPeriod) // any longer delay gives the same result
 		wantError(t, name, operation(ctx, old), stream.ErrStreamChanged)
-		wantUntouched(t, s.open("ops", "a", client.StreamOptions{}))
+		wantUntouched(t, s.open("ops", "a"))
 	}
 }

@@ -45,7 +45,7 @@ func TestIdleConnections(t *testing.T) {
 			}
 			t.Cleanup(func() { _ = c.Close() })
 			_ = c.SetDeadline(time.Now().Add(patience))
-			if _, err = c.Write(protocol.Append(nil, 0, &protocol.Hello{Least: 1, Greatest: 1, Token: "secret"})); err == nil {
+			if _, err = c.Write(protocol.Append(nil, 0, &protocol.Hello{Least: 2, Greatest: 2, Token: "secret"})); err == nil {
 				_, err = io.ReadFull(c, make([]byte, protocol.HeaderSize+32)) // Welcome
 			}
 			return err

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -9,9 +8,6 @@ import (
 
 	"example.com/ledger"
 	"example.com/ledger/internal/remote/protocol"
-	"example.com/ledger/retention"
-	"example.com/ledger/segment"
-	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -58,44 +54,10 @@ func (c *conn) manage(ctx context.Context, m *protocol.Manage) (protocol.Message
 	if err := json.Unmarshal(m.JSON, &do); err != nil {
 		return nil, fmt.Errorf("%w: %w", wire.ErrProtocol, err)
 	}
-	if err := change(ctx, c.server.registry.clientStore(c.who), c.server.registry.mode, do); err != nil {
+	if err := c.server.registry.mode.manage(ctx, do); err != nil {
 		return nil, fromCluster(err)
 	}
-	return c.stats(ctx, &protocol.Stats{})
-}
-
-// changeStream seals or alters a stream.
-func changeStream(ctx context.Context, db *store.Store, name string, alter *protocol.AlteredStream) error {
-	s, err := db.Open(ctx, name, store.OpenOptions{})
-	switch {
-	case err != nil:
-	case alter == nil:
-		_, err = s.Seal(ctx)
-	case alter.Capacity == 0:
-		_, err = s.Alter(ctx, stream.Change{Retention: alter.Retention})
-	default:
-		_, err = s.Alter(ctx, stream.Change{Retention: alter.Retention, Capacity: &alter.Capacity})
-	}
-	return err
-}
-
-func change(ctx context.Context, db *store.Store, at mode, do protocol.Change) error {
-	switch n := do.Create; {
-	case n != nil:
-		layout, err := segment.ParseLayout(cmp.Or(n.Layout, segment.Columns.String()))
-		if err != nil {
-			return fmt.Errorf("%w: %w", stream.ErrOption, err)
-		}
-		return db.Create(ctx, n.Name, store.Config{Schema: n.Schema, Capacity: n.Capacity, Layout: layout,
-			FirstSeq: stream.Seq(n.FirstSeq), Retention: valueOr(n.Retention, retention.Policy{})})
-	case do.Seal != "":
-		return changeStream(ctx, db, do.Seal, nil)
-	case do.Drop != "":
-		return db.Remove(ctx, do.Drop)
-	case do.Alter != nil:
-		return changeStream(ctx, db, do.Alter.Name, do.Alter)
-	}
-	return at.manage(ctx, do)
+	return c.stats(&protocol.Stats{})
 }
 
 func (n clustered) manage(ctx context.Context, do protocol.Change) error {

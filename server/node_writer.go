@@ -127,15 +127,6 @@ func appendError(err error, broken bool) error {
 	return fromCluster(err)
 }
 
-func (w nodeWriter) WaitDurable(ctx context.Context, end stream.Seq) error {
-	for w.h.Cursors().Published < end {
-		if err := w.h.Await(ctx, end-1); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // askLeader is throughLeader for a producer's request, which another node may be able to answer.
 func (w nodeWriter) askLeader(ctx context.Context, f func(context.Context) error) error {
 	err := w.throughLeader(ctx, f)

@@ -34,7 +34,6 @@ type opened struct {
 
 	arrivals *arrivals // of the stream
 	consumer consumerLock
-	pace     pace
 	numbers  numberFields
 	guarded  atomic.Pointer[host.Guarded] // nil unless the client has sent Unique
 
@@ -153,12 +152,6 @@ func (c *conn) open(ctx context.Context, m *protocol.Open) (protocol.Message, er
 	}
 	if err = o.selectVersion(h, tag); err == nil {
 		err = o.fresh(ctx)
-	}
-	if err == nil && !m.IDFields {
-		err = checkOlderClient(m.Name, h.Settings().Versions())
-	}
-	if err == nil && c.version < protocol.VersionMeanings {
-		err = c.checkMeanings(m.Name, h.Settings().Versions())
 	}
 	if err != nil {
 		o.close()

@@ -11,11 +11,11 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/client"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"golang.org/x/sync/semaphore"
 )
@@ -62,12 +62,6 @@ func (m *model) probes(u user, tag int, random *rand.Rand) []probe {
 		var r protocol.Opened
 		return probe{needs, o, &r, func() bool { return r.Published == 3 && r.ReadOnly != u.may("w") }, nil}
 	}
-	read := func(follow bool) probe {
-		var r protocol.Records
-		request := &protocol.Read{Follow: follow, Handle: handleA, From: at, To: protocol.AnySeq, Lineage: protocol.AnyLineage}
-		return probe{"r", request, &r,
-			func() bool { return r.First == at && uint64(r.Count) == 3-at && schema.Time(r.Rows) == int64(at) }, nil}
-	}
 	end := func(needs string, request protocol.Message, next uint64) probe {
 		var r protocol.End
 		return probe{needs, request, &r, func() bool { return r.Next == next && r.Published == 3 }, nil}
@@ -79,17 +73,9 @@ func (m *model) probes(u user, tag int, random *rand.Rand) []probe {
 		var r protocol.Stats
 		return probe{needs, request, &r, func() bool { return bytes.Contains(r.JSON, []byte(want)) }, nil}
 	}
-	manage := func(change string, refusal error) probe {
-		p := stats("m", &protocol.Manage{JSON: []byte(change)}, `"streams":["a","b"]`)
-		p.refusal = refusal
-		return p
-	}
-	listed, dropped := `"streams":[]`, `{"drop":"a"}`
+	listed := `"streams":[]`
 	if u.may("r") {
 		listed = `"streams":["a","b"]`
-	}
-	if u.may("m") {
-		dropped = `{"drop":"z"}`
 	}
 	readAndAppend := "r"
 	if !u.may("w") {
@@ -101,15 +87,13 @@ func (m *model) probes(u user, tag int, random *rand.Rand) []probe {
 	return append(callProbes(), []probe{
 		open("rw", &protocol.Open{Name: "a"}),
 		open("w", &protocol.Open{Name: "a", Producer: gatewayID, Takeover: true}),
-		read(false), read(true),
-		end("rw", &protocol.Wait{Handle: handleA, End: at}, at),
 		commit("r", own, protocol.ActionPosition, 0), commit("a", foreign, protocol.ActionPosition, 0),
 		commit("r", own, protocol.ActionCommit, at), commit("a", foreign, protocol.ActionCommit, at),
 		commit("r", own, protocol.ActionReset, at), commit("a", foreign, protocol.ActionReset, at),
 		commit("r", own, protocol.ActionRemove, 0), commit("a", foreign, protocol.ActionRemove, 0),
 		commit("a", own, protocol.ActionHold, 0),
-		stats("r", &protocol.Stats{Handle: handleB}, `"name":"b"`), stats("", &protocol.Stats{}, listed),
-		manage(`{"seal":"b"}`, nil), manage(dropped, stream.ErrNotFound),
+		stats("", &protocol.Stats{}, listed),
+		{"m", &protocol.Manage{JSON: []byte("{}")}, new(protocol.Stats), nil, stream.ErrOption},
 		{"r", &protocol.Span{Handle: handleA, Since: int64(at), Until: int64(at + 1), To: 3}, &span,
 			func() bool { return span.From == at && span.To == at+1 }, nil},
 		{"w", &protocol.AppendRecords{Handle: handleB, Want: protocol.AnySeq, Count: 1, Rows: rows(sch, tag, 1)}, &appended,
@@ -209,29 +193,26 @@ func TestPipelinedRequests(t *testing.T) {
 			})
 		}
 		all.Wait()
-		m.compare(t, s.open("ops", "b", client.StreamOptions{}))
+		m.compare(t, s.open("ops", "b"))
 	})
 }
 
 // compare checks that the stream holds exactly what the responses promised.
-func (m *model) compare(t *testing.T, s *client.Stream) {
-	f, err := s.Stats(bounded(t))
+func (m *model) compare(t *testing.T, s *store.Stream) {
+	d, err := s.Dictionary(bounded(t))
 	check(t, err)
-	if len(m.records) == 0 || int(f.Stats.NextSeq) != 3+len(m.records) || len(f.Texts["sym"]) != len(m.symbols) {
-		t.Fatalf("%d records and %d symbols, want %d and %d",
-			f.Stats.NextSeq, len(f.Texts["sym"]), 3+len(m.records), len(m.symbols))
+	end := statsOf(t, s).NextSeq
+	if len(m.records) == 0 || int(end) != 3+len(m.records) || d.Len("sym") != len(m.symbols) {
+		t.Fatalf("%d records and %d symbols, want %d and %d", end, d.Len("sym"), 3+len(m.records), len(m.symbols))
 	}
-	for i, text := range f.Texts["sym"] {
-		if want := m.symbols[uint64(i+1)]; text.Text != want {
-			t.Errorf("code %d is %s, but was given for %s", i+1, text.Text, want)
+	for code, want := range m.symbols {
+		if text, _ := d.Text("sym", code); text != want {
+			t.Errorf("code %d is %s, but was given for %s", code, text, want)
 		}
 	}
-	for b, err := range s.Range(bounded(t), 3, f.Stats.NextSeq) {
-		check(t, err)
-		for rec := range slices.Chunk(b.Rows, s.Schema().Width()) {
-			if want := m.records[schema.Seq(rec)]; schema.Time(rec) != want {
-				t.Errorf("record %d has time %d, want %d", schema.Seq(rec), schema.Time(rec), want)
-			}
+	for rec := range slices.Chunk(allRows(t, s)[3*s.Schema().Width():], s.Schema().Width()) {
+		if want := m.records[schema.Seq(rec)]; schema.Time(rec) != want {
+			t.Errorf("record %d has time %d, want %d", schema.Seq(rec), schema.Time(rec), want)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package server
 import (
 	"net"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -84,45 +86,38 @@ func TestPoisonedStream(t *testing.T) {
 		_ = s.Shutdown(t.Context())
 		<-served
 	})
-	a, err := c.Open(t.Context(), "a")
-	if err != nil {
-		t.Fatal(err)
-	}
+	a := openStream(t, c, "a")
 	const count = 40
-	var sent []*client.Pending
+	producer := openProducer(t, a, stream.ProducerID{}, store.ProducerOptions{})
+	var sent []*store.Pending
 	for i := range count {
 		if i == count/2 {
 			armed.Store(true)
 		}
-		p, err := a.AppendAsync(t.Context(), rows(a.Schema(), i, 1))
+		p, err := producer.Send(t.Context(), rows(a.Schema(), i, 1))
 		if err != nil {
 			t.Fatal(err)
 		}
 		if sent = append(sent, p); i%5 == 0 {
-			if _, _, err := p.Wait(t.Context()); err != nil {
+			if _, err := p.Wait(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
 	for i, p := range sent {
-		if first, _, err := p.Wait(t.Context()); err != nil || int(first) != i {
-			t.Fatalf("batch %d: number %d, %v", i, first, err)
+		if done, err := p.Wait(t.Context()); err != nil || int(done[0].First) != i {
+			t.Fatalf("batch %d: %v, %v", i, done, err)
 		}
 	}
 	if armed.Load() {
 		t.Fatal("no sync has failed")
 	}
 	next := 0
-	for b, err := range a.Range(t.Context(), 0, count+1) {
-		if err != nil {
-			t.Fatal(err)
+	for rec := range slices.Chunk(allRows(t, a), a.Schema().Width()) {
+		if got := schema.Time(rec); got != int64(next) {
+			t.Fatalf("record %d is that of batch %d", next, got)
 		}
-		for rec := b.Rows; len(rec) > 0; rec = rec[a.Schema().Width():] {
-			if got := schema.Time(rec); got != int64(next) {
-				t.Fatalf("record %d is that of batch %d", next, got)
-			}
-			next++
-		}
+		next++
 	}
 	if next != count {
 		t.Fatalf("%d records, want %d", next, count)

@@ -21,6 +21,7 @@ import (
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/schema"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -145,13 +146,11 @@ func TestClientFollowsLeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	s, err := c.Open(ctx, "orders")
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := openStream(t, c, "orders")
 	const batches = 300
 	var want []byte
-	var pending []*client.Pending
+	producer := openProducer(t, s, stream.ProducerID{}, store.ProducerOptions{})
+	var pending []*store.Pending
 	for i := range uint64(batches) {
 		if i == batches/2 { // the appends so far are under way
 			members[0].stop(t)
@@ -162,21 +161,20 @@ func TestClientFollowsLeader(t *testing.T) {
 			schema.PutTime(recs[j*sch.Width():], int64(i))
 		}
 		want = append(want, recs...)
-		p, err := s.AppendAsync(ctx, recs)
+		p, err := producer.Send(ctx, recs)
 		if err != nil {
 			t.Fatal(err)
 		}
 		pending = append(pending, p)
 	}
 	for i, p := range pending {
-		first, end, err := p.Wait(ctx)
-		if err != nil || first != stream.Seq(2*i) || end != first+2 {
-			t.Fatalf("batch %d: [%d, %d), %v", i, first, end, err)
+		if done, err := p.Wait(ctx); err != nil || done[0].First != stream.Seq(2*i) || done[0].End != done[0].First+2 {
+			t.Fatalf("batch %d: %v, %v", i, done, err)
 		}
 	}
-	if err := s.Consumer("risk").Commit(ctx, 5); err != nil {
-		t.Fatal(err)
-	}
+	risk, err := s.Consumer(ctx, "risk")
+	check(t, err)
+	check(t, risk.Commit(ctx, stream.Position{Stream: s.ID(), Seq: 5}))
 	for _, m := range members[1:] {
 		if err := m.node.Barrier(ctx); err != nil {
 			t.Fatal(err)
@@ -186,29 +184,18 @@ func TestClientFollowsLeader(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer one.Close()
-		r, err := one.Open(ctx, "orders")
-		if err != nil {
-			t.Fatal(err)
-		}
-		var got []byte
-		for b, err := range r.Range(ctx, 0, 2*batches) {
-			if err != nil {
-				t.Fatal(err)
-			}
-			got = append(got, b.Rows...)
-		}
-		if !bytes.Equal(got, want) {
+		r := openStream(t, one, "orders")
+		if got := allRows(t, r); !bytes.HasPrefix(got, want) { // the leader takes one more below
 			t.Errorf("%s has %d bytes, want %d, or others", m.address, len(got), len(want))
 		}
-		now, err := r.Cursors(ctx)
-		if err != nil || now.Durable != now.Published || now.Durable < 2*batches {
-			t.Errorf("%s says that records are on disk up to %d: %v", m.address, now.Durable, err)
+		stats := statsOf(t, r)
+		if stats.DurableSeq != stats.NextSeq || stats.DurableSeq < 2*batches || stats.DurableLag != 0 {
+			t.Errorf("%s: %+v", m.address, stats)
 		}
-		f, err := r.Stats(ctx)
-		if cs := f.Stats.Consumers; err != nil || f.Stats.DurableSeq != f.Stats.NextSeq || f.Stats.DurableLag != 0 || len(cs) != 1 || cs[0].Position.Seq != 5 {
-			t.Errorf("%s: %+v, %v", m.address, f.Stats, err)
+		if cs := stats.Consumers; len(cs) != 1 || cs[0].Position.Seq != 5 {
+			t.Errorf("%s has the consumers %+v", m.address, cs)
 		}
-		_, _, err = r.Append(ctx, want[:sch.Width()])
+		_, err = r.Append(ctx, want[:sch.Width()])
 		if leads := m.node.Leader().Here; leads != (err == nil) || !leads && !errors.Is(err, wire.ErrNotLeader) {
 			t.Errorf("%s leads: %v; an append: %v", m.address, leads, err)
 		}
@@ -238,11 +225,7 @@ func TestClientFindsNewMember(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer c.Close()
-		s, err := c.Open(ctx, "orders")
-		if err == nil {
-			_, _, err = s.Append(ctx, make([]byte, sch.Width()))
-		}
-		if err != nil {
+		if _, err := openStream(t, c, "orders").Append(ctx, make([]byte, sch.Width())); err != nil {
 			t.Fatalf("an append by way of %s: %v", m.address, err)
 		}
 	}
@@ -275,16 +258,13 @@ func TestLeaderStandsStill(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	s, err := c.Open(ctx, "orders")
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := openStream(t, c, "orders")
 	for i := range stream.Seq(20) {
 		if i == 10 {
 			still.Store(true)
 		}
-		if first, _, err := s.Append(ctx, make([]byte, sch.Width())); err != nil || first != i {
-			t.Fatalf("append %d: at %d, %v", i, first, err)
+		if done, err := s.Append(ctx, make([]byte, sch.Width())); err != nil || done[0].First != i {
+			t.Fatalf("append %d: %v, %v", i, done, err)
 		}
 	}
 	if members[0].node.Leader().Here {
@@ -316,11 +296,8 @@ func TestNodeWithoutItsFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	s, err := c.Open(ctx, "orders")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, _, err := s.Append(ctx, make([]byte, sch.Width())); err != nil {
+	s := openStream(t, c, "orders")
+	if _, err := s.Append(ctx, make([]byte, sch.Width())); err != nil {
 		t.Error(err)
 	}
 	if err := errors.Join(os.Remove(path), os.Rename(path+".away", path)); err != nil {
@@ -346,15 +323,12 @@ func TestProducerInCluster(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := c.OpenWith(ctx, "orders", client.StreamOptions{Producer: id, Takeover: true})
-		if err != nil {
-			t.Fatal(err)
-		}
+		s := openProducer(t, openStream(t, c, "orders"), id, store.ProducerOptions{Takeover: true})
 		if s.Newest() != i {
 			t.Errorf("%s: the newest batch is %d, want %d", at, s.Newest(), i)
 		}
-		if first, _, err := s.Append(ctx, make([]byte, sch.Width())); err != nil || first != stream.Seq(i) {
-			t.Errorf("%s: append %d got %d, %v", at, i, first, err)
+		if done, err := s.Append(ctx, make([]byte, sch.Width())); err != nil || done[0].First != stream.Seq(i) {
+			t.Errorf("%s: append %d got %v, %v", at, i, done, err)
 		}
 		if err := c.Close(); err != nil {
 			t.Error(err)
@@ -398,7 +372,7 @@ func TestStreamRenewed(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer all.Close()
-	var old *client.Stream
+	var old *store.Stream
 	for i, kind := range []schema.Kind{schema.U64, schema.I64} {
 		sch, err := schema.New(schema.Nanosecond, schema.Field{Name: "n", Kind: kind})
 		if err != nil {
@@ -416,7 +390,7 @@ func TestStreamRenewed(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer c.Close()
-			s, err := c.Open(ctx, "orders")
+			s, err := c.Store().Open(ctx, "orders", store.OpenOptions{})
 			if err != nil {
 				t.Errorf("stream %d at node %d: %v", i, k, err)
 				continue
@@ -426,13 +400,13 @@ func TestStreamRenewed(t *testing.T) {
 			}
 		}
 		if i == 0 {
-			if old, err = all.Open(ctx, "orders"); err != nil {
+			if old, err = all.Store().Open(ctx, "orders", store.OpenOptions{}); err != nil {
 				t.Fatal(err)
 			}
 			byLeader(t, ctx, members, func(n *cluster.Node) error { return n.Remove(ctx, "orders") })
 		}
 	}
-	if _, _, err := old.Append(ctx, make([]byte, old.Schema().Width())); !errors.Is(err, stream.ErrStreamChanged) {
+	if _, err := old.Append(ctx, make([]byte, old.Schema().Width())); !errors.Is(err, stream.ErrStreamChanged) {
 		t.Errorf("an append to the old stream: %v", err)
 	}
 }

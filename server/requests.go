@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"time"
 
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
@@ -31,7 +30,7 @@ func (c *conn) request(h protocol.Header, body *buffer) error {
 		return err
 	}
 	c.previous = nil // requests between appends must not wait for their syncs
-	ctx, r := c.newReading(h.Request, h.Type == protocol.TypeRead || h.Type == protocol.TypeTail)
+	ctx, r := c.newReading(h.Request)
 	c.work.Go(func() {
 		release := sync.OnceFunc(body.release)
 		answer, err := c.carryOut(ctx, h.Request, r, m, release)
@@ -60,10 +59,6 @@ func emptyRequest(t protocol.Type) protocol.Message {
 		return &protocol.Call{}
 	case protocol.TypeOpen:
 		return &protocol.Open{}
-	case protocol.TypeRead, protocol.TypeTail:
-		return &protocol.Read{Follow: t == protocol.TypeTail}
-	case protocol.TypeWait:
-		return &protocol.Wait{}
 	case protocol.TypeCommit:
 		return &protocol.Commit{}
 	case protocol.TypeStats:
@@ -112,10 +107,26 @@ func (c *conn) control(h protocol.Header, body []byte) error {
 			r.cancel(errCanceled)
 		}
 	default:
+		if h.Type.IsRetiredRequest() {
+			return c.refuseRetired(h)
+		}
 		if h.Type < protocol.OptionalTypes {
 			return fmt.Errorf("%w: a client doesn't send %v", wire.ErrProtocol, h.Type)
 		}
 	}
+	return nil
+}
+
+var errRetired = fmt.Errorf("%w: the server no longer has this request: use package store, or upgrade the client",
+	stream.ErrVersion)
+
+// refuseRetired responds to a retired request, and keeps the connection.
+func (c *conn) refuseRetired(h protocol.Header) error {
+	if err := c.begin(h); err != nil {
+		return err
+	}
+	c.answer(h.Request, protocol.NewError(errRetired))
+	c.out.Kick()
 	return nil
 }
 
@@ -137,15 +148,10 @@ func (c *conn) carryOut(ctx context.Context, id uint64, r *reading, m protocol.M
 	case *protocol.Open:
 		answer, err := c.open(ctx, m)
 		return answer, c.server.registry.mode.readFailure(err)
-	case *protocol.Read:
-		answer, err := c.sendRange(ctx, id, r, m)
-		return answer, c.server.registry.mode.readFailure(err)
-	case *protocol.Wait:
-		return c.await(ctx, m)
 	case *protocol.Commit:
 		return c.consumer(ctx, m)
 	case *protocol.Stats:
-		return c.stats(ctx, m)
+		return c.stats(m)
 	case *protocol.Manage:
 		return c.manage(ctx, m)
 	case *protocol.Span:
@@ -158,45 +164,6 @@ func (c *conn) carryOut(ctx context.Context, id uint64, r *reading, m protocol.M
 	return nil, wire.ErrProtocol
 }
 
-// waitMax bounds a Wait.
-const waitMax = time.Minute
-
-// await answers a Wait when the records are on disk.
-func (c *conn) await(ctx context.Context, m *protocol.Wait) (protocol.Message, error) {
-	o, err := c.find(m.Handle, RoleRead|RoleAppend)
-	if err != nil {
-		return nil, err
-	}
-	ctx, stop := c.who.While(ctx, RoleRead|RoleAppend, o.name)
-	defer stop()
-	timeout := time.Duration(m.TimeoutMillis) * time.Millisecond
-	if timeout == 0 || timeout > waitMax {
-		timeout = waitMax
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	now := &protocol.End{Next: m.End}
-	err = o.with(ctx, func(h *Handle) error {
-		err := h.registry.checkIdentity(h.entry)
-		if err != nil {
-			return err
-		}
-		if err = h.Writable(); err == nil {
-			err = h.writer.WaitDurable(ctx, stream.Seq(m.End))
-		}
-		at := h.Cursors()
-		now.Published, now.Durable = uint64(at.Published), uint64(at.Durable)
-		return err
-	})
-	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
-		return nil, context.Cause(ctx)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return now, nil
-}
-
 // consumer answers a Commit.
 func (c *conn) consumer(ctx context.Context, m *protocol.Commit) (protocol.Message, error) {
 	o, err := c.find(m.Handle, RoleRead)
@@ -206,9 +173,6 @@ func (c *conn) consumer(ctx context.Context, m *protocol.Commit) (protocol.Messa
 	now := &protocol.End{}
 	err = o.with(ctx, func(h *Handle) (err error) {
 		*now, err = o.consumer.do(ctx, h, c.who, m)
-		if err == nil && m.Action != protocol.ActionLock && o.consumer.holds(m.Name) {
-			o.pace.noteCommit(h.entry.id, stream.Seq(now.Next))
-		}
 		return err
 	})
 	if err != nil {

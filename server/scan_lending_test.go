@@ -78,17 +78,8 @@ func TestEveryNodeGivesWayToReplicatedAppends(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	s, err := c.Open(ctx, "orders")
-	if err != nil {
-		t.Fatal(err)
-	}
-	p, err := s.AppendAsync(ctx, make([]byte, sch.Width()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, _, err := p.Wait(ctx); err != nil {
-		t.Fatal(err)
-	}
+	s := openStream(t, c, "orders")
+	check(t, errorOf(s.Append(ctx, make([]byte, sch.Width()))))
 	for _, m := range members {
 		appends := &m.registry.scans.idle.appends
 		poll.Until(t, "a node notes the append", func() bool { return appends.IsWithin(0, time.Second) })

@@ -7,13 +7,13 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/client"
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/shapes"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 	"example.com/ledger/wire"
@@ -82,9 +82,9 @@ func TestTakeoverSurvivesRestart(t *testing.T) {
 
 func TestRefusedZombieDoesNotDisturbOwner(t *testing.T) {
 	atEachSite(t, func(t *testing.T, s *site) {
-		old := s.open("ops", "a", client.StreamOptions{Producer: gatewayID})
+		old := s.gateway("ops", store.ProducerOptions{})
 		check(t, appendRecord(bounded(t), old))
-		standby := s.open("ops", "a", client.StreamOptions{Producer: gatewayID, Takeover: true})
+		standby := s.gateway("ops", store.ProducerOptions{Takeover: true})
 		s.disconnect() // the old gateway is the first to return
 		wantError(t, "the old gateway", appendRecord(bounded(t), old), wire.ErrFenced)
 		check(t, appendRecord(bounded(t), standby))
@@ -114,11 +114,11 @@ func TestQuietProducerSurvivesRestart(t *testing.T) {
 	t.Parallel()
 	longtest.Slow(t) // a smaller crowd displaces nobody
 	atEachSite(t, func(t *testing.T, s *site) {
-		check(t, appendRecord(bounded(t), s.open("ops", "a", client.StreamOptions{Producer: gatewayID})))
+		check(t, appendRecord(bounded(t), s.gateway("ops", store.ProducerOptions{})))
 		s.crowd()
 		s = s.restart()
-		check(t, appendRecord(bounded(t), s.open("ops", "a", client.StreamOptions{})))
-		if n := s.open("ops", "a", client.StreamOptions{Producer: gatewayID}).Newest(); n != 1 {
+		check(t, appendRecord(bounded(t), s.open("ops", "a")))
+		if n := s.gateway("ops", store.ProducerOptions{}).Newest(); n != 1 {
 			t.Errorf("the gateway's newest batch is %d, want 1", n)
 		}
 	})
@@ -139,14 +139,15 @@ func TestNewProducerIsNotForgotten(t *testing.T) {
 		root := newRoot(t, "a")
 		forgetAll(t, filepath.Join(root, "a"))
 		s := startSite(t, root, clustered)
-		undeclared := s.open("ops", "a", client.StreamOptions{Producer: stream.ProducerID{3}})
+		st := s.open("ops", "a")
+		undeclared := openProducer(t, st, stream.ProducerID{3}, store.ProducerOptions{})
 		wantError(t, "an undeclared producer", appendRecord(bounded(t), undeclared), stream.ErrProducerUnknown)
-		declared := s.open("ops", "a", client.StreamOptions{Producer: gatewayID, NewProducer: true})
-		random := s.open("ops", "a", client.StreamOptions{})
+		declared := openProducer(t, st, gatewayID, store.ProducerOptions{New: true})
+		random := openProducer(t, st, stream.ProducerID{}, store.ProducerOptions{})
 		s.disconnect() // before their first batch
-		for _, st := range []*client.Stream{declared, random} {
-			_, err := st.Cursors(bounded(t))
-			check(t, errors.Join(err, appendRecord(bounded(t), st), appendRecord(bounded(t), st)))
+		statsOf(t, st) // reconnects
+		for _, p := range []appender{declared, random, st} {
+			check(t, errors.Join(appendRecord(bounded(t), p), appendRecord(bounded(t), p)))
 		}
 		if clustered {
 			_, _, err := s.node.AppendWith(bounded(t), "a", rows(shapes.FillSchema(), 0, 1),
@@ -158,8 +159,8 @@ func TestNewProducerIsNotForgotten(t *testing.T) {
 
 func TestNewProducerExcludesOthers(t *testing.T) {
 	atEachSite(t, func(t *testing.T, s *site) {
-		first := s.open("ops", "a", client.StreamOptions{Producer: gatewayID, NewProducer: true})
-		_, err := s.dial("ops").OpenWith(bounded(t), "a", client.StreamOptions{Producer: gatewayID})
+		first := s.gateway("ops", store.ProducerOptions{New: true})
+		_, err := s.raw("ops").openAs(gatewayID, 1, false)
 		wantError(t, "a second instance before the first batch", err, wire.ErrProducerBusy)
 		check(t, appendRecord(bounded(t), first))
 	})
@@ -167,7 +168,7 @@ func TestNewProducerExcludesOthers(t *testing.T) {
 
 func TestDamagedOwnersFile(t *testing.T) {
 	s := startSite(t, newRoot(t, "a"), false)
-	s.open("ops", "a", client.StreamOptions{Producer: gatewayID, Takeover: true})
+	s.gateway("ops", store.ProducerOptions{Takeover: true})
 	s.stop()
 	dir := filepath.Join(s.root, "a")
 	problems := func() int {
@@ -183,5 +184,5 @@ func TestDamagedOwnersFile(t *testing.T) {
 		t.Error("verify misses the corruption")
 	}
 	s = s.restart()
-	check(t, appendRecord(bounded(t), s.open("ops", "a", client.StreamOptions{Producer: gatewayID})))
+	check(t, appendRecord(bounded(t), s.gateway("ops", store.ProducerOptions{})))
 }

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
@@ -12,7 +13,9 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/shapes"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -117,11 +120,56 @@ func (s *site) dial(who string, others ...string) *client.Client {
 	return c
 }
 
-func (s *site) open(who, name string, o client.StreamOptions) *client.Stream {
+func (s *site) open(who, name string) *store.Stream {
 	s.t.Helper()
-	st, err := s.dial(who).OpenWith(bounded(s.t), name, o)
-	check(s.t, err)
+	return openStream(s.t, s.dial(who), name)
+}
+
+func openStream(t *testing.T, c *client.Client, name string) *store.Stream {
+	t.Helper()
+	st, err := c.Store().Open(bounded(t), name, store.OpenOptions{})
+	check(t, err)
 	return st
+}
+
+// openProducer opens the producer with an ID, or an anonymous one if that is zero.
+func openProducer(t *testing.T, st *store.Stream, id stream.ProducerID, o store.ProducerOptions) *store.Producer[byte] {
+	t.Helper()
+	name := ""
+	if id != (stream.ProducerID{}) {
+		name = hex.EncodeToString(id[:])
+	}
+	p, err := st.OpenProducer(bounded(t), name, o)
+	check(t, err)
+	return p
+}
+
+// gateway opens the producer gatewayID of the stream "a", on a connection of its own.
+func (s *site) gateway(who string, o store.ProducerOptions) *store.Producer[byte] {
+	s.t.Helper()
+	return openProducer(s.t, s.open(who, "a"), gatewayID, o)
+}
+
+// allRows returns the records of a stream.
+func allRows(t *testing.T, st *store.Stream) (all []byte) {
+	t.Helper()
+	for step, err := range st.Scan(bounded(t), store.ScanRequest{}) {
+		check(t, err)
+		all, err = step.AppendRows(all)
+		check(t, err)
+	}
+	return all
+}
+
+func statsOf(t *testing.T, st *store.Stream) stream.Stats {
+	t.Helper()
+	all, err := st.Describe(bounded(t))
+	check(t, err)
+	return all[0].Stats
+}
+
+func followCall(name string) *protocol.Call {
+	return &protocol.Call{JSON: fmt.Appendf(nil, `{"op":"scan","name":%q,"scan":{"follow":true}}`, name)}
 }
 
 // disconnect closes every client connection.
@@ -149,9 +197,13 @@ func (s *site) recreate(name string) {
 	check(s.t, err)
 }
 
-func appendRecord(ctx context.Context, s *client.Stream) error {
-	_, _, err := s.Append(ctx, rows(s.Schema(), 0, 1))
-	return err
+// An appender is a stream or a producer of fills.
+type appender interface {
+	Append(ctx context.Context, rows []byte) ([]store.Appended, error)
+}
+
+func appendRecord(ctx context.Context, to appender) error {
+	return errorOf(to.Append(ctx, rows(shapes.FillSchema(), 0, 1)))
 }
 
 var gatewayID = stream.ProducerID{1}

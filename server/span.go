@@ -21,7 +21,7 @@ func (c *conn) span(ctx context.Context, m *protocol.Span) (protocol.Message, er
 	if err := o.fresh(ctx); err != nil {
 		return nil, err
 	}
-	select { // one of a connection's reads at a time
+	select { // one of a connection's Spans at a time
 	case c.records <- struct{}{}:
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"os"
@@ -161,15 +162,17 @@ func TestStalledRequestsBlockNeitherConnectionNorShutdown(t *testing.T) {
 	t.Parallel()
 	o := newOutage(t)
 	c := o.raw("ops")
-	old, live := c.open(&protocol.Open{Name: "old"}), c.open(&protocol.Open{Name: "live"})
-	c.ask(&protocol.Read{Handle: old.Handle, To: 3, Lineage: protocol.AnyLineage})
+	old := c.open(&protocol.Open{Name: "old"})
+	c.ask(&protocol.Call{JSON: []byte(`{"op":"scan","name":"old","scan":{"from":0,"to":3}}`)})
 	c.ask(&protocol.Span{Handle: old.Handle, To: 3, Until: 2})
 	c.ask(&protocol.Call{JSON: []byte(`{"op":"segments","name":"old"}`)})
 	poll.Until(t, "a request to the bucket", func() bool { return o.asked.Load() > 0 })
-	var records protocol.Records
-	check(t, c.want(c.ask(&protocol.Read{Handle: live.Handle, To: 3, Lineage: protocol.AnyLineage}), &records))
-	if records.Count != 3 {
-		t.Errorf("%d records, want 3", records.Count)
+	live := c.ask(&protocol.Call{JSON: []byte(`{"op":"scan","name":"live"}`)})
+	for result := new(protocol.Result); !result.Last; {
+		h, body, err := c.next()
+		if check(t, err); h.Request == live { // the other scan may send its first step
+			check(t, errors.Join(protocol.Decode(h, body, result), failureOf(result)))
+		}
 	}
 	go func() {
 		defer c.Close()

@@ -4,12 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 
-	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
-	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -61,23 +57,6 @@ func taggedVersion(name string, h *schema.History, id [16]byte, tag *uint32) (*s
 		name, h.Newest().Schema, *tag)
 }
 
-// checkOlderClient refuses a stream whose schema a client that does not know ID fields could not parse.
-func checkOlderClient(name string, h *schema.History) error {
-	if metafile.Extended(h) {
-		return fmt.Errorf("%w: %s has %s: upgrade the client", stream.ErrVersion, name, metafile.ExtendedFields)
-	}
-	return nil
-}
-
-// checkMeanings refuses a stream whose codes the client would misread, or store "buy" as a sale.
-func (c *conn) checkMeanings(name string, h *schema.History) error {
-	if c.version < protocol.VersionMeanings && h.Meanings().IsRequired() {
-		return fmt.Errorf("%w: %s states meanings of its own, which need a newer release: upgrade the client",
-			stream.ErrVersion, name)
-	}
-	return nil
-}
-
 // confirmVersion calls find, which selects a version of a stream's schema. If there is none, a cluster's
 // node catches up and calls it again.
 func (r *Registry) confirmVersion(name string, find func() error) error {
@@ -116,15 +95,4 @@ func (x *call) open(ctx context.Context, o store.OpenOptions) (s *store.Stream, 
 		return err
 	})
 	return s, err
-}
-
-// inVersion returns the texts of the fields that the handle's version has, under their names in it.
-func (h *Handle) inVersion(texts map[string][]dictionary.Entry) map[string][]dictionary.Entry {
-	if h.Info().History != nil {
-		maps.DeleteFunc(texts, func(field string, _ []dictionary.Entry) bool {
-			_, visible := h.Schema().Index(field)
-			return !visible
-		})
-	}
-	return texts
 }

@@ -102,13 +102,14 @@ func TestRetryAcrossChangeAndFailover(t *testing.T) {
 	_, err = writer.AppendWith(ctx, rows(second.Schema, 0, 1), numbered)
 	check(t, err)
 
-	s, err := c.Open(ctx, "a")
+	s, err := admin.WithSchema(shapes.FillSchema())
 	check(t, err)
+	producer := openProducer(t, s, stream.ProducerID{}, store.ProducerOptions{})
 	const batches = 90
-	var pending []*client.Pending
+	var pending []*store.Pending
 	var third store.Config
 	for i := 1; i <= batches; i++ {
-		p, err := s.AppendAsync(ctx, rows(s.Schema(), i, 1))
+		p, err := producer.Send(ctx, rows(s.Schema(), i, 1))
 		check(t, err)
 		if pending = append(pending, p); i == batches/3 {
 			third, err = admin.Alter(ctx, stream.Change{Schema: addField("y", 8)})
@@ -118,8 +119,8 @@ func TestRetryAcrossChangeAndFailover(t *testing.T) {
 		}
 	}
 	for i, p := range pending {
-		if first, _, err := p.Wait(ctx); err != nil || first != stream.Seq(i+1) {
-			t.Fatalf("batch %d is at %d, %v", i+1, first, err)
+		if done, err := p.Wait(ctx); err != nil || done[0].First != stream.Seq(i+1) {
+			t.Fatalf("batch %d is at %v, %v", i+1, done, err)
 		}
 	}
 	if done, err := writer.AppendWith(ctx, rows(second.Schema, 0, 1), numbered); err != nil || done[0].First != 0 {

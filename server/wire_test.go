@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/remote/protocol"
+	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/wiretest"
@@ -146,6 +147,28 @@ func (r *raw) open(m *protocol.Open) protocol.Opened {
 	return opened
 }
 
+// failureOfCall skips the items of a call's response, and returns the error that ends it.
+func (r *raw) failureOfCall(request uint64) error {
+	r.t.Helper()
+	for {
+		var m protocol.Result
+		if err := r.want(request, &m); err != nil {
+			return err
+		}
+		if !m.Last {
+			continue
+		}
+		for len(m.Data) > 0 && failureOf(&m) == nil {
+			_, size, err := wirecall.Cut(m.Data)
+			if check(r.t, err); size == 0 {
+				r.t.Fatal("the last Result ends within an item")
+			}
+			m.Data = m.Data[size:]
+		}
+		return failureOf(&m)
+	}
+}
+
 // closed waits until the server has ended the connection.
 func (r *raw) closed(why string) {
 	r.t.Helper()
@@ -264,9 +287,8 @@ func TestRoles(t *testing.T) {
 	}{
 		{reader, appends, &protocol.Appended{}, false},
 		{writer, appends, &protocol.Appended{}, true},
-		{writer, &protocol.Read{Handle: 1, To: 1}, &protocol.Records{}, false},
-		{writer, &protocol.Stats{Handle: 1}, &protocol.Stats{}, false},
-		{reader, &protocol.Stats{Handle: 1}, &protocol.Stats{}, true},
+		{writer, &protocol.Span{Handle: 1, To: 1}, &protocol.Span{}, false},
+		{reader, &protocol.Span{Handle: 1, To: 1}, &protocol.Span{}, true},
 		{reader, &protocol.Commit{Handle: 1, Action: protocol.ActionCommit, Value: 1, Name: "reader.x"},
 			&protocol.End{}, true},
 		{reader, &protocol.Commit{Handle: 1, Action: protocol.ActionHold, Value: 1, Name: "reader.x"},
@@ -295,7 +317,7 @@ func TestProtocolViolations(t *testing.T) {
 	t.Parallel()
 	s, address := serve(t, newRoot(t, "a"), Options{Access: TokenAccess("secret")})
 	large := dialRaw(t, address)
-	large.send(0, &protocol.Hello{Least: 1, Greatest: 1, Token: string(make([]byte, 5000))})
+	large.send(0, &protocol.Hello{Least: 2, Greatest: 2, Token: string(make([]byte, 5000))})
 	large.closed("5 kB before there is a credential")
 
 	checksum := protocol.Append(nil, 1, &protocol.AppendRecords{Handle: 1, Count: 1, Rows: []byte{1}})
@@ -416,7 +438,6 @@ func TestSlowReader(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := c.open(&protocol.Open{Name: "a"})
-	slow.open(&protocol.Open{Name: "a"})
 	count := int(o.BatchMax)
 	const batches = 8
 	for range batches {
@@ -425,8 +446,8 @@ func TestSlowReader(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	read := slow.ask(&protocol.Read{Handle: 1, To: protocol.AnySeq})
-	stats := slow.ask(&protocol.Stats{Handle: 1}) // answered while the read waits for credit
+	read := slow.ask(&protocol.Call{JSON: []byte(`{"op":"scan","name":"a"}`)})
+	stats := slow.ask(&protocol.Stats{}) // answered while the read waits for credit
 	got := 0
 	for answered := false; !answered || got < protocol.CreditDefault; {
 		h, body, err := slow.next()
@@ -435,7 +456,7 @@ func TestSlowReader(t *testing.T) {
 		}
 		switch h.Request {
 		case read:
-			if h.Type != protocol.TypeRecords {
+			if h.Type != protocol.TypeResult {
 				t.Fatalf("the read ended with %v after %d bytes", h.Type, got)
 			}
 			got += protocol.HeaderSize + len(body)
@@ -443,19 +464,31 @@ func TestSlowReader(t *testing.T) {
 			answered = true
 		}
 	}
-	if most := protocol.CreditDefault + recordsBytes + 100; got > most {
+	if most := 2*protocol.CreditDefault + resultBytes; got > most {
 		t.Errorf("%d bytes without a grant, want at most %d", got, most)
 	}
 	slow.send(read, &protocol.Grant{Bytes: 1 << 30})
-	for {
-		h, _, err := slow.next()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if h.Type == protocol.TypeEnd {
-			return
-		}
+	for result := new(protocol.Result); !result.Last; {
+		check(t, slow.want(read, result))
 	}
+}
+
+// A download of release 11's Go client sends a Read. It would reconnect for ever after a disconnect.
+func TestRetiredRequestsGetAnError(t *testing.T) {
+	c := startSite(t, newRoot(t, "a"), false).raw("ops")
+	handle := c.open(&protocol.Open{Name: "a"}).Handle
+	const wait, read, tail = 7, 8, 9
+	for _, m := range []protocol.Message{protocol.Bare(wait), protocol.Bare(read), protocol.Bare(tail),
+		&protocol.Stats{Handle: handle}} {
+		wantError(t, m.Type().String(), c.want(c.ask(m), &protocol.End{}), stream.ErrVersion)
+	}
+	check(t, c.want(c.ask(&protocol.Stats{}), &protocol.Stats{}))
+}
+
+func TestVersion1IsRefused(t *testing.T) {
+	c := dialRaw(t, startSite(t, newRoot(t), false).address)
+	c.send(0, &protocol.Hello{Least: 1, Greatest: 1, Token: "ops"})
+	wantError(t, "hello", c.want(0, &protocol.Welcome{}), wire.ErrProtocol)
 }
 
 // certificate makes a certificate that ca has signed; its own if ca is nil.
@@ -515,7 +548,7 @@ func TestCertificates(t *testing.T) {
 		secured := tls.Client(c.Conn, &tls.Config{RootCAs: pool, ServerName: "127.0.0.1",
 			Certificates: own, NextProtos: []string{"ledger/1"}})
 		c.Conn, c.in = secured, bufio.NewReader(secured)
-		c.send(0, &protocol.Hello{Least: 1, Greatest: 1})
+		c.send(0, &protocol.Hello{Least: 2, Greatest: 2})
 		h, body, err := c.next()
 		if err == nil && h.Type == protocol.TypeError {
 			e := &protocol.Error{}
@@ -538,7 +571,7 @@ func TestCertificates(t *testing.T) {
 		t.Error("a certificate that somebody made himself was accepted")
 	}
 	plain := dialRaw(t, address)
-	plain.send(0, &protocol.Hello{Least: 1, Greatest: 1})
+	plain.send(0, &protocol.Hello{Least: 2, Greatest: 2})
 	if _, _, err := plain.next(); err == nil {
 		t.Error("a client without TLS was answered")
 	}

@@ -66,8 +66,8 @@ func (e *DuplicateError) Unwrap() error { return ErrDuplicate }
 // A guardedPipeline is a Pipeline that can make the stream's writer refuse keys that other producers have appended.
 type guardedPipeline interface {
 	// Guard makes the stream's writer refuse a batch that repeats the key of any record with seq >= known. The producer
-	// checks earlier records itself. Guard calls the callback if the server is too old for this check.
-	Guard(ctx context.Context, r unique.Rule, known stream.Seq, warn func()) error
+	// checks earlier records itself.
+	Guard(ctx context.Context, r unique.Rule, known stream.Seq) error
 }
 
 // A surveyedLog is a Log on a server that can report whether Unique keys were lost along with dropped records.
@@ -137,15 +137,11 @@ func (u *uniqueKeys) open(ctx context.Context, pipeline Pipeline) error {
 	if err != nil {
 		return err
 	}
-	warn := func() {
-		s.warn("the server's release cannot check Unique against other open producers, nor tell whether records " +
-			"inside the window are gone; upgrade it, or give each range of keys one producer")
-	}
 	guarded, ok := pipeline.(guardedPipeline)
 	if !ok {
 		return fmt.Errorf("%w: this location cannot check Unique", errors.ErrUnsupported)
 	}
-	if err := guarded.Guard(ctx, u.rule, known, warn); err != nil {
+	if err := guarded.Guard(ctx, u.rule, known); err != nil {
 		return err
 	}
 	expired := u.rule.ExpiredBy(u.key.Now())

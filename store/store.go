@@ -76,7 +76,7 @@ type OpenOptions struct {
 	Write bool
 	// MaxStaleness limits how far a cluster's node may lag. If it is nil, scans and queries see every record that was
 	// acknowledged before they began, as is always true outside clusters, but Follow and Describe need no quorum. A
-	// limit holds for those too: see client.Stream.Tail. With AnyStaleness, a node answers with what it has.
+	// limit holds for those too. With AnyStaleness, a node answers with what it has.
 	MaxStaleness *time.Duration
 	// KeyFunc chooses each appended record's partition, for a set that was created with a key function. The records
 	// have the schema version that OpenOptions.Schema selects, so set that option too if there are several versions.

@@ -30,29 +30,28 @@ func pipelineServer(b *testing.B) *client.Client {
 	return c
 }
 
-// BenchmarkPipeline compares the rate of a store.Producer, of rows and of structs, with that of
-// client.Stream.AppendAsync. The runs alternate, and each has a new stream.
+// BenchmarkPipeline compares the rate of a store.Producer of structs with that of one of rows. The runs alternate, and
+// each has a new stream.
 func BenchmarkPipeline(b *testing.B) {
 	for _, durability := range []stream.Durability{stream.Os, stream.Commit} {
 		for _, size := range []int{1, 256} {
 			b.Run(fmt.Sprintf("durability=%v/batch=%d", durability, size), func(b *testing.B) {
 				c, config := pipelineServer(b), store.Config{Schema: shapes.FillSchema(), Durability: durability}
-				var rates [3]measure.Series
+				var rates [2]measure.Series
 				for turn := 0; b.Loop(); turn++ {
 					for k := range rates {
 						way := (turn + k) % len(rates)
 						rates[way] = append(rates[way], pipelineRate(b.Context(), c, config, way, size))
 					}
 				}
-				b.ReportMetric(rates[0].Median(), "client-records/s")
-				b.ReportMetric(measure.Ratios(rates[1], rates[0]).Median(), "rows/client")
-				b.ReportMetric(measure.Ratios(rates[2], rates[0]).Median(), "typed/client")
+				b.ReportMetric(rates[0].Median(), "records/s")
+				b.ReportMetric(measure.Ratios(rates[1], rates[0]).Median(), "typed/rows")
 			})
 		}
 	}
 }
 
-// pipelineRate returns the records a second of the client (way 0), a producer of rows (1) or one of structs (2).
+// pipelineRate returns the records a second of a producer of rows (way 0) or of structs (1).
 func pipelineRate(ctx context.Context, c *client.Client, config store.Config, way, size int) float64 {
 	db := c.Store()
 	must(0, db.Create(ctx, "fills", config))
@@ -65,26 +64,12 @@ func pipelineRate(ctx context.Context, c *client.Client, config store.Config, wa
 	rows := must(typed.Encode(ctx, nil, fills))
 	var took time.Duration
 	n := pipelineBatches(size)
-	switch way {
-	case 0:
-		options := client.StreamOptions{Producer: stream.ProducerID{1}, StopOnError: true}
-		took = pipelineClient(ctx, must(c.OpenWith(ctx, "fills", options)), rows, n)
-	case 1:
+	if way == 0 {
 		took = pipelineProducer(ctx, must(s.OpenProducer(ctx, "gateway", store.ProducerOptions{})), rows, n)
-	default:
+	} else {
 		took = pipelineProducer(ctx, must(typed.OpenProducer(ctx, "gateway", store.ProducerOptions{})), fills, n)
 	}
 	return float64(n*size) / took.Seconds()
-}
-
-func pipelineClient(ctx context.Context, s *client.Stream, rows []byte, batches int) time.Duration {
-	began := time.Now()
-	var last *client.Pending
-	for range batches {
-		last = must(s.AppendAsync(ctx, rows))
-	}
-	_, _, err := last.Wait(ctx)
-	return must(time.Since(began), err)
 }
 
 func pipelineProducer[T any](ctx context.Context, p *store.Producer[T], values []T, batches int) time.Duration {

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"example.com/ledger/server"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -98,7 +99,7 @@ func TestKills(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	s, err := c.Open(t.Context(), "orders")
+	s, err := c.Store().Open(t.Context(), "orders", store.OpenOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,19 +116,21 @@ func TestKills(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	next, kills := make([]uint64, gateways), 0
 	var tailed []byte
-	for b, err := range s.Tail(t.Context(), 0) {
+	for step, err := range s.Scan(t.Context(), store.ScanRequest{Follow: true}) {
+		before := len(tailed)
+		if err == nil {
+			tailed, err = step.AppendRows(tailed)
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		tailed = append(tailed, b.Rows...)
-		for i := range b.Len() {
-			rec := b.Rows[i*s.Schema().Width():]
+		for rec := range slices.Chunk(tailed[before:], s.Schema().Width()) {
 			id, order := s.Schema().Uint(rec, 0), s.Schema().Uint(rec, 1)
 			if next[id]++; order != next[id] {
 				t.Fatalf("order %d of gateway %d came where %d was due", order, id, next[id])
 			}
 		}
-		if end := int(b.End()); end == gateways*orders {
+		if end := len(tailed) / s.Schema().Width(); end == gateways*orders {
 			break
 		} else if end > kills*gateways*orders/10 { // nine times, as the stream grows
 			kills++
@@ -142,11 +145,13 @@ func TestKills(t *testing.T) {
 		t.Errorf("only %d kills", kills)
 	}
 	var stored []byte
-	for b, err := range s.Range(t.Context(), 0, 1<<40) {
+	for step, err := range s.Scan(t.Context(), store.ScanRequest{}) {
+		if err == nil {
+			stored, err = step.AppendRows(stored)
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		stored = append(stored, b.Rows...)
 	}
 	if !slices.Equal(stored, tailed) {
 		t.Errorf("the tail had %d bytes, and the stream has %d others", len(tailed), len(stored))

@@ -95,11 +95,6 @@ func (w *DirWriter) Acknowledge(end stream.Seq) (durable stream.Seq, err error) 
 	return w.Stream.Cursors().Durable, err
 }
 
-// WaitDurable implements Writer.
-func (w *DirWriter) WaitDurable(ctx context.Context, end stream.Seq) error {
-	return w.Stream.WaitDurable(ctx, end)
-}
-
 // Sync implements Writer.
 func (w *DirWriter) Sync() error { return w.Stream.Sync() }
 
@@ -110,7 +105,7 @@ func (w *DirWriter) NewestBatch(ctx context.Context, id stream.ProducerID) (stre
 		return p, nil
 	}
 	if err == nil && w.Stream.Info().Durability == stream.Commit {
-		err = w.WaitDurable(ctx, p.End)
+		err = w.Stream.WaitDurable(ctx, p.End)
 	}
 	return p, err
 }

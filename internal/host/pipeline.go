@@ -52,7 +52,7 @@ func (l log) OpenPipeline(ctx context.Context, id stream.ProducerID, o store.Pro
 func (p *pipeline) Newest() uint64 { return p.newest }
 
 // Guard makes the writer check the batches against those of other producers. It precedes the first Send.
-func (p *pipeline) Guard(ctx context.Context, r unique.Rule, known stream.Seq, _ func()) error {
+func (p *pipeline) Guard(ctx context.Context, r unique.Rule, known stream.Seq) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.failure != nil {

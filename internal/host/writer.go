@@ -21,8 +21,6 @@ type Writer interface {
 	// Acknowledge returns when asynchronous appends up to end are as durable as the stream promises. It also
 	// returns how far the records are on disk.
 	Acknowledge(end stream.Seq) (durable stream.Seq, err error)
-	// WaitDurable returns when the records up to end are on disk, whatever the stream promises.
-	WaitDurable(ctx context.Context, end stream.Seq) error
 	// Sync puts all acknowledged records on disk.
 	Sync() error
 	// NewestBatch is store.Log.Producer, with that batch's records.

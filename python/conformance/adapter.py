@@ -8,7 +8,7 @@ from typing import Any
 
 import ledger_client as lc
 
-FEATURES = "names receipts sets cursors consumers net queries tls unix"
+FEATURES = "names receipts sets cursors consumers net queries tls unix current"
 
 
 class MismatchError(Exception):

@@ -5,13 +5,13 @@ import struct
 import unittest
 from pathlib import Path
 
-from ledger_client import Field, GapError, NotLeaderError, Schema, _call
+from ledger_client import Field, GapError, NotLeaderError, Schema, UnsupportedError, _call
 from ledger_client._address import Address
 from ledger_client._connection import Connection
 from ledger_client._errors import from_frame
 from ledger_client._target import open_handle
 from ledger_client._versions import tag
-from ledger_client._wire import CHECKSUMMED, HAS_CALLS, HEADER, TAKEOVER, Type, encode
+from ledger_client._wire import CHECKSUMMED, HEADER, TAKEOVER, Type, encode
 from ledger_client._writer import partition_of
 
 ROOT = Path(__file__).parents[2]
@@ -25,7 +25,8 @@ def vectors(name: str) -> list[list[str]]:
 
 
 def golden_frames() -> dict[str, bytes]:
-    lines = [line for path in (ROOT / "internal/remote/protocol/testdata").glob("*.golden") for line in path.read_text().splitlines()]
+    files = (ROOT / "internal/remote/protocol/testdata").glob("*.golden")
+    lines = [line for path in files for line in path.read_text().splitlines()]
     return {name: bytes.fromhex(digits) for name, _, digits in (line.rpartition(" ") for line in lines)}
 
 
@@ -72,23 +73,27 @@ class FramesTest(unittest.TestCase):
 
     def test_welcome(self) -> None:
         connection, server = self.connect()
-        server.sendall(FRAMES["welcome moves"])
+        server.sendall(FRAMES["welcome all"])
         connection.hello(b"secret")
-        self.assertEqual(connection.flags, 2)
+        self.assert_sent(server, "hello 2")
+
+    def test_welcome_of_an_old_server(self) -> None:
+        connection, server = self.connect()
+        server.sendall(FRAMES["welcome moves"])
+        self.assertRaisesRegex(UnsupportedError, "upgrade", connection.hello, b"secret")
 
     def test_open(self) -> None:
         connection, server = self.connect()
         server.sendall(FRAMES["ping"] + FRAMES["opened"])
         producer = b"0123456789abcdefABCDEFGHIJKLMNOP"
         opened = open_handle(connection, "fills", float("inf"), producer=producer, flags=TAKEOVER)
-        self.assert_sent(server, "open")
+        self.assert_sent(server, "open id fields")
         self.assert_sent(server, "pong")
         self.assertEqual(opened[1:], (1, 2, 3, 4, 6, 2))
         self.assertEqual((opened.target.id, opened.target.batch_max), (b"0123456789abcdef", 7))
 
     def test_result(self) -> None:
         connection, server = self.connect()
-        connection.flags = HAS_CALLS
         (request,) = struct.unpack_from("<Q", FRAMES["result"], 8)
         for _ in range(request - 1):
             connection.start(Type.STATS, bytes(4))

@@ -11,7 +11,7 @@ import pandas
 import pyarrow
 
 from harness import ServerTest
-from ledger_client import _frames, _pipeline, _spool, legacy
+from ledger_client import _frames, _spool
 
 NOW = 1_791_815_400_000_000_000
 WIDE = " ".join(f"id{i}:char64" for i in range(4))
@@ -55,13 +55,6 @@ class BatchesTest(ServerTest):
         self.assertRaisesRegex(ValueError, "limit", stream.append_by_key, [(NOW, 1, "", "", "", "")] * count)
         appended = stream.append_by_key([(NOW, i % 100, "", "", "", "") for i in range(count)])
         self.assertEqual(sum(map(len, appended.values())), count)
-
-    def test_legacy_batch_beyond_a_message(self) -> None:
-        host, port = self.addresses().rsplit(":", 1)
-        with legacy.Stream(host, int(port), "ops", self.create().name) as stream:
-            with mock.patch.object(_pipeline, "ROWS_MAX", 24):
-                self.assertRaisesRegex(ValueError, "at most", stream.append, [(1, 1), (2, 2)])
-            self.assertEqual(stream.append([(1, 1)]), 0)
 
     def test_temporary_file_is_no_larger_than_the_table(self) -> None:
         count, sizes, leave = 20_000, [], _spool.Spool.__exit__

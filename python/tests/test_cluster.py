@@ -9,7 +9,6 @@ from unittest import mock
 
 import ledger_client as lc
 from harness import PATIENCE, Server, ServerTest, until
-from ledger_client import legacy
 
 
 class Cluster(ServerTest):
@@ -90,8 +89,6 @@ class ClusterTest(Cluster):
         follower = self.leader_first()[1]
         alone = self.connect(follower.wire).stream(name)
         self.assertEqual([r["id"] for r in alone.read()], [5])
-        with legacy.Stream("127.0.0.1", int(follower.wire.split(":")[1]), "ops", name, os.urandom(16)) as old:
-            self.assertEqual(list(old.read()), [(0, 1, 5)])
 
     def test_tail_fails_without_a_quorum(self) -> None:
         s = self.create()

@@ -257,12 +257,10 @@ reading.wait()"""
         done = subprocess.run([sys.executable, "-c", program], capture_output=True, timeout=PATIENCE, check=False)
         self.assertEqual((done.returncode, done.stdout, done.stderr), (0, b"stopped\n", b""))
 
-    def test_roles_and_old_servers(self) -> None:
+    def test_roles(self) -> None:
         s = self.filled(1)
         self.assertEqual(self.connect(token="desk").stream(s.name).dataset().count_rows(), 1)
         self.assertRaises(lc.AccessError, self.connect(token="feed").stream(s.name).dataset)
-        with mock.patch("ledger_client._call.has_calls", return_value=False):
-            self.assertRaisesRegex(lc.UnsupportedError, "upgrade", s.dataset)
 
     def test_methods_agree_with_arrow(self) -> None:
         s = self.filled(2500)

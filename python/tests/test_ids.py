@@ -7,7 +7,6 @@ import uuid
 import pyarrow
 
 from harness import ServerTest
-from ledger_client import legacy
 
 FIELDS = "flag:u8 id:uuid client_order_id:char24 sym:char8"
 ID = uuid.UUID("123e4567-e89b-12d3-a456-426614174000")
@@ -47,9 +46,6 @@ class IDTest(ServerTest):
             self.connect().stream(s.name, learn=["sym"])
         with self.assertRaisesRegex(ValueError, "is an ID"):
             s.read(nulls={"id": 0})
-        host, port = self.addresses().rsplit(":", 1)
-        with self.assertRaisesRegex(ValueError, "only integers"):
-            legacy.Stream(host, int(port), "ops", s.name)
 
     def test_any_bytes_read_as_on_the_server(self) -> None:
         s, r = self.create(FIELDS), random.Random(1)

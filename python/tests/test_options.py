@@ -9,7 +9,6 @@ from urllib.parse import urlencode
 
 from harness import ServerTest
 from ledger_client import LedgerWarning, ServerError, Stream, UnavailableError
-from ledger_client._notes import Note
 
 NOW = 1_791_815_400  # 2026-10-12T14:30:00Z
 
@@ -112,8 +111,6 @@ class OptionsTest(ServerTest):
         with self.assertRaises(ServerError) as caught:
             s.query(colour="red")
         self.assertIn("unknown_option", caught.exception.kinds)
-        older = Note.of({"note": "with --from, give --order seq"}, "query")
-        self.assertEqual(older, ('with from_, give order="seq"', "", "warning"))
 
     def test_frames(self) -> None:
         s = self.fills()

@@ -4,7 +4,6 @@ import itertools
 import threading
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
-from unittest import mock
 
 import ledger_client as lc
 from harness import ServerTest
@@ -55,19 +54,6 @@ class ReadTest(ServerTest):
         self.assertRaises(lc.GapError, s.query, from_=0)
         self.assertEqual(s.query(from_=0, on_gap=gaps.append).rows, [(2100 - oldest,)])
         self.assertEqual([g.missing for g in gaps], [range(oldest)] * 2)
-
-    def test_server_without_calls(self) -> None:
-        s, oldest = self.with_gap()
-        symbols = self.create("sym:u8")
-        with mock.patch("ledger_client._call.has_calls", return_value=False):
-            old = self.connect().stream(s.name)
-            self.assertRaises(lc.GapError, list, old.read(0))
-            self.assertEqual([r["id"] for r in old.read(0, oldest + 2, on_gap=id)], [oldest, oldest + 1])
-            self.assertRaisesRegex(lc.UnsupportedError, "upgrade", old.query)
-            self.assertRaisesRegex(lc.UnsupportedError, "upgrade", old.read, where="id > 1")
-            with symbols.tail() as tail:
-                symbols.append([(1, "A")])
-                self.assertEqual(next(tail)["sym"], "A")
 
     def test_tail_survives_a_restart(self) -> None:
         s = self.filled(3)

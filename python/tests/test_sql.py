@@ -167,11 +167,6 @@ class SQLTest(Comparison):
             self.assertEqual(rows(db.register("t", pinned).register("u", pinned), unmatched), [("0",)])
             self.assertNotEqual(rows(db.register("u", live), unmatched), [("0",)])
 
-    def test_server_without_arrow(self) -> None:
-        s, records = self.filled("--layout=rows")
-        with mock.patch("ledger_client._scan.HAS_ARROW", 0):
-            self.compare(s.dataset(), records, WITHOUT_SEQ)
-
     def test_partitions(self) -> None:
         s, records = self.filled("--partitions=3", "--key=sym", "--layout=packed")
         self.compare(s.dataset().snapshot(), records, WITHOUT_SEQ)

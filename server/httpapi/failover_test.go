@@ -71,14 +71,12 @@ func (r *running) scan(steps iter.Seq2[store.Records, error]) error {
 // tails starts one tail of each kind, each with its own client.
 func (f *fleet) tails(first, addresses int, bound *time.Duration) (all []*running) {
 	f.t.Helper()
-	for _, kind := range []string{"tail", "scan", "candles", "consume"} {
+	for _, kind := range []string{"scan", "candles", "consume"} {
 		if kind == "consume" && addresses == 1 { // commits need the leader's address
 			continue
 		}
 		c := f.dial(first, addresses)
 		s, err := c.Store().Open(f.ctx, "trades", store.OpenOptions{MaxStaleness: bound})
-		must(f.t, err)
-		low, err := c.OpenWith(f.ctx, "trades", client.StreamOptions{MaxStaleness: bound})
 		must(f.t, err)
 		r := &running{name: fmt.Sprintf("%s-%d-%t", kind, addresses, bound != nil),
 			seqs: make(chan int, 64), ended: make(chan error, 1)}
@@ -86,30 +84,20 @@ func (f *fleet) tails(first, addresses int, bound *time.Duration) (all []*runnin
 			r.lag = 1
 		}
 		all = append(all, r)
-		go func() { r.ended <- f.follow(kind, r, s, low) }()
+		go func() { r.ended <- f.follow(kind, r, s) }()
 	}
 	return all
 }
 
-func (f *fleet) follow(kind string, r *running, s *store.Stream, low *client.Stream) error {
+func (f *fleet) follow(kind string, r *running, s *store.Stream) error {
 	switch kind {
 	case "scan":
 		return r.scan(s.Scan(f.ctx, store.ScanRequest{Follow: true}))
 	case "consume":
 		return r.scan(s.Consume(f.ctx, r.name, store.ConsumeOptions{}))
-	case "candles":
-		request := report.Request{Name: "candles", Args: report.Args{"every": "1s", "follow": "1"}}
-		return s.QueryWith(f.ctx, request, r, store.QueryOptions{})
 	}
-	for b, err := range low.Tail(f.ctx, 0) {
-		if err != nil {
-			return err
-		}
-		for seq := b.First; seq < b.End(); seq++ {
-			r.seqs <- int(seq)
-		}
-	}
-	return nil
+	request := report.Request{Name: "candles", Args: report.Args{"every": "1s", "follow": "1"}}
+	return s.QueryWith(f.ctx, request, r, store.QueryOptions{})
 }
 
 func expectAll(f *fleet, tails []*running, end int) {
@@ -173,7 +161,7 @@ func TestTailsOutliveLostQuorum(t *testing.T) {
 	f.put(writer, 1)
 	tails := append(f.tails(0, 3, nil), f.tails(0, 3, new(time.Second))...)
 	expectAll(f, tails, 2)
-	late, err := f.dial(0, 3).Open(f.ctx, "trades")
+	late, err := f.dial(0, 3).Store().Open(f.ctx, "trades", store.OpenOptions{})
 	must(t, err)
 	must(t, f.nodes[2].node.Barrier(f.ctx))
 
@@ -192,9 +180,9 @@ func TestTailsOutliveLostQuorum(t *testing.T) {
 		})
 	}
 	together(checks...)
-	for b, err := range late.Tail(f.ctx, 0) {
-		if err != nil || b.First != 0 {
-			t.Fatalf("a tail at the lone survivor got record %d, %v", b.First, err)
+	for step, err := range late.Scan(f.ctx, store.ScanRequest{Follow: true}) {
+		if err != nil || step.Segment.SeqAt(0) != 0 {
+			t.Fatalf("a tail at the lone survivor got %d records, %v", step.Len(), err)
 		}
 		break
 	}
@@ -265,12 +253,10 @@ func askEmptyNode(t *testing.T, f *fleet, empty *fleetNode) {
 	}
 	for addresses, want := range map[int]error{1: wire.ErrStale, 2: nil} {
 		for _, request := range []func(*client.Client) error{
-			func(c *client.Client) error { _, err := c.Open(f.ctx, "trades"); return err },
 			func(c *client.Client) error {
 				_, err := c.Store().Open(f.ctx, "trades", store.OpenOptions{})
 				return err
 			},
-			func(c *client.Client) error { return hasTrades(c.Streams(f.ctx)) },
 			func(c *client.Client) error { return hasTrades(c.Store().List(f.ctx)) },
 		} {
 			c := f.dial(1, addresses)

@@ -13,7 +13,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/server"
-	"example.com/ledger/stream"
+	"example.com/ledger/store"
 	"example.com/ledger/wire"
 )
 
@@ -134,12 +134,14 @@ func TestAttachedProducer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := c.OpenWith(t.Context(), "trades", client.StreamOptions{Producer: stream.ProducerID{15: 7}})
+	s, err := c.Store().Open(t.Context(), "trades", store.OpenOptions{})
+	must(t, err)
+	p, err := s.OpenProducer(t.Context(), "00000000000000000000000000000007", store.ProducerOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	header := []string{"Content-Type", "text/csv", "Ledger-Producer", "00000000000000000000000000000007/2"}
-	if _, _, err := s.Append(t.Context(), trades(t, s.Schema(), 1, 1)); err != nil {
+	if _, err := p.Append(t.Context(), trades(t, s.Schema(), 1, 1)); err != nil {
 		t.Fatal(err)
 	}
 	a.refused(http.StatusConflict, "producer_busy", http.MethodPost, recordsPath, oneTrade, header...)

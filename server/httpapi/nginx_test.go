@@ -147,5 +147,5 @@ func TestNginxRecipe(t *testing.T) {
 	c, err := client.Dial(t.Context(), a.url, client.Options{})
 	must(t, err)
 	defer c.Close()
-	must(t, hasTrades(c.Streams(t.Context())))
+	must(t, hasTrades(c.Store().List(t.Context())))
 }

@@ -40,11 +40,10 @@ type lane struct {
 	uncompared error          // if the target has forgotten the checksum of the last batch so far
 }
 
-// A sentBatch keeps its rows, because a cluster's next leader may be unable to continue the pipeline.
+// A sentBatch keeps its rows, which are counted when the batch is acknowledged.
 type sentBatch struct {
 	store.Receipt
-	rows    []byte
-	options stream.AppendOptions
+	rows []byte
 }
 
 // transfer appends an input's batches according to its plan.
@@ -91,15 +90,13 @@ func (t *transfer) put(ctx context.Context, i int, number uint64, rows []byte) e
 	if l := &t.lanes[i]; l.pipeline != nil {
 		receipt, err := l.pipeline.Send(ctx, rows)
 		if err == nil {
-			l.sent = append(l.sent, sentBatch{receipt, slices.Clone(rows), o})
+			l.sent = append(l.sent, sentBatch{receipt, slices.Clone(rows)})
 			return nil
 		}
 		if earlier := t.drain(ctx, i); earlier != nil { // the failure that has ended the pipeline
 			return earlier
 		}
-		if !errors.Is(err, errors.ErrUnsupported) {
-			return err
-		}
+		return err
 	}
 	done, err := t.appendAfter(ctx, i, t.in, u, rows, o)
 	if errors.Is(err, stream.ErrProducerUnknown) && (t.im.o.Again || t.im.o.Dedupe) && o.Number == 1 {
@@ -131,10 +128,6 @@ func (t *transfer) prepare(ctx context.Context, i int, o stream.AppendOptions) e
 		o.At = &t.expected[i]
 	}
 	l.pipeline, err = remote.AppendAhead(ctx, o)
-	if errors.Is(err, errors.ErrUnsupported) {
-		t.waits = true
-		return nil
-	}
 	return err
 }
 
@@ -145,9 +138,7 @@ func (t *transfer) await(ctx context.Context, i, keep int) error {
 		l.sent = l.sent[1:]
 		appended, err := oldest.Wait(ctx)
 		done := []store.Appended{appended}
-		if errors.Is(err, errors.ErrUnsupported) && oldest.options.Number > 0 {
-			done, err = t.append(ctx, i, oldest.rows, oldest.options)
-		} else if t.expected != nil {
+		if t.expected != nil {
 			err = t.advance(i, done, err)
 		}
 		if err := t.count(i, oldest.rows, done, err); err != nil {

@@ -1,7 +1,7 @@
 package protocol
 
 // Call runs one operation of package store, such as a scan or a query. The response is a series of
-// Results, which an Error may cut short. Send it only if Welcome.Calls is set.
+// Results, which an Error may cut short.
 //
 //	offset size field
 //	     0    4 crc      as for AppendRecords
@@ -67,7 +67,6 @@ func (m *Result) decode(b []byte) error {
 }
 
 // Release closes a handle after the appends that were sent on it. It has request 0 and no response.
-// Send it only if Welcome.Calls is set.
 //
 //	offset size field
 //	     0    4 handle

@@ -14,11 +14,7 @@ import (
 )
 
 // Version is the protocol's version that this package speaks.
-const Version = 1
-
-// VersionMeanings is Version for peers that know the meanings of streams. No frame differs. A server refuses a client
-// of Version the streams that it would misread, and only a server of VersionMeanings stores meanings.
-const VersionMeanings = 2
+const Version = 2
 
 const (
 	// ALPN is the protocol's name in TLS, and in HTTP's Upgrade.
@@ -35,7 +31,7 @@ const (
 )
 
 // CreditDefault is how many bytes of appends a connection may send, and how many
-// bytes of records a read may be answered with, before a Grant.
+// bytes of results a call may be answered with, before a Grant.
 const CreditDefault = 1 << 20
 
 // HeaderSize is the length of what begins a frame, in bytes. Little-endian:
@@ -52,7 +48,7 @@ const HeaderSize = 16
 // passes over unknown ones from OptionalTypes on, and ends the connection at others.
 type Type uint8
 
-// The types of version 1.
+// The types. The numbers 7 to 10 and 26 are retired.
 const (
 	TypeHello    Type = 1
 	TypeWelcome  Type = 2
@@ -60,10 +56,6 @@ const (
 	TypeOpened   Type = 4
 	TypeAppend   Type = 5
 	TypeAppended Type = 6
-	TypeWait     Type = 7
-	TypeRead     Type = 8
-	TypeTail     Type = 9
-	TypeRecords  Type = 10
 	TypeEnd      Type = 11
 	TypeCancel   Type = 12
 	TypeGrant    Type = 13
@@ -79,7 +71,6 @@ const (
 	TypeCall     Type = 23
 	TypeResult   Type = 24
 	TypeRelease  Type = 25
-	TypeSession  Type = 26
 	TypeUnique   Type = 27
 
 	TypeAppendGroup   Type = 28
@@ -91,14 +82,18 @@ const (
 
 var typeNames = [...]string{
 	TypeHello: "Hello", TypeWelcome: "Welcome", TypeOpen: "Open", TypeOpened: "Opened", TypeAppend: "Append",
-	TypeAppended: "Appended", TypeWait: "Wait", TypeRead: "Read", TypeTail: "Tail", TypeRecords: "Records",
-	TypeEnd: "End", TypeCancel: "Cancel", TypeGrant: "Grant", TypePing: "Ping", TypePong: "Pong",
+	TypeAppended: "Appended",
+	TypeEnd:      "End", TypeCancel: "Cancel", TypeGrant: "Grant", TypePing: "Ping", TypePong: "Pong",
 	TypeGoAway: "GoAway", TypeError: "Error", TypeCommit: "Commit", TypeStats: "Stats",
 	TypeManage: "Manage", TypeSpan: "Span", TypeLearn: "Learn",
-	TypeCall: "Call", TypeResult: "Result", TypeRelease: "Release", TypeSession: "Session",
+	TypeCall: "Call", TypeResult: "Result", TypeRelease: "Release",
 	TypeUnique: "Unique", TypeAppendGroup: "AppendGroup", TypeAppendedGroup: "AppendedGroup",
 	TypeNumbers: "Numbers",
 }
+
+// IsRetiredRequest reports whether t is that of a request which servers no longer carry out. They respond with an
+// Error, because a download of release 11's Go client sends one, and would reconnect for ever after a disconnect.
+func (t Type) IsRetiredRequest() bool { return t >= 7 && t <= 9 }
 
 // String returns the type's name in docs/spec/wire.md.
 func (t Type) String() string {
@@ -174,7 +169,7 @@ func Seal(frame []byte, t Type, request uint64) {
 
 // summed reports whether bodies of the type begin with a checksum.
 func (t Type) summed() bool {
-	return t == TypeAppend || t == TypeRecords || t == TypeCall || t == TypeResult || t == TypeAppendGroup
+	return t == TypeAppend || t == TypeCall || t == TypeResult || t == TypeAppendGroup
 }
 
 // sum is the CRC-32/IEEE of a frame without the four bytes that hold it.

@@ -1,10 +1,5 @@
 package protocol
 
-import (
-	"example.com/ledger/retention"
-	"example.com/ledger/schema"
-)
-
 // Manage asks a cluster's node for one change, and is answered by a Stats of the server. It
 // needs the admin role for all streams.
 //
@@ -24,34 +19,11 @@ func (m *Manage) decode(b []byte) error {
 
 // A Change is what a Manage asks for: one of its fields.
 type Change struct {
-	Create *NewStream `json:"create,omitempty"` // make a stream on all nodes
-	Seal   string     `json:"seal,omitempty"`   // end this stream's active segment
-	Drop   string     `json:"drop,omitempty"`   // remove this stream, with all its records
-	Lead   *uint64    `json:"lead,omitempty"`   // let this node lead; 0: the one that is furthest
-	Drain  uint64     `json:"drain,omitempty"`  // return when this node can be stopped, and doesn't lead
-	Remove uint64     `json:"remove,omitempty"` // take this node out of the cluster
-	Voters []uint64   `json:"voters,omitempty"` // let these nodes vote, and take out those that did before
-
-	Alter *AlteredStream `json:"alter,omitempty"` // change a stream's settings from here on
-	Raise bool           `json:"raise,omitempty"` // the format level, to the newest that all nodes know
-}
-
-// An AlteredStream has the new settings of a cluster's stream. What is zero stays.
-type AlteredStream struct {
-	Name      string            `json:"name"`
-	Capacity  int               `json:"capacity,omitempty"` // records a segment
-	Retention *retention.Policy `json:"retention,omitempty"`
-}
-
-// A NewStream is what a stream of a cluster is. Zero values but for Name and Schema are defaults.
-type NewStream struct {
-	Name     string         `json:"name"`
-	Schema   *schema.Schema `json:"schema"`
-	Capacity int            `json:"capacity,omitempty"` // records a segment
-	Layout   string         `json:"layout,omitempty"`   // of sealed segments: columns, packed or rows
-	FirstSeq uint64         `json:"first_seq,omitempty"`
-
-	Retention *retention.Policy `json:"retention,omitempty"` // its standing policy
+	Lead   *uint64  `json:"lead,omitempty"`   // let this node lead; 0: the one that is furthest
+	Drain  uint64   `json:"drain,omitempty"`  // return when this node can be stopped, and doesn't lead
+	Remove uint64   `json:"remove,omitempty"` // take this node out of the cluster
+	Voters []uint64 `json:"voters,omitempty"` // let these nodes vote, and take out those that did before
+	Raise  bool     `json:"raise,omitempty"`  // the format level, to the newest that all nodes know
 }
 
 // A Cluster is what a node knows of its cluster: a part of the server's figures.

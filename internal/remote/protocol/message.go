@@ -14,8 +14,6 @@ const (
 	// AnyMoves is a Commit's Moves where the client hasn't heard of the consumer, and an End's
 	// where there is none.
 	AnyMoves = math.MaxUint64
-	// AnyLineage is a Read's Lineage where nothing was read yet.
-	AnyLineage = math.MaxUint64
 )
 
 // Hello is the first frame of a client.
@@ -66,7 +64,7 @@ func (m *Hello) decode(b []byte) error {
 //	                      8: the server accepts Call and Release
 //	                      16: an Open may name a schema version
 //	                      32: a Commit may have a horizon
-//	                      64: a Read and the cursor of a scan may have a session
+//	                      64: the cursor of a scan may have a session
 //	                      128: the server knows ID fields and long field names
 //	                      256: a Commit may lock the consumer's name
 //	                      512: an Open may share its producer
@@ -101,15 +99,32 @@ type Welcome struct {
 	AllowUnknown  bool
 }
 
+// NewWelcome returns a Welcome with the version and the flags that every server has.
+func NewWelcome(pending uint32) *Welcome {
+	return &Welcome{Version: Version, BodyMax: BodyMax, Pending: pending, Moves: true, StreamIDs: true, Calls: true,
+		Versions: true, Horizons: true, Sessions: true, IDFields: true, ConsumerLocks: true, Shared: true, Arrow: true,
+		Unique: true, Groups: true, AllowUnknown: true}
+}
+
+// HasAllFeatures reports whether m has the flags of NewWelcome.
+func (m *Welcome) HasAllFeatures() bool {
+	all := NewWelcome(0).flags()
+	return m.flags()&all == all
+}
+
+func (m *Welcome) flags() uint16 {
+	return uint16(bitIf(m.ReadOnly, 1) | bitIf(m.Moves, 2) | bitIf(m.StreamIDs, 4) | bitIf(m.Calls, 8) |
+		bitIf(m.Versions, 16) | bitIf(m.Horizons, 32) | bitIf(m.Sessions, 64) | bitIf(m.IDFields, 128) |
+		bitIf(m.ConsumerLocks, 256) | bitIf(m.Shared, 512) | bitIf(m.Arrow, 1024) | bitIf(m.Unique, 2048) |
+		bitIf(m.Groups, 4096) | bitIf(m.AllowUnknown, 8192))
+}
+
 // Type returns TypeWelcome.
 func (*Welcome) Type() Type { return TypeWelcome }
 
 func (m *Welcome) appendBody(b []byte) []byte {
 	b = le.AppendUint16(b, m.Version)
-	b = le.AppendUint16(b, uint16(bitIf(m.ReadOnly, 1)|bitIf(m.Moves, 2)|bitIf(m.StreamIDs, 4)|bitIf(m.Calls, 8)|
-		bitIf(m.Versions, 16)|bitIf(m.Horizons, 32)|bitIf(m.Sessions, 64)|bitIf(m.IDFields, 128)|
-		bitIf(m.ConsumerLocks, 256)|bitIf(m.Shared, 512)|bitIf(m.Arrow, 1024)|bitIf(m.Unique, 2048)|
-		bitIf(m.Groups, 4096)|bitIf(m.AllowUnknown, 8192)))
+	b = le.AppendUint16(b, m.flags())
 	b = le.AppendUint32(b, m.BodyMax)
 	b = le.AppendUint32(b, m.Pending)
 	b = le.AppendUint32(b, 0)
@@ -144,11 +159,11 @@ func bitIf(on bool, bit uint32) uint32 {
 //	                      2: nobody has used the producer's id before
 //	                      4: reads may lack only what was acknowledged of late:
 //	                      within bits 8 to 31, in milliseconds
-//	                      8: it has a stream ID; only if the Welcome allows it
-//	                      16: it has a tag; only if the Welcome allows it
-//	                      32: Opened may have the history; the same
-//	                      64: the client knows ID fields and long field names; the same
-//	                      128: the handle does not hold the producer, so others may use it too; the same
+//	                      8: it has a stream ID
+//	                      16: it has a tag
+//	                      32: Opened may have the history
+//	                      64: always set, because a server of release 11 refuses ID fields without it
+//	                      128: the handle does not hold the producer, so others may use it too
 //	    36   16 stream    with flag 8: the ID that the stream must have
 //	          4 tag       with flag 16: of the handle's schema version; without it, version 1
 //	            name      of the stream, 1 to 64 bytes, then "@3" for a partition
@@ -328,7 +343,12 @@ func (m *AppendRecords) PutFields(b []byte) {
 	}
 }
 
-func (m *AppendRecords) appendBody(b []byte) []byte { return appendRows(b, AppendFields, m, m.Rows) }
+func (m *AppendRecords) appendBody(b []byte) []byte {
+	at := len(b)
+	b = append(b, make([]byte, AppendFields)...)
+	m.PutFields(b[at:])
+	return append(b, m.Rows...)
+}
 
 func (m *AppendRecords) decode(b []byte) error {
 	if err := fixed(TypeAppend, b, AppendFields, true); err != nil {
@@ -371,5 +391,13 @@ func (m *Appended) decode(b []byte) error {
 	}
 	*m = Appended{First: le.Uint64(b), Durable: le.Uint64(b[8:]), Count: le.Uint32(b[16:]),
 		Repeated: b[20]&1 != 0}
+	return nil
+}
+
+// checkRows returns an error unless the records of a body can be as many as it says.
+func checkRows(t Type, count uint32, rows []byte) error {
+	if count == 0 || uint64(len(rows))%uint64(count) != 0 {
+		return malformed(t, "%d records in %d bytes", count, len(rows))
+	}
 	return nil
 }

@@ -2,7 +2,7 @@ package protocol
 
 // Numbers names the fields in which a handle appends plain numbers. If one of them has or gets strings, the server
 // refuses a batch whose number would be read as a string, with stream.ErrSchemaMismatch. It has request 0 and no
-// response, and an older server ignores it. It replaces an earlier one, also for appends that are unanswered.
+// response. It replaces an earlier one, also for appends that are unanswered.
 //
 // A list that begins with "?" asks for a report instead: the server sends a Numbers with one of the fields when it
 // first stores such a batch.

@@ -4,7 +4,7 @@ import "strings"
 
 // Unique makes the server refuse the handle's appends if they repeat a key that is stored at or after Known. The client
 // checks the records below, and its own. The server responds with the same message. Send it before the handle's first
-// append, and only if the Welcome allows it.
+// append.
 //
 //	offset size field
 //	     0    4 handle

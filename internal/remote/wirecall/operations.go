@@ -93,7 +93,6 @@ var (
 	OpKeys = define("keys", Reads, func(ctx context.Context, s *store.Stream, c Call) (unique.Survey, error) {
 		return store.Internal(access.Key{}).SurveyKeys(ctx, s, c.Fields, c.After)
 	})
-	OpGone = define("gone", Reads, gone)
 	OpSeal = define("seal", Changes, func(ctx context.Context, s *store.Stream, _ Call) (partition.Range, error) {
 		return single(s.Seal(ctx))
 	})
@@ -150,15 +149,6 @@ func durabilityOf(ctx context.Context, part *store.Stream) (stream.Durability, e
 		return known.Durability(), err
 	}
 	return stream.Commit, err
-}
-
-func gone(ctx context.Context, s *store.Stream, _ Call) (int64, error) {
-	v, err := s.Source().View(ctx)
-	if err != nil {
-		return 0, err
-	}
-	defer v.Close()
-	return stream.Internal(access.Key{}).GoneUntil(v.Snapshots[0], 0), nil
 }
 
 func describe(ctx context.Context, s *store.Stream, c Call) (Description, error) {

@@ -25,7 +25,9 @@ import (
 	"time"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/remote/protocol"
+	"example.com/ledger/store"
 	"golang.org/x/sys/unix"
 )
 
@@ -334,7 +336,7 @@ func (m *machine) ask() (*protocol.Cluster, error) {
 			return nil, err
 		}
 	}
-	now, err := c.Cluster(ctx)
+	now, err := client.Internal(access.Key{}).Cluster(ctx, c)
 	m.mu.Lock()
 	if err == nil && m.watch == nil && !m.off {
 		m.watch, c = c, nil
@@ -347,7 +349,33 @@ func (m *machine) ask() (*protocol.Cluster, error) {
 }
 
 // manage has the cluster make a change.
-func (g *group) manage(do protocol.Change) (err error) {
+func (g *group) manage(do protocol.Change) error {
+	return g.withClient(func(ctx context.Context, c *client.Client) error {
+		_, err := client.Internal(access.Key{}).Manage(ctx, c, do)
+		return err
+	})
+}
+
+// create creates a stream of orders.
+func (g *group) create(name string, capacity int) error {
+	return g.withClient(func(ctx context.Context, c *client.Client) error {
+		return c.Store().Create(ctx, name, store.Config{Schema: orders, Capacity: capacity})
+	})
+}
+
+func (g *group) seal(name string) error {
+	return g.withClient(func(ctx context.Context, c *client.Client) error { return seal(ctx, c.Store(), name) })
+}
+
+func seal(ctx context.Context, db *store.Store, name string) error {
+	s, err := db.Open(ctx, name, store.OpenOptions{})
+	if err == nil {
+		_, err = s.Seal(ctx)
+	}
+	return err
+}
+
+func (g *group) withClient(f func(context.Context, *client.Client) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 	c, err := g.connect(ctx, watcher, g.machines...)
@@ -355,8 +383,7 @@ func (g *group) manage(do protocol.Change) (err error) {
 		return err
 	}
 	defer c.Close()
-	_, err = c.Manage(ctx, do)
-	return err
+	return f(ctx, c)
 }
 
 // leader returns the machine that leads, and what it knows.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"example.com/ledger/client"
-	"example.com/ledger/internal/remote/protocol"
+	"example.com/ledger/store"
 	"example.com/ledger/wire"
 	"golang.org/x/sys/unix"
 )
@@ -47,21 +47,21 @@ func (d *desk) dial(rng *rand.Rand) (c *client.Client, err error) {
 }
 
 // open opens a stream on a new connection. If all nodes are too stale for it, it tries again.
-func (d *desk) open(rng *rand.Rand, name string, o client.StreamOptions) (*client.Stream, *client.Client, error) {
+func (d *desk) open(rng *rand.Rand, name string, o store.OpenOptions) (*store.Stream, *client.Client, error) {
 	c, err := d.dial(rng)
 	if err != nil {
 		return nil, nil, err
 	}
 	for {
-		if s, err := c.OpenWith(d.ctx, name, o); !errors.Is(err, wire.ErrStale) {
+		if s, err := c.Store().Open(d.ctx, name, o); !errors.Is(err, wire.ErrStale) {
 			return s, c, err
 		}
 	}
 }
 
 // openCurrent opens a stream for linearizable reads.
-func (d *desk) openCurrent(name string) (*client.Stream, error) {
-	s, _, err := d.open(rand.New(rand.NewPCG(*seed, 0)), name, client.StreamOptions{MaxStaleness: new(time.Duration)})
+func (d *desk) openCurrent(name string) (*store.Stream, error) {
+	s, _, err := d.open(rand.New(rand.NewPCG(*seed, 0)), name, store.OpenOptions{MaxStaleness: new(time.Duration)})
 	return s, err
 }
 
@@ -71,11 +71,13 @@ func (d *desk) records(name string) (rows []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for b, err := range s.Range(d.ctx, 0, 1<<62) {
+	for step, err := range s.Scan(d.ctx, store.ScanRequest{}) {
+		if err == nil {
+			rows, err = step.AppendRows(rows)
+		}
 		if err != nil {
 			return nil, err
 		}
-		rows = append(rows, b.Rows...)
 	}
 	return rows, nil
 }
@@ -94,7 +96,7 @@ func (d *desk) rest(rng *rand.Rand, most time.Duration) bool {
 func (g *group) openDesk(rng *rand.Rand) (finish func()) {
 	for _, name := range []string{gatewayStream, symbolStream} {
 		g.eventually("a stream is made", func() error {
-			return g.manage(protocol.Change{Create: &protocol.NewStream{Name: name, Schema: orders, Capacity: 512}})
+			return g.create(name, 512)
 		})
 	}
 	ctx, cancel := context.WithCancel(context.Background())

@@ -7,8 +7,6 @@ import (
 	"sync"
 	"testing"
 	"time"
-
-	"example.com/ledger/internal/remote/protocol"
 )
 
 // crowd is how many producers append while things go wrong.
@@ -22,7 +20,7 @@ func trading(t *testing.T, kind string, nodes int, binary string) (*group, *traf
 	t.Helper()
 	g := newGroup(t, kind, nodes, binary)
 	g.eventually("the stream is made", func() error {
-		return g.manage(protocol.Change{Create: &protocol.NewStream{Name: "orders", Schema: orders, Capacity: 4096}})
+		return g.create("orders", 4096)
 	})
 	return g, g.append("orders", crowd, 300*time.Millisecond)
 }

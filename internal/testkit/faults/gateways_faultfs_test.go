@@ -10,8 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/client"
-	"example.com/ledger/stream"
+	"example.com/ledger/store"
 	"example.com/ledger/wire"
 )
 
@@ -31,16 +30,19 @@ func (w *gateways) run(d *desk, rng *rand.Rand) error {
 	var running sync.WaitGroup
 	defer running.Wait()
 	for more := true; more; more = d.rest(rng, time.Second) {
-		s, c, err := d.open(rng, gatewayStream,
-			client.StreamOptions{Producer: stream.ProducerID{1}, Takeover: true, StopOnError: true})
+		var p *store.Producer[byte]
+		s, c, err := d.open(rng, gatewayStream, store.OpenOptions{})
+		if err == nil {
+			p, err = s.OpenProducer(d.ctx, "gateway", store.ProducerOptions{Takeover: true})
+		}
 		if err != nil {
 			return fmt.Errorf("takeover %d: %w", len(w.instances), err)
 		}
-		x, index := &gateway{newest: s.Newest()}, len(w.instances)
+		x, index := &gateway{newest: p.Newest()}, len(w.instances)
 		w.instances = append(w.instances, x)
 		own := rand.New(rand.NewPCG(rng.Uint64(), 0))
 		running.Go(func() {
-			x.err = x.send(d, s, index, own)
+			x.err = x.send(d, p, index, own)
 			_ = c.Close()
 		})
 	}
@@ -48,22 +50,22 @@ func (w *gateways) run(d *desk, rng *rand.Rand) error {
 }
 
 // send appends bursts of batches without waiting between them, so that most travel in groups.
-func (x *gateway) send(d *desk, s *client.Stream, index int, rng *rand.Rand) error {
+func (x *gateway) send(d *desk, p *store.Producer[byte], index int, rng *rand.Rand) error {
 	for next := x.newest + 1; d.rest(rng, 40*time.Millisecond); {
-		var burst []*client.Pending
+		var burst []*store.Pending
 		var refused error
 		for n := uint64(0); n <= rng.Uint64N(400) && refused == nil; n++ {
 			row := make([]byte, orders.Width())
 			binary.LittleEndian.PutUint32(row[16:], uint32(next+n))
 			binary.LittleEndian.PutUint16(row[20:], uint16(index))
-			var pending *client.Pending
-			pending, refused = s.AppendAsync(d.ctx, row)
+			var pending *store.Pending
+			pending, refused = p.Send(d.ctx, row)
 			if refused == nil {
 				burst = append(burst, pending)
 			}
 		}
 		for _, pending := range burst {
-			if _, _, err := pending.Wait(d.ctx); err != nil {
+			if _, err := pending.Wait(d.ctx); err != nil {
 				return err
 			}
 			x.acknowledged = next

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 )
@@ -41,7 +40,7 @@ func (g *group) judge(name string, l *traffic) {
 			g.t.Fatalf("seed %d: machine %d has other records than machine %d", *seed, m.space.id, g.machines[0].space.id)
 		}
 	}
-	g.eventually("the stream is sealed", func() error { return g.manage(protocol.Change{Seal: name}) })
+	g.eventually("the stream is sealed", func() error { return g.seal(name) })
 	g.sealed(name)
 	for _, m := range g.machines {
 		m.kill()

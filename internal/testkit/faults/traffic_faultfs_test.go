@@ -5,7 +5,6 @@ package faults
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -16,7 +15,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/schema"
-	"example.com/ledger/stream"
+	"example.com/ledger/store"
 )
 
 // A traffic is producers that append batches to a cluster's stream, and what each was answered.
@@ -38,7 +37,7 @@ type traffic struct {
 // A producer appends one batch after the other, and waits for each answer.
 type producer struct {
 	id      uint16
-	stream  *client.Stream
+	stream  *store.Stream
 	rng     *rand.Rand
 	batches []sent
 }
@@ -81,7 +80,7 @@ func (g *group) append(stream string, n int, pace time.Duration) *traffic {
 		l.clients = append(l.clients, c)
 	}
 	for i := range n {
-		s, err := l.clients[i%len(l.clients)].Open(ctx, stream)
+		s, err := l.clients[i%len(l.clients)].Store().Open(ctx, stream, store.OpenOptions{})
 		check(g.t, err)
 		p := &producer{id: uint16(i), stream: s, rng: rand.New(rand.NewPCG(*seed, uint64(i)))}
 		l.producers = append(l.producers, p)
@@ -114,11 +113,7 @@ func (l *traffic) next(p *producer) bool {
 	}
 	p.batches = append(p.batches, sent{records: uint8(n), began: time.Since(l.began)})
 	b := &p.batches[len(p.batches)-1]
-	first, end, err := p.stream.Append(l.ctx, rows)
-	for *older != "" && errors.Is(err, stream.ErrBusy) { // older versions say so during a handover
-		time.Sleep(20 * time.Millisecond)
-		first, end, err = p.stream.Append(l.ctx, rows)
-	}
+	done, err := p.stream.Append(l.ctx, rows)
 	b.ended = time.Since(l.began)
 	if err != nil {
 		if l.ctx.Err() == nil {
@@ -126,6 +121,7 @@ func (l *traffic) next(p *producer) bool {
 		}
 		return false
 	}
+	first, end := done[0].First, done[0].End
 	if int(end-first) != n {
 		l.t.Errorf("producer %d, batch %d: records [%d, %d) of %d", p.id, len(p.batches)-1, first, end, n)
 	}

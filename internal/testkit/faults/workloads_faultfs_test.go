@@ -12,7 +12,9 @@ import (
 	"time"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/remote/protocol"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -35,12 +37,11 @@ func (w *symbols) run(d *desk, rng *rand.Rand) error {
 }
 
 func learn(d *desk, rng *rand.Rand, codes map[string]uint64) error {
-	s, _, err := d.open(rng, symbolStream, client.StreamOptions{})
+	s, _, err := d.open(rng, symbolStream, store.OpenOptions{})
 	for step := 0; err == nil && d.rest(rng, 200*time.Millisecond); step++ {
 		text := fmt.Sprint("SYM", step/2+rng.IntN(4))
 		var got []uint64
-		//nolint:staticcheck // a released API
-		if got, err = s.Learn(d.ctx, "producer", text); err == nil {
+		if got, err = s.Intern(d.ctx, "producer", text); err == nil {
 			if old, known := codes[text]; known && old != got[0] {
 				return fmt.Errorf("%s had code %d, and has %d", text, old, got[0])
 			}
@@ -57,14 +58,14 @@ func (w *symbols) check(d *desk) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	f, err := s.Stats(d.ctx)
+	f, err := s.Dictionary(d.ctx)
 	if err != nil {
 		return "", err
 	}
-	stored := f.Texts["producer"]
+	stored := f.Texts()["producer"]
 	for _, codes := range w.codes {
 		for text, code := range codes {
-			if code == 0 || code > uint64(len(stored)) || stored[code-1].Text != text {
+			if code == 0 || code > uint64(len(stored)) || stored[code-1] != text {
 				return "", fmt.Errorf("%s got code %d, and the dictionary is %v", text, code, stored)
 			}
 		}
@@ -81,7 +82,7 @@ type consumer struct {
 
 func (w *consumer) run(d *desk, rng *rand.Rand) error {
 	for d.rest(rng, 200*time.Millisecond) {
-		s, c, err := d.open(rng, "orders", client.StreamOptions{})
+		s, c, err := d.open(rng, "orders", store.OpenOptions{})
 		if err == nil {
 			err = errors.Join(w.step(d, s), c.Close())
 		}
@@ -92,21 +93,24 @@ func (w *consumer) run(d *desk, rng *rand.Rand) error {
 	return nil
 }
 
-func (w *consumer) step(d *desk, s *client.Stream) error {
-	risk := s.Consumer("risk") //nolint:staticcheck // a released API
-	at, err := risk.Position(d.ctx)
+func (w *consumer) step(d *desk, s *store.Stream) error {
+	risk, err := s.Consumer(d.ctx, "risk")
+	if err != nil {
+		return err
+	}
+	at, _, err := risk.Position(d.ctx)
 	if err != nil {
 		return err
 	}
 	if at.Seq < w.committed || at.Seq > w.attempted {
 		return fmt.Errorf("position %d, want %d to %d", at.Seq, w.committed, w.attempted)
 	}
-	now, err := s.Cursors(d.ctx)
-	if err != nil || now.Published <= w.attempted {
+	now, err := s.Describe(d.ctx)
+	if err != nil || now[0].Stats.NextSeq <= w.attempted {
 		return err
 	}
-	w.attempted = now.Published
-	if err = risk.Commit(d.ctx, w.attempted); err == nil {
+	w.attempted = now[0].Stats.NextSeq
+	if err = risk.Commit(d.ctx, stream.Position{Stream: at.Stream, Lineage: at.Lineage, Seq: w.attempted}); err == nil {
 		w.committed = w.attempted
 		w.commits++
 	}
@@ -131,21 +135,25 @@ type tail struct {
 }
 
 func (w *tail) run(d *desk, rng *rand.Rand) error {
-	s, _, err := d.open(rng, "orders", client.StreamOptions{MaxStaleness: w.bound})
+	s, _, err := d.open(rng, "orders", store.OpenOptions{MaxStaleness: w.bound})
 	if w.done = make(chan error, 1); err == nil {
 		go func() { w.done <- w.follow(d.ctx, s) }()
 	}
 	return err
 }
 
-func (w *tail) follow(ctx context.Context, s *client.Stream) (err error) {
+func (w *tail) follow(ctx context.Context, s *store.Stream) (err error) {
 	for next := stream.Seq(0); err == nil || w.bound != nil && errors.Is(err, wire.ErrStale); {
-		for b, failure := range s.Tail(ctx, next) {
-			if err = failure; err != nil {
+		for step, failure := range s.Scan(ctx, store.ScanRequest{From: new(next), Follow: true}) {
+			var rows []byte
+			if err = failure; err == nil {
+				rows, err = step.AppendRows(nil)
+			}
+			if err != nil {
 				break
 			}
 			w.mu.Lock()
-			w.rows, next = append(w.rows, b.Rows...), b.End()
+			w.rows, next = append(w.rows, rows...), next+stream.Seq(step.Len())
 			w.mu.Unlock()
 		}
 	}
@@ -180,8 +188,7 @@ type administrator struct{ done, failed int }
 
 func (w *administrator) run(d *desk, rng *rand.Rand) error {
 	c, err := d.dial(rng)
-	do := func(change protocol.Change) bool {
-		_, err := c.Manage(d.ctx, change)
+	count := func(err error) bool {
 		if err != nil {
 			w.failed++
 		} else {
@@ -192,31 +199,36 @@ func (w *administrator) run(d *desk, rng *rand.Rand) error {
 	for step := 0; err == nil && d.rest(rng, time.Second); step++ {
 		switch rng.IntN(5) {
 		case 0:
-			do(protocol.Change{Seal: "orders"})
+			count(seal(d.ctx, c.Store(), "orders"))
 		case 1:
-			do(protocol.Change{Alter: &protocol.AlteredStream{Name: gatewayStream, Capacity: 64 << rng.IntN(4)}})
+			s, err := c.Store().Open(d.ctx, gatewayStream, store.OpenOptions{})
+			if err == nil {
+				_, err = s.Alter(d.ctx, stream.Change{Capacity: new(64 << rng.IntN(4))})
+			}
+			count(err)
 		case 2:
-			do(protocol.Change{Lead: new(uint64(0))})
+			_, err := client.Internal(access.Key{}).Manage(d.ctx, c, protocol.Change{Lead: new(uint64(0))})
+			count(err)
 		default:
-			err = useStream(d, rng, fmt.Sprint("scratch", step), do)
+			err = useStream(d, rng, fmt.Sprint("scratch", step), c.Store(), count)
 		}
 	}
 	return err
 }
 
-func useStream(d *desk, rng *rand.Rand, name string, do func(protocol.Change) bool) error {
-	if !do(protocol.Change{Create: &protocol.NewStream{Name: name, Schema: orders, Capacity: 64}}) {
+func useStream(d *desk, rng *rand.Rand, name string, db *store.Store, count func(error) bool) error {
+	if !count(db.Create(d.ctx, name, store.Config{Schema: orders, Capacity: 64})) {
 		return nil
 	}
-	s, c, err := d.open(rng, name, client.StreamOptions{}) // no node may deny a stream that was created
+	s, c, err := d.open(rng, name, store.OpenOptions{}) // no node may deny a stream that was created
 	if err == nil {
-		_, _, err = s.Append(d.ctx, make([]byte, orders.Width()))
+		_, err = s.Append(d.ctx, make([]byte, orders.Width()))
 		err = errors.Join(err, c.Close())
 	}
 	if err != nil {
 		return fmt.Errorf("%s after it was created: %w", name, err)
 	}
-	if do(protocol.Change{Drop: name}) {
+	if count(db.Remove(d.ctx, name)) {
 		if _, err := d.openCurrent(name); !errors.Is(err, stream.ErrNotFound) {
 			return fmt.Errorf("%s after it was removed: got %v, want ErrNotFound", name, err)
 		}

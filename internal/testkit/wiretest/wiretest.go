@@ -4,6 +4,7 @@ package wiretest
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"sync"
@@ -11,7 +12,10 @@ import (
 
 	"example.com/ledger/internal/remote/framing"
 	"example.com/ledger/internal/remote/protocol"
+	"example.com/ledger/internal/remote/wirecall"
+	"example.com/ledger/partition"
 	"example.com/ledger/schema"
+	"example.com/ledger/stream"
 )
 
 // A Step is the server's reaction to the next append. The zero Step acknowledges it.
@@ -86,22 +90,100 @@ func (s *server) respond(h protocol.Header, body []byte) (response protocol.Mess
 	defer s.mu.Unlock()
 	switch h.Type {
 	case protocol.TypeHello:
-		response = &protocol.Welcome{Version: protocol.Version, BodyMax: protocol.BodyMax, Pending: 1024}
+		response = protocol.NewWelcome(1024)
 	case protocol.TypeStats:
 		response = &protocol.Stats{JSON: fmt.Appendf(nil, `{"cluster":{"id":"%d"}}`, s.cluster)}
 	case protocol.TypeOpen:
-		text, _ := json.Marshal(s.schema) // a valid schema always has a JSON form
-		response = &protocol.Opened{Handle: 1, ID: [16]byte{1, s.stream}, BatchMax: 1 << 16,
-			Width: uint32(s.schema.Width()), Schema: text}
-	case protocol.TypeRead:
-		response = &protocol.End{Published: s.next}
+		response = s.open(h, body)
+	case protocol.TypeCall:
+		return s.call(h, body)
 	case protocol.TypeAppend:
-		return s.append((len(body) - protocol.AppendFields) / s.schema.Width())
+		count := (len(body) - protocol.AppendFields) / s.schema.Width()
+		first, step := s.append(count)
+		if step.Err != nil {
+			return protocol.NewError(step.Err), step
+		}
+		return &protocol.Appended{First: first, Count: uint32(count)}, step
+	case protocol.TypeAppendGroup:
+		return s.appendGroup(h, body)
 	}
 	return response, step
 }
 
-func (s *server) append(count int) (_ protocol.Message, step Step) {
+const batchMax = 1 << 16
+
+func (s *server) id() [16]byte { return [16]byte{1, s.stream} }
+
+// checkID returns an error if a request names another stream.
+func (s *server) checkID(id [16]byte) error {
+	if id != [16]byte{} && id != s.id() {
+		return stream.ErrStreamChanged
+	}
+	return nil
+}
+
+func (s *server) open(h protocol.Header, body []byte) protocol.Message {
+	var m protocol.Open
+	err := protocol.Decode(h, body, &m)
+	if err = errors.Join(err, s.checkID(m.Stream)); err != nil {
+		return protocol.NewError(err)
+	}
+	text, _ := json.Marshal(s.schema) // a valid schema always has a JSON form
+	return &protocol.Opened{Handle: 1, ID: s.id(), BatchMax: batchMax, Width: uint32(s.schema.Width()), Schema: text}
+}
+
+// call responds as for an empty stream. An append takes a step.
+func (s *server) call(h protocol.Header, body []byte) (_ protocol.Message, step Step) {
+	var m protocol.Call
+	var r wirecall.Request
+	err := protocol.Decode(h, body, &m)
+	err = errors.Join(err, json.Unmarshal(m.JSON, &r))
+	if err = errors.Join(err, s.checkID(r.ID)); err != nil {
+		return protocol.NewError(err), step
+	}
+	var value any
+	switch id := s.id(); r.Op {
+	case wirecall.OpOpen.Name:
+		value = wirecall.Opened{Schema: s.schema, Layout: partition.Layout{ID: id}, IDs: id[:], BatchMax: []int{batchMax}}
+	case wirecall.OpDictionary:
+		value = wirecall.Dictionary{Tag: "empty"}
+	case wirecall.OpAppend.Name:
+		count := len(m.Rows) / s.schema.Width()
+		var first uint64
+		if first, step = s.append(count); step.Err != nil {
+			return protocol.NewError(step.Err), step
+		}
+		value = partition.Range{First: stream.Seq(first), End: stream.Seq(first) + stream.Seq(count)}
+	}
+	data, err := wirecall.AppendJSON(nil, wirecall.KindValue, value)
+	if err != nil {
+		return protocol.NewError(err), step
+	}
+	return &protocol.Result{Last: true, Data: data}, step
+}
+
+// appendGroup takes a step for each batch, and returns the last one.
+func (s *server) appendGroup(h protocol.Header, body []byte) (_ protocol.Message, step Step) {
+	var m protocol.AppendGroup
+	if err := protocol.Decode(h, body, &m); err != nil {
+		return protocol.NewError(err), step
+	}
+	response := new(protocol.AppendedGroup)
+	for _, count := range m.Counts {
+		outcome := protocol.Outcome{Batches: 1}
+		if outcome.First, step = s.append(int(count)); step.Disconnect {
+			break
+		}
+		if step.Err != nil {
+			outcome.Error = protocol.NewError(step.Err)
+		}
+		response.Outcomes = append(response.Outcomes, outcome)
+	}
+	return response, step
+}
+
+// append takes the next step, and returns the batch's first sequence number unless the step has an error.
+func (s *server) append(count int) (first uint64, step Step) {
 	if len(s.steps) > 0 {
 		step, s.steps = s.steps[0], s.steps[1:]
 	}
@@ -112,9 +194,9 @@ func (s *server) append(count int) (_ protocol.Message, step Step) {
 		s.cluster++
 	}
 	if step.Err != nil {
-		return protocol.NewError(step.Err), step
+		return 0, step
 	}
-	first := s.next + 100
+	first = s.next + 100
 	s.next = first + uint64(count)
-	return &protocol.Appended{First: first, Count: uint32(count)}, step
+	return first, step
 }

@@ -9,10 +9,9 @@ from enum import IntEnum
 from typing import Any
 
 from ._connection import Connection
-from ._errors import ProtocolError, ServerError, UnsupportedError, from_failure
+from ._errors import ProtocolError, from_failure
 from ._join import join_steps
-from ._older_server import without_ignore
-from ._wire import BODY_MAX, CREDIT, HAS_ALLOW_UNKNOWN, HAS_CALLS, HEADER, Type
+from ._wire import BODY_MAX, CREDIT, HEADER, Type
 
 
 class Item(IntEnum):
@@ -31,10 +30,6 @@ class Item(IntEnum):
     # End of what TestConstants generates.
 
 
-def has_calls(c: Connection) -> bool:
-    return bool(c.flags & HAS_CALLS)
-
-
 def to_json(value: object) -> bytes:
     """Raises ValueError for a lone surrogate, which the server would replace."""
     text = json.dumps(value, ensure_ascii=False, separators=(",", ":")).encode()
@@ -45,17 +40,6 @@ def to_json(value: object) -> bytes:
 
 def staleness(seconds: float | None) -> dict[str, int]:
     return {} if seconds is None else {"max_staleness_ns": int(seconds * 1e9)}
-
-
-def items(c: Connection, call: dict[str, Any]) -> Generator[tuple[int, bytes], None, None]:
-    """Yields the kind and the content of each item. A failure item is raised."""
-    try:
-        yield from _items(c, call)
-    except ServerError as e:
-        if plain := without_ignore(call, e.text):
-            yield from _items(c, plain)
-        else:
-            raise
 
 
 def _allowing_unknown(call: dict[str, Any]) -> dict[str, Any]:
@@ -82,10 +66,9 @@ def _joined(waiting: Iterator[tuple[int, bytes]]) -> Iterator[tuple[int, bytes]]
             yield kind, content
 
 
-def _items(c: Connection, call: dict[str, Any]) -> Generator[tuple[int, bytes], None, None]:
-    if not has_calls(c):
-        raise UnsupportedError(f"{c.address} is too old for {call['op']!r}: upgrade the server")
-    text = to_json(_allowing_unknown(call) if c.flags & HAS_ALLOW_UNKNOWN else call)
+def items(c: Connection, call: dict[str, Any]) -> Generator[tuple[int, bytes], None, None]:
+    """Yields the kind and the content of each item. A failure item is raised."""
+    text = to_json(_allowing_unknown(call))
     request = c.start(Type.CALL, struct.pack("<I", len(text)) + text)
     pending, used, last = bytearray(), 0, False
     follows = call.get("scan", {}).get("follow")

@@ -11,8 +11,8 @@ import weakref
 from collections import deque
 
 from ._address import Address, dial
-from ._errors import ConnectionLostError, LedgerError, ProtocolError, from_frame
-from ._wire import BODY_MAX, CHECKSUMMED, CREDIT, HEADER, Frame, Type, checksum, encode
+from ._errors import ConnectionLostError, LedgerError, ProtocolError, UnsupportedError, from_frame
+from ._wire import BODY_MAX, CHECKSUMMED, CREDIT, HEADER, REQUIRED_FLAGS, Frame, Type, checksum, encode
 
 TICK = 0.25  # the longest time in seconds that a read blocks
 _KEEPALIVE = 3.0
@@ -24,7 +24,6 @@ class Connection:
     def __init__(self, address: Address, tls: ssl.SSLContext | None, patience: float) -> None:
         self.address = address
         self.patience = patience  # seconds without a byte after which the server counts as dead
-        self.flags = 0  # of Welcome
         self.credit = CREDIT  # for appends
         self.timed_out = False
         self.handles: dict[str, int] = {}  # opened without a producer, by stream ID
@@ -45,8 +44,10 @@ class Connection:
         self._release = weakref.finalize(self, self._socket.close)
 
     def hello(self, token: bytes) -> None:
-        self.send(Type.HELLO, 0, b"OXLW" + struct.pack("<HHH", 1, 2, len(token)) + token)
-        (self.flags,) = struct.unpack_from("<2xH", self.expect(0, Type.WELCOME))
+        self.send(Type.HELLO, 0, b"OXLW" + struct.pack("<HHH", 2, 2, len(token)) + token)
+        (flags,) = struct.unpack_from("<2xH", self.expect(0, Type.WELCOME))
+        if flags & REQUIRED_FLAGS != REQUIRED_FLAGS:
+            raise UnsupportedError(f"{self.address} is too old for this client: upgrade the server")
         self._welcomed = True
         args = (weakref.ref(self), self._closed)
         threading.Thread(target=_keep_alive, args=args, name="ledger-keepalive", daemon=True).start()

@@ -17,7 +17,7 @@ from ._session import Nodes
 from ._target import Target, shared_handle
 from ._tombstones import TombstoneGuard
 from ._values import stored_nulls
-from ._wire import ANY, HAS_HORIZONS, HAS_MOVES, Code, Type
+from ._wire import ANY, Code, Type
 
 
 class _Action(IntEnum):
@@ -129,20 +129,14 @@ class Consumer:
         check_sequence(f"the argument of {action.name.lower()}", value)
 
         def attempt(c: Connection, deadline: float) -> bytes:
-            flags, optional = 0, b""
-            if c.flags & HAS_MOVES:
-                flags, optional = 1, struct.pack("<Q", self._moves)
-            if c.flags & HAS_HORIZONS:
-                flags, optional = flags | 2, optional + struct.pack("<Q", horizon)
+            flags, optional = 3, struct.pack("<QQ", self._moves, horizon)  # both are present
             argument = self._surviving(c, value, deadline) if action == _Action.COMMIT else value
             head = struct.pack("<IHHQ", shared_handle(c, self._target, deadline), action, flags, argument)
             return c.ask(Type.COMMIT, head + optional + self.name.encode(), Type.END, deadline)
 
         with self._lock:
             body = self._nodes.run(attempt)
-            position, published, lineage = struct.unpack_from("<QQ8xQ", body)
-            if len(body) >= 40:
-                (self._moves,) = struct.unpack_from("<Q", body, 32)
-                self._absent = self._moves == ANY and position == 0
+            position, published, lineage, self._moves, horizon = struct.unpack_from("<QQ8xQQQ", body)
+            self._absent = self._moves == ANY and position == 0
             self._position, self._lineage = position, lineage
-        return Span(self._target.id, lineage, position, published, int.from_bytes(body[40:48], "little"))
+        return Span(self._target.id, lineage, position, published, horizon)

@@ -8,7 +8,7 @@ from typing import Any
 
 from . import _call, _notes
 from ._connection import Connection
-from ._dictionary import Dictionary, fetch, intern
+from ._dictionary import intern
 from ._encoder import Encoder
 from ._errors import AccessError, ConnectionLostError, ServerError, UnsupportedError
 from ._schema import Field, Schema, schema_from_json
@@ -137,20 +137,16 @@ def create(
 
 
 def _declare(nodes: Nodes, target: Target, fields: list[str]) -> None:
-    """Tells other writers which fields hold strings. This one stores strings there even if the server is too old."""
+    """Tells other writers which fields hold strings. This one stores strings there even at a low format level."""
     if not fields:
         return
     try:
         nodes.run(lambda c, deadline: [intern(c, target, field, [], deadline) for field in fields])
-        declared = nodes.run(lambda c, deadline: fetch(c, target, Dictionary(), 0, deadline)).texts
-        reason = "" if all(field in declared for field in fields) else "upgrade the server"
     except ServerError as e:
         if "need level" not in e.text:
             raise
-        reason = e.text
-    if reason:
         names = ", ".join(fields)
-        _notes.warn(target.name, f"other writers may store numbers in {names} until its first string: {reason}")
+        _notes.warn(target.name, f"other writers may store numbers in {names} until its first string: {e.text}")
 
 
 def _check_type(option: str, value: object, kind: type) -> None:

@@ -1,15 +1,12 @@
 """The strings, such as symbols, that the codes in a stream's fields stand for."""
 
-import json
 import re
-import struct
 from typing import Any
 
 from . import _call
 from ._connection import Connection
 from ._errors import ProtocolError
-from ._target import Target, shared_handle
-from ._wire import Type
+from ._target import Target
 
 SPELLING = re.compile(r"0|\(code -?[0-9]+\)|\(string .+\)")  # what listed returns for other than a plain string
 
@@ -56,9 +53,6 @@ def listed(texts: list[str], code: int) -> str:
 
 def fetch(c: Connection, target: Target, known: Dictionary, max_staleness: float | None, deadline: float) -> Dictionary:
     """Returns the node's dictionary, which is known itself if nothing has changed."""
-    if not _call.has_calls(c):
-        stats = c.ask(Type.STATS, struct.pack("<I", shared_handle(c, target, deadline)), Type.STATS, deadline)
-        return Dictionary("", {name: e for name, e in (json.loads(stats[4:]).get("texts") or {}).items() if e})
     got = _call.value(c, target.call("dictionary", max_staleness, tag=known.tag), deadline)
     if got["tag"] == known.tag:
         return known
@@ -69,11 +63,7 @@ def fetch(c: Connection, target: Target, known: Dictionary, max_staleness: float
 
 def intern(c: Connection, target: Target, field: str, texts: list[str], deadline: float) -> dict[str, int]:
     """Returns the codes of strings, and durably assigns codes to new ones. Without any, it declares the field."""
-    if _call.has_calls(c):
-        codes = _call.value(c, target.call("intern", field=field, entries=[{"text": t} for t in texts]), deadline)
-    else:
-        body = struct.pack("<I", shared_handle(c, target, deadline)) + _call.to_json({"field": field, "texts": texts})
-        codes = json.loads(c.ask(Type.LEARN, body, Type.LEARN, deadline)[4:])["numbers"]
+    codes = _call.value(c, target.call("intern", field=field, entries=[{"text": t} for t in texts]), deadline)
     if len(codes) != len(texts):
         raise ProtocolError(f"{c.address} returned {len(codes)} codes for {len(texts)} strings")
     return dict(zip(texts, codes, strict=True))

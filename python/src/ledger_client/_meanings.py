@@ -55,7 +55,7 @@ class Codes:
 
 @dataclass(frozen=True)
 class Holds:
-    """What the records are. An older server does not say."""
+    """What the records are."""
 
     what: str = ""
     stated: bool = False

@@ -5,7 +5,6 @@ import warnings
 from typing import Any, NamedTuple
 
 from ._errors import LedgerWarning
-from ._older_server import complete_note
 from ._wording import worded
 
 
@@ -16,8 +15,6 @@ class Note(NamedTuple):
 
     @classmethod
     def of(cls, event: dict[str, Any], op: str) -> "Note":
-        if "severity" not in event:
-            event = complete_note(event["note"])
         return cls(worded(event["note"], event.get("parts", ()), op), event.get("kind", ""), event["severity"])
 
     def give(self, stream: str) -> None:

@@ -38,7 +38,7 @@ class QueryResult(ToFrames):
         self.notes: list[str] = []  # the server's warnings
         self.gaps: list[GapError] = []  # dropped records within the requested range
         self.state: bytes | None = None  # the result of save=True
-        self.stats: dict[str, int] = {"amendments_applied": 0}  # a server before release 9 sends none
+        self.stats: dict[str, int] = {"amendments_applied": 0}
         self._schema = schema
         self._notes: list[Note] = []
         self._raw = False
@@ -75,7 +75,7 @@ class QueryResult(ToFrames):
 
     def _array(self, at: int, is_edited: bool) -> Any:
         head, cells = self._printed[at]
-        if head.get("Type") and not is_edited:  # a server before release 8 sends none
+        if head.get("Type") and not is_edited:
             with contextlib.suppress(_arrow.load().ArrowInvalid):  # beyond 38 digits, the values need a wider type
                 return _arrow.declared_column(head, cells, self._schema)
         values, kind, field = _parse_column(head, cells, self._schema, self._raw)

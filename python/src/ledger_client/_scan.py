@@ -14,20 +14,11 @@ from ._call import Item
 from ._connection import Connection
 from ._cursor import Cursor, Span, cursor_from_json, cursor_to_json, with_sessions
 from ._dictionary import Dictionary
-from ._errors import (
-    CompactedError,
-    GapError,
-    LedgerError,
-    RewoundError,
-    ServerError,
-    UnsupportedError,
-    code_of,
-    from_failure,
-)
+from ._errors import CompactedError, LedgerError, RewoundError, ServerError, code_of, from_failure
 from ._join import WITH_HORIZONS
 from ._session import Retry, Session
-from ._target import Opened, Target, describe, open_handle, release_handle
-from ._wire import ANY, CREDIT, HAS_ARROW, HAS_SESSIONS, HEADER, Code, Type
+from ._target import Target, describe
+from ._wire import ANY, Code
 
 _PROBE_SECONDS = 2.0  # an idle tail asks this often whether its node is still in contact with the quorum
 
@@ -61,8 +52,7 @@ class Scan:
     last: int | None = None
     filters: dict[str, Any] = field(default_factory=dict)  # other options, for the rest of the scan
     cursor: Cursor = ()
-    by_handle: bool = False  # use Read and Tail even if the server has Call, until compaction requires it
-    columns: list[str] | None = None  # asks for these as Arrow; a server without Arrow sends whole rows
+    columns: list[str] | None = None  # asks for these as Arrow
     with_dictionary: bool = False
     dictionary: Dictionary = field(default_factory=Dictionary)  # covers all steps so far
     before_step: Callable[[Cursor, Cursor], None] | None = None  # gets the cursors before and after each step
@@ -90,11 +80,10 @@ class Scan:
 
     def _attempt(self, c: Connection, session: Session, retry: Retry) -> Steps:
         nodes = session.nodes
-        source = self._by_call if _call.has_calls(c) and not self.by_handle else self._by_handle
         # A node that is cut off keeps its connections, and would look like a stream without new records.
         probes = self.follow and nodes.cluster_id and (len(nodes.addresses) > 1 or nodes.max_staleness is not None)
         quiet_since, first = time.monotonic(), True
-        with contextlib.closing(source(c, 0 if self.linearizable else nodes.max_staleness, retry)) as steps:
+        with contextlib.closing(self._ask(c, 0 if self.linearizable else nodes.max_staleness)) as steps:
             for step in steps:
                 if isinstance(step, Pause):
                     awaits_records = any(span.next < span.end < ANY for span in self.cursor)
@@ -142,19 +131,18 @@ class Scan:
     def _probe(self, c: Connection, max_staleness: float) -> None:
         describe(c, self.target.name, self.target, max_staleness, time.monotonic() + 5 * _PROBE_SECONDS)
 
-    def _by_call(self, c: Connection, max_staleness: float | None, retry: Retry) -> Steps:
+    def _ask(self, c: Connection, max_staleness: float | None) -> Steps:
         request = {**self.filters, "follow": self.follow}
-        if self.cursor and self.cursor[0].lineage == ANY:  # from a server without Call
+        if self.cursor and self.cursor[0].lineage == ANY:  # a saved cursor may lack it
             open_ended = self.follow or self.end == ANY  # only then does the server check for expired tombstones
             request |= {"from": self.cursor[0].next, "to": None if open_ended else self.cursor[0].end}
         elif self.cursor:
-            accepted = self.cursor if c.flags & HAS_SESSIONS else with_sessions(self.cursor, ())
-            request["resume"] = cursor_to_json(accepted)
+            request["resume"] = cursor_to_json(self.cursor)
         else:
             request |= {"from": self.start, "to": self.end, "last": self.last}
         sessions: tuple[int, ...] = ()
         call = self.target.call("scan", max_staleness, scan=request)
-        if self.columns and c.flags & HAS_ARROW:
+        if self.columns:
             call["arrow"] = {"columns": self.columns}
         arrow = b""  # held until its cursor arrives, because a retry would repeat it
         with contextlib.closing(_call.items(c, call)) as items:
@@ -177,75 +165,12 @@ class Scan:
                     yield Step(cursor, problem=from_failure(problem["failure"]), arrow=arrow)
                     arrow = b""
 
-    def _by_handle(self, c: Connection, max_staleness: float | None, retry: Retry) -> Steps:
-        """Uses Read and Tail, for servers without Call."""
-        if self.filters:
-            raise UnsupportedError(f"{c.address} is too old for {', '.join(self.filters)}: upgrade the server")
-        opened = open_handle(c, self.target.name, retry.deadline, of=self.target, max_staleness=max_staleness)
-        try:
-            yield from self._ranges(c, opened)
-        finally:
-            release_handle(c, opened.handle)
-        if not self.by_handle and _call.has_calls(c):
-            yield from self._by_call(c, max_staleness, retry)
-
-    def _ranges(self, c: Connection, opened: Opened) -> Steps:
-        if self.cursor:
-            span = self.cursor[0]
-        else:
-            end = opened.published if self.end is None else min(self.end, opened.published)
-            start = opened.oldest if self.start is None else self.start
-            span = Span(self.target.id, ANY, start if self.last is None else max(start, end - self.last), end)
-        yield Step((span,))
-        while self.follow or span.next < span.end:
-            try:
-                yield from self._records(c, opened.handle, span)
-                return
-            except (GapError, RewoundError) as e:
-                span = self.cursor[0]
-                if isinstance(e, GapError) and e.text == "compacted":  # only Call can send the records that remain
-                    self.by_handle = False
-                    if self.end != ANY:  # otherwise the server would extend the read to the end of the base file
-                        self.cursor = (span._replace(horizon=ANY),)
-                    return
-                rewound = isinstance(e, RewoundError)
-                span = span._replace(next=e.a, lineage=ANY) if rewound else span._replace(next=max(span.next, e.b))
-                span = span._replace(session=0)  # the server has checked it, and later sessions may have written a gap
-                yield Step((span,), problem=e)
-
-    def _records(self, c: Connection, handle: int, span: Span) -> Steps:
-        kind, end = (Type.TAIL, ANY) if self.follow else (Type.READ, span.end)
-        fields = struct.pack("<I4xQQQ", handle, span.next, end, span.lineage)
-        session = span.session if c.flags & HAS_SESSIONS else 0
-        if c.flags & HAS_SESSIONS:
-            fields += struct.pack("<Q", session)
-        request = c.start(kind, fields)
-        used = 0
-        try:
-            while (frame := c.receive(request)) is None or frame.type != Type.END:
-                if frame is None:
-                    yield Pause.IDLE
-                    continue
-                if frame.type == Type.SESSION:
-                    session = int.from_bytes(frame.body, "little")
-                    continue
-                body = c.body_of(frame, Type.RECORDS)
-                count, first, lineage = struct.unpack_from("<IQ16xQ", body)
-                used += HEADER.size + 4 + len(body)
-                if used >= CREDIT // 4:
-                    c.grant(request, used)
-                    used = 0
-                yield Step((span._replace(lineage=lineage, session=session, next=first + count),), body[36:])
-        finally:
-            c.finish(request, cancel=True)
-
 
 def find_rewind(c: Connection, target: Target, cursor: Cursor, deadline: float) -> int | None:
     """Returns the first sequence number that was reused, if that is before the cursor of a plain stream."""
-    if not _call.has_calls(c) or cursor[0].lineage == ANY:
+    if cursor[0].lineage == ANY:
         return None
-    accepted = cursor if c.flags & HAS_SESSIONS else with_sessions(cursor, ())
-    call = target.call("scan", 0, scan={"follow": True, "resume": cursor_to_json(accepted)})
+    call = target.call("scan", 0, scan={"follow": True, "resume": cursor_to_json(cursor)})
     # Any other problem is left to the tail.
     with contextlib.suppress(CompactedError), contextlib.closing(_call.items(c, call)) as items:
         for kind, content in items:

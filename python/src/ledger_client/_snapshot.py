@@ -11,11 +11,11 @@ from typing import Any, NamedTuple
 
 import pyarrow
 
-from . import _arrow, _call, _query
+from . import _arrow, _query
 from ._columns import PARTITION
 from ._cursor import Span
 from ._dictionary import Dictionary
-from ._errors import CompactedError, GapError, IncompleteError, ProtocolError, UnsupportedError
+from ._errors import CompactedError, GapError, IncompleteError, ProtocolError
 from ._notes import Note
 from ._pruning import Ranges
 from ._scan import Scan, Step
@@ -49,8 +49,6 @@ class Snapshot:
         partial: bool = False,
     ) -> None:
         self._nodes, self._on_note, self._partial = nodes, on_note, partial
-        if not nodes.run(lambda c, _: _call.has_calls(c)):
-            raise UnsupportedError(f"the server of {target.name} is too old for a dataset: upgrade the server")
         scan = Scan(target, follow=False, last=0, with_dictionary=True, dictionary=known)
         self._ends = self._resolve(scan)
         self.dictionary = scan.dictionary  # from the node that had these ends, so it has all their strings

@@ -350,7 +350,7 @@ class Stream:
         """Returns what the sides and kinds in the result of a query mean."""
         has_states = query == "orders" or args.get("state") in ("true", "1")
         if has_states:  # the server has translated their sides
-            return {"side": Codes("side", stated=self._target.has_meanings)}
+            return {"side": Codes("side", stated=True)}
         target = self._target
         with contextlib.suppress(LedgerError):  # a result outlives its client
             target = with_meanings(self._nodes, target, self._nodes.max_staleness)

@@ -1,7 +1,6 @@
 """Opening a stream, and what identifies it afterwards."""
 
 import base64
-import contextlib
 import json
 import struct
 from dataclasses import dataclass, replace
@@ -10,23 +9,12 @@ from typing import Any, NamedTuple
 
 from . import _call
 from ._connection import Connection
-from ._errors import LedgerError, ProtocolError, StreamChangedError, UnsupportedError
+from ._errors import ProtocolError, StreamChangedError, UnsupportedError
 from ._meanings import Meanings
 from ._schema import Schema, schema_from_json
 from ._session import Nodes
 from ._versions import Default, Version, tag, versions_from_json
-from ._wire import (
-    BOUNDED,
-    HAS_ID_FIELDS,
-    HAS_STREAM_IDS,
-    HAS_VERSIONS,
-    KNOWS_ID_FIELDS,
-    ROWS_MAX,
-    WITH_ID,
-    WITH_TAG,
-    Code,
-    Type,
-)
+from ._wire import KNOWS_ID_FIELDS, ROWS_MAX, WITH_ID, WITH_TAG, Code, Type
 
 # The fields that an ordinary fill does not need.
 _OPTIONAL_IN_EXECUTIONS = ("ref", "client", "prior", "account", "session", "flags")
@@ -49,11 +37,6 @@ class Target:
     @cached_property
     def meanings(self) -> Meanings:
         return Meanings(self.schema, json.loads(self.summary))
-
-    @property
-    def has_meanings(self) -> bool:
-        """Whether the server is new enough to resolve them."""
-        return self.summary != "{}"
 
     @property
     def batch_max(self) -> int:
@@ -139,27 +122,18 @@ def open_handle(
     of: Target | None = None,
     producer: bytes = bytes(32),
     flags: int = 0,
-    max_staleness: float | None = None,
 ) -> Opened:
     """Sends Open, for the stream and version of a target if given. producer is the producer ID and the instance ID."""
-    stream_id = of.id if of else None
-    expected = stream_id if stream_id and c.flags & HAS_STREAM_IDS else b""
-    if expected:
-        flags |= WITH_ID
-    if of and of.version and c.flags & HAS_VERSIONS:
+    expected, flags = b"", flags | KNOWS_ID_FIELDS
+    if of:
+        expected, flags = of.id, flags | WITH_ID
+    if of and of.version:
         flags |= WITH_TAG
         expected += struct.pack("<I", tag(of.schema, of.id))
-    if c.flags & HAS_ID_FIELDS:
-        flags |= KNOWS_ID_FIELDS
-    if max_staleness is not None:
-        flags |= BOUNDED | int(max_staleness * 1000) << 8
     body = c.ask(Type.OPEN, producer + struct.pack("<I", flags) + expected + name.encode(), Type.OPENED, deadline)
     handle, durability, found, lineage, oldest, published, newest, batch_max, width = struct.unpack_from(
         "<IB3x16sQQQ8xQII", body
     )
-    if stream_id not in (None, found):
-        c.close()  # which releases the producer
-        raise StreamChangedError(Code.CHANGED, f"{name} was replaced by a different stream after it was opened")
     schema = schema_from_json(json.loads(body[72:]))
     if schema.record.size != width:
         raise ProtocolError(f"{name}: a record has {width} bytes, but {schema.record.size} by its schema")
@@ -167,14 +141,6 @@ def open_handle(
         c.close()
         raise StreamChangedError(Code.CHANGED, f"{name} no longer has the schema {str(of.schema)!r}")
     return Opened(Target(name, found, schema, batch_max), handle, durability, oldest, published, newest, lineage)
-
-
-def release_handle(c: Connection, handle: int) -> None:
-    if not _call.has_calls(c):
-        c.close()  # such a server has no Release
-        return
-    with contextlib.suppress(LedgerError):
-        c.send(Type.RELEASE, 0, struct.pack("<I", handle))
 
 
 def shared_handle(c: Connection, target: Target, deadline: float) -> int:
@@ -187,12 +153,9 @@ def shared_handle(c: Connection, target: Target, deadline: float) -> int:
 
 def describe(c: Connection, name: str, of: Target | None, max_staleness: float | None, deadline: float) -> Target:
     """Opens a stream in version 1, or an earlier target again."""
-    if not _call.has_calls(c):
-        return open_handle(c, name, deadline, of=of, max_staleness=max_staleness).target
     call = {"op": "open", "name": name, "id": list(of.id if of else bytes(16)), **_call.staleness(max_staleness)}
-    if c.flags & HAS_ID_FIELDS:
-        call["id_fields"] = True
-    if of and of.version and of.has_meanings:  # they have the names of one version
+    call["id_fields"] = True
+    if of and of.version:  # the meanings have the names of one version
         call["schema_tag"] = tag(of.schema, of.id)
     opened = _call.value(c, call, deadline)
     schema, layout = schema_from_json(opened["schema"]), opened["layout"]
@@ -210,7 +173,5 @@ def describe(c: Connection, name: str, of: Target | None, max_staleness: float |
 
 def with_meanings(nodes: Nodes, target: Target, max_staleness: float | None) -> Target:
     """Returns the target with the meanings that its version of the schema has now."""
-    if not target.has_meanings:
-        return target
     summary = nodes.run(lambda c, deadline: describe(c, target.name, target, max_staleness, deadline)).summary
     return replace(target, summary=summary, parts=tuple(replace(part, summary=summary) for part in target.parts))

@@ -10,7 +10,7 @@ ANY = 2**64 - 1
 DEAD_SECONDS = 15.0
 
 # Flags of Open.
-TAKEOVER, NEW_PRODUCER, BOUNDED, WITH_ID, WITH_TAG, KNOWS_ID_FIELDS = 1, 2, 4, 8, 16, 64
+TAKEOVER, NEW_PRODUCER, WITH_ID, WITH_TAG, KNOWS_ID_FIELDS = 1, 2, 8, 16, 64
 STALENESS_MAX_MS = 2**24 - 1
 
 # Begin of what TestConstants generates.
@@ -41,10 +41,6 @@ class Type(IntEnum):
     OPENED = 4
     APPEND = 5
     APPENDED = 6
-    WAIT = 7
-    READ = 8
-    TAIL = 9
-    RECORDS = 10
     END = 11
     CANCEL = 12
     GRANT = 13
@@ -60,7 +56,6 @@ class Type(IntEnum):
     CALL = 23
     RESULT = 24
     RELEASE = 25
-    SESSION = 26
     UNIQUE = 27
     APPEND_GROUP = 28
     APPENDED_GROUP = 29
@@ -122,8 +117,9 @@ class Code(IntEnum):
 
 # End of what TestConstants generates.
 
+REQUIRED_FLAGS = HAS_ALLOW_UNKNOWN * 2 - 2  # of Welcome: all but HAS_READ_ONLY
 ROWS_MAX = BODY_MAX - 40  # bytes of records in one Append
-CHECKSUMMED = (Type.APPEND, Type.RECORDS, Type.CALL, Type.RESULT)
+CHECKSUMMED = (Type.APPEND, Type.CALL, Type.RESULT)
 
 
 class Frame(NamedTuple):

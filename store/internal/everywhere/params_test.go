@@ -61,7 +61,11 @@ func TestTypesWithATextFindTheirRecords(t *testing.T) {
 		params := map[string]any{"px": own.Px, "narrow": own.Narrow, "fee": own.Fee, "limit": own.Limit, "sym": own.Sym}
 		for _, s := range []*store.Stream{first.Stream(), second.Stream()} {
 			for field, param := range params {
-				findsOnly(t, s, 1, field+" == ? && "+field+" in ?", param, []any{param})
+				where := must(s.Fill(ctx, field+" == ? && "+field+" in ?", param, []any{param}))
+				table := must(s.Query(ctx, "query", map[string]string{"select": "count(), min(seq)", "where": where}))
+				if got := fmt.Sprint(table.Rows); got != "[[1 1]]" {
+					t.Errorf("%s finds %s, want record 1 alone", where, got)
+				}
 			}
 		}
 		warned()

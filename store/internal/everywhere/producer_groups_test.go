@@ -174,16 +174,14 @@ func TestWideWindowKeepsTheLimitOfRequests(t *testing.T) {
 		s.breakConnections()
 		c := must(client.Dial(s.ctx, s.nodes[0].first, client.Options{Token: "secret", Dial: s.dial}))
 		defer c.Close()
-		raw := must(c.Open(s.ctx, "s"))
+		p := must(must(c.Store().Open(s.ctx, "s", store.OpenOptions{})).OpenProducer(s.ctx, "", store.ProducerOptions{}))
 		for _, records := range []int{1, 100} {
 			s.deafen()
-			var last *client.Pending
 			for range 1500 {
-				last = must(raw.AppendAsync(s.ctx, make([]byte, records*tickSchema.Width())))
+				must(p.Send(s.ctx, make([]byte, records*tickSchema.Width())))
 			}
 			s.hear()
-			_, _, err := last.Wait(s.ctx)
-			check(s.T, err)
+			check(s.T, p.Flush(s.ctx))
 		}
 		if len(s.conns) != 1 {
 			s.Errorf("the client connected %d times", len(s.conns))
@@ -198,21 +196,19 @@ func TestImpatientWaitLeavesNoHole(t *testing.T) {
 		ticks := s.create(store.Config{})
 		c := must(client.Dial(s.ctx, s.nodes[0].first, client.Options{Token: "secret", Dial: s.dial}))
 		defer c.Close()
-		raw, record := must(c.Open(s.ctx, "s")), make([]byte, tickSchema.Width())
-		_, _, err := raw.Append(s.ctx, record)
-		check(s.T, err)
+		p := must(must(c.Store().Open(s.ctx, "s", store.OpenOptions{})).OpenProducer(s.ctx, "", store.ProducerOptions{}))
+		record := make([]byte, tickSchema.Width())
+		must(p.Append(s.ctx, record))
 
 		ended, end := context.WithCancel(s.ctx)
 		end()
 		s.deafen()
-		must(raw.AppendAsync(s.ctx, record)) // its Wait would read the connection itself
+		must(p.Send(s.ctx, record)) // its Wait would read the connection itself
 		for range 19 {
-			_, _, err := must(raw.AppendAsync(s.ctx, record)).Wait(ended)
-			wantError(s.T, err, client.ErrFateUnknown)
+			wantError(s.T, failure(must(p.Send(s.ctx, record)).Wait(ended)), client.ErrFateUnknown)
 		}
 		s.hear()
-		_, _, err = raw.Append(s.ctx, record)
-		check(s.T, err)
+		must(p.Append(s.ctx, record))
 		if got := len(s.stored(ticks)); got != 22 {
 			s.Errorf("%d records, want 22", got)
 		}

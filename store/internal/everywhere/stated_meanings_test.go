@@ -1,16 +1,10 @@
 package everywhere
 
 import (
-	"net"
-	"strings"
 	"testing"
 
-	"example.com/ledger/client"
-	"example.com/ledger/internal/remote/framing"
-	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
-	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
 )
 
@@ -68,31 +62,4 @@ func TestMeaningsAreStoredAtEachLocation(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestOlderClientsGetOnlyStreamsThatTheyReadRight(t *testing.T) {
-	url := serveRoot(t, t.TempDir(), false)
-	db := must(connect.Open(t.Context(), url, connect.Options{Client: client.Options{Token: "secret"}}))
-	defer func() { check(t, db.Close()) }()
-	check(t, db.Create(t.Context(), "usual", store.Config{Schema: sidedSchema, Capacity: 16, Meanings: sides("0", "1")}))
-	check(t, db.Create(t.Context(), "own", store.Config{Schema: sidedSchema, Capacity: 16, Meanings: sides("1", "0")}))
-
-	for name, refused := range map[string]bool{"usual": false, "own": true} {
-		call := &protocol.Call{JSON: []byte(`{"op":"describe","name":"` + name + `"}`)}
-		for _, request := range []protocol.Message{&protocol.Open{Name: name}, call} {
-			c := must(net.Dial("tcp", strings.TrimPrefix(url, "ledger://")))
-			hello := protocol.Append(nil, 0, &protocol.Hello{Least: protocol.Version, Greatest: protocol.Version, Token: "secret"})
-			must(c.Write(protocol.Append(hello, 1, request)))
-			in := framing.NewReader(c, 4096)
-			h, body, err := in.Frame(protocol.BodyMax)
-			for err == nil && h.Request == 0 {
-				h, body, err = in.Frame(protocol.BodyMax)
-			}
-			check(t, err)
-			if got := strings.Contains(string(body), "upgrade the client"); got != refused {
-				t.Errorf("%T of %s: the response is %v %q", request, name, h.Type, body)
-			}
-			check(t, c.Close())
-		}
-	}
 }

@@ -2,28 +2,22 @@ package everywhere
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"example.com/ledger/client"
 	"example.com/ledger/internal/migrate"
-	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
-	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 )
@@ -455,42 +449,4 @@ func TestUniqueRefusalReachesFlush(t *testing.T) {
 			wantError(s.T, err, stream.ErrOption)
 		}
 	}, "server", "cluster")
-}
-
-// olderConn hides from a client that its server accepts protocol.Unique.
-type olderConn struct {
-	net.Conn
-	read int
-}
-
-func (c *olderConn) Read(b []byte) (int, error) {
-	n, err := c.Conn.Read(b)
-	if at := protocol.HeaderSize + 3 - c.read; at >= 0 && at < n { // the upper byte of the flags of Welcome
-		b[at] &^= 8
-	}
-	c.read += n
-	return n, err
-}
-
-func TestUniqueAtOlderServer(t *testing.T) {
-	t.Parallel()
-	producerSites(t, func(s *producerSite) {
-		dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-			c, err := s.dial(ctx, network, address)
-			return &olderConn{Conn: c}, err
-		}
-		var notes []string
-		db := must(connect.Open(s.ctx, "ledger://"+s.nodes[0].first, connect.Options{
-			Client: client.Options{Token: "secret", Dial: dial}, OnNote: func(text string) { notes = append(notes, text) }}))
-		defer func() { check(s.T, db.Close()) }()
-		orders := s.orders(db, "s", store.Config{})
-		p := must(orders.OpenProducer(s.ctx, "east", store.ProducerOptions{Unique: "id", Window: time.Hour}))
-		must(p.Append(s.ctx, rawOrders(1, 0, 1)))
-		wantError(s.T, failure(p.Send(s.ctx, rawOrders(2, 1))), store.ErrDuplicate)
-		if len(notes) != 1 || !strings.Contains(notes[0], "other open producers") {
-			s.Errorf("warnings: %q", notes)
-		}
-		_, err := orders.OpenProducer(s.ctx, "west", store.ProducerOptions{Unique: "account,id"})
-		wantError(s.T, err, errors.ErrUnsupported)
-	}, "server")
 }

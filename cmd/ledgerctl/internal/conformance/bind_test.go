@@ -1,7 +1,6 @@
 package conformance
 
 import (
-	"example.com/ledger/client"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -46,13 +45,4 @@ func (v *versioned) bindNamed() {
 	if got := unnamed.Stream().Schema(); got.Equal(first) {
 		v.Errorf("without a named version the field names must decide, got %v", got)
 	}
-	if v.location == directory {
-		return
-	}
-	s, err := v.dial().OpenWith(ctx, v.expand("s$PART"), client.StreamOptions{Schema: first})
-	v.ok(err)
-	_, err = client.Bind[misleading](s) //nolint:staticcheck // a released API
-	v.is(err, stream.ErrSchemaMismatch)
-	_, err = client.Bind[neutral](s) //nolint:staticcheck // a released API
-	v.ok(err)
 }

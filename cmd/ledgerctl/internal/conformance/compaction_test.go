@@ -7,12 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 
-	"example.com/ledger/client"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
@@ -173,9 +171,6 @@ func (p program) expireTombstones(name string) {
 			break
 		}
 	}
-	if p.location != directory && !p.set {
-		p.oldReadsSkipTheBase(name)
-	}
 	view, err := s.Source().View(p.ctx) // a remote one is a download
 	p.ok(err)
 	defer view.Close()
@@ -231,33 +226,5 @@ func (c *cell) exportsSame(target string, dump result) {
 	}
 	if c.ok(r.Err()); !slices.Equal(exported, dump.lines([]string{"seq"})) {
 		c.Errorf("exported %v, want %v", exported, dump.lines([]string{"seq"}))
-	}
-}
-
-// oldReadsSkipTheBase checks the wire's Read, whose frames cannot carry the records of a base file.
-func (p program) oldReadsSkipTheBase(name string) {
-	c, err := client.Dial(p.ctx, strings.TrimPrefix(p.root, "ledger://"), client.Options{Token: token})
-	p.ok(err)
-	defer func() { p.ok(c.Close()) }()
-	s, err := c.OpenWith(p.ctx, name, client.StreamOptions{MaxStaleness: new(time.Duration)})
-	p.ok(err)
-	next := stream.Seq(0)
-	for b, err := range s.Range(p.ctx, 0, 2*updates) {
-		if gap, ok := errors.AsType[*stream.DroppedError](err); ok && next == 0 && gap.Reason == "compacted" {
-			next = gap.To
-		} else if p.ok(err); b.First == next && next > 0 {
-			next = b.End()
-		}
-	}
-	if next != 2*updates {
-		p.Errorf("a gap and consecutive records reach %d, want %d", next, 2*updates)
-	}
-	for _, from := range []stream.Seq{0, 1} { // only the second tail can have records
-		for _, err := range s.Tail(p.ctx, from) {
-			if !errors.Is(err, stream.ErrDropped) || errors.Is(err, stream.ErrCompacted) != (from > 0) {
-				p.Errorf("a tail from %d: %v", from, err)
-			}
-			break
-		}
 	}
 }

@@ -199,7 +199,7 @@ func (c *cell) compactInPython() result {
 	reads := []string{"s.read()", "pages(s, 3)", "s.read(last=1000)", "s.read(since=0)", "s.tail(idle_timeout=0)",
 		"consume(s, 'all')"}
 	if !c.set {
-		reads = append(reads, "s.read(0)", "s.read(0, 1000)", "example(s.name)", "example(s.name, 0, 1000)")
+		reads = append(reads, "s.read(0)", "s.read(0, 1000)")
 	}
 	for _, read := range reads {
 		c.equal(c.python(read), all.table)
@@ -209,9 +209,7 @@ func (c *cell) compactInPython() result {
 		some := table{all.columns, filter(all.rows, func(r row) bool { return c.number(r["seq"]) < 9 })}
 		some.rows = slices.Delete(some.rows, 0, 1)
 		c.equal(c.python("s.read(2, 9)"), some)
-		c.equal(c.python("example(s.name, 2, 9)"), some)
 		c.refused(c.python("s.read(2)"), "CompactedError")
-		c.refused(c.python("example(s.name, 2)"), "tombstones")
 	}
 
 	c.ok(c.python("islice(reader := s.read(), 3)").err)

@@ -17,7 +17,6 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/client"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/report"
@@ -112,13 +111,6 @@ func (v *versioned) open(version *schema.Schema) *store.Stream {
 	s, err := v.db.Open(v.Context(), "s", store.OpenOptions{Schema: version, MaxStaleness: new(time.Duration)})
 	v.ok(err)
 	return s
-}
-
-func (v *versioned) dial() *client.Client {
-	c, err := client.Dial(v.Context(), strings.TrimPrefix(v.root, "ledger://"), client.Options{Token: token})
-	v.ok(err)
-	v.Cleanup(func() { v.ok(c.Close()) })
-	return c
 }
 
 func (v *versioned) is(err, want error) {
@@ -369,13 +361,7 @@ func (v *versioned) fieldInPadding() {
 	v.refused(v.pipe(string(v.rowOf(5)), "append $S --raw"), "--schema-version")
 	_, err = v.post(string(v.rowOf(5)), "Content-Type", typeRows)
 	v.ok(err)
-	s, err := v.dial().Open(ctx, v.expand("s$PART"))
-	v.ok(err)
-	_, _, err = s.Append(ctx, v.rowOf(6))
-	v.ok(err)
-	_, err = client.Bind[after](s) //nolint:staticcheck // a released API
-	v.is(err, stream.ErrSchemaMismatch)
-	v.holdsFees(7, 7, 7, 9, 7, 7)
+	v.holdsFees(7, 7, 7, 9, 7)
 }
 
 func (v *versioned) retry() {
@@ -472,16 +458,6 @@ func (v *versioned) dictionary() {
 	}
 	_, err = v.first.Intern(ctx, "c", "S127")
 	v.is(err, stream.ErrSchemaChanged)
-	if v.location == directory {
-		return
-	}
-	old, err := v.dial().Open(ctx, v.expand("s$PART"))
-	v.ok(err)
-	_, err = old.Learn(ctx, "c", "S127") //nolint:staticcheck // a released API
-	v.is(err, stream.ErrSchemaChanged)
-	if f, err := old.Stats(ctx); err != nil || len(f.Texts) != 1 || len(f.Texts["c"]) < 127 {
-		v.Errorf("version 1 has the strings of %d fields, %v", len(f.Texts), err)
-	}
 }
 
 // A follower and a consumer keep their version, and stop at a value that does not fit it.

@@ -15,7 +15,7 @@ from itertools import islice
 from typing import Any
 
 import ledger_client
-from ledger_client import GapError, Reader, Stream, legacy
+from ledger_client import GapError, Reader, Stream
 
 Record = dict[str, Any]
 
@@ -111,13 +111,6 @@ def consume_twice(s: Stream) -> list[Record]:
     return sorted(consume(s, "python", 7) + consume(s, "python"), key=lambda record: record["ts"])
 
 
-def example(name: str, *bounds: int) -> list[Record]:
-    """Reads with the interface of examples/python/ledger.py."""
-    host, port = NODES.split(",")[0].rsplit(":", 1)
-    with legacy.Stream(host, int(port), TOKEN, name) as s:
-        return [dict(zip(s.names, record, strict=True)) for record in s.read(*bounds)]
-
-
 def text(value: object) -> str:
     if isinstance(value, datetime):
         return value.strftime("%Y-%m-%dT%H:%M:%S.%f")[:-3] + "Z"
@@ -136,7 +129,7 @@ def main() -> None:
             response["rows"] = [{name: text(value) for name, value in record.items()} for record in records]
         except NotImplementedError as e:
             response["skip"] = str(e)
-        except (ledger_client.LedgerError, legacy.Refused) as e:
+        except ledger_client.LedgerError as e:
             response["error"] = f"{type(e).__name__}: {e}"
         response["gaps"] = [[g.a, g.b] for g in gaps]
         print(json.dumps(response), flush=True)

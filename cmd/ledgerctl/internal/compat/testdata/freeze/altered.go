@@ -8,7 +8,7 @@ import (
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
-	"example.com/ledger/internal/export/tables"
+	"example.com/ledger/tier/tables"
 )
 
 // changes precede batches 2 and 3. The first one fits in the padding.

@@ -44,7 +44,7 @@ streams() {
 	records SYM >input.csv
 	numbers=(1 2 3)
 	[ "$commit" != 4a7f566 ] || numbers=(10 20 30)
-	ctl import imported input.csv --preset csv --time-column ts --time-format ns \
+	ctl import imported input.csv --preset csv --time-column ts --time-unit ns \
 		--map px=px:2 --map qty=qty --map taker_acct=taker_acct --map sym=sym:text --map side=side
 	create killed
 	killed producer killed "${numbers[@]}"

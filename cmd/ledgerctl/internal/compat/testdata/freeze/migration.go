@@ -4,7 +4,7 @@ import (
 	"context"
 	"os"
 
-	"example.com/ledger/internal/migrate"
+	"example.com/ledger/migrate"
 )
 
 // migration DIR NEW starts a migration and is killed after the first segment.

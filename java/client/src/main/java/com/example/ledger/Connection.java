@@ -50,7 +50,6 @@ final class Connection {
     private long requests;
     private int frameStart; // in out
     private boolean welcomed;
-    private int flags; // of Welcome
     private boolean pinged; // and nothing has arrived since
     private long pingedAt;
     private long heardAt;
@@ -71,22 +70,16 @@ final class Connection {
         } catch (IOException e) {
             throw fail(e);
         }
-        begin(Wire.HELLO, 0).add("OXLW").addShort(1).addShort(2).addShort(token.length).add(token);
+        begin(Wire.HELLO, 0).add("OXLW").addShort(2).addShort(2).addShort(token.length).add(token);
         finish();
         pinged = true; // Hello stands for a Ping, which may not precede Welcome
         pingedAt = System.nanoTime();
         Bytes welcome = register(0).response(Wire.WELCOME);
         welcomed = true;
-        flags = welcome.getShort(2);
-        if ((flags & Wire.REQUIRED_FLAGS) != Wire.REQUIRED_FLAGS) {
+        if ((welcome.getShort(2) & Wire.REQUIRED_FLAGS) != Wire.REQUIRED_FLAGS) {
             throw fail(new LedgerException(Reason.OLD_SERVER, address + " is too old for this client: upgrade it"));
         }
         return welcome;
-    }
-
-    /** Reports whether the server can let a string that has not traded yet match nothing. */
-    boolean allowsUnknown() {
-        return (flags & Wire.HAS_ALLOW_UNKNOWN) != 0;
     }
 
     long nextRequest() {

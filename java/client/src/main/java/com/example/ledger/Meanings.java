@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What a stream states, in the names of one version: see "Meanings" in docs/spec/wire.md. What it leaves unstated, and
- * every stream of an older server, has the names of {@link Codes}.
+ * What a stream states, in the names of one version: see "Meanings" in docs/spec/wire.md. What it leaves unstated
+ * has the names of {@link Codes}.
  *
  * @param roles the field of each stated role, which is empty if no field has it
  * @param words by field

@@ -5,7 +5,7 @@ package com.example.ledger;
  * of the log message.
  *
  * @param text the remark, which a later release may reword
- * @param kind what it is about, such as unknown_string: see docs/spec/wire.md. It is empty from a server of release 6.
+ * @param kind what it is about, such as unknown_string: see docs/spec/wire.md.
  * @param severity warning or info
  */
 public record Note(String text, String kind, String severity) {}

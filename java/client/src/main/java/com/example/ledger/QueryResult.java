@@ -31,9 +31,7 @@ public final class QueryResult {
         Map<String, Object> request = target.read("query", nodes.maxStaleness);
         QueryResult result = nodes.run(c -> {
             Map<String, String> args = new LinkedHashMap<>(Map.copyOf(arguments));
-            if (c.allowsUnknown()) {
-                args.putIfAbsent("allow_unknown", "true");
-            }
+            args.putIfAbsent("allow_unknown", "true");
             request.put("query", Json.object("name", name, "args", args));
             return receive(c, request);
         });

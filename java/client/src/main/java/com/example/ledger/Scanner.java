@@ -185,9 +185,7 @@ sealed class Scanner permits Subscription {
         Map<String, Object> request = scan.request(target.schema, cursor);
         request.computeIfPresent("limit", (name, given) -> left);
         request.put("amendments_to", amendmentsTo);
-        if (c.allowsUnknown()) {
-            request.put("allow_unknown", true);
-        }
+        request.put("allow_unknown", true);
         dictionary.start(c);
         sessions.truncate(0);
         call = call(c, target, request, maxStaleness);

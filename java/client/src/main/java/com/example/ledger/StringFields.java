@@ -53,7 +53,7 @@ final class StringFields {
         return used.isEmpty();
     }
 
-    /** Asks about the fields that were noticed. The warning is for readers, and for writers to an older server. */
+    /** Asks about the fields that were noticed. The warning is for readers. */
     void settle(Connection c, Target target, long maxStaleness) {
         if (isSettled()) {
             return;

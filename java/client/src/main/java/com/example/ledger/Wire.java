@@ -17,10 +17,6 @@ final class Wire {
     static final int OPENED = 4;
     static final int APPEND = 5;
     static final int APPENDED = 6;
-    static final int WAIT = 7;
-    static final int READ = 8;
-    static final int TAIL = 9;
-    static final int RECORDS = 10;
     static final int END = 11;
     static final int CANCEL = 12;
     static final int GRANT = 13;
@@ -36,7 +32,6 @@ final class Wire {
     static final int CALL = 23;
     static final int RESULT = 24;
     static final int RELEASE = 25;
-    static final int SESSION = 26;
     static final int UNIQUE = 27;
     static final int APPEND_GROUP = 28;
     static final int APPENDED_GROUP = 29;
@@ -113,7 +108,7 @@ final class Wire {
 
     /** The flags of Welcome that this client needs. It has no use for shared producers and Arrow. */
     static final int REQUIRED_FLAGS = HAS_MOVES | HAS_STREAM_IDS | HAS_CALLS | HAS_VERSIONS | HAS_HORIZONS
-            | HAS_SESSIONS | HAS_ID_FIELDS | HAS_CONSUMER_LOCKS | HAS_UNIQUE | HAS_GROUPS;
+            | HAS_SESSIONS | HAS_ID_FIELDS | HAS_CONSUMER_LOCKS | HAS_UNIQUE | HAS_GROUPS | HAS_ALLOW_UNKNOWN;
 
     // Flags of Open.
     static final int TAKEOVER = 1;

@@ -13,7 +13,7 @@ enum Wording {
 
     private static final Pattern NEXT_WORD = Pattern.compile("_(.)");
 
-    /** Returns the text of a failure or a note. It is in a member if it has no parts, as from an older server. */
+    /** Returns the text of a failure or a note. It is in a member if it has no parts. */
     String text(Json item, String member) {
         if (!item.get("parts").exists()) {
             return item.get(member).text();

@@ -1,88 +1,5 @@
 package protocol
 
-// Wait asks for an answer once the records below a number are on disk. It is
-// answered by End.
-//
-//	offset size field
-//	     0    4 handle
-//	     4    4 timeout  in milliseconds, at most 60,000, which 0 means, too
-//	     8    8 end      exclusive
-type Wait struct {
-	Handle        uint32
-	TimeoutMillis uint32
-	End           uint64
-}
-
-// Type returns TypeWait.
-func (*Wait) Type() Type { return TypeWait }
-
-func (m *Wait) appendBody(b []byte) []byte {
-	b = le.AppendUint32(b, m.Handle)
-	b = le.AppendUint32(b, m.TimeoutMillis)
-	return le.AppendUint64(b, m.End)
-}
-
-func (m *Wait) decode(b []byte) error {
-	if err := fixed(TypeWait, b, 16, false); err != nil {
-		return err
-	}
-	*m = Wait{Handle: le.Uint32(b), TimeoutMillis: le.Uint32(b[4:]), End: le.Uint64(b[8:])}
-	return nil
-}
-
-// Read asks for the records [From, To): those that are there, then End. With
-// Follow its frame is a Tail, which has no end.
-//
-//	offset size field
-//	     0    4 handle
-//	     4    4 zero
-//	     8    8 from
-//	    16    8 to       exclusive; above the end means the end; of a Tail 2⁶⁴−1
-//	    24    8 lineage  that the records below From are of; 2⁶⁴−1: not known
-//	    32    8 session  optional, with Welcome.Sessions: of the same records, or 0; it asks for Session frames
-type Read struct {
-	Follow   bool
-	Handle   uint32
-	From, To uint64
-	Lineage  uint64
-
-	HasSession bool
-	Session    uint64
-}
-
-// Type returns TypeTail or TypeRead.
-func (m *Read) Type() Type {
-	if m.Follow {
-		return TypeTail
-	}
-	return TypeRead
-}
-
-func (m *Read) appendBody(b []byte) []byte {
-	b = le.AppendUint32(b, m.Handle)
-	b = le.AppendUint32(b, 0)
-	b = le.AppendUint64(b, m.From)
-	b = le.AppendUint64(b, m.To)
-	b = le.AppendUint64(b, m.Lineage)
-	if m.HasSession {
-		b = le.AppendUint64(b, m.Session)
-	}
-	return b
-}
-
-func (m *Read) decode(b []byte) error {
-	m.HasSession, m.Session = len(b) == 40, 0
-	if m.HasSession {
-		m.Session = le.Uint64(b[32:])
-		b = b[:32]
-	}
-	if err := fixed(m.Type(), b, 32, false); err != nil {
-		return err
-	}
-	m.Handle, m.From, m.To, m.Lineage = le.Uint32(b), le.Uint64(b[8:]), le.Uint64(b[16:]), le.Uint64(b[24:])
-	return nil
-}
-
 // Span asks where the records in a range of numbers are whose times are in another range, and
 // is the answer, with narrower numbers: all such records are in them, and all ranges that are
 // gone, whose times nobody knows.
@@ -121,59 +38,10 @@ func (m *Span) decode(b []byte) error {
 	return nil
 }
 
-// RecordsFields is the length of a Records' body before its records.
-const RecordsFields = 40
-
-// Records are a part of the answer to Read or Tail. Where batches began and ended
-// when they were appended can't be seen.
+// End is the answer to Commit.
 //
 //	offset size field
-//	     0    4 crc        as for AppendRecords
-//	     4    4 count      of records, at least 1
-//	     8    8 first      number of the first one; the others follow
-//	    16    8 published
-//	    24    8 durable
-//	    32    8 lineage
-//	    40      records    in the form of docs/spec/format.md
-type Records struct {
-	Count     uint32
-	First     uint64
-	Published uint64
-	Durable   uint64
-	Lineage   uint64
-	Rows      []byte
-}
-
-// Type returns TypeRecords.
-func (*Records) Type() Type { return TypeRecords }
-
-// PutFields writes what comes before the records into the first RecordsFields
-// bytes of a body.
-func (m *Records) PutFields(b []byte) {
-	le.PutUint32(b, 0)
-	le.PutUint32(b[4:], m.Count)
-	le.PutUint64(b[8:], m.First)
-	le.PutUint64(b[16:], m.Published)
-	le.PutUint64(b[24:], m.Durable)
-	le.PutUint64(b[32:], m.Lineage)
-}
-
-func (m *Records) appendBody(b []byte) []byte { return appendRows(b, RecordsFields, m, m.Rows) }
-
-func (m *Records) decode(b []byte) error {
-	if err := fixed(TypeRecords, b, RecordsFields, true); err != nil {
-		return err
-	}
-	*m = Records{Count: le.Uint32(b[4:]), First: le.Uint64(b[8:]), Published: le.Uint64(b[16:]),
-		Durable: le.Uint64(b[24:]),
-		Lineage: le.Uint64(b[32:]), Rows: b[RecordsFields:]}
-	return checkRows(TypeRecords, m.Count, m.Rows)
-}
-
-// End is the last answer to Read, and the only one to Wait, Commit and Cancel.
-//
-//	offset size field
-//	     0    8 next       of Read: where the next one goes on; of Commit: the position
+//	     0    8 next       the consumer's position
 //	     8    8 published
 //	    16    8 durable
 //	    24    8 lineage
@@ -269,13 +137,12 @@ const (
 	ActionRemove   Action = 4 // forget the consumer
 
 	// ActionLock makes the name exclusive to the handle until that ends, or confirms that it still is. Its
-	// answer is empty. It goes only to a server whose Welcome allows it.
+	// answer is empty.
 	ActionLock Action = 5
 )
 
 // Commit is about a consumer of a stream. One with moves is refused where somebody has removed
-// the consumer, or set its position, since the client heard of it. It goes only to a server whose
-// Welcome allows it.
+// the consumer, or set its position, since the client heard of it.
 //
 //	offset size field
 //	     0    4 handle
@@ -341,17 +208,17 @@ func (m *Commit) decode(b []byte) error {
 	return nil
 }
 
-// Stats asks for figures, and is the answer, which repeats the handle.
+// Stats asks for the server's figures, and is the answer.
 //
 //	offset size field
-//	     0    4 handle  0: the server's own figures
+//	     0    4 handle  zero
 //	     4      figures an object in JSON; a request has none, or IdentityOnly
 type Stats struct {
 	Handle uint32
 	JSON   []byte
 }
 
-// IdentityOnly is the JSON of a Stats request for handle 0 that needs only the cluster's ID. The
+// IdentityOnly is the JSON of a Stats request that needs only the cluster's ID. The
 // server may then omit everything else, and respond without touching its disk.
 const IdentityOnly = `{"only":"identity"}`
 
@@ -365,41 +232,5 @@ func (m *Stats) decode(b []byte) error {
 		return err
 	}
 	m.Handle, m.JSON = le.Uint32(b), b[4:]
-	return nil
-}
-
-// appendRows appends a body of so many bytes of fields, then records.
-func appendRows(b []byte, fields int, m interface{ PutFields([]byte) }, rows []byte) []byte {
-	at := len(b)
-	b = append(b, make([]byte, fields)...)
-	m.PutFields(b[at:])
-	return append(b, rows...)
-}
-
-// checkRows returns an error unless the records of a body can be as many as it says.
-func checkRows(t Type, count uint32, rows []byte) error {
-	if count == 0 || uint64(len(rows))%uint64(count) != 0 {
-		return malformed(t, "%d records in %d bytes", count, len(rows))
-	}
-	return nil
-}
-
-// Session precedes the Records of a Read that has a session, if theirs differs from the last one that either side
-// sent. The client passes it to a later Read, together with the lineage.
-//
-//	offset size field
-//	     0    8 id     see stream.Position.Session
-type Session struct{ ID uint64 }
-
-// Type returns TypeSession.
-func (*Session) Type() Type { return TypeSession }
-
-func (m *Session) appendBody(b []byte) []byte { return le.AppendUint64(b, m.ID) }
-
-func (m *Session) decode(b []byte) error {
-	if err := fixed(TypeSession, b, 8, false); err != nil {
-		return err
-	}
-	m.ID = le.Uint64(b)
 	return nil
 }
