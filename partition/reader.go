@@ -19,14 +19,22 @@ type Reader struct {
 }
 
 // OpenReader opens the partitions in dir for reading. Errors: those of stream.OpenReader.
-func OpenReader(dir string) (*Reader, error) {
+func OpenReader(dir string) (*Reader, error) { return OpenReaderWith(dir, stream.ReadOptions{}) }
+
+// OpenReaderWith is OpenReader with a choice of where reading ends, and how it checks.
+// To read tiered records, set o.Remote to the result of tier.NewRemote.
+func OpenReaderWith(dir string, o stream.ReadOptions) (*Reader, error) {
 	set, err := readSettings(dir)
 	if err != nil {
 		return nil, fmt.Errorf("ledger: open %s: %w", dir, err)
 	}
 	r := &Reader{set: set}
 	for i := range set.Partitions {
-		p, err := stream.OpenReader(Dir(dir, i))
+		own := o
+		if own.Remote, err = remoteFor(o.Remote, Dir(dir, i), set.Partitions); err != nil {
+			return nil, errors.Join(err, r.Close())
+		}
+		p, err := stream.OpenReaderWith(Dir(dir, i), own)
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("partition %d: %w", i, err), r.Close())
 		}

@@ -51,7 +51,8 @@ func TestEveryFlagHasAGoName(t *testing.T) {
 			t.Fatalf("%s: no files: %v", pattern, err)
 		}
 		for _, file := range files {
-			if strings.HasSuffix(file, "_test.go") || filepath.Base(file) == "flag_names.go" {
+			if strings.HasSuffix(file, "_test.go") || filepath.Base(file) == "flag_names.go" ||
+				filepath.Base(filepath.Dir(file)) == "compaction" { // its messages name the flags of ledgerctl create
 				continue
 			}
 			for _, message := range messagesIn(t, file) {

@@ -95,27 +95,28 @@ func TestPartitionsReadTheirOwnBucket(t *testing.T) {
 	w.tieredAt("s", "--partitions 2 --key sym")
 	remote := tier.NewRemote(t.Context(), "s", tier.Options{})
 	defer func() { w.check(remote.Close()) }()
-	r, err := partition.OpenReader("s")
-	w.check(err)
-	defer func() { w.check(r.Close()) }()
-	readAll := func(name string, bucket stream.Remote) error {
-		o, left := partition.ConsumeOptions{Delay: -1}, 6
-		o.Read.Remote = bucket
-		o.Start = stream.FromSeq(0)
-		for _, err := range r.Consume(t.Context(), name, o) {
-			left--
-			if err != nil || left == 0 {
-				return err
-			}
-		}
-		return errors.New("the records have ended")
-	}
-	w.check(readAll("own", remote))
-	if err := readAll("shared", struct{ stream.Remote }{remote}); !errors.Is(err, stream.ErrOption) {
+	_, err := partition.OpenReaderWith("s", stream.ReadOptions{Remote: struct{ stream.Remote }{remote}})
+	if !errors.Is(err, stream.ErrOption) {
 		t.Errorf("one Remote for all partitions: %v", err)
 	}
-	if err := readAll("none", nil); !errors.Is(err, stream.ErrTiered) {
-		t.Errorf("without a Remote: %v", err)
+	for bucket, want := range map[stream.Remote][2]int{remote: {6, 0}, nil: {2, 1}} {
+		r, err := partition.OpenReaderWith("s", stream.ReadOptions{Remote: bucket})
+		w.check(err)
+		snap, err := r.Snapshot()
+		w.check(err)
+		var got [2]int
+		for _, err := range snap.Records() {
+			if errors.Is(err, stream.ErrTiered) {
+				got[1]++
+				continue
+			}
+			w.check(err)
+			got[0]++
+		}
+		w.check(errors.Join(snap.Close(), r.Close()))
+		if got != want {
+			t.Errorf("records and gaps: %v, want %v", got, want)
+		}
 	}
 }
 

@@ -55,12 +55,13 @@ func formatsBelow(t *testing.T, dir string) map[string][]string {
 }
 
 // anyRelease matches the formats that a copy may have although its source has not: it seals the newest records in the
-// stream's layout, and it writes files that have only ever had one version. Releases without .contents.json
-// ignore that file.
+// stream's layout, and it writes files that have only ever had one version. Saved keys are always written as runs,
+// which the last release reads.
 var anyRelease = regexp.MustCompile(
-	`^(segment [123]|(producers|drops.json|consumers|\.contents.json) 1|drops.json with (max_ts|source))$`)
+	`^(segment [123]|(producers|drops.json|consumers|\.contents.json) 1|drops.json with (max_ts|source)|` +
+		`keys.json 2|.*key.*run.*|.*run.*key.*)$`)
 
-// A rollback runs the old release on a backup that the new one has made.
+// A rollback runs the last release on a backup that the new one has made.
 func TestBackupRaisesNoFormat(t *testing.T) {
 	longtest.Sequential(t)
 	for _, archive := range longtest.Short([]string{"6968b905-keys"}, archives(t)) {
