@@ -123,6 +123,7 @@ func (t *Tier) recognize(ctx context.Context, lost error) error {
 	if t.place.URL == "" { // nothing is remembered of it
 		return nil
 	}
+	user := t.earlierUser() // before the search, because a stream beside this one may begin to use the bucket now
 	key, err := s.trace(ctx)
 	if err != nil {
 		return err
@@ -131,7 +132,7 @@ func (t *Tier) recognize(ctx context.Context, lost error) error {
 		s.setWitness(key)
 		return nil
 	}
-	if user := t.earlierUser(); user != "" {
+	if user != "" {
 		return s.unavailable("is empty, although " + user + " has used it")
 	}
 	return nil
