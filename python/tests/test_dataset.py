@@ -81,7 +81,7 @@ class DatasetTest(ServerTest):
             choices = [times if f.is_time else [*f.limits[:2], *f.limits[-2:], 5, 6] for f in s.schema.columns[1:]]
             for _ in range(3):
                 s.append([[r.choice(values) for values in choices] for _ in range(500)], raw=True)
-            dataset, whole = s.dataset(), s.read().to_arrow(portable=True)
+            dataset, whole = s.dataset(), s.dataset().to_table()
             for name in whole.column_names * 4:
                 condition = self.comparison(r, whole, name)
                 other = self.comparison(r, whole, r.choice([name, *whole.column_names]))

@@ -57,7 +57,8 @@ func questions(rows []row, s *schema.Schema) []question {
 			args: []string{"--select", sums, "--by", "sym,side"},
 			sql:  "select sym, side, " + sqlSums + " from t group by sym, side order by sym, side"},
 		{name: "Q5 one-minute candles by symbol", verb: "candles",
-			args: []string{"--every", "1m", "--by", "sym"}, keep: []int{0, 1, 2, 3, 4, 5, 6, 8},
+			args: []string{"--every", "1m", "--by", "sym", "--role", "kind=", "--order", "seq"}, // as SQL takes them
+			keep: []int{0, 1, 2, 3, 4, 5, 6, 8},
 			sql: fmt.Sprintf("select g.m, g.sym, (select px from t where seq=g.a), h, l, (select px from t where seq=g.b), v, n from "+
 				"(select sym, %[1]s as m, max(px) h, min(px) l, sum(qty) v, count(*) n, min(seq) a, max(seq) b from t group by sym, %[1]s) g order by g.m, g.sym", minutes)},
 		{name: "Q6 count of one quantity", verb: "query", args: []string{"--where", "qty == " +
@@ -66,7 +67,7 @@ func questions(rows []row, s *schema.Schema) []question {
 		{name: "Q7 notional and volume of one minute", verb: "query", args: []string{"--select",
 			sums, "--since", fmt.Sprintf("%dns", from), "--until", fmt.Sprintf("%dns", from+minute)},
 			sql: fmt.Sprintf("select %s from t where ts >= %d and ts < %d", sqlSums, from, from+minute)},
-		{name: "count, extremes, first and last", verb: "query", args: []string{"--select",
+		{name: "count, extremes, first and last", verb: "query", args: []string{"--role", "symbol=", "--select",
 			"count(), min(px), max(px), first(qty), last(qty), min(ts), max(ts)"},
 			sql: "select count(*), min(px), max(px), (select qty from t where seq = 0), (select qty from t where seq = (select max(seq) from t)), min(ts), max(ts) from t"},
 		{name: "volume at price", verb: "query", args: []string{"--select", "sum(qty), count()", "--by", "px"},

@@ -114,7 +114,9 @@ func (d *drill) restoreBackup(withOld bool) {
 	d.workInVain()
 	d.offline(func() {
 		restore(withOld)
-		if !withOld {
+		if withOld { // nothing is lost
+			d.each(func(c *cell) { c.mustBeTold = false })
+		} else {
 			d.forget()
 		}
 	})

@@ -35,6 +35,7 @@ const (
 
 var remedies = []remedy{
 	{"python-unique", "", "the client has no unique keys", refused},
+	{"unique", "partitions|compact-by|retention", "(?i)allow_?gaps", refused}, // it cannot know every key
 	{"replay|python-consumer", "partitions", "set of partitions|partition set", refused},
 	{"replay|sink", "compact-by", "compacted", refused},
 	{"consumer|writer|unique|replay", "migrate-unit|" + fieldLost, "mismatch|different schema", refused},
