@@ -47,6 +47,8 @@ type Options struct {
 	Columns    []string // the names, for CSV without a header
 	Empty      []string // FIELD=VALUE for empty cells
 	Only, Skip []string // COLUMN=VALUE,VALUE: the rows to import, and to leave out
+	Change     []string // COLUMN=VALUE:DIRECTION: rows such as splits and expiries, which change a holding
+	Accept     []string // the doubts that do not apply, by the names that an error gives them
 
 	SkipChecks bool   // FIX: accept messages with a wrong BodyLength or CheckSum
 	Multileg   string // FIX: the reports of a multileg fill that count, "legs" or "summary"; "" is legs
@@ -58,8 +60,8 @@ type Options struct {
 	DryRun  bool      // only check the files
 	Rejects io.Writer // if not nil, receives bad rows as JSON lines, and the import continues
 
-	// Note, if not nil, receives the notes and warnings of the import, such as that of an overlap that cannot
-	// be checked. The calls are not concurrent, and the texts may change between releases.
+	// Note, if not nil, receives the notes of the import, such as the columns that are not kept.
+	// The calls are not concurrent, and the texts may change between releases.
 	Note func(text string)
 }
 
@@ -115,6 +117,7 @@ func optionError(name string, err error) error {
 
 func (o Options) settings(f importing.Flags) source.Settings {
 	f.DateColumn, f.Columns, f.Empty, f.Only, f.Skip = o.DateColumn, o.Columns, o.Empty, o.Only, o.Skip
+	f.Change, f.Accept = o.Change, o.Accept
 	s := source.Settings{
 		Preset: o.Preset, Maps: o.Map, Sets: o.Set, TimeColumn: o.TimeColumn,
 		Symbol: o.Symbol, Ticks: o.Ticks, Key: o.Key, Dedupe: o.Dedupe, Again: o.Again, DryRun: o.DryRun,
@@ -148,7 +151,7 @@ var (
 	ErrOverlap = engine.ErrOverlap
 	// ErrConflict means that Dedupe met a row with a known key but other values. Rejects takes such rows.
 	ErrConflict = engine.ErrConflict
-	// ErrRemoved means that Dedupe met a row that a compacted stream lacks, but may have had. Rejects takes such
-	// rows, and Again appends them.
+	// ErrRemoved means that the stream lacks a row, but may have had it before compaction or retention. With Dedupe,
+	// Rejects takes such rows. Again appends them.
 	ErrRemoved = engine.ErrRemoved
 )

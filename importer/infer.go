@@ -2,6 +2,7 @@ package importer
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -31,6 +32,9 @@ func (o Options) inferAndRun(ctx context.Context, db *store.Store, name string,
 	if err != nil {
 		return importing.Report{}, optionError(name, err)
 	}
+	if err := askAboutRejects(ctx, db, name, plan, resolved); err != nil {
+		return importing.Report{}, err
+	}
 	notes := append(plan.Notes, plan.Unused)
 	consent := importing.Unasked
 	if plan.Table != nil && given.Confirm != nil {
@@ -45,16 +49,45 @@ func (o Options) inferAndRun(ctx context.Context, db *store.Store, name string,
 			o.Note(text)
 		}
 	}
-	resolved.Inferred = &engine.Inferred{Field: infer.MemoryField, Remember: plan.Remember[consent],
+	resolved.Inferred = &engine.Inferred{Field: importing.MemoryField, Remember: plan.Remember[consent],
 		AsBefore: plan.AsBefore, IsAccepted: consent == importing.Accepted}
 	r, err := engine.Into(ctx, db, name, resolved)
-	if plan.HasPositions && r.Rejected > 0 && o.Note != nil {
-		o.Note(importing.WarningNote + "positions will lack the trades among the rejected rows")
-	}
 	if plan.Table != nil { // a note has named them
 		r.Unused = nil
 	}
 	return r, markTrades(err, plan)
+}
+
+// askAboutRejects refuses to store a list of trades without its bad rows, until the user has seen those.
+func askAboutRejects(ctx context.Context, db *store.Store, name string, plan infer.Plan, o engine.Options) error {
+	if plan.AskAboutRejects == nil || o.Rejects == nil || o.DryRun {
+		return nil
+	}
+	var first firstRejects
+	o.DryRun, o.Rejects, o.Note, o.Progress = true, &first, nil, nil
+	r, err := engine.Into(ctx, db, name, o)
+	if err != nil || r.Rejected == 0 {
+		return err
+	}
+	return plan.AskAboutRejects(r.Rejected, first)
+}
+
+// firstRejects describes the first few lines of a file of rejects.
+type firstRejects []string
+
+// Write takes one line.
+func (f *firstRejects) Write(line []byte) (int, error) {
+	const shownMax = 5
+	if len(*f) == shownMax {
+		return len(line), nil
+	}
+	var bad struct {
+		Row   int
+		Error string
+	}
+	err := json.Unmarshal(line, &bad)
+	*f = append(*f, fmt.Sprintf("row %d: %s", bad.Row, bad.Error))
+	return len(line), err
 }
 
 // markTrades tells the error of a row whether positions depend on that row.
@@ -68,8 +101,12 @@ func markTrades(err error, plan infer.Plan) error {
 // check refuses invalid options. Without a preset, it checks those that every preset takes.
 func (o Options) check(s source.Settings) error {
 	if s.Preset == "" {
+		if err := infer.CheckAccepted(s.Accept); err != nil {
+			return err
+		}
 		s = source.Settings{Preset: "csv", TimeColumn: "ts", Values: s.Values, Ticks: s.Ticks,
-			Flags: importing.Flags{Only: s.Only, Skip: s.Skip, Empty: s.Empty, Delimiter: s.Delimiter, Shape: s.Shape}}
+			Flags: importing.Flags{Only: s.Only, Skip: s.Skip, Change: s.Change, Empty: s.Empty,
+				Delimiter: s.Delimiter, Shape: s.Shape}}
 	}
 	_, err := o.resolve(s)
 	return err
@@ -94,8 +131,8 @@ func destination(ctx context.Context, db *store.Store, name string) (infer.Desti
 			dest.Strings = append(dest.Strings, m.Name)
 		}
 	}
-	for code := range d.Len(infer.MemoryField) {
-		text, _ := d.Text(infer.MemoryField, uint64(code)+1)
+	for code := range d.Len(importing.MemoryField) {
+		text, _ := d.Text(importing.MemoryField, uint64(code)+1)
 		dest.Memory = append(dest.Memory, text)
 	}
 	return dest, d.Err()

@@ -103,9 +103,11 @@ func TestInferenceOfGeneratedExports(t *testing.T) {
 		if seed%5 == 4 {
 			rows = 5000
 		}
-		file, trades := newDialect(seed).export(rows, zone)
+		d := newDialect(seed)
+		file, trades := d.export(rows, zone)
 		s := emptySite(t)
-		notes, err := s.infer(direct, importer.Options{Zone: zone.String()}, file)
+		o := importer.Options{Zone: zone.String(), Skip: []string{d.header[2] + "=Dividend"}} // it is priced like a trade
+		notes, err := s.infer(direct, o, file)
 		if err != nil {
 			t.Fatalf("seed %d: %v\n%.600s", seed, err, file)
 		}

@@ -8,20 +8,12 @@ import (
 	"example.com/ledger/store"
 )
 
-// wantWarning requires a warning with a text, or none for "".
-func wantWarning(t *testing.T, file, notes, want string) {
-	t.Helper()
-	if got := warningsOf(notes); !strings.Contains(got, want) || (want == "" && got != "") {
-		t.Errorf("%s\ngives the warnings\n%swant %q", file, got, want)
-	}
-}
-
-func TestScriptsWarnOfWhatIsLeftOut(t *testing.T) {
+func TestScriptsStopForWhatIsLeftOut(t *testing.T) {
 	const head, at = "Date,Symbol,Side,Qty,Price", "\n2026-03-16,ACME,"
 	const coins = "Time,Symbol,Side,Qty,Price,Fee,X\n" + tradedAt + ",TINY-USD,buy,1000,1,0.5,"
 	const sale = "\n" + tradedAt + ",TINY-USD,sell,1000,1,0.6,"
 	const reinvests = "side=Side:{Dividend=buy}"
-	for _, c := range []struct{ file, mapped, warning string }{
+	for _, c := range []struct{ file, mapped, doubt string }{
 		{head + at + "Buy,10,40" + at + "Dividend,0.1,41", "", `"Dividend"`},
 		{head + at + "Buy,10,40\n2026-03-17,BOLT,Dividend,0.1,7", "", `"Dividend"`},
 		{head + ",Note" + at + "Buy,10,40," + at + `Dividend,0.1,41,class "A" units`, "", `"Dividend"`},
@@ -32,10 +24,19 @@ func TestScriptsWarnOfWhatIsLeftOut(t *testing.T) {
 		{head + at + "Buy,10,40" + at + "Dividend,10,0.4", "", ""},
 		{head + at + "Buy,10,40\n2026-03-17,BOLT,Dividend,10.5,0.4", "", ""},
 		{head + ",Amount" + at + "Buy,10,40,400" + at + "Dividend,10,41,4", "", ""},
+		{head + at + "Buy,10,40" + at + "Dividend,1,", "", `"Dividend"`},
+		{head + at + "Buy,10,40" + at + "Stock Split,,", "", "write their quantity into the file"},
+		{head + at + "Buy,10,40" + at + "Merger,,", "", `"Merger"`},
+		{head + at + "Buy,10,40\n2026-03-17,TOTAL,Split,10,", "", `"Split"`},
+		{head + at + "Buy,10,40\n2026-03-17,,Deposit,500,\n2026-03-17,EUR,Deposit,500,\nTotal,,,10,", "", ""},
+		{head + ",Filled,Cost" + at + "Buy,10,40,10,400" + at + "Sell,10,41,,410", "", `in "Filled" may change`},
+		{head + ",Level of Detail" + at + "Buy,10,40,ORDER" + at + "Buy,10,40,EXECUTION", "", ""},
+		{head + ",Level of Detail" + at + "Buy,15,40,ORDER" + at + "Buy,10,40,EXECUTION", "", `"ORDER"`},
+		{"Trades,Symbol,Date,Side,Qty,Price\nTrades,A,2026-03-16,Buy,1,9\nTransfers,Date,Qty\nTransfers,2026-03-17,5", "",
+			`the table "Transfers"`},
 		{head + ",Result" + at + "Buy,10,40,Filled" + at + "Buy,10,39,Cancelled", "", ""},
 
-		{head + at + "Buy,10,40" + at + "Dividend,0.1,41" + at + "Dividend,10,0.4", reinvests, "line 4 with"},
-		{head + at + "Buy,10,40\n2026-03-17,BOLT,Dividend,10,0.4", reinvests, "line 3 with"},
+		{head + at + "Buy,10,40" + at + "Dividend,0.1,41" + at + "Dividend,10,0.4", reinvests, "line 4 would be stored"},
 		{head + at + "Buy,10,40" + at + "Dividend,0.1,41\n2026-03-17,CASH,Dividend,12.34,1", reinvests, ""},
 
 		{head + ",Sell Price" + at + "Buy,10,40,41", "", `"Sell Price"`},
@@ -62,32 +63,25 @@ func TestScriptsWarnOfWhatIsLeftOut(t *testing.T) {
 		if c.mapped != "" {
 			o.Map = []string{c.mapped}
 		}
-		notes, err := emptySite(t).infer(direct, o, c.file)
-		if err != nil {
-			t.Errorf("%s\ngives %v", c.file, err)
-		}
-		wantWarning(t, c.file, notes, c.warning)
+		wantDoubt(t, c.file, emptySite(t).doubts(o, c.file), c.doubt)
 	}
 }
 
 func TestUnusedColumnsAreWatched(t *testing.T) {
 	const head = "Time,Symbol,Side,Qty,Price,Fees & Comm,Desk,Settle Date,Remark"
 	s := emptySite(t)
-	for i, step := range []struct{ first, second, warning string }{
-		{",7,2026-10-14,a", ",7,2026-10-14,b", ""},
-		{"0.00,7,2026-10-15,c", ",7,2026-10-15,d", ""},
-		{",7,2026-10-16,", ",8,2026-10-16,", `"Desk" is not kept, and had one other value in earlier files, but now has "8"`},
-		{",9,2026-10-17,", ",8,2026-10-17,", ""},
-		{",7,2026-10-18,", "6.95,7,2026-10-18,", "ledgerctl alter s --add fee:i64:8"},
-		{",7,2026-10-19,", "6.95,7,2026-10-19,", `"Fees & Comm" is not kept`},
+	for i, step := range []struct{ first, second, accept, doubt string }{
+		{",7,2026-10-14,", ",7,2026-10-14,", "", ""},
+		{"0.00,7,2026-10-15,c", ",7,2026-10-15,d", "", ""},
+		{",7,2026-10-16,", ",8,2026-10-16,", "", `"Desk" is not kept, and had one other value in earlier files`},
+		{",7,2026-10-16,", ",8,2026-10-16,", "column=Desk", ""},
+		{",9,2026-10-17,", ",8,2026-10-17,", "", ""},
+		{",7,2026-10-18,", "6.95,7,2026-10-18,", "", "command: ledgerctl alter s --add fee:i64:8 && ledgerctl import"},
+		{",7,2026-10-19,", "6.95,7,2026-10-19,", "", `"Fees & Comm" is not kept`},
 	} {
 		trade := "\n2026-10-0" + string(rune('1'+i)) + "T15:00:00Z,ACME,Buy,3,10.5,"
 		file := head + trade + step.first + trade + step.second
-		notes := must(s.infer(direct, importer.Options{}, file))
-		wantWarning(t, file, notes, step.warning)
-		if strings.Contains(notes, "changes the mapping") {
-			t.Errorf("%s\ngives the notes\n%s", file, notes)
-		}
+		wantDoubt(t, file, s.doubts(importer.Options{Accept: strings.Fields(step.accept)}, file), step.doubt)
 	}
 }
 
@@ -95,14 +89,14 @@ func TestFirstFeesUnderANewHeader(t *testing.T) {
 	s := emptySite(t)
 	must(s.infer(direct, importer.Options{}, usualHeader+tradedAt+",ACME,Buy,3,10.5"))
 	const later = "Time,Symbol,Side,Qty,Price,Fee\n2026-10-14T15:00:00Z,ACME,Sell,3,11,0.5"
-	wantWarning(t, later, must(s.infer(direct, importer.Options{}, later)), `no field for the fees in "Fee"`)
+	wantDoubt(t, later, s.doubts(importer.Options{}, later), `no field for the fees in "Fee"`)
 }
 
 func TestEmptyColumnOfATableWithoutTradesIsWatched(t *testing.T) {
 	s := emptySite(t)
 	must(s.infer(direct, importer.Options{}, "Time,Bid,Ask,Halt\n"+tradedAt+",1,2,"))
 	const later = "Time,Bid,Ask,Halt\n2026-10-14T15:00:00Z,1,2,yes"
-	wantWarning(t, later, must(s.infer(direct, importer.Options{}, later)), `"Halt" is not kept`)
+	wantDoubt(t, later, s.doubts(importer.Options{}, later), `"Halt" is not kept`)
 }
 
 func TestSkippedLinesCannotFail(t *testing.T) {
@@ -137,12 +131,25 @@ func TestListOfTradesInJSON(t *testing.T) {
 		"trades": [` + trade + `]}`
 	for file, timeColumn := range map[string]string{assets: "", plans: "trades[].time"} {
 		s := emptySite(t)
-		wantWarning(t, file, must(s.infer(direct, importer.Options{TimeColumn: timeColumn}, file)), "")
+		wantDoubt(t, file, s.doubts(importer.Options{TimeColumn: timeColumn}, file), "")
 		if got := s.stored(ofTrade); got != bought {
 			t.Errorf("%s\nstores %s", file, got)
 		}
 	}
-	wantWarning(t, plans, must(emptySite(t).infer(direct, importer.Options{}, plans)), `the list "trades" is not read`)
+	wantDoubt(t, plans, emptySite(t).doubts(importer.Options{}, plans), `the list "trades" is not read`)
+}
+
+func TestFillsInsideOrders(t *testing.T) {
+	const file = `[{"time": "` + tradedAt + `", "symbol": "A", "side": "BUY", "price": "13.00", "origQty": "100",
+		"executedQty": "100", "fills": [{"price": "12.5", "qty": "60"}, {"price": "12.6", "qty": "40"}]}]`
+	s, o := emptySite(t), importer.Options{Map: []string{"px=fills[].price"}}
+	wantDoubt(t, file, s.doubts(o, file), "--map 'qty=fills[].qty'")
+	answer(&o, "--map", "qty=fills[].qty")
+	wantDoubt(t, file, s.doubts(o, file), "")
+	wantDoubt(t, file, s.doubts(importer.Options{}, strings.ReplaceAll(file, "10-13", "10-14")), "")
+	if got := strings.Join(s.columns("qty"), " "); got != "60 40 60 40" {
+		t.Errorf("the quantities are %s", got)
+	}
 }
 
 func TestLaterJSONIsReadFromTheSameList(t *testing.T) {

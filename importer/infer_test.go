@@ -108,9 +108,6 @@ func TestInferredTables(t *testing.T) {
 			`{"data":[{"time":"` + tradedAt + `","symbol":"ACME","side":"buy","size":3,"price":"10.5"}]}`},
 		"late JSON keys": {file: strings.Repeat(`{"type":"heartbeat"}`+"\n", 1100) +
 			`{"type":"trade","time":"` + tradedAt + `","symbol":"ACME","side":"buy","size":3,"price":10.5,"fees":[{"x":1},{"x":2}]}`},
-		"two currencies": {file: "Time,Symbol,Side,Qty,Price,Currency\n" + tradedAt + ",ACME,Buy,3,10.5,USD\n" +
-			tradedAt + ",ACME,Buy,3,10.5,EUR\n", want: bought + "\n" + bought, note: "several currencies"},
-		"split":          {file: usualHeader + tradedAt + ",ACME,Buy,3,10.5\n" + tradedAt + ",ACME,Split,3,\n", note: "will lack"},
 		"negative fee":   {file: "Time,Symbol,Side,Qty,Price,Fee\n" + tradedAt + ",ACME,Buy,3,10.5,-1\n", note: "rebate"},
 		"fee in percent": {file: "Time,Symbol,Side,Qty,Price,Fee %\n" + tradedAt + ",ACME,Buy,3,10.5,1\n", note: "a rate"},
 		"fee in coins": {file: "Time,Symbol,Side,Qty,Price,Fee (BTC),Total Less Fee\n" + tradedAt + ",ACME,Buy,3,10.5,1,31\n",
@@ -160,14 +157,14 @@ func TestUndecidedTablesStoreNothing(t *testing.T) {
 		"Time,Symbol,Side,Qty,Total,Fee\n" + trade + ",1":                                 "--map px=COLUMN:per=Qty",
 		"Time,Symbol,Side,Qty,Avg Price,Status\n" + trade + ",Partially filled":           "--only Status=VALUES",
 		"Time,Symbol,Side,Qty,Price,Type\n" + trade + ",trade\n" + trade + ",delivery":    "--only Type=VALUES",
-		"Time,Symbol,Side,Qty,Price,Strike\n" + trade + ",\n" + trade + ",50":             "--map sym=COLUMN",
+		"Time,Symbol,Side,Qty,Price,Strike\n" + trade + ",\n" + trade + ",50":             "--map sym=Symbol:text:plus=Strike",
 		"Created At,Symbol,Side,Qty,Price,Updated At\n" + trade + ",2026-10-14T09:00:00Z": "--time-column COLUMN",
 		"Time,Symbol,Side,Qty,Price,Type\n" + trade + ",Fixed income":                     "--only Type=VALUES",
 		"Time,Symbol,Side,Qty,Price,Is Cancelled\n" + trade + ",true":                     "--only 'Is Cancelled=VALUES'",
-		"Time,Symbol,Side,Qty,Price,Put/Call\n" + trade + ",P\n" + trade + ",C":           "--map sym=COLUMN",
+		"Time,Symbol,Side,Qty,Price,Put/Call\n" + trade + ",P\n" + trade + ",C":           "--map sym=Symbol:text:plus=Put/Call",
 		"Time,Product,Side,Qty,Price,Name\n" + trade + ",A\n" + trade + ",B":              "--map sym=COLUMN",
 		"Time,Symbol,Side,Qty,Price,Remaining\n" + trade + ",2":                           "--map qty=COLUMN",
-		usualHeader + tradedAt + ",A,Sell,2,1\n" + tradedAt + ",A,Sell,-2,1":              "--map qty=COLUMN",
+		usualHeader + tradedAt + ",A,Sell,2,1\n" + tradedAt + ",A,Sell,-2,1":              "--accept signs=Qty",
 		"Time,Bid\n" + tradedAt + ",10.25\n" + tradedAt + ",1O.5":                         "--map bid=Bid:TYPE",
 		"Time,Mid\n" + tradedAt + ",10.25\n" + tradedAt + ",1O.5":                         "--map mid=Mid:TYPE",
 		"Time,NAV\n" + tradedAt + ",10.25\n" + tradedAt + ",1O.5":                         "--map nav=NAV:TYPE",
@@ -201,7 +198,7 @@ func TestInferenceHidesNoBadTrade(t *testing.T) {
 func TestStreamRemembersItsMapping(t *testing.T) {
 	const header = "Time;Symbol;Side;Qty;Price A;Price B;Desk\n"
 	const first = header + "13/01/2026 10:00;ACME;XQ;3;1;10,5;A\n13/01/2026 10:00;ACME;Buy;3;1;9;B\n"
-	const second = header + "02/03/2026 10:00;BOLT;Kauf;1.000;1;2;A\n02/03/2026 11:00;BOLT;Dividende;5;1;2;A\n" +
+	const second = header + "02/03/2026 10:00;BOLT;Kauf;1.000;1;2;A\n02/03/2026 11:00;BOLT;Dividende;5;1;1;A\n" +
 		"02/03/2026 12:00;BOLT;Kauf;1;1;2;B\n"
 	const want = "2026-01-13T09:00 ACME sell 3 10.5\n2026-03-02T09:00 BOLT buy 1000 2"
 	for _, partitions := range longtest.Short([]int{0}, []int{0, 2}) {

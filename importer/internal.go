@@ -42,7 +42,8 @@ func (internalAPI) RowAdvice(err error) string {
 		advice = "correct the row, since positions would be wrong without a trade"
 	}
 	if wrong.MayBeOtherKind {
-		return advice + "; if it is no trade, select rows with --only COLUMN=VALUE or --skip COLUMN=VALUE"
+		return advice + "; if it is no trade, select rows with --only COLUMN=VALUE or --skip COLUMN=VALUE, or " +
+			"store it with --change"
 	}
 	return advice
 }

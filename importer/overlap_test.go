@@ -63,7 +63,7 @@ func TestStatementExportedAgain(t *testing.T) {
 		o.Dedupe = true
 		s.imports(s.second, o, 4, 0)
 		s.imports(s.first, s.rows("same-times 10,0,7,A 40,0,7,C"), 2, 0)
-		s.imports(s.first, s.rows("equal-at-the-cut 40,0,3,C 41,0,3,C 42,0,3,C"), 3, 0)
+		s.fails(s.first, s.rows("equal-at-the-cut 40,0,3,C 41,0,3,C 42,0,3,C"), importer.ErrOverlap)
 		o = s.rows("d" + old + "60,0,1,A")
 		o.Again = true
 		s.imports(s.first, o, 4, 0)

@@ -21,7 +21,7 @@ var typeSuffix = regexp.MustCompile(`:(\d+|text|side|char\d+)$`)
 func newReview(ctx context.Context, db *store.Store, name string, plan infer.Plan, o engine.Options) *importing.Review {
 	s := plan.Settings
 	r := &importing.Review{Table: *plan.Table, Notes: plan.Notes, Unused: plan.Unused, IsNew: plan.IsNew,
-		HasDoubts: plan.HasDoubts, IsUnconfirmed: plan.IsUnconfirmed, HasFilters: len(s.Skip)+len(s.Only) > 0,
+		IsUnconfirmed: plan.IsUnconfirmed, HasFilters: len(s.Skip)+len(s.Only) > 0,
 		Command: plan.Command, Lists: plan.Lists, Keep: plan.Keep}
 	time := slices.DeleteFunc([]string{s.DateColumn, s.TimeColumn, s.Values.TimeFormat, s.Values.Zone},
 		func(part string) bool { return part == "" })
@@ -34,7 +34,7 @@ func newReview(ctx context.Context, db *store.Store, name string, plan infer.Pla
 		r.Sources[field] = typeSuffix.ReplaceAllString(spec, "")
 	}
 	r.Try = func(whole bool) importing.Trial {
-		o.Inferred = &engine.Inferred{Field: infer.MemoryField, Side: r.Field(roles.Side), AsBefore: plan.AsBefore}
+		o.Inferred = &engine.Inferred{Field: importing.MemoryField, Side: r.Field(roles.Side), AsBefore: plan.AsBefore}
 		return try(ctx, db, name, o, func(records int) bool { return !whole && (records == 2 || !plan.HasPositions) })
 	}
 	return r

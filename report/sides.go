@@ -148,8 +148,9 @@ func (x *execution) checkSideNumbers(ctx context.Context) error {
 		seq, side, x.side, example)
 }
 
-// doubtOddFills doubts the positions with a fill that lacks a known side, kind, quantity or price.
+// doubtOddFills doubts the positions with a fill that lacks a known side, kind, quantity, price or multiplier.
 func (r *positionsRun) doubtOddFills(ctx context.Context) {
+	r.doubtMultiples(r.names.accountNames)
 	withhold := func(odd query.Pred, cells cellSet, reason doubt) {
 		if _, _, found := r.findLast(ctx, query.And(r.counted(), odd), "ts"); found { // cheaper than a net query
 			r.withholdWhere(ctx, r.countedFills(odd), positionDoubt{Cells: cells, Reason: reason})

@@ -39,8 +39,8 @@ func promptedImport(t *testing.T, typedAhead string) (cmd *exec.Cmd, window *os.
 
 	dir := t.TempDir()
 	file, stream := filepath.Join(dir, "a.csv"), filepath.Join(dir, "s")
-	check(os.WriteFile(file, []byte("Time,Symbol,Month,Side,Qty,Price,Commission\n"+
-		"1791903600,OIL,JUN27,Buy,10,70,-1.5\n1791903601,OIL,SEP27,Sell,10,72,-1.6\n"), 0o600))
+	check(os.WriteFile(file, []byte("Time,Symbol,Grade,Side,Qty,Price,Commission\n"+
+		"1791903600,OIL,sour,Buy,10,70,-1.5\n1791903601,OIL,sweet,Sell,10,72,-1.6\n"), 0o600))
 	cmd = ledgerctl(t, "import", stream, file)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = tty, tty, tty
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
@@ -76,7 +76,7 @@ func TestImportIsChangedOnARealTerminal(t *testing.T) {
 	if err := cmd.Wait(); err != nil {
 		t.Fatal(err)
 	}
-	if got := run(t, "dump", stream, "--columns", "sym,fee"); !strings.Contains(got, "OIL SEP27,1.60") {
+	if got := run(t, "dump", stream, "--columns", "sym,fee"); !strings.Contains(got, "OIL sweet,1.60") {
 		t.Errorf("the stream has\n%s", got)
 	}
 }

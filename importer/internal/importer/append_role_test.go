@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -79,12 +78,15 @@ func TestResumeWithAppendRole(t *testing.T) {
 				t.Errorf("with the read role: got %v, want errCut", err)
 			}
 		}
-		var notes []string
-		o.Note = func(text string, a ...any) { notes = append(notes, fmt.Sprintf(text, a...)) }
-		r := must(Into(ctx, connect("append"), name, o))
-		warned := slices.ContainsFunc(notes, func(n string) bool { return strings.Contains(n, "100 rows may be") })
-		if r.There != numberedRecords || r.Appended != 100 || warned != (cut > 0) {
-			t.Errorf("%s: %d there, %d appended, notes %q", name, r.There, r.Appended, notes)
+		if cut > 0 {
+			r, err := Into(ctx, connect("append"), name, o)
+			if r.Appended > 0 || !strings.Contains(fmt.Sprint(err), "the next 100 rows, and --accept overlap") {
+				t.Errorf("with the append role: %d appended, %v", r.Appended, err)
+			}
+			o.acceptsOverlap = true
+		}
+		if r := must(Into(ctx, connect("append"), name, o)); r.There != numberedRecords || r.Appended != 100 {
+			t.Errorf("%s: %d there, %d appended", name, r.There, r.Appended)
 		}
 	}
 }

@@ -51,9 +51,11 @@ func (im *importer) admit(ctx context.Context, r *inputReader, rec []byte) (keep
 			return false, err
 		}
 	}
-	if ts := schema.Time(rec); im.o.Dedupe && !there && im.o.Rejects != nil && im.removed.compacted.contains(ts) {
-		// Without Rejects, the plan decides, because the file may be one that needs no append.
-		return false, r.Refuse(&source.RowError{Err: im.compactedError(ts)})
+	// Without Rejects, the plan decides, because the file may be one that needs no append.
+	if im.o.Dedupe && !there && im.o.Rejects != nil {
+		if err := im.mayBeRemoved(schema.Time(rec)); err != nil {
+			return false, r.Refuse(&source.RowError{Err: err})
+		}
 	}
 	again, err := im.stats.duplicate(rec, keyed)
 	if err != nil {

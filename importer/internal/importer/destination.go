@@ -157,7 +157,11 @@ func (im *importer) scanKeys(ctx context.Context, r store.ScanRequest) error {
 		r.To = &im.compared[i]
 		for found, err := range part.Scan(ctx, r) {
 			if errors.Is(err, stream.ErrDropped) && found.Cursor != nil {
-				if first && errors.Is(err, stream.ErrTiered) {
+				if errors.Is(err, stream.ErrTiered) && im.stopsForOverlap() {
+					return fmt.Errorf("some records of %s cannot be compared with the rows, and %s: %w", part.Name(),
+						acceptAdvice, err)
+				}
+				if first && errors.Is(err, stream.ErrTiered) && im.o.Preset.IsFIX() {
 					im.o.Note("%s cannot check all of %s, and may append duplicates: %v",
 						im.o.comparer(), part.Name(), err)
 				}

@@ -86,7 +86,7 @@ func (im *importer) newPipeWatch(in *input, s *stream.Stream) *pipeWatch {
 	return w
 }
 
-// see refuses a batch with known rows if nothing was appended yet, and otherwise warns once.
+// see refuses a batch with known rows. The batches before it stay in the stream.
 func (w *pipeWatch) see(ctx context.Context, rows []byte) error {
 	if len(rows) == 0 {
 		return nil
@@ -114,7 +114,6 @@ func (w *pipeWatch) see(ctx context.Context, rows []byte) error {
 	if err := o.comparePart(ctx, hashes, e); err != nil {
 		return err
 	}
-	w.done = o.rows > 0 || o.unread != nil || im.appendTime
-	w.in.records = uint64(len(hashes))
-	return o.verdict(w.in, im.report.Appended == 0)
+	w.done = o.unread != nil || im.appendTime
+	return o.verdict(w.in, false)
 }

@@ -60,7 +60,8 @@ type Options struct {
 
 	Inferred *Inferred // nil if the user has named the preset
 
-	overrides source.Overrides // of a schema that the files determine
+	overrides      source.Overrides // of a schema that the files determine
+	acceptsOverlap bool             // rows that cannot be compared with the stream are appended
 
 	spoolMax int64 // for tests; 0 is the constant
 	twice    bool  // check all files before anything is appended, also for a new stream
@@ -102,11 +103,11 @@ type importer struct {
 	deduper  deduper
 	lookup   *keyLookup // nil if known needs no more keys
 	removed  removals
+	closings *closings // nil unless a change has the direction close
 	judge    *fixJudge // nil unless the preset is fix
 
 	appendTime bool // the stream replaces the time of each record
 	planned    bool // the inputs were checked for overlaps
-	warned     bool // the user knows that the stream cannot be checked
 
 	usedDate, usedZone bool // a time had none of its own
 
@@ -174,6 +175,9 @@ func (im *importer) run(ctx context.Context) error {
 	im.report.Inputs = len(inputs)
 	im.report.Once = slices.ContainsFunc(inputs, func(in input) bool { return in.Once })
 	if err := im.resolve(ctx, inputs); err != nil {
+		return err
+	}
+	if err := im.findClosings(ctx, inputs); err != nil {
 		return err
 	}
 	if im.direct && im.fresh(inputs) {

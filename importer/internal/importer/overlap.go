@@ -7,8 +7,8 @@ import (
 	"io"
 
 	"example.com/ledger/importer/internal/hashtable"
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/schema"
-	"example.com/ledger/wire"
 )
 
 // ErrOverlap means that a file that was never imported has rows that the stream has.
@@ -23,10 +23,8 @@ type overlap struct {
 	im      *importer
 	earlier []*input // to be appended by this run, before the input
 
-	rows    uint64
-	times   span   // of those rows
-	scanned uint64 // the records that they were compared with
-	unread  error  // why the destination could not be read
+	rows   uint64
+	unread error // why the destination could not be read
 }
 
 // identify returns what stands for a row: its time and key, or all its values if there is no key.
@@ -67,11 +65,9 @@ func (o *overlap) comparePart(ctx context.Context, hashes []uint64, e extent) er
 			n, _ := counts.Put(hashes[0])
 			*n++
 		}
-		o.scanned++
 		if n := counts.Find(o.identify(record)); n != nil && *n > 0 {
 			*n--
 			o.rows++
-			o.times.add(schema.Time(record))
 		}
 	}
 	if o.unread == nil && !o.im.appendTime {
@@ -105,26 +101,24 @@ func (o *overlap) comparePart(ctx context.Context, hashes []uint64, e extent) er
 	return ctx.Err()
 }
 
-// coincidence reports whether the rows look like equal trades on both sides of a cut between two files:
-// they have no key, all are at the input's first or last time, and most other records there differ.
-func (o *overlap) coincidence(in *input) bool {
-	edge := o.times.lo == o.times.hi && (o.times.lo == in.extent.lo || o.times.lo == in.extent.hi)
-	return o.im.stats.keys == nil && edge && o.rows*2 <= o.scanned && o.rows*2 < in.records
-}
+const acceptAdvice = "--accept " + importing.OverlapDoubt + " appends them unchecked"
 
-// verdict refuses an input with known rows, or only reports them if it is too late to refuse.
-func (o *overlap) verdict(in *input, refuse bool) error {
+// stopsForOverlap reports whether rows that cannot be compared with the stream stop the import. A FIX log never waits.
+func (im *importer) stopsForOverlap() bool { return !im.o.acceptsOverlap && !im.o.Preset.IsFIX() }
+
+// verdict refuses an input whose rows the stream has, or may have. With mayRepeat, known rows are only counted.
+func (o *overlap) verdict(in *input, mayRepeat bool) error {
 	im := o.im
 	if im.appendTime && im.dest != nil {
 		o.unread = errors.New("the stream replaces their times")
-	} else if o.unread != nil && o.rows == 0 && refuse && !im.o.DryRun && !errors.Is(o.unread, wire.ErrAccess) {
-		// A role that may only append can never check. Any other cause can be removed.
-		return fmt.Errorf("%s: cannot check whether the stream has some of its rows already, "+
-			"and --again appends them unchecked: %w", in.Name, o.unread)
 	}
-	if o.unread != nil && !im.warned {
-		im.warned = true
-		im.o.Note("%s: cannot check whether the stream has some of its rows already: %v", in.Name, o.unread)
+	if o.unread != nil && o.rows == 0 && im.stopsForOverlap() {
+		err := fmt.Errorf("%s: cannot check whether the stream has some of its rows already, and %s: %w", in.Name,
+			acceptAdvice, o.unread)
+		if !im.o.DryRun {
+			return err
+		}
+		im.o.Note("unless it was imported before, it is refused: %v", err)
 	}
 	if o.rows == 0 {
 		return nil
@@ -137,7 +131,7 @@ func (o *overlap) verdict(in *input, refuse bool) error {
 	switch {
 	case im.o.DryRun:
 		im.o.Note("%s: unless it was imported before, it needs --dedupe or --again", found)
-	case refuse && !o.coincidence(in):
+	case !mayRepeat:
 		return fmt.Errorf("%s: %w", found, ErrOverlap)
 	default:
 		im.o.Note("%s; they are appended again, which --dedupe prevents", found)
@@ -206,5 +200,5 @@ func (im *importer) refuseOverlap(ctx context.Context, in *input, pending []*inp
 		return err
 	}
 	// Equal files of two partitions give equal records if the stream does not keep what tells them apart.
-	return o.verdict(in, !in.twin || !in.Merged)
+	return o.verdict(in, in.twin && in.Merged)
 }

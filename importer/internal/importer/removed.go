@@ -6,15 +6,15 @@ import (
 	"fmt"
 	"math"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
-// ErrRemoved means that --dedupe met a row that may be a record which compaction has removed.
-var ErrRemoved = errors.New("compaction has removed records of that time, so --dedupe cannot tell whether the " +
-	"stream had it")
+// ErrRemoved means that a row may be a record which compaction or retention has removed.
+var ErrRemoved = errors.New("records of that time were removed, so the import cannot tell whether the stream had it")
 
 // removals are the times of the records that the destination no longer has. Nothing records those times, so
 // they are inferred from the neighbouring records.
@@ -55,10 +55,11 @@ func (r *removals) add(ctx context.Context, part *store.Stream) error {
 	}
 	if stats.Dropped > stats.Base.Removed() {
 		r.dropped.add(math.MinInt64)
-		r.dropped.add(stats.MinTime)
-		if stats.Records == 0 {
-			r.dropped.add(math.MaxInt64)
+		latest, err := latestDropped(ctx, part, stats)
+		if err != nil {
+			return err
 		}
+		r.dropped.add(latest)
 	}
 	if stats.Base.Removed() == 0 {
 		return nil
@@ -81,36 +82,69 @@ func (r *removals) add(ctx context.Context, part *store.Stream) error {
 	return err
 }
 
-// compactedError explains why --dedupe refuses a row of that time.
-func (im *importer) compactedError(ts int64) error {
-	unit := im.schema.Unit()
-	return fmt.Errorf("the stream lacks a row of %s: %w; rows after %s are safe", units.AppendTime(nil, ts, unit),
-		ErrRemoved, units.AppendTime(nil, im.removed.compacted.hi, unit))
+// latestDropped returns the time up to which a partition has dropped records.
+func latestDropped(ctx context.Context, part *store.Stream, stats stream.Stats) (int64, error) {
+	if stats.Records > 0 {
+		return stats.MinTime, nil
+	}
+	v, err := part.Source().View(ctx) // which has no record to download
+	if err != nil {
+		return 0, err
+	}
+	defer v.Close()
+	return stream.Internal(access.Key{}).RetainedAfter(v.Snapshots[0]), nil
 }
 
-// checkRemoved examines the earliest time of an input's rows that are to be appended. It refuses what
-// --dedupe cannot keep its promise for, and warns once per input in the other cases.
+// mayBeRemoved returns the error of a row that the stream lacks, but may have had.
+func (im *importer) mayBeRemoved(ts int64) error {
+	r := im.removed
+	switch {
+	case r.compacted.contains(ts) && (im.o.Dedupe || im.stopsForOverlap()):
+		return im.compactedError(ts)
+	case r.dropped.contains(ts) && im.stopsForOverlap():
+		return im.removedError(ts, r.dropped, "retention or a loss")
+	}
+	return nil
+}
+
+func (im *importer) compactedError(ts int64) error {
+	return im.removedError(ts, im.removed.compacted, "compaction")
+}
+
+func (im *importer) removedError(ts int64, removed span, cause string) error {
+	unit := im.schema.Unit()
+	return fmt.Errorf("the stream lacks a row of %s, and after %s, %w; rows after %s are safe",
+		units.AppendTime(nil, ts, unit), cause, ErrRemoved, units.AppendTime(nil, removed.hi, unit))
+}
+
+// checkRemoved examines the earliest time of an input's rows that are to be appended, and refuses an input that may
+// bring back a removed record.
 func (im *importer) checkRemoved(in *input, earliest int64) error {
 	r := im.removed
 	// In a copy of an imported file, the new rows come last. An earlier one is in doubt whatever its time.
 	early := !in.left.IsEmpty() && in.there > 0 && in.left.Maximum() >= in.left.GetCardinality()
-	cause := ""
+	isUncertain := r.unbounded || (r.compacted.any && early)
+	err := im.mayBeRemoved(earliest)
 	switch {
-	case r.compacted.contains(earliest) && im.o.Dedupe && im.o.DryRun: // which does not know earlier imports
-		im.o.Note("%s: unless it was imported before, it is refused: %v", in.Name, im.compactedError(earliest))
-	case r.compacted.contains(earliest) && im.o.Dedupe:
-		return fmt.Errorf("%s: %w; --rejects FILE sets earlier ones aside, and --again appends them", in.Name,
-			im.compactedError(earliest))
-	case r.compacted.contains(earliest), r.unbounded, r.compacted.any && early:
-		cause = "compaction has removed records"
-	case r.dropped.contains(earliest):
-		cause = "older records were dropped by retention or lost"
-	}
-	if cause != "" && !in.doubted {
+	case err != nil && im.o.Dedupe && r.compacted.contains(earliest):
+		err = fmt.Errorf("%w; --rejects FILE sets earlier ones aside, and --again appends them", err)
+	case err != nil:
+		err = fmt.Errorf("%w; --dedupe --rejects FILE sets earlier ones aside, and %s", err, acceptAdvice)
+	case isUncertain && im.stopsForOverlap():
+		err = fmt.Errorf("the stream lacks some of its rows, and after compaction, %w; %s", ErrRemoved, acceptAdvice)
+	case im.o.Preset.IsFIX() && (isUncertain || r.dropped.contains(earliest)) && !in.doubted:
 		in.doubted = true
-		im.o.Note("%s: cannot check whether the stream had some of its rows, which are appended: %s", in.Name, cause)
+		im.o.Note("%s: cannot check whether the stream had some of its rows, which are appended: older records were "+
+			"dropped by retention, compacted or lost", in.Name)
 	}
-	return nil
+	if err == nil {
+		return nil
+	}
+	if im.o.DryRun { // which does not know earlier imports
+		im.o.Note("%s: unless it was imported before, it is refused: %v", in.Name, err)
+		return nil
+	}
+	return fmt.Errorf("%s: %w", in.Name, err)
 }
 
 // checkRemovals applies checkRemoved to the checked inputs that have rows to append.

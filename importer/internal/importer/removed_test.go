@@ -55,7 +55,11 @@ func TestPipeOfRemovedRows(t *testing.T) {
 		t.Errorf("a removed row with Again: %v", err)
 	}
 	o.Dedupe, o.Again = false, false
-	if notes, err := importPipe(t, o, "1,1,5"); err != nil || !strings.Contains(notes, "compaction") {
-		t.Errorf("a removed row without Dedupe: %q, %v", notes, err)
+	if _, err := importPipe(t, o, "1,1,5"); !errors.Is(err, ErrRemoved) {
+		t.Errorf("a removed row without Dedupe: %v", err)
+	}
+	o.acceptsOverlap = true
+	if _, err := importPipe(t, o, "1,1,5"); err != nil {
+		t.Errorf("a removed row whose overlap is accepted: %v", err)
 	}
 }

@@ -228,7 +228,7 @@ func (s *sender) advance(i int, done []store.Appended, err error) error {
 }
 
 // appendAfter is append for a batch that may be partly stored from u on, unless u is zero. That is ruled
-// out if the target ends there. Other clients' records look the same, so it only warns.
+// out if the target ends there. Other clients' records look the same, so the user decides.
 func (s *sender) appendAfter(ctx context.Context, i int, in *input, u unreadable, rows []byte,
 	o stream.AppendOptions) ([]store.Appended, error) {
 	at := o
@@ -238,6 +238,10 @@ func (s *sender) appendAfter(ctx context.Context, i int, in *input, u unreadable
 	done, err := s.append(ctx, i, rows, at)
 	if !errors.Is(err, stream.ErrSeqMismatch) || s.expected != nil {
 		return done, err
+	}
+	if s.im.stopsForOverlap() {
+		return nil, fmt.Errorf("an interrupted import may have stored the next %d rows, and %s; record %d would show "+
+			"that, but cannot be read: %w", len(rows)/s.im.width, acceptAdvice, u.seq, u.err)
 	}
 	s.im.o.Note("%s: continuing an interrupted import; if the stream was restored from a bucket since, up to %d "+
 		"rows may be appended twice. Record %d would show that, but cannot be read: %v",

@@ -232,8 +232,7 @@ func (in *inference) confirm(l crossCheck) {
 		return
 	}
 	if plainMoney.names(amount) {
-		in.warn("%q times %q differs from %q: check for another currency, a multiplier or large fees", in.px.name,
-			in.qty.name, amount.name)
+		in.mismatch = amount
 	}
 	if in.priceRank(in.px) == vague && !in.isStated(roles.Price) {
 		in.askColumn(roles.Price, fmt.Sprintf("no amount confirms that %q is the price of a fill", in.px.name))

@@ -27,12 +27,13 @@ func (in *inference) checkPrices() {
 	field := in.field(roles.Price)
 	dropsSign := slices.Contains(strings.Split(in.stated[field], ":"), "abs")
 	if !dropsSign && in.hasNegatives(in.records, in.px) {
-		in.doubt(roles.Price, fmt.Sprintf("%q has negative values, which may be prices or payments: --map %s drops "+
-			"their signs", in.px.name, source.ShellWords(fmt.Sprint(field, "=", in.px.name, ":abs:", usualScale))))
+		in.doubtColumn(roles.Price, in.px, aboutSigns, fmt.Sprintf("%q has negative values, which may be prices or "+
+			"payments: --map %s drops their signs", in.px.name,
+			source.ShellWords(fmt.Sprint(field, "=", in.px.name, ":abs:", usualScale))))
 	}
 	if in.mayBeLimit() {
-		in.doubt(roles.Price, fmt.Sprintf("the rows are orders, so %q may be their limit and not the price of their fills",
-			in.px.name))
+		in.doubtColumn(roles.Price, in.px, aboutLimit, fmt.Sprintf("the rows are orders, so %q may be their limit and "+
+			"not the price of their fills", in.px.name))
 	}
 }
 
@@ -41,7 +42,8 @@ func (in *inference) checkSales() {
 	sign := func(r *row) string { return strconv.FormatBool(in.isNegative(r, in.qty)) }
 	sales := where(in.records, func(r *row) bool { return in.sideOf(r) == sell })
 	if word := variesWithin(sales, in.side, sign); word != "" {
-		in.doubt(roles.Quantity, fmt.Sprintf("rows with %.40q have quantities of both signs, so some may be reversals", word))
+		in.doubt(aboutSigns, in.qty.name, fmt.Sprintf("rows with %.40q have quantities of both signs, so some may be "+
+			"reversals: correct the file", word))
 	}
 }
 
@@ -59,11 +61,22 @@ func (in *inference) checkHiddenSales() {
 			in.ask(fmt.Sprintf("positive quantities have both signs in %q, so some may be sales: name a column of sides, or "+
 				"confirm that all are purchases", c.name), "--signed-qty").Offer("all are purchases", "--signed-qty")
 		} else if isConstant && (paysBothWays || in.anyRecord(showsSale)) {
-			in.suspect("%q shows sales, but the remembered mapping takes no side from the rows: name it with --map "+
-				"%s=COLUMN", c.name, field)
+			in.doubt(aboutSales, c.name, fmt.Sprintf("%q shows sales, but the remembered mapping takes no side from the "+
+				"rows: name it with --map %s=COLUMN", c.name, field), "--map", field+"="+in.sideMapping(c))
 			return
 		}
 	}
+}
+
+// sideMapping returns how a column that shows sales gives the side.
+func (in *inference) sideMapping(c *column) string {
+	switch {
+	case c == in.qty:
+		return c.name + ":sign"
+	case plainMoney.names(c):
+		return c.name + ":cash"
+	}
+	return c.name
 }
 
 // mayBeLimit reports whether the price may have been known before the trade.
@@ -105,12 +118,13 @@ func (in *inference) checkQuantities() {
 	mayBeOrdered := in.quantityRank(in.qty) < filled && len(in.columnsNamed(cumulative, tradeName)) == 0
 	for _, rest := range in.columnsNamed(remainder) {
 		if mayBeOrdered && in.anyRecord(func(r *row) bool { return in.approximate(r, rest) != 0 }) {
-			in.doubt(roles.Quantity, fmt.Sprintf("%q is not 0, so %q may be the ordered quantity", rest.name, in.qty.name))
+			in.doubtColumn(roles.Quantity, in.qty, aboutLimit,
+				fmt.Sprintf("%q is not 0, so %q may be the ordered quantity", rest.name, in.qty.name))
 		}
 	}
 	if id := in.cumulativeOrder(in.records); id != "" {
-		in.doubt(roles.Quantity, fmt.Sprintf("the order %.40q has several rows, so %q may be its total and not the "+
-			"quantity of each fill", id, in.qty.name))
+		in.doubtColumn(roles.Quantity, in.qty, aboutOrderTotal, fmt.Sprintf("the order %.40q has several rows, so %q "+
+			"may be its total and not the quantity of each fill", id, in.qty.name))
 	}
 }
 
@@ -125,26 +139,28 @@ func (in *inference) cumulativeOrder(rows []*row) (id string) {
 }
 
 // checkSymbols looks for different instruments with one name, such as a share and its options.
-func (in *inference) checkSymbols() {
-	if in.sym == nil || len(in.records) == 0 {
+func (in *inference) checkSymbols(unused []*column) {
+	if in.sym == nil {
 		return
 	}
 	mayBeClass := slices.Contains([]string{"product", "asset", "code", "market"}, in.sym.key)
-	terms := where(in.table.columns, func(c *column) bool {
+	var terms []*column
+	for _, c := range in.table.columns {
 		mayBeFiner := mayBeClass && symbolRank(c) == 1 && c.key != "market" && !c.hasGapsIn(in.records)
-		return contractTerm.names(c) || mayBeFiner || (in.isUnexplained(c) && in.hidesSymbols(c))
-	})
-	if text := in.describeContracts(terms); text != "" {
-		in.doubt(roles.Symbol, text)
-	}
-	currencies := []func(*row) string{func(r *row) string { return unitOf(r.cell(in.px)) }}
-	for _, c := range in.columnsNamed(currency) {
-		currencies = append(currencies, c.in)
-	}
-	for _, currencyOf := range currencies {
-		if name := variesWithin(in.records, in.sym, currencyOf); name != "" {
-			in.warn("%.40q is traded in several currencies, which its positions and averages will mix", name)
-			return
+		switch {
+		case c.index == in.sym.index, slices.Contains(in.sym.terms, c):
+		case contractTerm.names(c), currency.names(c), slices.Contains(unused, c) && in.holdsTerms(c):
+			terms = append(terms, c)
+		case mayBeFiner, in.isUnexplained(c) && in.hidesSymbols(c):
+			if name := variesWithin(in.records, in.sym, func(r *row) string { return "=" + r.cell(c) }); name != "" {
+				in.doubtColumn(roles.Symbol, c, aboutInstruments, fmt.Sprintf("%.40q in %q may stand for several "+
+					"instruments, which differ in %q", name, in.sym.name, c.name))
+			}
 		}
+	}
+	in.checkTerms(terms)
+	if name := variesWithin(in.records, in.sym, func(r *row) string { return unitOf(r.cell(in.px)) }); name != "" {
+		in.doubt(aboutInstruments, in.px.name, fmt.Sprintf("%.40q has prices in several currencies, which its "+
+			"positions would mix: give each currency a symbol of its own in the file", name))
 	}
 }

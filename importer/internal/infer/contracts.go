@@ -1,14 +1,12 @@
 package infer
 
 import (
-	"fmt"
 	"math"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/roles"
 )
 
@@ -20,41 +18,25 @@ var (
 	optionRight = oneOf(`c p call put ce pe`)
 )
 
-func (in *inference) suspectContracts(unused []*column) {
-	terms := where(unused, func(c *column) bool {
-		texts := c.valuesIn(in.records)
-		isJudged := contractTerm.names(c) || ofStatement.names(c) || ofJournal.names(c) // see checkSymbols for the first
-		if len(texts) < 2 || isJudged {
-			return false
-		}
-		all := func(test func(string) bool) bool { return len(where(texts, test)) == len(texts) }
-		areRights := all(func(text string) bool { return optionRight.matches(strings.ToLower(text)) })
-		areMonths := all(contractCode.MatchString) && !idName.names(c) && !in.namesMonthOfTrade(c)
-		return areRights || areMonths || in.holdsExpiries(c) || in.holdsStrikes(c)
-	})
-	if text := in.describeContracts(terms); text != "" {
-		in.suspect("%s", text)
+// holdsTerms judges a column whose name says nothing. checkSymbols knows the others.
+func (in *inference) holdsTerms(c *column) bool {
+	texts := c.valuesIn(in.records)
+	if len(texts) == 0 || ofStatement.names(c) || ofJournal.names(c) {
+		return false
 	}
+	all := func(test func(string) bool) bool { return len(where(texts, test)) == len(texts) }
+	areRights := all(func(text string) bool { return optionRight.matches(strings.ToLower(text)) })
+	areMonths := all(contractCode.MatchString) && !idName.names(c) && !in.namesMonthOfTrade(c)
+	if len(texts) == 1 { // a single letter may be any code
+		return areMonths || in.holdsLegs(c) || (areRights && len(texts[0]) > 1)
+	}
+	return areRights || areMonths || in.holdsLegs(c) || in.holdsExpiries(c) || in.holdsStrikes(c)
 }
 
-// describeContracts names those of some columns that split a symbol, and the flag that adds them to it. It returns ""
-// if none does.
-func (in *inference) describeContracts(terms []*column) string {
-	split := func(c *column) string {
-		return variesWithin(in.records, in.sym, func(r *row) string { return "=" + r.cell(c) })
-	}
-	terms = where(terms, func(c *column) bool { return split(c) != "" })
-	if len(terms) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("%.40q in %q may stand for several instruments, which differ in %s: --map %s keeps them apart",
-		split(terms[0]), in.sym.name, listed(namesOf(terms)), in.symbolWith(namesOf(terms)...))
-}
-
-// symbolWith returns the mapping that adds columns to the symbol, for a shell.
+// symbolWith returns the mapping that adds columns to the symbol.
 func (in *inference) symbolWith(terms ...string) string {
 	parts := slices.Concat([]string{in.sym.name + ":text"}, namesOf(in.sym.terms), terms)
-	return source.ShellWords(in.field(roles.Symbol) + "=" + strings.Join(parts, ":plus="))
+	return in.field(roles.Symbol) + "=" + strings.Join(parts, ":plus=")
 }
 
 // holdsStrikes reports whether a column has round prices that do not follow those of the fills, as a limit does. Under
@@ -65,7 +47,8 @@ func (in *inference) holdsStrikes(c *column) bool {
 	isRound := func(r *row) bool { return in.approximate(r, c) > 0 && math.Mod(in.approximate(r, c), step) == 0 }
 	ratio := func(r *row) float64 { return in.approximate(r, c) / in.approximate(r, in.px) }
 	follows := most(rows, func(r *row) bool { return math.Abs(ratio(r)-1) < withFees })
-	if len(rows) == 0 || len(where(rows, isRound)) < len(rows) || follows || otherPrice.names(c) {
+	isOfOrder := otherPrice.names(c) || plainPrice.names(c)
+	if len(rows) == 0 || len(where(rows, isRound)) < len(rows) || follows || isOfOrder {
 		return false
 	}
 	exceeds := most(rows, func(r *row) bool { return ratio(r) > 2 })

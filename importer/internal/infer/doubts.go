@@ -11,136 +11,128 @@ import (
 	"example.com/ledger/internal/roles"
 )
 
-// These doubts come from the values of a table, and prove nothing. A terminal asks, and any other import warns.
+// These doubts come from the values of a table. Each must have evidence that a right file seldom has.
 
-func (in *inference) suspect(format string, args ...any) {
-	in.HasDoubts = true
-	in.warn(format, args...)
-}
-
-// suspectProducts finds money under the name of a price or a quantity: Quantity 400, Limit 2.5, Price 1000.
-func (in *inference) suspectProducts() {
+// doubtProducts finds money under the name of a price or a quantity: Quantity 400, Limit 2.5, Price 1000.
+func (in *inference) doubtProducts() {
 	for _, p := range in.products(in.records, exchangeRate) {
-		if p.amount == in.qty || (p.amount == in.px && !in.pxIsAmount) {
-			in.suspect("%q is %q times %q, so it may be money, and not a price or a quantity", p.amount.name,
-				p.qty.name, p.px.name)
+		text := fmt.Sprintf("%q is %q times %q, so it may be money, and not a price or a quantity", p.amount.name,
+			p.qty.name, p.px.name)
+		if p.amount == in.qty {
+			in.doubtColumn(roles.Quantity, in.qty, aboutProduct, text)
+			return
+		}
+		if p.amount == in.px && !in.pxIsAmount {
+			in.doubtColumn(roles.Price, in.px, aboutProduct, text)
 			return
 		}
 	}
 }
 
-// suspectAmounts finds a row that does not fit the amount which confirms the others. Without one, it may be an order
+// doubtAmounts finds a row that does not fit the amount which confirms the others. Without one, it may be an order
 // that was not filled. If a purchase has cost less than it is worth, its price may be the limit of its order.
-func (in *inference) suspectAmounts() {
+func (in *inference) doubtAmounts() {
 	const cent, share = 0.01, 0.999
 	mayHaveLimits := len(in.columnsNamed(orderType)) > 0 && !in.hasFillPrice()
 	for _, r := range where(in.records, func(r *row) bool { return in.amount != nil && in.worth(r) >= 1 }) {
 		paid := math.Abs(in.approximate(r, in.amount))
-		if paid == 0 || (mayHaveLimits && in.direction(r) > 0 && paid+cent < share*in.worth(r)) {
-			in.suspect("%q is less than price times quantity on line %d, so that row may be no trade, or have the limit "+
-				"of its order in %q", in.amount.name, r.line, in.px.name)
+		isBelowLimit := mayHaveLimits && in.direction(r) > 0 && paid+cent < share*in.worth(r) && paid > in.worth(r)/2
+		if paid == 0 || isBelowLimit {
+			in.doubt(aboutAmounts, in.amount.name, fmt.Sprintf("%q is less than price times quantity on line %d, so that "+
+				"row may be no trade, or have the limit of its order in %q: give --skip, or --map %s", in.amount.name,
+				r.line, in.px.name, source.ShellWords(in.field(roles.Price)+"="+in.amount.name+":per="+in.qty.name)))
 			return
 		}
 	}
 }
 
-// suspectMultiples finds contracts by their amounts: Quantity 2, Price 1.20, Amount 240.06. One row is enough under
-// the name of an amount, since a statement mixes shares and options.
-func (in *inference) suspectMultiples(unused []*column) {
-	for _, c := range where(unused, func(c *column) bool { return !in.pxIsAmount && !idName.names(c) }) {
-		rows := where(in.records, func(r *row) bool { return in.multiple(r, c) > 1 && in.multiple(r, in.amount) != 1 })
-		isSteady := len(rows) > 1 && most(in.records, func(r *row) bool {
-			return in.multiple(r, c) == in.multiple(rows[0], c)
-		})
-		if len(rows) == 0 || (!plainMoney.names(c) && !isSteady) {
-			continue
-		}
-		text := fmt.Sprintf("%q is %v times %q times %q on line %d, so such rows may be contracts, whose profit lacks "+
-			"that factor", c.name, in.multiple(rows[0], c), in.px.name, in.qty.name, rows[0].line)
-		if in.sym != nil && in.sym.terms == nil {
-			text += fmt.Sprintf("; if a symbol in %q stands for several, add their terms with --map %s", in.sym.name,
-				in.symbolWith("COLUMN"))
-		}
-		in.suspect("%s", text)
-		return
-	}
-}
-
-// multiple returns how many times an amount has price times quantity, or 0. Only a power of ten is plain enough to
-// show through fees.
-func (in *inference) multiple(r *row, amount *column) float64 {
-	const cent = 0.011
-	value, worth := math.Abs(in.approximate(r, amount)), in.worth(r)
-	if value == 0 || worth == 0 {
-		return 0
-	}
-	if power := math.Pow(10, math.Round(math.Log10(value/worth))); math.Abs(value/worth/power-1) < withFees {
-		return power
-	}
-	if whole := math.Round(value / worth); worth > 1 && math.Abs(value-whole*worth) < cent {
-		return whole
-	}
-	return 0
-}
-
-// suspectRoundTrips finds rows with a second price, and perhaps a second time. Those of an order, such as its limit
-// and when it was placed, do not count, and neither does the closing price of the day.
-func (in *inference) suspectRoundTrips(unused []*column) {
+// doubtRoundTrips finds rows with a second price that is that of their other leg. It returns the columns of that leg.
+func (in *inference) doubtRoundTrips(unused []*column) []*column {
 	times := where(unused, in.holdsSecondTimes)
-	closes := slices.ContainsFunc(in.columnsNamed(closing), anyTime.names) || closing.names(in.px)
-	prices := where(unused, func(c *column) bool {
-		if closes && (closing.names(c) || closing.names(in.px)) {
-			return anyPrice.names(c)
-		}
-		isNear := most(in.records, func(r *row) bool {
-			ratio := in.approximate(r, c) / in.approximate(r, in.px)
-			return ratio > 0.5 && ratio < 2
-		})
-		differs := in.anyRecord(func(r *row) bool { return !isNothing(r.cell(c)) && r.cell(c) != r.cell(in.px) })
-		isOfOrder := otherPrice.names(c) || (in.hasFillPrice() && in.listsOrders())
-		isPrice := (anyPrice.names(c) && c != in.amount) || (isNear && c.isUnknown() && !fee.names(c))
-		return differs && isPrice && !isOfOrder
-	})
+	prices := where(unused, func(c *column) bool { return in.holdsOtherLeg(c, times, unused) })
+	if len(prices) == 0 {
+		return nil
+	}
+	price := prices[0]
 	isOtherLeg := in.given.Again && in.recalled && !in.AsBefore // the user follows the advice below
-	if len(times) == 0 || len(prices) == 0 {
-		times, prices = nil, where(unused, in.holdsSecondPrices)
+	if isOtherLeg || in.isAccepted(aboutPrice, price.name) || in.isAccepted(aboutLeg, price.name) {
+		return slices.Concat(prices, times)
 	}
-	if len(prices) == 0 || isOtherLeg {
-		return
+	again := []string{"--again", "--map", in.field(roles.Price) + "=" + price.name}
+	if len(times) > 0 {
+		time := append(where(times, func(c *column) bool { return sharesWord(c, price) }), times...)[0]
+		again = append(again, "--time-column", time.name)
 	}
-	prices = append(where(prices, anyPrice.names), prices...) // a name says more than a number's size
-	side := "--set " + in.field(roles.Side) + "=sell or =buy"
+	again = append(again, in.otherSides()...)
+	first, never := aboutLeg+"="+price.name, aboutPrice+"="+price.name
+	q := in.ask(fmt.Sprintf("each row may be a round trip, whose other leg in %q would be lost: store this leg with %s, "+
+		"and then the other with %s; if the rows are single trades, give %s", price.name,
+		source.ShellWords("--accept", first), source.ShellWords(again...), source.ShellWords("--accept", never)))
+	q.Template = []string{"--accept", first}
+	q.Offer("store this leg now; I will import the other", q.Template...)
+	q.Offer("the rows are single trades", "--accept", never)
+	command := []string{"ledgerctl", "import", in.given.Location}
+	in.after = append(in.after, source.ShellWords(slices.Concat(command, in.paths, again)...))
+	return slices.Concat(prices, times)
+}
+
+// otherSides returns the flag that gives each row the opposite side.
+func (in *inference) otherSides() []string {
+	field := in.field(roles.Side)
 	if in.side != nil {
 		var pairs []string
-		for _, word := range in.side.valuesIn(in.records) {
+		for _, word := range in.side.valuesIn(in.trades()) {
 			pairs = append(pairs, word+"="+string(map[verdict]verdict{buy: sell, sell: buy}[in.sideWords[word]]))
 		}
-		side = source.ShellWords("--map", in.field(roles.Side)+"="+in.side.name+":{"+strings.Join(pairs, ",")+"}")
+		return []string{"--map", field + "=" + in.side.name + ":{" + strings.Join(pairs, ",") + "}"}
 	}
-	if times == nil {
-		in.HasDoubts = in.HasDoubts || !in.recalled
-		in.warn("the prices in %q are not stored. If each row is a round trip, import the file a second time for the "+
-			"other leg, with %s and the other side: %s", prices[0].name,
-			source.ShellWords("--again", "--map", in.field(roles.Price)+"="+prices[0].name), side)
-		return
-	}
-	in.suspect("each row may be a round trip, whose other leg in %q and %q is not stored. For both legs, import the "+
-		"file a second time with %s and the other side: %s", prices[0].name, times[0].name, source.ShellWords(
-		"--again", "--time-column", times[0].name, "--map", in.field(roles.Price)+"="+prices[0].name), side)
+	return []string{"--set", field + "=SIDE"}
 }
 
-// holdsSecondPrices reports whether a column is named as the price of a trade, and differs from the stored price. A
-// limit or a mark is none. A closing price is that of the day, unless the stored price is an opening one.
-func (in *inference) holdsSecondPrices(c *column) bool {
-	if !anyPrice.names(c) || money.names(c) || fee.names(c) || c == in.amount {
-		return false
-	}
-	isExit := closing.names(c) && (otherPrice.names(in.px) || strings.HasPrefix(c.key, "exit"))
-	isOfOrder := otherPrice.names(c) || (in.hasFillPrice() && in.listsOrders())
-	isOfTrade := !isOfOrder || isExit || closing.names(in.px)
-	return isOfTrade && in.anyRecord(func(r *row) bool {
+// holdsOtherLeg reports whether a column has the price at which each row was closed. Its name says so, or it shares
+// its name with a second time, or a profit proves it. A limit, a mark and the closing price of the day are none.
+func (in *inference) holdsOtherLeg(c *column, times, unused []*column) bool {
+	differs := in.anyRecord(func(r *row) bool {
 		price := math.Abs(in.approximate(r, c))
 		return price != 0 && price != in.unitPrice(r)
+	})
+	if !differs || money.names(c) || fee.names(c) || c == in.amount {
+		return false
+	}
+	isNear := most(in.records, func(r *row) bool {
+		ratio := in.approximate(r, c) / in.approximate(r, in.px)
+		return ratio > 0.5 && ratio < 2
+	})
+	isPrice := anyPrice.names(c) || (isNear && c.isUnknown())
+	hasOwnTime := slices.ContainsFunc(times, func(time *column) bool { return sharesWord(time, c) })
+	switch {
+	case !isPrice:
+		return false
+	case closing.names(in.px), strings.HasPrefix(c.key, "exit"), buyWord.hasWord(c.title), sellWord.hasWord(c.title):
+		return anyPrice.names(c) || hasOwnTime
+	case closing.names(c):
+		return otherPrice.names(in.px) || slices.ContainsFunc(times, closing.names)
+	case otherPrice.names(c), in.hasFillPrice() && in.listsOrders():
+		return false
+	}
+	return hasOwnTime || (len(times) > 0 && slices.ContainsFunc(unused, func(profit *column) bool {
+		return in.isProfitBetween(profit, c)
+	}))
+}
+
+// sharesWord is true of "Out Date" and "Out Price".
+func sharesWord(a, b *column) bool {
+	words := func(c *column) []string { return wordsOf(wordStart.ReplaceAllString(c.title, "$1 $2")) }
+	return slices.ContainsFunc(words(a), func(word string) bool {
+		return slices.Contains(words(b), word) && !wasExecuted.matches(word)
+	})
+}
+
+// isProfitBetween reports whether a column is the quantity times the difference between the price and another one.
+func (in *inference) isProfitBetween(profit, price *column) bool {
+	return most(in.records, func(r *row) bool {
+		gain := math.Abs((in.approximate(r, price) - in.approximate(r, in.px)) * in.approximate(r, in.qty))
+		return math.Abs(math.Abs(in.approximate(r, profit))-gain) < withFees*gain
 	})
 }
 
@@ -190,14 +182,14 @@ func (in *inference) checkIDs() {
 		}
 	}
 	for i, c := range columns {
+		isOfOrders := variesWithin(in.records, c, in.qty.in) != "" // the fills of one order share its ID under any name
 		for _, r := range in.records {
 			owner := owners[idOf(r, c)]
 			if owner == nil || owner == r || isNothing(r.cell(c)) {
 				continue
 			}
 			differs := func(c *column) bool { return owner.cell(c) != r.cell(c) }
-			// The fills of one order share its ID under any name, but seldom their quantity too.
-			isCopy := len(named) == 0 && !differs(in.qty) && in.direction(owner) == in.direction(r)
+			isCopy := len(named) == 0 && !isOfOrders && in.direction(owner) == in.direction(r)
 			isSameTrade := i < len(named) && !slices.ContainsFunc(named, differs) && !in.Settings.Dedupe
 			if isSameTrade || isCopy || (differs(c) && i >= len(named)) {
 				in.doubtRevision(c, isSameTrade, fmt.Sprintf("line %d repeats the ID %.40q of line %d in %q, so it may "+
@@ -212,7 +204,11 @@ func (in *inference) checkIDs() {
 func (in *inference) doubtRevision(c *column, isOfTrades bool, text string) {
 	field := in.field(roles.Trade)
 	if !isOfTrades || !in.isOpen(roles.Trade) {
-		in.suspect("%s", text)
+		isAnswered := in.isGiven(roles.Trade) && c == in.statedColumn(roles.Trade)
+		in.doubtUnless(isAnswered, aboutRepeats, c.name, text+": correct the file")
+		return
+	}
+	if in.isAccepted(aboutRepeats, c.name) {
 		return
 	}
 	q := in.ask(text+": correct the file, or confirm that each row is a trade", "--map", field+"="+c.name)

@@ -2,6 +2,7 @@ package infer
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"math/bits"
 	"regexp"
@@ -10,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/text/importing"
 )
 
 // feeColumns returns the columns that have a fee in some of the rows.
@@ -54,8 +56,9 @@ func (in *inference) checkUnitsOfFees() {
 		charged := where(in.records, func(r *row) bool { return !isNothing(r.cell(c)) })
 		for _, unit := range in.table.columns[max(0, c.index-1):min(len(in.table.columns), c.index+2)] {
 			if in.showsOtherUnits(unit, c, charged) {
-				in.suspect("the fee in %q counts as money in the currency of the price, but %q gives it the units %s; "+
-					"--map fee= leaves it out", c.name, unit.name, listed(unit.valuesIn(charged)))
+				in.doubtUnless(in.isGiven(feeField), aboutFeeUnits, c.name, fmt.Sprintf("the fee in %q would count as money "+
+					"in the currency of the price, but %q gives it the units %s: --map fee= leaves it out", c.name,
+					unit.name, listed(unit.valuesIn(charged))), "--map", feeField+"=")
 			}
 		}
 	}
@@ -87,15 +90,15 @@ func (in *inference) showsOtherUnits(unit, fees *column, charged []*row) bool {
 	return hasCoin || (hasCurrency && hasForeign)
 }
 
-// checkSeparatorOfFees warns of a fee such as 2.125 unless other numbers show that its sign separates decimals. They
+// checkSeparatorOfFees doubts a fee such as 2.125 unless other numbers show that its sign separates decimals. They
 // do not prove the opposite: a file may have its prices from one program and its fees from another.
 func (in *inference) checkSeparatorOfFees() {
 	for _, c := range in.fees {
 		text := in.notationOf([]*column{c}).Either
 		plain, needs, _ := in.plain(text)
 		if needs.Thousands != "" || (text != "" && in.numbers.Decimal == "") {
-			in.suspect("the fee %.40q in %q is read as %s, but its sign may separate decimals or thousands", text,
-				c.name, plain)
+			in.doubt(aboutFeeDecimals, c.name, fmt.Sprintf("the fee %.40q in %q is read as %s, but its sign may separate "+
+				"decimals or thousands: give --decimal and --thousands", text, c.name, plain))
 		}
 	}
 }
@@ -106,7 +109,7 @@ func (in *inference) provenCharges() []charge {
 	if in.px == nil || in.qty == nil || in.pxIsAmount {
 		return nil
 	}
-	rows := spaced(in.records, rowsMax)
+	rows := spaced(in.trades(), rowsMax)
 	isSmall := func(c *column) bool {
 		return most(rows, func(r *row) bool { return math.Abs(in.approximate(r, c)) < in.worth(r)/2 })
 	}
@@ -246,18 +249,27 @@ func (in *inference) keepFees(columns []*column) {
 }
 
 func (in *inference) mapNamedFee() {
-	tell := in.note
-	if _, exists := in.member(feeField); exists { // its zeros would pass for fees
-		tell = in.warn
+	_, hasField := in.member(feeField)
+	tell := func(c *column, format string, args ...any) {
+		if !hasField {
+			in.note(format, args...)
+			return
+		}
+		// The field's zeros would pass for fees.
+		if q := in.doubt(aboutFee, c.name, fmt.Sprintf(format, args...)); q != nil {
+			q.Template = []string{"--map", feeField + "=COLUMN"}
+			q.Answers = slices.Insert(q.Answers, 0, importing.Answer{Label: "name the fees"})
+			q.Choose(feeField)
+		}
 	}
 	fees, free := in.feeColumns(in.records), in.freeFees()
 	switch {
 	case len(fees) > 1:
-		tell("no fee is kept, because there are several: %s; --map fee=COLUMN:plus=COLUMN:8 adds them",
+		tell(fees[0], "no fee is kept, because there are several: %s; --map fee=COLUMN:plus=COLUMN:8 adds them",
 			listed(namesOf(fees)))
 	case len(fees) == 1 && in.flawOfFee(fees[0]) != "":
-		tell("the fee in %q is not kept, because %s; --map fee=COLUMN keeps it, and COLUMN:neg:8 with the other sign",
-			fees[0].name, in.flawOfFee(fees[0]))
+		tell(fees[0], "the fee in %q is not kept, because %s; --map fee=COLUMN keeps it, and COLUMN:neg:8 with the "+
+			"other sign", fees[0].name, in.flawOfFee(fees[0]))
 	case len(fees) == 1:
 		in.mapCharges([]charge{{fees[0], 1}})
 	case len(free) > 0: // zeros do not show the sign, so this is not remembered
@@ -266,7 +278,7 @@ func (in *inference) mapNamedFee() {
 	}
 }
 
-// mapStatedFee warns if the fee of a flag or of an earlier import does not fit this file. Release 9 added each column
+// mapStatedFee asks if the fee of a flag or of an earlier import does not fit this file. Release 9 added each column
 // of zeros with the name of a fee to a sum that a net amount had proven. Such a term counts only if that proves it too.
 func (in *inference) mapStatedFee(proven []charge) {
 	spec, first := in.stated[feeField], in.statedColumn(feeField)
@@ -284,23 +296,29 @@ func (in *inference) mapStatedFee(proven []charge) {
 	flaw, others := in.flawOfFee(first), where(in.feeColumns(in.records), isLacking)
 	mayBeGuessed := in.hasOldFee && slices.ContainsFunc(where(columns[1:], fee.names), isSurplus)
 	switch {
-	case mayBeGuessed && proven != nil:
-		in.suspect("the fee is now %s, as the net amount shows, and not the remembered sum of %s: check the fees of "+
-			"earlier files", sumOf(proven), listed(namesOf(columns)))
-		delete(in.stated, feeField)
-		in.hasOldFee = false
-		in.mapCharges(proven)
-		return
-	case mayBeGuessed && (in.amount != nil || len(in.columnsNamed(plainMoney)) > 0):
-		in.suspect("no net amount shows that the fee is the remembered sum of %s: confirm or correct it with --map %s",
-			listed(namesOf(columns)), source.ShellWords(feeField+"="+spec))
 	case slices.ContainsFunc(proven, contradicts), proven != nil && slices.ContainsFunc(columns, isSurplus):
-		in.suspect("check the fee in %s: the net amount shows that it is %s", listed(namesOf(columns)), sumOf(proven))
+		mapping := feeField + "=" + sumOf(proven) + ":" + in.scaleFor(feeField, columns...)
+		in.doubt(aboutFee, sumOf(proven), fmt.Sprintf("the fee is taken from %s, but the net amount shows that it is %s: "+
+			"give --map %s", listed(namesOf(columns)), sumOf(proven), source.ShellWords(mapping)), "--map", mapping)
 	case proven != nil:
+	case mayBeGuessed && (in.amount != nil || len(in.columnsNamed(plainMoney)) > 0):
+		in.doubt(aboutFee, spec, fmt.Sprintf("no net amount shows that the fee is the remembered sum of %s: confirm or "+
+			"correct it with --map %s", listed(namesOf(columns)), source.ShellWords(feeField+"="+spec)))
 	case flaw != "" && !isNegated:
-		in.warn("check the fee in %q: %s", first.name, flaw)
-	case len(others) > 0 && in.recalled:
-		in.warn("the fee lacks %s", listed(namesOf(others)))
+		in.doubtUnless(in.isGiven(feeField), aboutFee, first.name,
+			fmt.Sprintf("the fee in %q may be wrong, because %s: name it with --map fee=COLUMN", first.name, flaw))
+	default:
+		for _, c := range others {
+			mapping := feeField + "=" + first.name + ":plus=" + c.name + strings.TrimPrefix(spec, first.name)
+			if isNegated {
+				mapping = strings.Replace(mapping, ":plus=", ":minus=", 1)
+			}
+			if !strings.Contains(spec, ":") {
+				mapping += ":" + in.scaleFor(feeField, first, c)
+			}
+			in.doubtUnless(in.isGiven(feeField), aboutFee, c.name, fmt.Sprintf("the remembered fee lacks %q", c.name),
+				"--map", mapping)
+		}
 	}
 	in.mapColumn(feeField, first, in.scaleFor(feeField, columns...))
 	in.keepFees(columns)
@@ -330,6 +348,8 @@ func (in *inference) flawOfFee(c *column) string {
 	switch {
 	case slices.ContainsFunc(c.valuesIn(in.records), isOdd):
 		return "some values are no numbers, or have too many decimals"
+	case in.isAroundRecords(c):
+		return "it would count once for each element of the list"
 	case strings.Contains(c.title, "%"):
 		return "it is a rate"
 	case hasRate, slices.ContainsFunc(charged, isForeign):

@@ -60,6 +60,11 @@ func (in *inference) isStated(role string) bool {
 	return isMapped || hasLeft(in.Settings.Sets, in.field(role))
 }
 
+// isGiven is isStated for the flags of this import.
+func (in *inference) isGiven(role string) bool {
+	return hasLeft(in.withCurrentNames(slices.Concat(in.given.Maps, in.given.Sets), true), in.field(role))
+}
+
 // givesConversion reports whether a flag of this import says how a field's column is to be read.
 func (in *inference) givesConversion(field string) bool {
 	return slices.ContainsFunc(in.given.Maps, func(pair string) bool {

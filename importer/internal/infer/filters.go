@@ -41,8 +41,14 @@ func (in *inference) statedFilters() (filters statedFilters, _ error) {
 	return filters, nil
 }
 
-func (filters statedFilters) exclude(r *row) bool {
-	const excludedMax = 100
+// isSection reports whether the filter selects the section of a statement whose name begins each of its rows.
+func (f *statedFilter) isSection() bool {
+	return f.column.index == 0 && !f.Not && slices.Contains(f.Values, f.column.name)
+}
+
+// excluding returns the first filter that excludes a row, or nil.
+func (filters statedFilters) excluding(r *row, changes []statedChange) *statedFilter {
+	const valuesMax = 100
 	for _, f := range filters {
 		if f.column.index >= len(r.cells) {
 			continue
@@ -51,12 +57,15 @@ func (filters statedFilters) exclude(r *row) bool {
 		if slices.Contains(f.Values, value) != f.Not {
 			continue
 		}
-		if !f.Not && !r.misfit && len(f.excluded) < excludedMax && !slices.Contains(f.excluded, value) {
+		if slices.ContainsFunc(changes, func(c statedChange) bool { return c.column == f.column && c.names(r) }) {
+			continue
+		}
+		if !f.Not && !r.misfit && len(f.excluded) < valuesMax && !slices.Contains(f.excluded, value) {
 			f.excluded = append(f.excluded, strings.Clone(value))
 		}
-		return true
+		return f
 	}
-	return false
+	return nil
 }
 
 // reviewExcluded keeps a remembered --only from dropping a kind of row that its author has never seen.
@@ -126,6 +135,10 @@ func (in *inference) selectSection() {
 	belongs := func(r *row) bool { return r.cell(first) == first.name }
 	if first.title != "" && belongs(in.rows[0]) && !in.isSelectedBy(first) {
 		in.Settings.Only = append(in.Settings.Only, first.name+"="+first.name)
+		section := &statedFilter{Filter: source.Filter{Values: []string{first.name}}, column: first}
+		for _, r := range where(in.rows, func(r *row) bool { return !belongs(r) }) {
+			r.filter, in.excluded = section, append(in.excluded, r)
+		}
 		in.rows = where(in.rows, belongs)
 	}
 }

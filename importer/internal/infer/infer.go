@@ -30,13 +30,13 @@ type Destination struct {
 	History    *schema.History
 	HasRecords bool
 	Strings    []string // the fields that hold strings
-	Memory     []string // the strings of MemoryField
+	Memory     []string // the strings of importing.MemoryField
 }
 
 // A Plan is the result of inference.
 type Plan struct {
 	Settings source.Settings
-	Notes    []string // the warnings, and the guesses that Command does not explain
+	Notes    []string // the guesses that Command does not explain; none qualifies a stored number
 	Command  string   // it states every guess as a flag
 	// Table is nil unless a table's mapping was inferred. Unused then names the columns that are not kept.
 	Table         *importing.Table
@@ -45,16 +45,19 @@ type Plan struct {
 	Keep          func(importing.SkippedRows) *importing.Question
 	IsNew         bool                           // the user has not seen this mapping
 	IsUnconfirmed bool                           // an earlier import has shown it, and nobody has answered
-	HasDoubts     bool                           // see suspect
-	Remember      map[importing.Consent][]string // new strings for MemoryField
+	Remember      map[importing.Consent][]string // new strings for importing.MemoryField
 	// AsBefore says that the stream has read files with this header before, and that no flag changes how.
 	AsBefore     bool
 	HasPositions bool // the records are trades with sides
+	// AskAboutRejects returns the refusal for some bad rows. It is nil if no position depends on those, or the user
+	// has accepted their loss.
+	AskAboutRejects func(count uint64, first []string) error
 }
 
 // An inference makes the decisions about one table.
 type inference struct {
 	Plan
+	paths     []string
 	dest      Destination
 	given     source.Settings   // the user's flags
 	stated    map[string]string // by field, what follows "FIELD=" in a given or remembered --map
@@ -63,17 +66,21 @@ type inference struct {
 	hasOldFee bool              // see mapStatedFee
 	unused    url.Values        // see watchUnused; nil if the stream has no such record
 	filters   statedFilters
+	changes   []statedChange
+	accepted  []string // the names of doubts
 
-	table   *table
-	rows    []*row // the sample, without the rows that stated filters exclude
-	records []*row // those that are to be stored
-	numbers values.Numbers
+	table    *table
+	rows     []*row // the sample, without the rows that stated filters exclude
+	excluded []*row // examples of the rows that stated filters or the choice of a section exclude
+	records  []*row // those that are to be stored
+	numbers  values.Numbers
 
 	side, px, qty, sym *column // each may be nil
 	pxIsAmount         bool    // the price is px divided by qty
 	sideWords          map[string]verdict
 	cash               *column // its sign gives the side; may be nil
 	amount             *column // it confirms price times quantity; may be nil
+	mismatch           *column // an amount that differs from that product; may be nil
 	fees               []*column
 	lackingRoles       []string // without which the table is not read as trades
 	time               *column  // nil until it is chosen
@@ -81,7 +88,13 @@ type inference struct {
 	hasNoise           bool     // a number needs rounding only because of floating point
 	inexact            *column  // it has more decimals than its stated field; may be nil
 
-	questions []*importing.Question
+	multiples      map[string]float64 // by symbol; see findMultiples
+	newTerms       []string           // see checkTerms
+	hasSplitSymbol bool               // a question names the terms that split a symbol
+
+	questions      []*importing.Question
+	before, after  []string // the commands that their answers need besides the import
+	needsNewStream bool     // an answer would not fit the stored records
 }
 
 // Infer completes settings that have no preset.
@@ -94,7 +107,7 @@ func Infer(ctx context.Context, given source.Settings, paths []string, dest Dest
 	if err != nil {
 		return Plan{}, err
 	}
-	in := &inference{Plan: Plan{Settings: given}, dest: dest, given: given}
+	in := &inference{Plan: Plan{Settings: given}, paths: paths, dest: dest, given: given}
 	preset, t, err := recognize(files, given)
 	if err != nil {
 		return Plan{}, err
@@ -105,7 +118,10 @@ func Infer(ctx context.Context, given source.Settings, paths []string, dest Dest
 		}
 	}
 	if len(in.questions) > 0 {
-		return Plan{}, in.refusal(paths)
+		return Plan{}, in.refusal()
+	}
+	if in.HasPositions && !slices.Contains(given.Accept, aboutRejects) {
+		in.AskAboutRejects = in.askAboutRejects
 	}
 	in.Settings.Preset = preset
 	in.Command = in.Settings.Command(paths)
@@ -144,6 +160,9 @@ func (in *inference) inferTable(ctx context.Context, t *table) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	if len(in.changes) > 0 && in.qty == nil && len(in.questions) == 0 {
+		return undecided("--change is for a list of trades, which %s is not", t.files[0].Name)
+	}
 	in.mapStatedFields()
 	in.Settings.Values.Numbers = in.numbers
 	in.roundNoise()
@@ -163,7 +182,7 @@ func (in *inference) mapTrades(ctx context.Context) {
 		return
 	}
 	steps := []func(){in.selectTrades, in.mapTime, in.mapSymbol, in.mapSide, in.mapPriceAndQuantity, in.mapFee,
-		in.mapLabels, in.protectOtherFields, in.checkSymbols, in.judgeUnusedColumns}
+		in.mapLabels, in.protectOtherFields, in.checkListOfRecords, in.judgeUnusedColumns}
 	for _, step := range steps {
 		if ctx.Err() != nil {
 			return
@@ -202,9 +221,6 @@ func (in *inference) note(format string, args ...any) {
 		in.Notes = append(in.Notes, text)
 	}
 }
-
-// warn tells of something that may make a result wrong.
-func (in *inference) warn(format string, args ...any) { in.note(importing.WarningNote+format, args...) }
 
 func undecided(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrUndecided, fmt.Sprintf(format, args...))

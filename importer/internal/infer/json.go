@@ -2,7 +2,9 @@ package infer
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -111,13 +113,19 @@ var envelope = regexp.MustCompile(`^(.*\[\]|data|result|payload|message|msg)\.`)
 
 func listOf(path string) string { return path[:max(0, strings.LastIndex(path, "[]"))] }
 
-// listsTrades reports whether the elements of a list, or for "" the objects themselves, have the keys of a trade.
-func (k *jsonKeys) listsTrades(list string) bool {
-	has := func(p *pattern) bool {
-		return slices.ContainsFunc(k.paths, func(path string) bool {
-			return listOf(path) == list && p.matches(fold(envelope.ReplaceAllString(path, "")))
-		})
+// keyOf returns the first path in the elements of a list, or for "" in the objects themselves, with such a name.
+func (k *jsonKeys) keyOf(list string, p *pattern) string {
+	for _, path := range k.paths {
+		if listOf(path) == list && p.matches(fold(envelope.ReplaceAllString(path, ""))) {
+			return path
+		}
 	}
+	return ""
+}
+
+// listsTrades reports whether the elements of a list have the keys of a trade.
+func (k *jsonKeys) listsTrades(list string) bool {
+	has := func(p *pattern) bool { return k.keyOf(list, p) != "" }
 	return has(anyPrice) && has(anyQuantity) && has(anyTime) && !strings.Contains(list, "[]")
 }
 
@@ -142,16 +150,19 @@ func (k *jsonKeys) rowList() (rows string) {
 	return rows
 }
 
-func (k *jsonKeys) tradeLists() []string {
+func (k *jsonKeys) tradeLists() []string { return where(k.lists(), k.listsTrades) }
+
+func (k *jsonKeys) lists() []string {
 	lists := map[string]bool{}
 	for _, path := range k.paths {
 		lists[listOf(path)] = true
 	}
-	return where(slices.Sorted(maps.Keys(lists)), k.listsTrades)
+	return slices.Sorted(maps.Keys(lists))
 }
 
-// chooseList takes the rows from the list that --time-column names, or else from a list whose mapping the stream
-// remembers. A stream without prices has been filled from the largest list, and keeps that list.
+// chooseList takes the rows from the list that a flag names, because the import makes a record of each element. Else
+// it takes a list whose mapping the stream remembers. A stream without prices has been filled from the largest list,
+// and keeps that list.
 func (in *inference) chooseList() {
 	t, k := in.table, in.table.keys
 	k.prefersTrades = in.hasField(in.field(roles.Price))
@@ -159,12 +170,21 @@ func (in *inference) chooseList() {
 		k.chosen = list
 		t.useKeys()
 	}
-	named := listOf(in.given.TimeColumn)
-	if slices.Contains(k.paths, in.given.TimeColumn) && !strings.Contains(named, "[]") {
-		use(named)
-		return
+	named := []string{in.given.TimeColumn}
+	for _, pair := range in.given.Maps {
+		_, spec, _ := strings.Cut(pair, "=")
+		named = append(named, columnOf(spec))
 	}
-	for _, list := range append([]string{""}, k.tradeLists()...) {
+	for _, path := range named {
+		if list := listOf(path); list != "" && slices.Contains(k.paths, path) && !strings.Contains(list, "[]") {
+			use(list)
+			return
+		}
+	}
+	for _, list := range slices.Concat([]string{""}, k.tradeLists(), k.lists()) {
+		if slices.Contains(k.paths, in.given.TimeColumn) || strings.Contains(list, "[]") {
+			continue
+		}
 		use(list)
 		if in.lastText(t.headerID()) != "" {
 			return
@@ -173,24 +193,80 @@ func (in *inference) chooseList() {
 	use("")
 }
 
-// checkLists describes the lists that are not read, and warns of one that may have the trades. In a trade or an order,
-// such a list has only its parts.
+// listOfRecords returns the list for each of whose elements the import makes a record, or "".
+func (in *inference) listOfRecords() string {
+	if in.table.keys == nil {
+		return ""
+	}
+	paths := namesOf(where([]*column{in.px, in.qty}, func(c *column) bool { return c != nil }))
+	for _, field := range slices.Sorted(maps.Keys(in.stated)) {
+		paths = append(paths, columnOf(in.stated[field]))
+	}
+	for _, path := range paths {
+		if list := listOf(path); list != "" {
+			return list
+		}
+	}
+	return ""
+}
+
+// isAroundRecords reports whether a column has one value for all elements of the list of records.
+func (in *inference) isAroundRecords(c *column) bool {
+	return c != nil && in.listOfRecords() != "" && listOf(c.name) == ""
+}
+
+// checkListOfRecords finds the quantity or the price of an order beside the list of its fills.
+func (in *inference) checkListOfRecords() {
+	list := in.listOfRecords()
+	if in.isAroundRecords(in.qty) {
+		remedy := []string{"--map", in.field(roles.Quantity) + "=" + cmp.Or(in.table.keys.keyOf(list, anyQuantity), "COLUMN")}
+		in.doubt(aboutOrderTotal, in.qty.name, fmt.Sprintf("each element of %q is a record, so the quantity in %q would "+
+			"count once for each: give %s", list, in.qty.name, source.ShellWords(remedy...)), remedy...)
+	}
+	if in.isAroundRecords(in.px) && in.table.keys.keyOf(list, anyPrice) != "" {
+		in.doubtColumn(roles.Price, in.px, aboutOrderTotal, fmt.Sprintf("each element of %q is a record with a price of "+
+			"its own, so %q may be that of its order", list, in.px.name))
+	}
+}
+
+// checkLists describes the lists that are not read.
 func (in *inference) checkLists() {
-	k := in.table.keys
 	for _, path := range in.table.lists {
 		list := listOf(path)
 		i := slices.IndexFunc(in.Lists, func(c importing.Column) bool { return c.Name == list+"[]" })
 		if i < 0 {
 			i = len(in.Lists)
 			in.Lists = append(in.Lists, importing.Column{Name: list + "[]"})
-			isPart := in.px != nil && k.rowList() == ""
-			if k.listsTrades(list) && !isPart && in.given.TimeColumn == "" {
-				in.suspect("the list %q is not read, but may have trades; to read it instead, name its time with "+
-					"--time-column %s", list, source.ShellWords(list+"[].KEY"))
-			}
+			in.doubtList(list)
 		}
 		in.Lists[i].Values = append(in.Lists[i].Values, strings.TrimPrefix(path[len(list+"[]"):], "."))
 	}
+}
+
+// doubtList asks about a list that is not read, and may have trades or other changes of a holding. Inside a trade or
+// an order, a list has only its parts.
+func (in *inference) doubtList(list string) {
+	k, rows := in.table.keys, in.table.keys.rowList()
+	time, quantity := k.keyOf(list, anyTime), k.keyOf(list, anyQuantity)
+	isPart := in.px != nil && (rows == "" || strings.HasPrefix(list, rows+"[]"))
+	hasObjects := slices.ContainsFunc(k.paths, func(path string) bool { return strings.HasPrefix(path, list+"[].") })
+	mayHaveRows := (time != "" && quantity != "") || (in.px == nil && rows != "" && hasObjects)
+	if isPart || !mayHaveRows || in.isAccepted(aboutList, list) {
+		return
+	}
+	if in.given.TimeColumn != "" { // the user has chosen among the lists
+		in.accept(aboutList, list)
+		return
+	}
+	other := cmp.Or(time, list+"[].KEY")
+	q := in.ask(fmt.Sprintf("the list %q is not read, but may have trades or other changes of a holding: name the time "+
+		"of the list to read with --time-column, as in %s, or leave the list out with %s", list, source.ShellWords(other),
+		source.ShellWords("--accept", aboutList+"="+list)))
+	q.Template = []string{"--time-column", "LIST[].KEY"}
+	if time != "" {
+		q.Offer(fmt.Sprintf("read %q instead", list), "--time-column", time)
+	}
+	q.Offer("leave that list out", "--accept", aboutList+"="+list)
 }
 
 // useKeys makes columns of the paths.

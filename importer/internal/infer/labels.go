@@ -40,10 +40,11 @@ func (in *inference) mapSymbol() {
 		in.sym = &joined
 	}
 	if in.recalled && !in.isStated(roles.Symbol) {
-		in.suspect("earlier files with these columns had no column of symbols, and this one takes %q", in.sym.name)
+		in.doubt(aboutColumn, in.sym.name, fmt.Sprintf("earlier files with these columns had no column of symbols, and "+
+			"this one takes %q: import all files into a new stream", in.sym.name))
 	}
 	if in.sym.hasGapsIn(in.records) {
-		in.doubt(roles.Symbol, fmt.Sprintf("some trades have no symbol in %q", in.sym.name))
+		in.doubtColumn(roles.Symbol, in.sym, aboutSymbol, fmt.Sprintf("some trades have no symbol in %q", in.sym.name))
 	}
 }
 
@@ -119,8 +120,8 @@ func (in *inference) mapLabels() {
 			// An account's number tells more accounts apart than its name.
 			c = highest(candidates, func(c *column) int { return len(c.valuesIn(in.records)) })[0]
 		}
-		if label.role == roles.Account && len(candidates) > 0 && !in.hasField(in.field(label.role)) {
-			in.warn("the stream has no field for %q, so positions will mix those accounts", candidates[0].name)
+		if label.role == roles.Account && len(candidates) > 0 {
+			in.doubtMixedAccounts(candidates[0])
 		}
 		if c == nil {
 			continue
@@ -130,6 +131,19 @@ func (in *inference) mapLabels() {
 			conversion = idKind(c.valuesIn(in.records))
 		}
 		in.mapColumn(in.field(label.role), c, in.labelConversion(in.field(label.role), conversion))
+	}
+}
+
+// doubtMixedAccounts finds accounts that the stream has no field for. One account is harmless unless files with other
+// columns came before. watchUnused notices if a later file has another account.
+func (in *inference) doubtMixedAccounts(c *column) {
+	if in.hasField(in.field(roles.Account)) || in.isStated(roles.Account) {
+		return
+	}
+	followsOthers := len(in.dest.Memory) > 0 && !in.recalled
+	if len(c.valuesIn(in.records)) > 1 || followsOthers {
+		in.doubtWithout(roles.Account+":u32", aboutAccounts, c.name,
+			fmt.Sprintf("the stream has no field for %q, so positions would mix those accounts", c.name))
 	}
 }
 

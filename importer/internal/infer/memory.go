@@ -15,10 +15,8 @@ import (
 	"example.com/ledger/schema"
 )
 
-// MemoryField is the field among whose strings a stream remembers its mappings, with codes that no record has. Strings
-// are durable before their records, and follow a stream into every backup, bucket and replica. docs/spec/format.md has
-// the entries.
-const MemoryField = "import_map"
+// A stream remembers its mappings among the strings of importing.MemoryField. Strings are durable before their records,
+// and follow a stream into every backup, bucket and replica.
 
 const (
 	entryFormat = "(import) %s %s %d %d %s" // header, version, part, parts, text
@@ -38,7 +36,7 @@ func remembered(s *source.Settings) (texts map[string]*string, lists map[string]
 	texts = map[string]*string{"time-column": &s.TimeColumn, "date-column": &s.DateColumn, "time-format": &v.TimeFormat,
 		"tz": &v.Zone, "decimal": &v.Decimal, "thousands": &v.Thousands, "file-name": &s.FileName}
 	lists = map[string]*[]string{"map": &s.Maps, "set": &s.Sets, "empty": &s.Empty, "only": &s.Only, "skip": &s.Skip,
-		"key": &s.Key}
+		"key": &s.Key, "change": &s.Change, "accept": &s.Accept}
 	return texts, lists, map[string]*bool{"signed-qty": &v.SignedQty, "round": &v.Round}
 }
 
@@ -52,7 +50,7 @@ func encode(s source.Settings) string {
 	}
 	for name, list := range lists {
 		flags[name] = *list
-		if name != "key" { // only its order matters
+		if name != "key" && name != "change" { // only their order matters
 			flags[name] = slices.Compact(slices.Sorted(slices.Values(*list)))
 		}
 	}
@@ -134,6 +132,7 @@ func (in *inference) recall() {
 		*list = slices.Clip(*list) // both copies grow
 	}
 	in.Settings, in.decisions = s, s
+	in.splitAccepted()
 }
 
 // withCurrentNames follows the renaming of fields. It leaves out those that the stream lacks, unless they are given.
@@ -189,6 +188,35 @@ func (in *inference) forgetOverridden(earlier url.Values, given *source.Settings
 	forget("empty", given.Empty)
 	forget("only", given.Only)
 	forget("skip", given.Only)
+	in.forgetChanges(earlier, given)
+}
+
+// forgetChanges removes the values of earlier changes that a given --change or --skip names.
+func (in *inference) forgetChanges(earlier url.Values, given *source.Settings) {
+	named := map[[2]string]bool{}
+	name := func(column string, values []string) {
+		for _, value := range values {
+			named[[2]string{textio.FoldName(column), value}] = true
+		}
+	}
+	for _, text := range given.Skip {
+		f, _ := source.ParseFilter(text, true) // the options were checked
+		name(f.Column, f.Values)
+	}
+	for _, text := range where(given.Change, func(text string) bool { return !slices.Contains(earlier["change"], text) }) {
+		c, _ := source.ParseChange(text)
+		name(c.Column, c.Values)
+		in.AsBefore = false
+	}
+	var kept []string
+	for _, text := range earlier["change"] {
+		c, _ := source.ParseChange(text)
+		c.Values = where(c.Values, func(value string) bool { return !named[[2]string{textio.FoldName(c.Column), value}] })
+		if len(c.Values) > 0 {
+			kept = append(kept, c.String())
+		}
+	}
+	earlier["change"] = kept
 }
 
 // tableOf returns the pairs of side=COLUMN:{…}, or nil.
@@ -222,8 +250,8 @@ func addsOnlyWords(mapping string, earlier []string) bool {
 
 // remember sets the entries for this import's decisions, unless the stream has them.
 func (in *inference) remember() {
-	_, exists := in.member(MemoryField)
-	isMapped := hasLeft(in.Settings.Maps, MemoryField) || hasLeft(in.Settings.Sets, MemoryField)
+	_, exists := in.member(importing.MemoryField)
+	isMapped := hasLeft(in.Settings.Maps, importing.MemoryField) || hasLeft(in.Settings.Sets, importing.MemoryField)
 	fields := len(in.Settings.Maps) + len(in.Settings.Sets)
 	isSelfEvident := in.px == nil && encode(in.given) == "" && in.decisions.Values.TimeFormat == "" &&
 		in.numbers.Decimal != ","
@@ -235,15 +263,18 @@ func (in *inference) remember() {
 		return
 	case in.dest.History != nil:
 		in.note("the stream cannot remember this mapping for the next file until it has a field for that: %s",
-			source.ShellWords("ledgerctl", "alter", in.given.Location, "--add", MemoryField+":u32"))
+			in.alterCommand("--add", importing.MemoryField+":u32"))
+		in.doubtForgottenMultiples()
 		return
 	case fields >= schema.MaxFields:
 		in.note("the stream cannot remember this mapping for the next file, because it has no field to spare")
+		in.doubtForgottenMultiples()
 		return
 	}
 	if !isMapped {
-		in.Settings.Sets = append(in.Settings.Sets, MemoryField+"=auto")
+		in.Settings.Sets = append(in.Settings.Sets, importing.MemoryField+"=auto")
 	}
+	in.watchUnused()
 	text := encode(in.decisions)
 	if len(in.fees) > 1 && !in.hasOldFee {
 		text += "&" + soundSum + "=1"
@@ -256,11 +287,11 @@ func (in *inference) remember() {
 			in.note("this changes the mapping that the stream remembers for files with these columns")
 		}
 	}
-	in.watchUnused()
+	ofSymbols := append(in.multipleEntries(), in.termEntries()...)
 	in.Remember = map[importing.Consent][]string{}
 	for _, consent := range []importing.Consent{importing.Unasked, importing.Accepted, importing.TimedOut} {
 		// The mapping comes last, so that no crash leaves it without its mark as unconfirmed.
-		in.Remember[consent] = append(in.entriesOf(id+watchSuffix, in.nextWatch(consent)), mapping...)
+		in.Remember[consent] = slices.Concat(ofSymbols, in.entriesOf(id+watchSuffix, in.nextWatch(consent)), mapping)
 	}
 }
 

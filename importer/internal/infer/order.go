@@ -38,40 +38,56 @@ func (in *inference) checkOrderOfFile(written []*row, datesFall bool) {
 	})
 	ids := where(in.table.columns, func(c *column) bool { return in.holdsTradeIDs(c) || c.key == "id" })
 	witnesses = append(witnesses, where(ids, func(c *column) bool { return in.fallsEachDay(rows, c) })...)
-	if len(witnesses) == 0 {
-		in.suspectOrder(rows, ids)
-		return
+	witnesses = append(witnesses, where(in.table.columns, func(c *column) bool { return in.clockFallsEachDay(rows, c) })...)
+	text := ""
+	if len(witnesses) > 0 {
+		text = fmt.Sprintf("%q shows that the rows of a day are %s first, but their dates do not, so positions would "+
+			"match them in the wrong order", witnesses[0].name, word)
+	} else if len(in.time.valuesIn(rows)) == 1 { // several dates show the order of the file
+		text = in.describeOrder(rows, ids)
 	}
-	text := fmt.Sprintf("%q shows that the rows of a day are %s first, but their dates do not, so positions would match "+
-		"them in the wrong order", witnesses[0].name, word)
-	direction := func(r *row) string { return fmt.Sprint(r.cell(in.time), in.direction(r)) }
-	matters := in.sym == nil || variesWithin(rows, in.sym, direction) != ""
-	if !matters || in.given.TimeColumn != "" || in.recalled || len(in.table.files) > 1 {
-		in.suspect("%s", text)
-		return
+	if text != "" {
+		in.doubtUnless(in.given.TimeColumn != "", aboutOrder, in.time.name, text+": sort the file oldest first")
 	}
-	in.ask(text+": sort the file oldest first, or keep its order", "--time-column", in.time.name).
-		Offer("keep the order of the file", "--time-column", in.time.name)
 }
 
-// suspectOrder finds a day on which a sale precedes the purchase that covers it, or an ID falls.
-func (in *inference) suspectOrder(rows []*row, ids []*column) {
+// describeOrder finds a sale that precedes the purchase that covers it, or an ID that falls. It returns "" for none.
+func (in *inference) describeOrder(rows []*row, ids []*column) string {
 	const noise = 1e-9
 	held, last := map[string]float64{}, map[string]*row{}
 	for _, r := range rows {
 		symbol := r.cell(in.sym)
-		if above := last[symbol]; above != nil && above.cell(in.time) == r.cell(in.time) {
+		if above := last[symbol]; above != nil {
 			falls := func(c *column) bool { return in.approximate(r, c) < in.approximate(above, c) }
-			covers := held[symbol] < -noise && in.direction(above) < 0 && in.direction(r) > 0
+			// A stream with records may hold what is sold.
+			covers := held[symbol] < -noise && in.direction(above) < 0 && in.direction(r) > 0 && !in.dest.HasRecords
 			if covers || slices.ContainsFunc(ids, falls) {
-				in.suspect("positions will take line %d before line %d, which has the same date: if the rows of a day "+
-					"are in the other order, sort the file oldest first", above.line, r.line)
-				return
+				return fmt.Sprintf("positions would take line %d before line %d, which has the same date, but the rows "+
+					"may be newest first", above.line, r.line)
 			}
 		}
 		held[symbol] += in.bought(r)
 		last[symbol] = r
 	}
+	return ""
+}
+
+// clockFallsEachDay reports whether an unused column has times of the trades that fall within every day.
+func (in *inference) clockFallsEachDay(rows []*row, c *column) bool {
+	if c.kept || otherTime.names(c) || !in.holdsTimes(c) || !in.hasClock(c) {
+		return false
+	}
+	times, falls := in.read(c, nil, in.readings(c, nil, "")[0].format, rows).values, false
+	for i, r := range rows[1:] {
+		if rows[i].cell(in.time) != r.cell(in.time) {
+			continue
+		}
+		if times[i+1] > times[i] {
+			return false
+		}
+		falls = falls || times[i+1] < times[i]
+	}
+	return falls
 }
 
 // bought is negative for a sale.

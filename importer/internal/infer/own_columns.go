@@ -9,12 +9,13 @@ import (
 
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/schema"
 )
 
 // matchesStream reports whether the table was written for the user's own stream: each column is a field or the time.
 func (in *inference) matchesStream() bool {
-	if _, isInferred := in.member(MemoryField); isInferred || in.dest.History == nil {
+	if _, isInferred := in.member(importing.MemoryField); isInferred || in.dest.History == nil {
 		return false
 	}
 	others := where(in.table.columns, func(c *column) bool {
@@ -45,7 +46,9 @@ func (in *inference) mapOwnColumns(ctx context.Context) {
 	in.chooseDecimal(in.table.columns, nil)
 	in.note("the table is not read as a list of trades, so it keeps its own columns and all its rows")
 	if in.lackingRoles != nil && in.products(in.records, fee) != nil {
-		in.suspect("two columns multiply to a third: if the rows are trades, give --map qty=COLUMN --map px=COLUMN")
+		if q := in.doubt(aboutTable, "columns", "two columns multiply to a third, so the rows may be trades"); q != nil {
+			q.Answers[0].Label = "keep all columns as they are"
+		}
 	}
 	in.mapTime()
 	footnotes := where(in.rows, func(r *row) bool { return r.misfit && in.fateOfMisfit(r) == leftOut })

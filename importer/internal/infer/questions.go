@@ -30,15 +30,6 @@ func (in *inference) ask(text string, template ...string) *importing.Question {
 	return q
 }
 
-// doubt asks about the column of a role. If a flag or an earlier import has chosen the column, it only warns.
-func (in *inference) doubt(role, text string) {
-	if in.isStated(role) {
-		in.warn("%s", text)
-		return
-	}
-	in.askColumn(role, text)
-}
-
 func (in *inference) askColumn(role, text string) {
 	in.ask(text, "--map", in.field(role)+"=COLUMN").Choose(role)
 }
@@ -51,14 +42,21 @@ func (in *inference) askDecimal(text string) {
 
 // refusal names all questions, and the user's command with a flag for each. Two questions come before all others,
 // which may be in vain: that of the encoding, and whether the rows are trades.
-func (in *inference) refusal(paths []string) error {
-	given := in.given.Command(paths)
+func (in *inference) refusal() error {
+	settings, paths := in.given, in.paths
+	if in.needsNewStream {
+		settings.Location, in.before = "NEW_STREAM", nil
+		paths = append([]string{"EARLIER_FILES"}, paths...)
+	}
+	given := settings.Command(paths)
 	line, others := given, in.questions
 	for _, q := range others {
 		if answer := " " + source.ShellWords(q.Template...); q.Template != nil && !strings.Contains(line, answer) {
 			line += answer
 		}
 	}
+	slices.Sort(in.before)
+	line = strings.Join(slices.Concat(slices.Compact(in.before), []string{line}, in.after), " && ")
 	in.questions = nil
 	isInvalid := func(r *row) bool { return !utf8.ValidString(strings.Join(r.cells, ",")) }
 	if in.table.hasOtherEncoding || slices.ContainsFunc(in.rows, isInvalid) {

@@ -214,6 +214,9 @@ func (j judge) fateOf(r *row) (fate, *column) {
 	if r.misfit {
 		return in.fateOfMisfit(r), nil
 	}
+	if r.change != "" {
+		return j.fateOfChange(r), nil
+	}
 	var unclear *column
 	for _, c := range j.columns {
 		switch j.words[c][r.cell(c)] {
@@ -249,6 +252,18 @@ func (j judge) fateOf(r *row) (fate, *column) {
 	return stored, nil
 }
 
+// fateOfChange leaves out a transfer that its status says has failed.
+func (j judge) fateOfChange(r *row) fate {
+	for _, c := range j.columns {
+		isNamed := slices.ContainsFunc(j.in.changes, func(change statedChange) bool { return change.column == c })
+		word := r.cell(c)
+		if statusName.names(c) && !isNamed && hasFailed(word) && fold(word) != "expired" {
+			return leftOut
+		}
+	}
+	return stored
+}
+
 // fateOfMisfit tells a footnote or a total from a row that has lost or gained a cell.
 func (in *inference) fateOfMisfit(r *row) fate {
 	const wordMax = 24
@@ -269,6 +284,7 @@ func (in *inference) fateOfMisfit(r *row) fate {
 
 // selectTrades sets in.records, and the filters that leave out the other rows.
 func (in *inference) selectTrades() {
+	in.markChanges()
 	j := in.newJudge()
 	byFate, doubts := map[fate][]*row{}, map[*column][]*row{}
 	for _, r := range in.rows {
@@ -282,6 +298,9 @@ func (in *inference) selectTrades() {
 			in.askAboutWords(c, rows, byFate[stored])
 		}
 	}
+	a := in.newAudit(j)
+	a.askAboutHoldings(byFate[leftOut])
+	a.doubtCashDividends()
 	if len(in.questions) > 0 { // the other questions concern these rows too
 		in.records = append(in.records, byFate[doubtful]...)
 		return
@@ -290,7 +309,6 @@ func (in *inference) selectTrades() {
 		in.ask("no row looks like a trade: say which are", "--only", "COLUMN=VALUE")
 		return
 	}
-	in.warnOfQuantities(byFate[leftOut], j)
 	in.leaveOut(byFate[leftOut], slices.Concat(in.records, byFate[broken]), j.reasons)
 }
 
@@ -340,13 +358,16 @@ func (in *inference) askAboutWords(c *column, rows, trades []*row) {
 			rows[0].line, c.name), "--skip", c.name+"=").Offer("leave them out", "--skip", c.name+"=")
 	case c == in.side:
 		field := in.field(roles.Side)
-		q := in.ask(text+": say for each whether it is buy or sell, or leave them out with "+skip,
+		q := in.ask(text+": say for each whether it is buy or sell, store them without a price with --change, or "+
+			"leave them out with "+skip,
 			"--map", field+"="+c.name+":{"+strings.Join(words, "=SIDE,")+"=SIDE}")
 		q.Placeholder = "" // one word after the other
 		in.offerSides(q, words[0])
 		q.Offer(fmt.Sprintf("leave out the rows with %q", words[0]), "--skip", c.name+"="+words[0])
+		in.offerChanges(q, group{c, words[0]}, false)
 	default:
-		q := in.ask(text+": list all values that are trades, or leave these out with "+skip, "--only", c.name+"=VALUES")
+		q := in.ask(text+": list all values that are trades, store these without a price with --change, or leave "+
+			"these out with "+skip, "--only", c.name+"=VALUES")
 		all := slices.Concat(trades, rows)
 		values := c.valuesIn(all)
 		if c.hasGapsIn(all) {

@@ -61,6 +61,11 @@ func (in *inference) sideOf(r *row) verdict { return in.sideWords[r.cell(in.side
 func (in *inference) direction(r *row) float64 {
 	isSale := in.isNegative(r, in.qty)
 	switch {
+	case r.change == source.In, r.change == source.Out:
+		isSale = r.change == source.Out
+	case r.change == source.Signed:
+	case r.change == source.Close:
+		return 0
 	case in.side != nil:
 		return map[verdict]float64{buy: 1, sell: -1}[in.sideOf(r)]
 	case in.cash != nil:
@@ -197,6 +202,9 @@ func sideTable(conversion string) []string {
 }
 
 func (in *inference) mapSide() {
+	all := in.records
+	defer func() { in.records = all }()
+	in.records = where(all, func(r *row) bool { return r.change == "" || r.change == source.OwnSide })
 	field := in.field(roles.Side)
 	if in.side == nil {
 		in.mapSideWithoutWords()
@@ -279,8 +287,8 @@ func (in *inference) mapSideWithoutWords() {
 	case !in.hasField(in.field(roles.Side)):
 	case in.hasNegatives(in.records, in.qty), in.Settings.Values.SignedQty:
 		if in.recalled && !in.decisions.Values.SignedQty && len(in.unexplained()) == 0 { // as in the case for none below
-			in.suspect("this file has sales, but earlier ones were stored without sides, so positions lack their " +
-				"purchases: import all files into a new stream with --signed-qty")
+			in.doubt(aboutSales, in.qty.name, "this file has sales, but earlier ones were stored without sides, so "+
+				"positions lack their purchases: import all files into a new stream with --signed-qty")
 		}
 		in.Settings.Values.SignedQty, in.decisions.Values.SignedQty = true, true
 	case cash != nil:

@@ -2,6 +2,7 @@ package infer
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -9,64 +10,194 @@ import (
 	"example.com/ledger/internal/roles"
 )
 
-// warnOfQuantities names the rows that are no trades, but may still change what an account holds.
-func (in *inference) warnOfQuantities(others []*row, j judge) {
-	byReason := map[*column][]*row{}
-	symbol := cmp.Or(in.statedColumn(roles.Symbol), append(highest(j.symbols, symbolRank), nil)[0])
-	prices := in.pricesOf(in.records, symbol)
-	for _, r := range others {
-		isTotal := slices.ContainsFunc(r.cells, func(cell string) bool { return totalWord.matches(fold(cell)) })
-		reasons := where(j.reasons(r), func(c *column) bool { return c != nil })
-		if isTotal || len(reasons) == 0 || in.isUnfilledOrder(r, reasons[0]) {
-			continue
-		}
-		isLikeTrade := len(r.cells) == len(in.table.columns) && in.isPricedLikeTrade(r, symbol, prices)
-		in.HasDoubts = in.HasDoubts || isLikeTrade
-		if isLikeTrade || (!r.misfit && in.mayChangeHolding(r, reasons[0])) {
-			byReason[reasons[0]] = append(byReason[reasons[0]], r)
+// An audit decides whether a row that is not stored provably changes no holding. holdings.go asks about the others.
+type audit struct {
+	*inference
+	j      judge
+	kinds  []*column            // whose words say what a row is
+	symbol *column              // may be nil
+	prices map[string]float64   // the lowest of each symbol
+	values map[*column][]string // a cache of valuesOfTrades
+}
+
+func (in *inference) newAudit(j judge) audit {
+	a := audit{inference: in, j: j, values: map[*column][]string{}}
+	a.kinds = where(in.table.columns, func(c *column) bool {
+		return c == in.side || c.sorts || slices.Contains(j.columns, c) || in.namesEvents(c)
+	})
+	a.symbol = cmp.Or(in.statedColumn(roles.Symbol), append(highest(j.symbols, symbolRank), nil)[0])
+	a.prices = in.pricesOf(in.records, a.symbol)
+	return a
+}
+
+func (a audit) hasWord(r *row, test func(string) bool) bool {
+	return slices.ContainsFunc(a.kinds, func(c *column) bool { return r.cell(c) != "" && test(r.cell(c)) })
+}
+
+// hasSide also knows the words of rows that a filter excludes.
+func (a audit) hasSide(r *row) bool {
+	return a.side != nil && cmp.Or(a.sideOf(r), verdictOf(r.cell(a.side))).isSide()
+}
+
+// hasSymbol is true if the table has no column of symbols.
+func (a audit) hasSymbol(r *row) bool {
+	hasValue := func(c *column) bool { return len(wordsOf(r.cell(c))) > 0 } // a dash is none
+	return a.symbol == nil || hasValue(a.symbol) || slices.ContainsFunc(a.j.symbols, hasValue)
+}
+
+// hasNumber reports whether a row has a number other than 0 in one of some columns, apart from its quantity.
+func (a audit) hasNumber(r *row, columns []*column) bool {
+	return slices.ContainsFunc(columns, func(c *column) bool { return c != a.qty && a.approximate(r, c) != 0 })
+}
+
+func (a audit) mayChangeHolding(r *row) bool {
+	switch {
+	case r.misfit && a.approximate(r, a.qty) == 0, a.isTotal(r), a.isUnfilledOrder(r):
+		return false
+	case isNothing(r.cell(a.qty)):
+		return a.hidesQuantity(r)
+	}
+	return !a.movesCash(r)
+}
+
+// isTotal is true of a row that repeats other rows, as a total or the lot that a sale has closed does.
+func (a audit) isTotal(r *row) bool {
+	hasKind := a.hasWord(r, func(string) bool { return true })
+	for i, cell := range r.cells {
+		isName := hasKind && i < len(a.table.columns) && symbolRank(a.table.columns[i]) > 0
+		if totalWord.matches(fold(cell)) && !isName {
+			return true
 		}
 	}
-	for _, c := range in.table.columns {
-		if rows := byReason[c]; len(rows) > 0 {
-			in.warn("positions will lack the quantities of the rows with %s in %q, which are left out, the first on "+
-				"line %d", cmp.Or(listed(c.valuesIn(rows)), "nothing"), c.name, rows[0].line)
+	return a.hasWord(r, func(word string) bool {
+		return strings.HasSuffix(fold(word), "summary") || fold(word) == "closedlot"
+	})
+}
+
+// isUnfilledOrder goes by a status. "Expired" may also end an option, in a row without a side or with a fee.
+func (a audit) isUnfilledOrder(r *row) bool {
+	if len(a.feeColumns([]*row{r})) > 0 {
+		return false
+	}
+	isOrder := a.side == nil || a.hasSide(r)
+	return slices.ContainsFunc(a.kinds, func(c *column) bool {
+		word := r.cell(c)
+		isStatus := statusName.names(c) || (c != a.side && !kindName.names(c) && !sideName.names(c))
+		hasEnded := hasFailed(word) || unfilledWord.hasWord(word) || orderEvent.matches(fold(word))
+		mayEndOption := !isOrder && strings.HasPrefix(fold(word), "expired")
+		return isStatus && hasEnded && !partialWord.hasWord(word) && !mayEndOption
+	})
+}
+
+// hidesQuantity judges a row without a quantity. That may be a trade whose cell is missing, or a split with its ratio
+// in a remark. A row that only pays money is neither.
+func (a audit) hidesQuantity(r *row) bool {
+	quantity, pays := r.cell(a.qty), a.hasNumber(r, a.columnsNamed(plainMoney))
+	isUnfilled := a.hasWord(r, unfilledWord.hasWord) || a.hasWord(r, hasFailed)
+	switch {
+	case strings.HasPrefix(quantity, "#"): // a spreadsheet's #DIV/0!
+		return true
+	case !a.hasSymbol(r):
+		return false
+	case a.hasWord(r, func(word string) bool { return slices.Contains(wordsOf(word), "split") }):
+		return !pays
+	case a.hasSide(r):
+		isFilled := quantity == "" && a.hasWord(r, isDone)
+		return !isUnfilled && !a.hasWord(r, otherWord.hasWord) && (pays || isFilled)
+	case a.symbol == nil, a.side == nil, a.hasWord(r, otherWord.hasWord):
+		return false
+	}
+	amounts := where(a.table.columns, func(c *column) bool { return !idName.names(c) && !anyTime.names(c) })
+	return quantity == "" && !a.hasNumber(r, amounts)
+}
+
+// movesCash judges a row with a quantity. That may be an amount of money, or what was held when a payment was made.
+func (a audit) movesCash(r *row) bool {
+	symbol := r.cell(a.symbol)
+	_, isTraded := a.prices[symbol]
+	isMoney := len(symbol) == len("USD") && currencyCode.matches(fold(symbol)) && !isTraded
+	isFunding := func(word string) bool { return strings.HasPrefix(fold(word), "funding") }
+	paysInShares := func(word string) bool { // as "Stock Dividend" does
+		return dividendWord.hasWord(word) && (plainQuantity.hasWord(word) || slices.Contains(wordsOf(word), "stock"))
+	}
+	isCharge := func(word string) bool {
+		return tax.matches(fold(word)) || plainFee.hasWord(word) || strings.Contains(fold(word), "interest")
+	}
+	switch {
+	case !a.hasSymbol(r), isMoney:
+		return a.hasWord(r, otherWord.hasWord)
+	case a.hasWord(r, doubtfulWord.hasWord), a.hasWord(r, paysInShares):
+		return false
+	case a.hasWord(r, isFunding):
+		return a.hasSide(r) || a.hasNumber(r, a.columnsNamed(money, anyPrice, fee))
+	case a.hasWord(r, dividendWord.hasWord):
+		return a.paysPerShare(r)
+	}
+	return a.hasWord(r, isCharge) && (isTraded || !a.hasFraction(r)) && a.paysPerShare(r)
+}
+
+// paysPerShare tells a dividend in cash, which is a small amount per share, from one that is reinvested. If the
+// symbol has no trades, a purchase has a price as high as that of another symbol, or buys a fraction of a share at a
+// price of 1 or above its quantity.
+func (a audit) paysPerShare(r *row) bool {
+	quantity, price, paid := math.Abs(a.approximate(r, a.qty)), a.unitPrice(r), 0.0
+	for _, c := range append([]*column{a.amount}, a.columnsNamed(plainMoney)...) {
+		if c != a.qty {
+			paid = cmp.Or(paid, math.Abs(a.approximate(r, c)))
+		}
+	}
+	if paid > 0 && paid < quantity*price/2 { // the row only quotes the price of the day
+		return true
+	}
+	price = cmp.Or(price, paid/quantity)
+	if lowest, isTraded := a.prices[r.cell(a.symbol)]; isTraded || price == 0 {
+		return price > 0 && price <= lowest/2
+	}
+	for _, other := range a.prices {
+		if price > other/2 {
+			return false
+		}
+	}
+	mayBuy := price == 1 || price > quantity
+	return !mayBuy || !a.hasFraction(r)
+}
+
+// withoutOrderTotals leaves out the rows of orders, if the stored executions add up to them for each symbol.
+func (a audit) withoutOrderTotals(rows []*row) []*row {
+	const noise = 1e-6
+	isOrder := func(r *row) bool { return a.hasWord(r, func(word string) bool { return fold(word) == "order" }) }
+	rest := map[string]float64{}
+	for _, r := range a.trades() {
+		rest[r.cell(a.symbol)] += math.Abs(a.approximate(r, a.qty))
+	}
+	for _, r := range where(rows, isOrder) {
+		rest[r.cell(a.symbol)] -= math.Abs(a.approximate(r, a.qty))
+	}
+	return where(rows, func(r *row) bool { return !isOrder(r) || math.Abs(rest[r.cell(a.symbol)]) > noise })
+}
+
+// doubtCashDividends finds a dividend in cash among the rows that the user stores as reinvested dividends.
+func (a audit) doubtCashDividends() {
+	isDividend := func(r *row) bool {
+		return a.hasWord(r, func(word string) bool { return dividendWord.hasWord(word) && !verdictOf(word).isSide() })
+	}
+	a.prices = a.pricesOf(where(a.records, func(r *row) bool { return !isDividend(r) }), a.symbol)
+	for _, r := range where(a.trades(), isDividend) {
+		if _, isTraded := a.prices[r.cell(a.symbol)]; isTraded && a.paysPerShare(r) {
+			a.doubt(aboutRows, "dividends", fmt.Sprintf("line %d would be stored as a trade, but pays far less than the "+
+				"price of its symbol: if it is a dividend in cash, remove it from the file", r.line))
+			return
 		}
 	}
 }
 
-// suspectCashDividends finds a dividend in cash among the rows that the user stores as reinvested dividends. A fraction
-// of a share is no evidence without trades to compare: a money market fund reinvests at a price of 1.
-func (in *inference) suspectCashDividends() {
-	for _, c := range where(in.table.columns, func(c *column) bool { return c == in.side || c.sorts }) {
-		words := where(c.valuesIn(in.records), func(text string) bool {
-			return dividendWord.hasWord(text) && !verdictOf(text).isSide()
-		})
-		if len(words) == 0 {
-			continue
-		}
-		isDividend := func(r *row) bool { return slices.Contains(words, r.cell(c)) }
-		prices := in.pricesOf(where(in.records, func(r *row) bool { return !isDividend(r) }), in.sym)
-		for _, r := range where(in.records, isDividend) {
-			_, isTraded := prices[r.cell(in.sym)]
-			hasEvidence := in.unitPrice(r) != 0 && (isTraded || !in.hasFraction(r))
-			if hasEvidence && !in.isPricedLikeTrade(r, in.sym, prices) {
-				in.suspect("line %d with %q in %q is stored as a trade, but is not priced like one; if it is a "+
-					"dividend in cash, remove it from the file", r.line, r.cell(c), c.name)
-				return
-			}
-		}
-	}
-}
-
-type priceRange struct{ low, high float64 }
-
-// pricesOf returns the range of each symbol's prices.
-func (in *inference) pricesOf(trades []*row, symbol *column) map[string]priceRange {
-	prices := map[string]priceRange{}
+// pricesOf returns the lowest price of each symbol.
+func (in *inference) pricesOf(trades []*row, symbol *column) map[string]float64 {
+	prices := map[string]float64{}
 	for _, r := range trades {
 		price, known := in.unitPrice(r), prices[r.cell(symbol)]
 		if price != 0 {
-			prices[r.cell(symbol)] = priceRange{min(cmp.Or(known.low, price), price), max(known.high, price)}
+			prices[r.cell(symbol)] = min(cmp.Or(known, price), price)
 		}
 	}
 	return prices
@@ -81,50 +212,4 @@ func (in *inference) unitPrice(r *row) float64 {
 		price /= quantity
 	}
 	return math.Abs(price)
-}
-
-// isPricedLikeTrade tells a reinvested dividend from one in cash, whose price is the small amount per share. If the
-// symbol has no trades, a purchase has a price above its quantity, and a fraction of a share or a price as high as that
-// of another symbol.
-func (in *inference) isPricedLikeTrade(r *row, symbol *column, prices map[string]priceRange) bool {
-	quantity, price := math.Abs(in.approximate(r, in.qty)), in.unitPrice(r)
-	paid := math.Abs(in.approximate(r, in.amount))
-	paysLess := paid > 0 && paid < quantity*price/2 // the row only quotes the price of the day
-	if quantity == 0 || paysLess {
-		return false
-	}
-	if traded, ok := prices[r.cell(symbol)]; ok {
-		price = cmp.Or(price, paid/quantity)
-		return price > traded.low/2 && price < 2*traded.high
-	}
-	if r.cell(symbol) == "" || quantity >= price {
-		return false
-	}
-	for _, other := range prices {
-		if price > other.low/2 {
-			return true
-		}
-	}
-	return in.hasFraction(r)
-}
-
-// isUnfilledOrder judges a row that is left out because of a column. "Expired" without a side may end an option.
-func (in *inference) isUnfilledOrder(r *row, reason *column) bool {
-	word := r.cell(reason)
-	isOrder := in.side == nil || in.sideOf(r).isSide()
-	return isOrder && (hasFailed(word) || unfilledWord.hasWord(word))
-}
-
-// mayChangeHolding judges a row that is left out because of a column. The quantity of a dividend is what was held,
-// unless the row pays no money and says more, as "Stock Dividend" does.
-func (in *inference) mayChangeHolding(r *row, reason *column) bool {
-	quantity, word := r.cell(in.qty), r.cell(reason)
-	if isNothing(quantity) { // but a spreadsheet's #DIV/0! hides one
-		return reason == in.qty && strings.HasPrefix(quantity, "#")
-	}
-	pays := slices.ContainsFunc(in.columnsNamed(plainMoney, anyPrice), func(c *column) bool {
-		return c != in.qty && !isNothing(r.cell(c))
-	})
-	isCash := dividendWord.matches(fold(word)) || (dividendWord.hasWord(word) && pays)
-	return !isCash
 }

@@ -20,7 +20,8 @@ const (
 	sampleBytesMax = 128 << 20
 	spellingsMax   = 2000   // rows that are kept for one column, after which only a new length counts
 	wordRowsMax    = 500    // rows that are kept for one column, until which each new word counts
-	pairsMax       = 20_000 // rows that are kept for a symbol's currency
+	pairsMax       = 20_000 // rows that are kept for a symbol's terms and amounts
+	excludedMax    = 20_000 // rows that are kept of those that stated filters exclude
 )
 
 // A sampler keeps each row that has something new. A row's kind is its words in the columns that sort, and which of its
@@ -31,6 +32,8 @@ type sampler struct {
 	bytes int
 	file  int // the index of the one that is being read
 
+	isName []bool // by column: it has symbols or accounts
+
 	started           bool
 	sorting, amounts  []*column
 	symbols, currency []*column
@@ -40,17 +43,25 @@ type sampler struct {
 	recent    [1 << 14]uint64 // a cache of seen, which is asked for every cell
 	spellings []int           // by column
 	pairs     int
+	hasTerms  bool // a column may say more about each symbol
 }
 
 // survey reads all rows of all files, and fills in.rows.
 func (in *inference) survey(ctx context.Context) error {
-	in.rows, in.questions = nil, nil
+	in.rows, in.excluded, in.questions = nil, nil, nil
 	filters, err := in.statedFilters()
 	if err != nil {
 		return err
 	}
 	in.filters = filters
+	if in.changes, err = in.statedChanges(); err != nil {
+		return err
+	}
 	s := &sampler{in: in, seed: maphash.MakeSeed(), seen: map[uint64]bool{}}
+	for _, c := range in.table.columns {
+		isStated := c == in.statedColumn(roles.Symbol) || c == in.statedColumn(roles.Account)
+		s.isName = append(s.isName, isStated || symbolRank(c) > 0 || accountName.names(c))
+	}
 	for i, f := range in.table.files {
 		s.file = i
 		if err := s.read(ctx, f, filters); err != nil {
@@ -88,7 +99,11 @@ func (s *sampler) read(ctx context.Context, f *source.File, filters statedFilter
 		if err := s.in.table.watchKeys(cells); err != nil {
 			return err
 		}
-		if filters.exclude(&r) || !s.isNew(&r) {
+		if r.filter = filters.excluding(&r, s.in.changes); r.filter != nil {
+			s.keepExcluded(r, cells.Line())
+			continue
+		}
+		if !s.isNew(&r) {
 			continue
 		}
 		if err := s.keep(r, cells.Line()); err != nil {
@@ -97,14 +112,42 @@ func (s *sampler) read(ctx context.Context, f *source.File, filters statedFilter
 	}
 }
 
-func (s *sampler) keep(r row, line int) error {
+// copyOf drops the blanks around a symbol and an account, as the import does.
+func (s *sampler) copyOf(r row, line int) *row {
 	const stringSize = 16
 	r.cells, r.file, r.line = slices.Clone(r.cells), s.file, line
 	for i, cell := range r.cells {
+		if i < len(s.isName) && s.isName[i] {
+			cell = strings.TrimSpace(cell)
+		}
 		r.cells[i] = strings.Clone(cell)
 		s.bytes += stringSize + len(cell)
 	}
-	s.in.rows = append(s.in.rows, &r)
+	return &r
+}
+
+// keepExcluded keeps the first rows, and then each row with other words or other empty cells.
+func (s *sampler) keepExcluded(r row, line int) {
+	if len(s.in.excluded) >= excludedMax || s.bytes > sampleBytesMax/2 {
+		return
+	}
+	kind := maphash.String(s.seed, r.cell(r.filter.column))
+	for _, cell := range r.cells {
+		form := uint64(0)
+		if isWord(cell) {
+			form = maphash.String(s.seed, cell)
+		} else if !isNothing(cell) {
+			form = 1
+		}
+		kind = mix(kind+1, form)
+	}
+	if s.add(kind) || len(s.in.excluded) < firstRows {
+		s.in.excluded = append(s.in.excluded, s.copyOf(r, line))
+	}
+}
+
+func (s *sampler) keep(r row, line int) error {
+	s.in.rows = append(s.in.rows, s.copyOf(r, line))
 	if len(s.in.rows) > sampleRowsMax || s.bytes > sampleBytesMax {
 		return undecided("its kinds of row exceed the limit of %d rows or %d MiB: give --preset and --map",
 			sampleRowsMax, sampleBytesMax>>20)
@@ -132,6 +175,7 @@ func (s *sampler) start() {
 		}
 	}
 	s.symbols, s.currency = highest(in.table.columns, symbolRank), in.columnsNamed(currency, contractTerm)
+	s.hasTerms = len(s.currency) > 0 || len(in.columnsNamed(plainMoney)) > 0
 	s.spellings = make([]int, len(in.table.columns))
 }
 
@@ -142,6 +186,11 @@ func (s *sampler) isNew(r *row) bool {
 	kind := s.hashCells(uint64(len(r.cells)), r, s.sorting)
 	if r.misfit {
 		return s.add(mix(kind, maphash.String(s.seed, r.cells[0])))
+	}
+	for i, c := range s.in.changes {
+		if c.names(r) {
+			kind = mix(kind, uint64(i+1))
+		}
 	}
 	for _, c := range s.amounts {
 		if cell := r.cell(c); isNothing(cell) {
@@ -161,7 +210,7 @@ func (s *sampler) isNew(r *row) bool {
 			isNew = true
 		}
 	}
-	if len(s.currency) > 0 && s.pairs < pairsMax && s.add(s.hashCells(s.hashCells(kind, r, s.symbols), r, s.currency)) {
+	if s.hasTerms && s.pairs < pairsMax && s.add(s.hashCells(s.hashCells(kind, r, s.symbols), r, s.currency)) {
 		s.pairs++
 		isNew = true
 	}

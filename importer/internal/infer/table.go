@@ -45,6 +45,9 @@ type row struct {
 	cells      []string
 	file, line int
 	misfit     bool // its cells do not match the header
+
+	change source.Direction // "" unless a --change names the row
+	filter *statedFilter    // that excludes the row; may be nil
 }
 
 func newTable(f *source.File, names []string) *table {

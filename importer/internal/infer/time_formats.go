@@ -83,6 +83,11 @@ func (in *inference) readings(time, date *column, stated string) []reading {
 	if stated != "" {
 		formats = []string{stated}
 	}
+	if in.hasRemarks(cmp.Or(date, time)) {
+		for i, format := range formats {
+			formats[i] = strings.TrimSuffix(format, walltime.IgnoreRest) + walltime.IgnoreRest
+		}
+	}
 	filled := func(r *row) bool { return !r.misfit && r.cell(time) != "" }
 	rows, first := where(in.rows, filled), where(in.records, filled)
 	first = first[:min(len(first), probes)]
@@ -104,6 +109,15 @@ func (in *inference) readings(time, date *column, stated string) []reading {
 		best = ordered
 	}
 	return best
+}
+
+// remark matches a date that words and a second date follow, as in "03/02/2026 as of 03/01/2026".
+var remark = regexp.MustCompile(`^(\d[\d./-]+)(?: \pL+)+ \d[\d./-]{5,9}$`)
+
+// hasRemarks reports whether some dates have a remark, and no cell has other words that a format would then ignore.
+func (in *inference) hasRemarks(c *column) bool {
+	texts := where(c.valuesIn(in.records), func(text string) bool { return strings.Contains(text, " ") })
+	return len(texts) > 0 && len(where(texts, remark.MatchString)) == len(texts)
 }
 
 // example shows what a format makes of the first date.
@@ -135,11 +149,15 @@ func (in *inference) settleFormat(all []reading, answer ...string) reading {
 		}
 	}
 	// Detection reads this file, but the next one may need the order of day and month.
-	dayFirst, monthFirst := slices.Index(formats, "dmy"), slices.Index(formats, "mdy")
+	dayFirst, monthFirst := indexOfFormat(formats, "dmy"), indexOfFormat(formats, "mdy")
 	if (dayFirst < 0) != (monthFirst < 0) {
 		return all[max(dayFirst, monthFirst)]
 	}
 	return all[0]
+}
+
+func indexOfFormat(formats []string, name string) int {
+	return max(slices.Index(formats, name), slices.Index(formats, name+walltime.IgnoreRest))
 }
 
 var zoneInName = regexp.MustCompile(

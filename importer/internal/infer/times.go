@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"example.com/ledger/internal/text/walltime"
 )
 
 // A row often has several times. Each column of times is a candidate, and so is each time of day beside a date:
@@ -35,6 +37,9 @@ func timeRank(c *column) int {
 func (in *inference) hasClock(c *column) bool {
 	const longestDate = len("20261231")
 	return slices.ContainsFunc(c.valuesIn(in.records), func(text string) bool {
+		if remark.MatchString(text) {
+			return false
+		}
 		if _, clock, ok := strings.Cut(text, ":"); ok {
 			return !isNothing(clock) || !midnight.MatchString(text)
 		}
@@ -214,8 +219,10 @@ func (in *inference) mapTime() {
 	if r.format != "auto" {
 		in.Settings.Values.TimeFormat = r.format
 	}
-	if r.format != "date" { // the next file may have times of day too
-		in.decisions.Values.TimeFormat = in.Settings.Values.TimeFormat
+	// The next file may have times of day too, or words that must not be ignored.
+	isStated := r.format == in.decisions.Values.TimeFormat
+	if format := strings.TrimSuffix(r.format, walltime.IgnoreRest); format != "date" && !isStated {
+		in.decisions.Values.TimeFormat = strings.TrimSuffix(in.Settings.Values.TimeFormat, walltime.IgnoreRest)
 	}
 	if r.needsDate && date == nil && !in.hasDateOfFile() {
 		in.ask(fmt.Sprintf("the times in %q have no date", time.name), "--date", "YYYY-MM-DD")

@@ -13,24 +13,29 @@ import (
 // These rules judge the columns that an import would drop, by their values. rows.go does so for words of events.
 
 func (in *inference) judgeUnusedColumns() {
-	if len(in.records) == 0 || in.px == nil || in.qty == nil {
+	if len(in.records) == 0 {
 		return
 	}
 	unused := where(in.table.columns, func(c *column) bool { return !c.kept && c.title != "" })
-	in.suspectAmounts()
-	in.suspectProducts()
-	in.suspectMultiples(unused)
-	in.suspectRoundTrips(unused)
-	in.suspectContracts(unused)
-	in.suspectFailures(unused)
-	in.suspectCashDividends()
+	if in.px == nil || in.qty == nil {
+		in.checkSymbols(nil)
+		return
+	}
+	otherLeg := in.doubtRoundTrips(unused)
+	in.checkSymbols(where(unused, func(c *column) bool { return !slices.Contains(otherLeg, c) }))
+	in.doubtOpenLegs()
+	in.doubtAmounts()
+	in.doubtProducts()
+	in.findMultiples(unused)
+	in.doubtMismatch()
+	in.doubtFailures(unused)
 	in.checkIDs()
 	in.checkOrder()
 }
 
-// suspectFailures finds a stored row with a word such as Rejected in a column that has not sorted the rows. The filled
+// doubtFailures finds a stored row with a word such as Rejected in a column that has not sorted the rows. The filled
 // part of a larger order is a trade, whatever became of the rest.
-func (in *inference) suspectFailures(unused []*column) {
+func (in *inference) doubtFailures(unused []*column) {
 	quantities := in.columnsNamed(anyQuantity)
 	isPartOfOrder := func(r *row) bool {
 		return in.showsFills() && slices.ContainsFunc(quantities, func(c *column) bool {
@@ -42,19 +47,21 @@ func (in *inference) suspectFailures(unused []*column) {
 		if symbolRank(c) > 0 || accountName.names(c) || orderTerm.names(c) || in.isSelectedBy(c) {
 			continue
 		}
-		words := where(c.valuesIn(in.records), namesFailure)
+		words := where(c.valuesIn(in.trades()), namesFailure)
 		if len(words) == 0 {
 			continue
 		}
-		rows := where(in.records, func(r *row) bool { return slices.Contains(words, r.cell(c)) && !isPartOfOrder(r) })
+		rows := where(in.trades(), func(r *row) bool { return slices.Contains(words, r.cell(c)) && !isPartOfOrder(r) })
 		if len(rows) > 0 {
-			in.suspect("rows with %s in %q are stored as trades, the first on line %d; if they are none, give %s",
-				listed(c.valuesIn(rows)), c.name, rows[0].line, source.ShellWords("--skip", c.name+"="+rows[0].cell(c)))
+			skip := c.name + "=" + strings.Join(c.valuesIn(rows), ",")
+			in.doubt(aboutRows, skip, fmt.Sprintf("rows with %s in %q would be stored as trades, the first on line %d: "+
+				"if they are none, give %s", listed(c.valuesIn(rows)), c.name, rows[0].line,
+				source.ShellWords("--skip", skip)), "--skip", skip)
 		}
 	}
 }
 
-// namesFailure is hasFailed for a warning, which can afford more: "User cancelled", and VOID.
+// namesFailure is hasFailed for a doubt, which can afford more: "User cancelled", and VOID.
 func namesFailure(text string) bool {
 	if !isWord(text) {
 		return false
@@ -87,8 +94,9 @@ func (in *inference) checkTimesOfDay() {
 		if hasTimes && in.given.TimeColumn == "" && !in.recalled {
 			in.ask(text+": name both, with --time-format if need be, or only the date with --time-column",
 				"--date-column", in.time.name, "--time-column", c.name).Choose("ts")
-		} else if hasTimes || (in.holdsTimes(c) && in.hasClock(c)) {
-			in.warn("%s", text)
+		} else if hasTimes {
+			in.doubtUnless(in.given.TimeColumn != "", aboutTime, c.name, text, "--date-column", in.time.name,
+				"--time-column", c.name)
 		}
 	}
 }

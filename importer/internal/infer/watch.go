@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"slices"
 
-	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/textio"
 )
@@ -46,7 +46,7 @@ func (in *inference) newValues(c *column) []string {
 func (in *inference) watchUnused() {
 	for _, c := range in.table.columns {
 		texts := in.newValues(c)
-		if len(texts) == 0 {
+		if len(texts) == 0 || !in.mayMatter(c, texts[0]) {
 			continue
 		}
 		before := "was empty or 0"
@@ -54,12 +54,26 @@ func (in *inference) watchUnused() {
 			before = "had one other value"
 		}
 		text := fmt.Sprintf("%q is not kept, and %s in earlier files, but now has %s", c.name, before, listed(texts[:1]))
-		if in.losesFee(c) && !in.hasField(feeField) {
-			text += "; " + in.adviseFeeField()
+		switch {
+		case in.losesFee(c) && !in.hasField(feeField):
+			in.doubtWithout(newFeeField, aboutColumn, c.name, text)
+		case in.losesFee(c): // mapFee has judged it
+		case accountName.names(c) && !in.hasField(in.field(roles.Account)):
+			in.doubtWithout(roles.Account+":u32", aboutAccounts, c.name, text)
+		default:
+			in.doubt(aboutColumn, c.name, text+": map it, or leave out such rows")
 		}
-		in.suspect("%s", text)
 	}
 }
+
+// mayMatter is false of a remark or a venue beside trades, whose words the other rules judge in each file.
+func (in *inference) mayMatter(c *column, text string) bool {
+	isCharge := (fee.names(c) || tax.names(c)) && !notFee.names(c) && !in.isStated(feeField)
+	isFactor := c.wasConstant && in.isNumber(text) && c.isUnknown() && !idName.names(c) && !fee.names(c)
+	return in.px == nil || isCharge || isFactor || accountName.names(c)
+}
+
+var newFeeField = fmt.Sprint(feeField, ":i64:", usualScale)
 
 // checkFirstFees stands in for watchUnused where the stream has no record of the columns, because the header is new or
 // an earlier release has imported it. Earlier files had no fees like these, or the stream would have a field for them.
@@ -69,13 +83,8 @@ func (in *inference) checkFirstFees(proven []charge) {
 	}
 	fees := in.feeColumns(in.records)
 	if len(fees) > 0 && (proven != nil || (len(fees) == 1 && in.flawOfFee(fees[0]) == "")) {
-		in.suspect("the stream has no field for the fees in %s; %s", listed(namesOf(fees)), in.adviseFeeField())
+		in.doubtWithout(newFeeField, aboutColumn, fees[0].name, "the stream has no field for the fees in "+listed(namesOf(fees)))
 	}
-}
-
-func (in *inference) adviseFeeField() string {
-	field := fmt.Sprint(feeField, ":i64:", usualScale)
-	return "to keep fees, first run " + source.ShellWords("ledgerctl", "alter", in.given.Location, "--add", field)
 }
 
 // losesFee reports whether an unused column was empty, and has fees that no flag has ruled out.
@@ -90,15 +99,15 @@ func (in *inference) nextWatch(consent importing.Consent) string {
 	if consent == importing.TimedOut || staysUnconfirmed {
 		watch.Set(unconfirmedKey, "1")
 	}
-	if unused := in.nextUnused(consent); unused != nil {
+	if unused := in.nextUnused(); unused != nil {
 		watch.Set(unusedKey, unused.Encode())
 	}
 	return watch.Encode()
 }
 
-// nextUnused returns the columns to watch in the next file, or nil if no file has had records. One warning about a
-// column is enough, unless fees are lost and nobody has accepted that.
-func (in *inference) nextUnused(consent importing.Consent) url.Values {
+// nextUnused returns the columns to watch in the next file, or nil if no file has had records. A column that has changed
+// is not watched any more.
+func (in *inference) nextUnused() url.Values {
 	if len(in.records) == 0 {
 		return in.unused
 	}
@@ -106,8 +115,7 @@ func (in *inference) nextUnused(consent importing.Consent) url.Values {
 	for _, c := range where(in.table.columns, func(c *column) bool { return !c.kept }) {
 		name := c.memoryName()
 		if in.unused != nil {
-			warnsAgain := consent != importing.Accepted && in.losesFee(c)
-			if in.unused.Has(name) && (len(in.newValues(c)) == 0 || warnsAgain) {
+			if in.unused.Has(name) && len(in.newValues(c)) == 0 {
 				next[name] = in.unused[name]
 			}
 			continue

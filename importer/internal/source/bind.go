@@ -79,6 +79,9 @@ func (r *Reader) bind(p Preset) error {
 		return err
 	}
 	b.bindFormerKeys(p)
+	if err := b.bindChanges(p.changes); err != nil {
+		return err
+	}
 	for _, f := range p.Filters {
 		column, err := b.column(f.Column)
 		if err != nil {

@@ -56,6 +56,9 @@ func (r *Reader) bindTypes() error {
 	for _, f := range r.filters {
 		t.textual = append(t.textual, f.column)
 	}
+	for _, c := range r.changes {
+		t.textual = append(t.textual, c.column, c.quantity)
+	}
 	var needed []int
 	t.inputs = make([]columnInput, len(r.bindings))
 	for i := range r.bindings {

@@ -58,6 +58,8 @@ func (s *Settings) Command(paths []string) string {
 	c.toggle("round", s.Values.Round)
 	c.texts("only", s.Only...)
 	c.texts("skip", s.Skip...)
+	c.texts("change", s.Change...)
+	c.texts("accept", s.Accept...)
 	c.texts("tick", s.Ticks...)
 	c.texts("rules", s.Rules)
 	c.texts("multileg", s.Multileg)

@@ -77,6 +77,7 @@ type Preset struct {
 	protocol *protocol // nil unless the form is Messages
 	variant  string    // for the fingerprint: the flags that change the records of a protocol
 
+	changes    []Change
 	separators bool     // the user has named a separator of Numbers
 	versions   Versions // of the destination
 }
@@ -121,6 +122,9 @@ func (p Preset) wanted(s *schema.Schema) []string {
 	}
 	for _, f := range p.Filters {
 		add(f.Column)
+	}
+	for _, c := range p.changes {
+		add(c.Column)
 	}
 	for _, f := range s.Members() {
 		if p.same(f.Name) {
@@ -230,6 +234,9 @@ func (p Preset) fingerprint(symbol, date, zone string, s *schema.Schema) string 
 	}
 	if len(p.Filters) > 0 {
 		fmt.Fprintf(&b, " rows=%+v", p.Filters)
+	}
+	if len(p.changes) > 0 {
+		fmt.Fprintf(&b, " changes=%q", p.changes)
 	}
 	for _, r := range p.Rules {
 		fmt.Fprintf(&b, " %s=%s", r.To, r.From)

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/text/codetext"
-	"example.com/ledger/schema"
 )
 
 const rawTextAdvice = "it looks like the output of --raw-values, which has prices without their point and codes " +
@@ -15,14 +14,14 @@ const rawTextAdvice = "it looks like the output of --raw-values, which has price
 
 // A rawWatch recognizes the text that --raw-values prints, which has integers for times, decimals and
 // strings. Another program may write the same bytes, so it refuses an input only if the first row has a
-// dictionary code, or if all of it is what the stream itself would print. Otherwise the user gets a note.
+// dictionary code, or if all of it has integers for prices beside seq or beside integers for strings.
 type rawWatch struct {
 	seq            int // the column that marks a listing, or -1
 	ts             *binding
 	scaled, coded  []*binding // the fields that such a text would fill wrongly
 	integerColumns []int      // of all those bindings
 	matched        bool       // all rows so far, and at least one
-	ownListing     bool       // the columns are the stream's, and all times so far are in its unit
+	isSuspect      bool       // nothing so far shows that another program has written the input
 }
 
 // newRawWatch returns nil if the input cannot be such a text, or would be read correctly anyway.
@@ -56,29 +55,18 @@ func (r *Reader) newRawWatch() *rawWatch {
 	if w.ts == nil || w.ts.rule.From != "ts" || len(w.scaled)+len(w.coded) == 0 {
 		return nil
 	}
-	w.ownListing = w.seq >= 0 && len(w.scaled) > 0 && w.ts.rule.As.isDefault()
-	for _, f := range r.schema.Members() {
-		w.ownListing = w.ownListing && slices.Contains(columns, f.Name)
-	}
+	hasMark := w.seq >= 0 || len(w.coded) > 0
+	w.isSuspect = hasMark && len(w.scaled) > 0 && w.ts.rule.As.isDefault()
 	return w
 }
 
-// noteTime examines the record that a row has become.
-func (w *rawWatch) noteTime(cells []string, rec []byte) {
-	if !w.ownListing {
-		return
-	}
-	n, err := strconv.ParseInt(cells[w.ts.from], 10, 64)
-	w.ownListing = err == nil && n == schema.Time(rec) && cells[w.seq] != ""
-}
-
-// end returns an error if the whole input is a raw listing of a stream like this one. One price with a point
+// end returns an error if the whole input may be a raw listing. One price with a point
 // would have shown that it is not, so this cannot be decided earlier.
 func (w *rawWatch) end() error {
-	if !w.matched || !w.ownListing {
+	if !w.matched || !w.isSuspect {
 		return nil
 	}
-	return fmt.Errorf("it has the stream's columns, and only integers in ts and %s: %s; if another program wrote "+
+	return fmt.Errorf("it has only integers in ts and %s: %s; if another program wrote "+
 		"it, give the unit of ts with --time-format", w.scaled[0].rule.From, rawTextAdvice)
 }
 
@@ -91,6 +79,8 @@ func (r *Reader) watchRaw(cells []string) error {
 		r.raw = nil
 		return nil
 	}
+	hasMark := listing || len(w.coded) > 0
+	w.isSuspect = w.isSuspect && hasMark && !isUnixSeconds(cells[w.ts.from])
 	first := !w.matched
 	w.matched = true
 	if !first || !w.ts.rule.As.isDefault() {

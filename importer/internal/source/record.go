@@ -8,6 +8,9 @@ import (
 
 // record fills rec from a row's cells.
 func (r *Reader) record(rec []byte, cells []string) *RowError {
+	if change := r.changeOf(cells); change != nil {
+		return r.recordChange(rec, cells, change)
+	}
 	if wrong := r.convert(rec, cells); wrong != nil {
 		return wrong
 	}
@@ -19,12 +22,25 @@ func (r *Reader) record(rec []byte, cells []string) *RowError {
 	return nil
 }
 
+func (r *Reader) recordChange(rec []byte, cells []string, change *boundChange) *RowError {
+	if wrong := r.convertWith(rec, cells, change.bindings); wrong != nil || change.Direction != Close {
+		return wrong
+	}
+	if err := r.setSide(rec); err != nil {
+		return &RowError{Err: err}
+	}
+	return nil
+}
+
 // convert gives each field of rec the value of its binding, or else its default.
 func (r *Reader) convert(rec []byte, cells []string) *RowError {
+	return r.convertWith(rec, cells, r.bindings)
+}
+
+func (r *Reader) convertWith(rec []byte, cells []string, bindings []binding) *RowError {
 	copy(rec, r.blank)
 	typed, _ := r.table.(*columnarTable)
 	json, _ := r.table.(*jsonTable)
-	bindings := r.bindings
 	for i := range bindings {
 		b := &bindings[i]
 		var v int64

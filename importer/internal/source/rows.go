@@ -41,6 +41,8 @@ type Reader struct {
 	bindings []binding
 	values   []int64 // of the row at hand, one a binding
 	filters  []boundFilter
+	changes  []boundChange
+	setSide  func(rec []byte) error // Config.Close
 	env      env
 	steps    *dictionary.Steps // nil where the stream has no prices by symbol
 
@@ -80,13 +82,15 @@ type Config struct {
 	// Expect may return a function for an ID field. That gets each record as soon as it has the ID, so that a lookup
 	// can begin while the rest of the row is parsed. Expect may be nil.
 	Expect func(schema.Member) func(rec []byte)
+	// Close is needed if Preset.Closes. It sets the side in the record of a row that closes a position.
+	Close func(rec []byte) error
 	// FIX is needed if Preset.IsFIX.
 	FIX *FIXLogs
 }
 
 // Open begins to read a file.
 func Open(in *File, c Config) (*Reader, error) {
-	r := &Reader{in: in, hash: sha256.New()}
+	r := &Reader{in: in, hash: sha256.New(), setSide: c.Close}
 	src, err := in.open()
 	if err != nil {
 		return nil, err
@@ -235,9 +239,6 @@ func (r *Reader) Step(rec []byte) (good bool, err error) {
 		wrong.MayBeOtherKind = slices.Contains(cells, "") || wrong.Column == r.columnOf(values.SideField)
 		return false, r.Refuse(wrong)
 	}
-	if r.raw != nil {
-		r.raw.noteTime(cells, rec)
-	}
 	return true, nil
 }
 
@@ -316,7 +317,7 @@ func (r *Reader) Sum() string { return hex.EncodeToString(r.hash.Sum(nil)) }
 // excluding returns the first filter that does not keep a row, or nil.
 func (r *Reader) excluding(cells []string) *boundFilter {
 	for i := range r.filters {
-		if !r.filters[i].keeps(cells) {
+		if !r.filters[i].keeps(cells) && !r.isChangeBy(r.filters[i].column, cells) {
 			return &r.filters[i]
 		}
 	}

@@ -36,6 +36,14 @@ func (f *Settings) Apply(p Preset) (Preset, *schema.Schema, error) {
 	if err != nil {
 		return p, nil, err
 	}
+	if p.changes, err = f.changes(p); err != nil {
+		return p, nil, err
+	}
+	for _, name := range f.Accept {
+		if name != importing.OverlapDoubt {
+			return p, nil, fmt.Errorf("--accept %s does not apply to --preset %s, which infers nothing", name, p.Name)
+		}
+	}
 	var fields []schema.Field
 	if p.protocol != nil {
 		err = f.settleProtocol(&p)
@@ -50,6 +58,20 @@ func (f *Settings) Apply(p Preset) (Preset, *schema.Schema, error) {
 	}
 	s, err := f.schema(p, fields)
 	return p, s, err
+}
+
+func (f *Settings) changes(p Preset) (changes []Change, _ error) {
+	for _, text := range f.Change {
+		if p.protocol != nil {
+			return nil, refuseFlags(p, "change")
+		}
+		c, err := ParseChange(text)
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, c)
+	}
+	return changes, nil
 }
 
 // NamesSchema reports whether a flag asks for a shape, or adjusts one.

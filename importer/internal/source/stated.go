@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"example.com/ledger/importer/internal/columnar"
@@ -11,8 +12,8 @@ import (
 	"example.com/ledger/schema"
 )
 
-// MeaningsFor returns what a new stream with the schema s states: the meanings in an exported file, and the sides
-// that the import converts. It returns nil if that is nothing.
+// MeaningsFor returns what a new stream with the schema s states: the meanings in an exported file, the sides that
+// the import converts, and the null price of a Change. It returns nil if that is nothing.
 func (p Preset) MeaningsFor(files []*File, s *schema.Schema) (*schema.Meanings, error) {
 	stated, hasWords := (&schema.Meanings{}).Clone(), false
 	if p.Format.Form == Columnar && !files[0].Once {
@@ -35,6 +36,11 @@ func (p Preset) MeaningsFor(files []*File, s *schema.Schema) (*schema.Meanings, 
 	isInteger := hasSide && !side.Kind.IsID() && side.Scale == 0
 	if isOpen && isInteger && (hasWords || p.convertsSides()) {
 		stated.Values[roles.Side] = map[string]string{"0": "buy", "1": "sell"}
+	}
+	px, hasPrice := s.Member(roles.Price)
+	_, hasNull := stated.Null[roles.Price]
+	if p.needsNullPrice() && hasPrice && px.Kind == schema.I64 && !hasNull {
+		stated.Null[roles.Price] = math.MinInt64
 	}
 	m, err := roles.State(schema.NewHistory(s), stated)
 	if err != nil {

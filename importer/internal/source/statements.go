@@ -63,7 +63,7 @@ func textPart(isFirst, isLast bool) Conv {
 			if isFirst {
 				e.joined = ""
 			}
-			e.joined = strings.TrimSpace(e.joined + " " + text)
+			e.joined = strings.TrimSpace(e.joined + " " + strings.TrimSpace(text))
 			if !isLast {
 				return 0, nil
 			}

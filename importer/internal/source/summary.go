@@ -30,9 +30,6 @@ func (r *Reader) Finish() Summary {
 	} else if len(r.filters) > 0 && r.decoder == nil {
 		s.LeftOut = r.left.describe(r.skipped)
 	}
-	if r.raw != nil && r.raw.matched {
-		s.Notes = append(s.Notes, "check its prices and strings: "+rawTextAdvice)
-	}
 	for _, c := range r.env.clocks {
 		date, zone := c.Used()
 		s.UsedDate = s.UsedDate || date

@@ -92,7 +92,6 @@ func mappedTime(ts Conv) Conv {
 			return nil, err
 		}
 		e.clocks = append(e.clocks, live.Reader)
-		noted := false
 		var edge unitEdge
 		return func(text, day string) (int64, error) {
 			v, err := read(text, day)
@@ -113,10 +112,9 @@ func mappedTime(ts Conv) Conv {
 			if other != nil {
 				return 0, err
 			}
-			if notCount == nil && !noted {
-				noted = true
-				e.notes = append(e.notes, fmt.Sprintf("%s: %s is not a Unix time between 2000 and 2100, so it is "+
-					"read as %s since 1970; --map %[1]s=COLUMN:FORMAT names a format", f.Name, text, e.times.Unit))
+			if notCount == nil && n != 0 {
+				return 0, fmt.Errorf("%s is not a Unix time between 2000 and 2100: name its format, as in --map "+
+					"%s=COLUMN:%s", text, f.Name, e.times.Unit)
 			}
 			return v, edge.check(text, v)
 		}, nil

@@ -14,6 +14,7 @@ import (
 // Flags are the options that importer.Options lacks. A nil pointer means that the flag was not given.
 type Flags struct {
 	Empty, Only, Skip    []string
+	Change, Accept       []string
 	DateColumn, FileName string
 	Columns              []string
 	Delimiter            *string // unlike that of importer.Options, it can be given and empty

@@ -84,7 +84,6 @@ type Review struct {
 
 	IsNew         bool // the user has not seen this mapping
 	IsUnconfirmed bool // an earlier import has shown it, and nobody has answered
-	HasDoubts     bool // a note needs an answer
 	HasFilters    bool // rows may be skipped
 
 	Consent Consent // Flags.Confirm sets it

@@ -173,6 +173,9 @@ func PutID(f schema.Field, dst, text []byte) error {
 
 // ParseID is PutID for a cell of input. Outside a listing, it refuses a long number that a spreadsheet has rounded.
 func ParseID(f schema.Field, dst []byte, text string, from Origin) error {
+	if trimmed := strings.TrimSpace(text); len(trimmed) < len(text) && from&Listing == 0 && holdsNames(f.Name) {
+		text = trimmed
+	}
 	if from&Listing == 0 && IsAbbreviated(text) {
 		return fmt.Errorf("%w: %s: %.40q %w", schema.ErrID, f.Name, text, ErrAbbreviated)
 	}

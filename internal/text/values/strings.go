@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -50,6 +51,12 @@ type stringCodes struct {
 }
 
 func (s *stringCodes) code(text string, from Origin) (int64, error) {
+	if from&Listing == 0 {
+		text = s.withoutPadding(text)
+	}
+	if text == "" {
+		return 0, nil
+	}
 	code, err := s.resolve(text, from)
 	if err == nil && code != 0 && from&Typed == 0 && !strings.HasPrefix(text, "(") {
 		return code, nil // the string was found or added
@@ -58,6 +65,27 @@ func (s *stringCodes) code(text string, from Origin) (int64, error) {
 		return 0, &LookupError{s.field.Name, failure}
 	}
 	return code, err
+}
+
+// withoutPadding drops the blanks around a name. If earlier records have the name only with those blanks, it keeps
+// them, so that one position does not become two.
+func (s *stringCodes) withoutPadding(text string) string {
+	trimmed := strings.TrimSpace(text)
+	if len(trimmed) == len(text) || !holdsNames(s.field.Name) {
+		return text
+	}
+	_, hasPadded := s.Dictionary.Number(s.field.Name, text)
+	_, hasTrimmed := s.Dictionary.Number(s.field.Name, trimmed)
+	if hasPadded && !hasTrimmed {
+		return text
+	}
+	return trimmed
+}
+
+// holdsNames reports whether a field has symbols or accounts, which a column of fixed width may have padded.
+func holdsNames(field string) bool {
+	role := roles.Of(field)
+	return role == roles.Symbol || role == roles.Account || strings.HasSuffix(field, "_acct")
 }
 
 func (s *stringCodes) resolve(text string, from Origin) (int64, error) {

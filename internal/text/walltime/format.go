@@ -23,7 +23,12 @@ type Format struct {
 	digits  int   // decimals of a second that a number's last digit counts
 	order   order // of day and month between slashes
 	pattern pattern
+
+	ignoresRest bool // see IgnoreRest
 }
+
+// IgnoreRest, at the end of a format, ignores the words that follow the time in a cell.
+const IgnoreRest = "%*"
 
 // named are the formats that have names.
 var named = []Format{
@@ -62,7 +67,14 @@ func (f Format) String() string {
 //	iso                     a written time: 2026-10-12T09:30:00.5Z and the like
 //	date                    the same, or a date alone: its first instant
 //	dmy mdy                 the same; 01/02/2026 is the first of February, or the second of January
+//
+// IgnoreRest may follow each of them.
 func ParseFormat(s string) (Format, error) {
+	if plain, ok := strings.CutSuffix(s, IgnoreRest); ok && !strings.HasSuffix(plain, "%") {
+		f, err := ParseFormat(plain)
+		f.name, f.ignoresRest = s, true
+		return f, err
+	}
 	if strings.Contains(s, "%") {
 		p, err := parsePattern(s)
 		return Format{name: s, kind: kindPattern, pattern: p}, err

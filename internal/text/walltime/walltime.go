@@ -101,7 +101,8 @@ func (r *Reader) setDate(text string) error {
 	if err := c.date(&w); err != nil {
 		return err
 	}
-	if c.s != "" && !c.midnight() {
+	isIgnored := r.format.ignoresRest && strings.HasPrefix(c.s, " ")
+	if c.s != "" && !isIgnored && !c.midnight() {
 		return fmt.Errorf("%s is not a date", quote(text))
 	}
 	r.day, r.dateOf = day{w.day, true}, strings.Clone(text)
@@ -127,7 +128,24 @@ func (r *Reader) Read(text, date string) (int64, error) {
 			return ts, nil
 		}
 	}
+	if r.format.ignoresRest {
+		return r.readStart(text)
+	}
 	return r.read(text)
+}
+
+// readStart reads the most words at the start of a text that are a time.
+func (r *Reader) readStart(text string) (int64, error) {
+	ts, first := r.read(text)
+	for err := first; err != nil; {
+		end := strings.LastIndexByte(text, ' ')
+		if end < 0 {
+			return 0, first
+		}
+		text = text[:end]
+		ts, err = r.read(text)
+	}
+	return ts, nil
 }
 
 // ReadDate returns the first instant of a date without a time of day, whatever the format.

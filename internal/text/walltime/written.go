@@ -37,6 +37,10 @@ func (c *cursor) wall() (w wall, err error) {
 		if c.s == "" {
 			return w, nil
 		}
+		if c.remarkAhead() {
+			return w, fmt.Errorf("%s has words after its date; a format that ends in %s ignores them, as "+
+				"--time-format 'mdy%[2]s' does", quote(text), IgnoreRest)
+		}
 		if !c.separator() {
 			return w, notTime(text)
 		}
@@ -59,6 +63,11 @@ func (c *cursor) wall() (w wall, err error) {
 
 func notTime(text string) error {
 	return fmt.Errorf("%s is not a time, as in 2026-10-12T09:30:00Z", quote(text))
+}
+
+// remarkAhead reports whether a blank and a word come next, and no time of day.
+func (c *cursor) remarkAhead() bool {
+	return len(c.s) > 2 && c.s[0] == ' ' && c.s[2] > '9' && !strings.Contains(c.s, ":") && !codetext.IsDigits(c.s[1:2])
 }
 
 // clockAhead reports whether a time of day comes next: one or two digits and a colon.

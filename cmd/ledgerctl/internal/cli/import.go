@@ -18,12 +18,17 @@ import (
 )
 
 const inferenceHelp = `The format is recognized by its content, and a table's mapping is inferred from
-the whole file. A terminal shows a new mapping. If anything is left out or in
-doubt, it waits for you to accept or change that, but not with -q or --map, and
-at most 30 seconds for the first key. Elsewhere nothing waits: a doubt is a
-warning, and an open question an error with a command to complete. A flag
-overrides its part of the mapping, which the stream remembers for the next file
-with that header. --dry-run also shows the first records.
+the whole file. A terminal shows a new mapping. If anything is left out, it
+waits for you to accept or change that, but not with -q or --map, and at most
+30 seconds for the first key. A doubt stops the import before anything is
+stored: a terminal asks, and a script gets an error with a command to complete.
+A flag overrides its part of the mapping, which the stream remembers for the
+next file with that header. --dry-run also shows the first records.
+
+--change stores rows such as splits and expiries as changes of a holding,
+without a price. The direction is in, out, signed (by the quantity's sign), side
+(by the row's side) or close (towards a flat position). A price may follow, as
+in Action=Expired:close:at=0.
 
 --preset names the format, and turns inference off. Standard input, "-", needs
 it. --list-presets lists the presets, or describes the one given with --preset.`
@@ -63,15 +68,15 @@ Pipes are appended as they are read.
 Imports are idempotent. Rerun an interrupted import to complete it. A file that
 was already imported is skipped, even under another name, unless you pass
 --again. Overlapping files are rejected unless you pass --dedupe. Progress is
-stored in imports.json in DIR, and strings in dictionary.json. In a compacted
-stream, --dedupe rejects unknown rows that are as old as the removed records.
+stored in imports.json in DIR, and strings in dictionary.json. Unknown rows
+that are as old as records removed by compaction or retention are rejected.
 
 ` + mapHelp + `
 
 Unambiguous times are detected: 2026-10-12 09:30:00+02 and similar, or a Unix
 time between 2000 and 2100. Otherwise set --time-format to s, ms, us, ns,
 midnight (seconds; also midnight-ms, …), dmy, mdy, date, or a strptime pattern
-such as '%d/%m/%Y %H:%M'.
+such as '%d/%m/%Y %H:%M'. With %* at its end, a format ignores further words.
 
 DIR may be a partition set or a URL. Standard input is then appended only after
 it ends. A file is recognized whether it was imported through the directory or
@@ -139,7 +144,7 @@ func (a *app) importFiles(ctx context.Context, args []string, f *importFlags) er
 
 // notOriginal are the flags that mean nothing for segments of the original engine,
 // which aren't rows of a file.
-var notOriginal = []string{"map", "set", "empty", "only", "skip", "time-column", "time-format",
+var notOriginal = []string{"map", "set", "empty", "only", "skip", "change", "accept", "time-column", "time-format",
 	"date-column", "date", "tz", "fold",
 	"symbol", "file-name", "columns", "delimiter", "skip-lines", "decimal", "thousands", "currency", "tick",
 	"round", "signed-qty", "rejects", "again", "dedupe", "key", "format", "raw-values",

@@ -29,8 +29,8 @@ func importTyping(t *testing.T, lines, flags string, patience time.Duration) (co
 func TestImportAsksOnATerminal(t *testing.T) {
 	const unclear = "Date,Symbol,Side,Qty,Price A,Price B\n" +
 		"02/03/2026 10:00,ACME,XQ,3,10.5,10.4\n04/03/2026 10:00,ACME,YQ,2,11.5,11.4\n"
-	const futures = "Time,Symbol,Month,Side,Qty,Price,Commission,Venue\n" +
-		"1791903600,OIL,JUN27,Buy,10,70,-1.5,NYM\n1791903601,OIL,SEP27,Sell,10,72,-1.6,TEST\n"
+	const futures = "Time,Symbol,Grade,Side,Qty,Price,Commission,Venue\n" +
+		"1791903600,OIL,sour,Buy,10,70,-1.5,NYM\n1791903601,OIL,sweet,Sell,10,72,-1.6,TEST\n"
 	const plain = "Time,Symbol,Side,Qty,Price\n1791903600,OIL,Buy,10,70\n"
 	const asked = "Press Enter to accept"
 	for name, c := range map[string]struct{ file, lines, flags, shown, columns, stored string }{
@@ -38,17 +38,19 @@ func TestImportAsksOnATerminal(t *testing.T) {
 			columns: "ts,side,px", stored: "2026-03-02T01:00:00.000000000Z,0,10.4 2026-03-04T01:00:00.000000000Z,1,11.4"},
 		"no answer":       {file: unclear, lines: "6\n\n", shown: "px=Price B"},
 		"nobody answers":  {file: unclear, shown: "Nothing was stored"},
-		"accepted":        {file: futures, lines: "\n", shown: "JUN27 | SEP27", columns: "sym", stored: "OIL OIL"},
+		"accepted":        {file: futures, lines: "\n", shown: "sour | sweet", columns: "sym", stored: "OIL OIL"},
 		"nobody confirms": {file: futures, shown: "columns that are not kept:", columns: "sym", stored: "OIL OIL"},
 		"stopped":         {file: futures, lines: "q\n", shown: asked},
-		"contract": {file: futures, lines: "2\n2 3\n\n", shown: "OIL SEP27", columns: "sym",
-			stored: "OIL JUN27 OIL SEP27"},
+		"contract": {file: futures, lines: "2\n2 3\n\n", shown: "OIL sweet", columns: "sym",
+			stored: "OIL sour OIL sweet"},
+		"months": {file: strings.NewReplacer("sour", "JUN27", "sweet", "SEP27").Replace(futures), lines: "1\n\n",
+			shown: "keep them apart", columns: "sym", stored: "OIL JUN27 OIL SEP27"},
 		"constant": {file: futures, lines: "2\nCL\n\n", shown: "--symbol CL", columns: "sym", stored: "CL CL"},
 		"fee":      {file: futures, lines: "6\n-7\n\n", columns: "fee", stored: "1.50000000 1.60000000"},
 		"sides":    {file: futures, lines: "3\n4\n2\n\n", columns: "side", stored: "1 0"},
 		"swapped":  {file: futures, lines: "4\n6\n5\n5\n\n", columns: "qty,px", stored: "70,10 72,10"},
 		"rows":     {file: futures, lines: "7\n8\n2\n\n", shown: "Venue=TEST", columns: "px", stored: "70"},
-		"quiet":    {file: futures, lines: "q\n", flags: "-q", shown: "warning: ", columns: "px", stored: "70 72"},
+		"quiet":    {file: futures, lines: "q\n", flags: "-q", columns: "px", stored: "70 72"},
 		"mapped":   {file: futures, lines: "q\n", flags: "--map px=Price", columns: "px", stored: "70 72"},
 		"all used": {file: plain, lines: "q\n", shown: "first purchase", columns: "px", stored: "70"},
 	} {
@@ -99,10 +101,10 @@ func TestImportShowsStatedSides(t *testing.T) {
 func TestImportFitsItsNotesToATerminal(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("COLUMNS", "80")
-	writeInput(t, "a.csv", "Time,Symbol,Side,Qty,Price,Amount\n1791903600,OIL,Buy,10,70,70000\n")
-	_, screen := importTyping(t, "", "-q", time.Hour)
+	writeInput(t, "a.csv", "Time,Symbol,Side,Qty,Price,Fee\n1791903600,OIL,Buy,10,70,-1\n")
+	_, screen := importTyping(t, "", "--map px=Price", time.Hour)
 	for line := range strings.Lines(screen) {
-		if len(line) > 80 || !strings.HasPrefix(screen, "warning: ") {
+		if len(line) > 80 || !strings.Contains(screen, "is not kept") {
 			t.Errorf("the line %q in\n%s", line, screen)
 		}
 	}

@@ -32,14 +32,14 @@ const changeMenu = "  1) time  2) symbol  3) side  4) quantity  5) price  6) fee
 // confirm shows what an import has understood. It returns nil to store that, or errChanged.
 func (d *dialogue) confirm(ctx context.Context, r *importing.Review, hasMap bool) error {
 	d.hasReviewed = true
-	if !r.IsNew && !r.IsUnconfirmed && !r.HasDoubts && !d.hasAnswers {
+	if !r.IsNew && !r.IsUnconfirmed && !d.hasAnswers {
 		for _, note := range r.Notes {
 			d.importNote(note)
 		}
 		return nil
 	}
 	hasUnused := slices.ContainsFunc(r.Columns, func(c importing.Column) bool { return !c.IsKept && len(c.Values) > 0 })
-	asks := hasUnused || len(r.Lists) > 0 || r.HasDoubts || r.IsUnconfirmed || d.hasChanges
+	asks := hasUnused || len(r.Lists) > 0 || r.IsUnconfirmed || d.hasChanges
 	trial := r.Try(!hasMap && (asks || r.HasFilters || d.hasAnswers))
 	if err := ctx.Err(); err != nil {
 		return err

@@ -169,6 +169,7 @@ func TestImportAfterPartialRestore(t *testing.T) {
 		}
 		w.run("retain s --keep-records 1 --yes")
 		w.run("tier set s --off")
-		w.tierSays(0, "--dedupe cannot check all", "import --dedupe s"+file)
+		w.tierSays(1, "--accept overlap appends them unchecked", "import --dedupe s"+file)
+		w.run("import --dedupe --accept overlap s" + file)
 	}
 }

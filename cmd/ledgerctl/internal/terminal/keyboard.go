@@ -35,6 +35,7 @@ type keys struct {
 	io.Writer
 	in                   *os.File
 	pressed, interrupted atomic.Bool
+	typed                atomic.Bool // a key other than Enter, since the prompt
 }
 
 // Read takes one byte, so that keys after the end of an answer stay in the terminal, where Line discards them.
@@ -43,6 +44,9 @@ func (k *keys) Read(p []byte) (int, error) {
 	n, err := k.in.Read(p[:min(len(p), 1)])
 	if len(bytes.Trim(p[:n], "\x00")) > 0 { // an end of input from before raw mode arrives as 0
 		k.pressed.Store(true)
+	}
+	if len(bytes.Trim(p[:n], "\x00\r\n ")) > 0 {
+		k.typed.Store(true)
 	}
 	if bytes.IndexByte(p[:n], interrupt) >= 0 {
 		k.interrupted.Store(true)
@@ -57,6 +61,17 @@ func (k *Keyboard) IsInterrupted() bool { return k.keys.interrupted.Load() }
 // Line returns an answer without blanks around it. Keys that were typed before the prompt do not count. Ctrl-C, Ctrl-D
 // and a terminal that is closed give context.Canceled.
 func (k *Keyboard) Line(ctx context.Context, prompt string) (string, error) {
+	for {
+		k.keys.typed.Store(false)
+		line, err := k.readLine(ctx, prompt)
+		// Esc swallows the next letter, such as the q that was to stop. Only Enter alone is an empty answer.
+		if err != nil || line != "" || !k.keys.typed.Load() {
+			return line, err
+		}
+	}
+}
+
+func (k *Keyboard) readLine(ctx context.Context, prompt string) (string, error) {
 	fd := int(k.keys.in.Fd())
 	if before, err := term.MakeRaw(fd); err == nil {
 		defer func() { _ = term.Restore(fd, before) }() // it fails only if the terminal is gone
