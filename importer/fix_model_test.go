@@ -117,7 +117,7 @@ func TestFIXCountsEachFillOnce(t *testing.T) {
 // make some fills look like those of another session or day.
 func TestFIXCompleteLogHasNoNotes(t *testing.T) {
 	longtest.Slow(t)
-	twins := regexp.MustCompile("fills with the .* of one .*; both count.*\n")
+	twins := regexp.MustCompile("fills with the .* of one .*; if they are .*\n")
 	lines, fills := dropCopy(rand.New(rand.NewPCG(1, 1)))
 	for _, size := range []int{len(lines), 25} {
 		s := site{T: t, root: t.TempDir()}

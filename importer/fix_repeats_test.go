@@ -110,7 +110,7 @@ func TestFIXSecondCurrencyHasNoProfit(t *testing.T) {
 	s.load(direct, importer.Options{}, reports("55=EUR/USD|15=USD|31=1.35", "55=EUR/USD|15=USD|31=1.3|54=2",
 		"55=EUR/USD|31=1", "55=EUR/USD|31=2|54=2"))
 	s.stream(func(st *store.Stream) {
-		rows := must(st.Query(t.Context(), "positions", nil)).Rows
+		rows := must(st.Query(t.Context(), "positions", report.Args{"partial": "true"})).Rows
 		if len(rows) != 2 || rows[0][4] != "" || !strings.HasPrefix(rows[1][4], "100") {
 			t.Errorf("positions: %q", rows)
 		}

@@ -154,12 +154,11 @@ var fixRepeats = []fixCase{
 		want: "memo,S;execute,A;execute,B"},
 	{name: "summaries", columns: "kind", log: reports("442=3", "442=2"), options: importer.Options{Multileg: "summary"},
 		want: "execute;memo"},
-	{name: "a summary alone", columns: "kind", log: reports("442=3"), want: "memo",
-		note: "are only memos, and do not count: 1"},
+	{name: "a summary alone", columns: "kind", log: reports("442=3"), want: "memo"},
 	{name: "a summary alone beside others", columns: "kind", log: reports("442=3", "442=2", "442=3|37=P"),
-		want: "memo;execute;memo", note: "are only memos, and do not count: 1"},
+		want: "memo;execute;memo"},
 	{name: "a bust of the summary alone", columns: "kind", log: reports("442=3", "442=2", "442=3|150=H|19=E1"),
-		want: "memo;execute;memo", note: "are only memos, and do not count: 1"},
+		want: "memo;execute;memo"},
 }
 
 var fixNotes = []fixCase{
@@ -174,7 +173,7 @@ var fixNotes = []fixCase{
 		note: "another day: 1"},
 	{name: "a tag that no report has", log: reports(""), options: importer.Options{Map: []string{"market=3000:text"}},
 		note: "no execution report has the tag 3000"},
-	{name: "trade capture", log: reports("", "35=AE"), note: `"skip 35=AE"`},
+	{name: "trade capture", log: reports("", "35=AE"), note: `"copies V>D,V>D by ids"`},
 	{name: "a clearing hold", log: reports("150=J"), note: "not the ExecType of a trade: 1"},
 	{name: "two instruments", log: reports("48=1", "48=2"), note: `"ignore 48"`},
 }
@@ -212,7 +211,7 @@ func TestFIXReports(t *testing.T) {
 func TestFIXBadReports(t *testing.T) {
 	longtest.Slow(t)
 	for text, tag := range map[string]string{
-		"31=": "31", "32=": "32", "17=": "17", "55=": "55", "54=": "54", "54=Z": "54", "150=H": "19", "150=|32=": "150",
+		"31=|150=G|19=E1": "31", "32=": "32", "17=": "17", "55=": "55", "54=": "54", "54=Z": "54", "150=H": "19", "150=|32=": "150",
 		"31=1.123456789": "31", "32=100000000000": "32", "32=-5": "32", "31=1,5": "31", "20=7": "20", "32=1|32=2": "32",
 		"60=20261012-25:00:00": "60", "60=20260230-10:00:00": "60", "52=": "52", "75=2026-10-12": "75",
 		"60=20261012-10:00:00.0000000001": "60", "37=" + strings.Repeat("x", 41): "37", "17=E1|31=11": "17",

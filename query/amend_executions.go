@@ -40,6 +40,7 @@ type chainLink struct {
 	side     shapes.Side
 	capture  bool // it comes from a trade capture report
 	vague    bool // it has fixrecord.Vague
+	doubted  bool // it has fixrecord.Doubted
 
 	kept bool // it is in executionChains.byPlace
 	// An amendment's target among all records, and among those of the opening.
@@ -127,7 +128,8 @@ func (c *executionChains) link(at recordPlace, rec []byte) *chainLink {
 		sym: numberOf(c.roles.sym, rec), session: numberOf(c.roles.session, rec),
 		side: shapes.Side(c.roles.sides.In(rec)), capture: numberOf(c.roles.flags, rec)&fixrecord.Capture != 0,
 		px: numberOf(c.roles.px, rec), qty: numberOf(c.roles.qty, rec),
-		vague: numberOf(c.roles.flags, rec)&fixrecord.Vague != 0}
+		vague:   numberOf(c.roles.flags, rec)&fixrecord.Vague != 0,
+		doubted: numberOf(c.roles.flags, rec)&fixrecord.Doubted != 0}
 }
 
 // follow returns the end of each amendment's chain. It visits each link once.

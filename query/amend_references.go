@@ -247,8 +247,19 @@ func (c *executionChains) splitCancel(l *chainLink) {
 func (c *executionChains) replaceCopies(ctx context.Context, list []*chainLink) error {
 	var choices []*choice
 	var copies []*chainLink
+	withdrawals := map[recordPlace]*chainLink{} // by their fills
+	for _, l := range slices.Concat(c.amendments, list) {
+		if l.withdraws() && l.target.link != nil {
+			withdrawals[l.target.link.place()] = l
+		}
+	}
 	for _, l := range list {
 		for _, chosen := range l.choices() {
+			if chosen.link != nil && !l.withdraws() && withdrawals[chosen.link.place()] != nil {
+				chosen.link = withdrawals[chosen.link.place()] // which names the fill that counts, as a copy does
+				choices, copies = append(choices, chosen), append(copies, chosen.link)
+				continue
+			}
 			if chosen.link != nil && c.roles.isCopy(chosen.link.rec) {
 				choices = append(choices, chosen)
 				copies = append(copies, chosen.link)
@@ -265,6 +276,18 @@ func (c *executionChains) replaceCopies(ctx context.Context, list []*chainLink) 
 		chosen.link = originals[chosen.link]
 	}
 	return err
+}
+
+// withdraws reports whether l is the bust by which a FIX import makes a copy of a stored fill.
+func (l *chainLink) withdraws() bool { return l.doubted && l.isBust() }
+
+// isWithdrawalOf reports whether l is such a bust, and has the time of t. Of two such fills, it means the later.
+func (l *chainLink) isWithdrawalOf(t, other *chainLink) bool {
+	hasTime := func(fill *chainLink) bool { return schema.Time(fill.rec) == schema.Time(l.rec) }
+	if !l.withdraws() || !hasTime(t) {
+		return false
+	}
+	return !hasTime(other) || compareByTime(&t.tradeRecord, &other.tradeRecord) > 0
 }
 
 // isRatherCopyOf decides between two fills with the ID that the copy l names. A copy has the values of its fill, but

@@ -140,6 +140,9 @@ func (l *chainLink) quotes(t *chainLink) bool {
 // prefers decides between two records that fit equally well. Of the sides of a captured trade, an amendment prefers its
 // own. Of the fills that share an ID, a bust prefers the one that it quotes.
 func (l *chainLink) prefers(x, y *chainLink) bool {
+	if l.withdraws() {
+		return l.isWithdrawalOf(x, y)
+	}
 	if l.capture && (x.side == l.side) != (y.side == l.side) {
 		return x.side == l.side
 	}

@@ -64,6 +64,11 @@ func (a *amender) complete(m *Amendment, correction, previous []byte) {
 		return
 	}
 	m.Moved = a.movesTo(correction, previous)
+	flags := numberOf(a.roles.flags, correction)
+	mayBeDuplicate := numberOf(a.roles.flags, previous)&fixrecord.Duplicate == fixrecord.Duplicate
+	if mayBeDuplicate && flags&fixrecord.Confirms == 0 { // no correction of the sender settles that
+		_ = a.q.s.PutBits(correction, a.flags, int64(flags|fixrecord.Duplicate)) // previous has shown that it fits
+	}
 	for _, field := range a.roles.inherited() {
 		if field != a.roles.sym || !m.Moved {
 			copy(roleBytes(field, correction), roleBytes(field, previous))

@@ -42,6 +42,9 @@ type netFill struct {
 	before    *netFill // the result of the previous amendment, if any
 }
 
+// withdrawalBits are those of the bust by which a FIX import makes a copy of a stored fill.
+const withdrawalBits = shapes.FlagBust | fixrecord.Doubted
+
 type dayExec struct {
 	day  uint32
 	exec string
@@ -286,6 +289,13 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 		}
 		if len(s.amended) > 0 && e.isTrade() {
 			e.net = s.amended[e.recordPlace]
+		}
+		if e.net != nil && s.run.isReports && e.net.flags&withdrawalBits == withdrawalBits {
+			if e.net.flags&fixrecord.Confirms != 0 { // its session has reported that fill already
+				events = events[:len(events)-1]
+				continue
+			}
+			e.kind, e.flags, e.net = shapes.Memo, e.flags&^fixrecord.Duplicate|shapes.FlagReplay, nil
 		}
 		if isFill {
 			events = s.appendParties(events[:len(events)-1], *e, rows, i)

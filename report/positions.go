@@ -56,6 +56,7 @@ and the profit and the trades are those of the period. --flat starts from none.
 Cost and profit are price times quantity. --instruments turns them into money,
 from a CSV with the columns symbol, multiplier, price_factor and currency. A
 root, such as MES, stands for all its contracts, and * for all other symbols.
+The multipliers that a FIX log has stated apply without it.
 
 --fees adds the columns fees, open_fees and net_realised. A fee stays with the
 lot that its fill opens, and reduces the profit when that lot is closed.`,
@@ -133,6 +134,7 @@ func checkPositionArgs(a Args) error {
 type positionsRun struct {
 	*execution
 	names       *draftNames
+	fixMemory   *fixMemory
 	instruments instruments  // may be nil
 	since       *int64       // the start of the period, if earlier positions are carried in
 	carried     []query.Pred // one of these holds for each fill that is carried into the period
@@ -195,7 +197,8 @@ func positions(ctx context.Context, x *execution) error {
 	if err := r.takePeriodStart(); err != nil {
 		return err
 	}
-	if r.instruments, err = x.readInstruments(names); err != nil {
+	r.fixMemory = x.readFIXMemory(names.Dictionary)
+	if r.instruments, err = x.readInstruments(names, r.fixMemory); err != nil {
 		return err
 	}
 	r.describeRules()
@@ -424,6 +427,7 @@ func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], e
 		return nil, err
 	}
 	r.doubtOddFills(ctx)
+	r.doubtFIXRecords(ctx, whole)
 	r.doubtMissingFees(ctx, whole)
 	r.keepSavedDoubts()
 	r.noteFillOrder(*r.options.Order)
@@ -463,7 +467,7 @@ func (r *positionsRun) review(ctx context.Context, list iter.Seq[query.Position]
 		break
 	}
 	r.noteUnnamedSymbol(ctx, names)
-	r.doubtMixedPrices(names, list)
+	r.doubtMixedPrices(ctx, names, list)
 	r.noteSimilarAccounts(names, list)
 	r.doubtSecondCurrency(names, list)
 	if r.args.has("fees") && r.hasField(names.maker) {

@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"iter"
@@ -24,9 +25,12 @@ type instrument struct {
 	currency  string
 	inPercent bool // the price factor is 0.01
 	inPence   bool // it turns a minor currency into its major one, and a FIX import has stored the fees in the minor
+
+	isRemembered bool   // FIX fills have stated it, for this very symbol
+	conflict     string // what they have stated, if that gives no worth
 }
 
-// instruments are those of the argument instruments, by symbol.
+// instruments are those of the argument instruments and of FIX imports, by symbol.
 type instruments map[string]instrument
 
 const worthDecimalsMax = 18
@@ -38,10 +42,13 @@ var instrumentColumns = []inputColumn{
 	{names: []string{"currency", "ccy"}},
 }
 
-// readInstruments returns nil without the argument.
-func (x *execution) readInstruments(names accountNames) (instruments, error) {
-	if !x.args.has("instruments") {
+// readInstruments returns nil if every symbol is worth its price, or if the query prints stored values.
+func (x *execution) readInstruments(names accountNames, m *fixMemory) (instruments, error) {
+	if x.args.flag("raw") {
 		return nil, nil
+	}
+	if !x.args.has("instruments") {
+		return m.addInstruments(nil, names), nil
 	}
 	if !x.hasField(x.sym) {
 		return nil, invalid("--instruments: the stream has no field sym")
@@ -58,7 +65,7 @@ func (x *execution) readInstruments(names accountNames) (instruments, error) {
 	if x.args.has("fees") && x.holdsExecutions() {
 		x.findPence(all, names)
 	}
-	return all, nil
+	return m.addInstruments(all, names), nil
 }
 
 // findPence sets inPence, by the Currency (15) that FIX imports have remembered for each symbol.
@@ -69,7 +76,7 @@ func (x *execution) findPence(all instruments, names accountNames) {
 		if match == nil || fixrecord.MajorCurrency(match[2]) == "" {
 			continue
 		}
-		symbol, _ := url.PathUnescape(strings.TrimSpace(match[1] + " " + match[3])) // the inverse of escapeEntry
+		symbol, _ := url.PathUnescape(strings.TrimSpace(match[1] + " " + match[3])) // as in fixrecord.EntryParts
 		held := all.of(symbol)
 		if held.inPercent || held.worth.Cmp(big.NewRat(1, 100)) == 0 {
 			held.inPence = true
@@ -139,8 +146,6 @@ func (i instrument) checkFactor(symbol string, names accountNames) error {
 	return nil
 }
 
-var escapeEntry = strings.NewReplacer("%", "%25", "|", "%7C")
-
 // The forms in which a FIX import stores prices. docs/reference/fix.md describes its entries.
 const (
 	dividedPrice  = "divided" // quoted in percent, and stored per unit
@@ -150,7 +155,7 @@ const (
 
 // hasPrices reports whether a FIX import has stored prices of a symbol in a form.
 func (n accountNames) hasPrices(symbol, form string) bool {
-	_, found := n.Number("session", "(fix) price|"+escapeEntry.Replace(symbol)+"|"+form)
+	_, found := n.Number("session", fixrecord.Entry("price", symbol, form))
 	return found
 }
 
@@ -166,8 +171,8 @@ func (n accountNames) mayHaveDividedPrices() bool {
 	return entries > searchedMax
 }
 
-// doubtMixedPrices doubts the money of the symbols whose prices may be in two units.
-func (r *positionsRun) doubtMixedPrices(names accountNames, list iter.Seq[query.Position]) {
+// doubtMixedPrices doubts the fills that have a price in percent, where an import has divided others of their symbol.
+func (r *positionsRun) doubtMixedPrices(ctx context.Context, names accountNames, list iter.Seq[query.Position]) {
 	if !r.holdsExecutions() || !names.Has("session") || !names.mayHaveDividedPrices() {
 		return
 	}
@@ -180,8 +185,10 @@ func (r *positionsRun) doubtMixedPrices(names accountNames, list iter.Seq[query.
 		symbol := names.symbol(p)
 		undivided := names.hasPrices(symbol, percentPrice) || names.hasPrices(symbol, unstatedPrice)
 		if undivided && names.hasPrices(symbol, dividedPrice) {
-			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: moneyCells,
-				Reason: "only some prices were divided by 100; import the logs into a new stream with --map px=31"})
+			isQuote, _ := query.ParseWhere(r.schema, r.px+" >= 2") // a price per unit is near 1
+			q := r.countedFills(query.And(query.Eq(r.sym, p.Instrument), isQuote, r.unaccepted(r.fixMemory, fixrecord.CausePrices)))
+			r.withholdWhere(ctx, q, positionDoubt{Cells: moneyCells, Reason: doubt("unlike others, the price of record %d " +
+				"was not divided by 100; a correction or " + remedy(fixrecord.CausePrices))})
 		}
 	}
 }
@@ -232,7 +239,7 @@ func (all instruments) lineOf(symbol string) string {
 		return ""
 	}
 	root, ok := all[match[1]]
-	if !ok {
+	if !ok || root.isRemembered {
 		return ""
 	}
 	isShare := root.worth.Cmp(big.NewRat(1, 1)) == 0 // its options have the same root, and another multiplier
@@ -277,7 +284,11 @@ func (r *positionsRun) checkListed(list iter.Seq[query.Position]) error {
 		seen[p.Instrument] = true
 		symbol := r.names.symbol(p)
 		listed, isListed := r.instruments[cmp.Or(r.instruments.lineOf(symbol), otherSymbols)]
-		if !isListed {
+		if listed.conflict != "" {
+			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: moneyCells,
+				Reason: doubtf("the fills of %s state %s; give its line in --instruments", symbol, listed.conflict)})
+		}
+		if !isListed && r.args.has("instruments") {
 			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: moneyCells,
 				Reason: doubtf("--instruments lacks %s; add its line, or one for %s", symbol, otherSymbols)})
 		}

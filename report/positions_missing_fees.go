@@ -28,10 +28,9 @@ func (r *positionsRun) doubtMissingFees(ctx context.Context, list iter.Seq[query
 		r.doubtOrderFees(ctx, field)
 	}
 	for p := range list {
-		entry := "(fix) unconverted|" + escapeEntry.Replace(r.names.symbol(p)) + "|" + dayText(r.end.Day)
-		if _, found := r.names.Number("session", entry); found {
+		if r.fixMemory.doubtsFees(r.names.symbol(p), dayText(r.end.Day)) {
 			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: feeCells,
-				Reason: "the import could not convert the currency of some fees"})
+				Reason: doubt("the import could not store or convert some fees; " + remedy(fixrecord.CauseFees))})
 		}
 	}
 }

@@ -33,7 +33,7 @@ func (r *positionsRun) positionColumns() ([]printing.ResultColumn, []printing.Co
 			columns = append(columns, printing.ResultColumn{Column: query.Column{Name: name, Scale: scale}})
 		}
 	}
-	if r.args.has("instruments") {
+	if r.instruments != nil {
 		columns = append(columns, textColumn("currency"))
 	}
 	if r.args.has("fees") {

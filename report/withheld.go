@@ -42,8 +42,12 @@ func (x *execution) tradeDoubts(ctx context.Context, amendments *amendmentLog) (
 	for _, d := range orders {
 		doubts = append(doubts, tradeDoubt{doubt: doubt(d.Note()), symbol: d.Symbol, from: d.From, to: d.To})
 	}
-	if err != nil || !x.netsReports() {
-		return doubts, err
+	if err != nil {
+		return nil, err
+	}
+	if !x.netsReports() {
+		stored, err := x.fixTradeDoubts(ctx)
+		return append(doubts, stored...), err
 	}
 	negative, err := x.doubtsOf(ctx, x.from(x.view).Where(query.Lt(x.qty, 0)).Amend(query.AmendmentOptions{}),
 		doubtf("a report has a negative %s, and busts no fill", x.qty))

@@ -53,6 +53,7 @@ func (p *Mapper) captureParts(s *Message, hasOtherSide bool) ([]*Message, error)
 	}
 	// Both sides share the legs, which are written for the buyer.
 	for _, leg := range legs {
+		leg.hasUnsureSide = false
 		switch direction, _ := sideOf(leg); direction {
 		case shapes.Buy:
 			leg.put(side, "2")
@@ -86,8 +87,8 @@ func (p *Mapper) ownSides(m *Message, sides []*Message) ([]*Message, error) {
 		return own, nil
 	}
 	if len(owned) == len(sides) {
-		if ownerOf(sides[0]) != ownerOf(sides[1]) && !p.Doubts.again(bothSides) {
-			p.Doubts.add(bothSides, "each is booked to its account; to count one, "+m.advice(sideRule(sides[0])))
+		if ownerOf(sides[0]) != ownerOf(sides[1]) && !p.Notes.again(bothSides) {
+			p.Notes.add(bothSides, "each is booked to its account; to count one, "+m.advice(sideRule(sides[0])))
 		}
 		return sides, nil
 	}

@@ -36,23 +36,13 @@ func (p *Mapper) complete(m *Message) {
 	if isFilled && m.habits.wholeFills {
 		m.slots[lastQty], m.slots[cumQty] = m.slots[orderQty], m.slots[orderQty]
 	}
-	whole := hasOnlyOrderQty(m)
-	if whole && p.memory.reading == originalReading && m.source == 0 {
-		p.Doubts.add("filled orders without a LastQty or CumQty",
-			"they are memos; to count their OrderQty (38), "+m.advice("whole-fills"))
-	}
 	if p.memory.reading == originalReading && m.source == 0 {
 		return
 	}
-	if whole {
+	if hasOnlyOrderQty(m) { // if the order has had other fills, queries find more than its CumQty
 		m.slots[lastQty], m.slots[cumQty] = m.slots[orderQty], m.slots[orderQty]
-		p.Doubts.add("filled orders without a LastQty or CumQty",
-			"their OrderQty (38) counts as the fill, so check that each was filled at once")
 	}
-	if isZero(m.value(lastPx)) && m.has(avgPx) && isOnlyFill(m) && !m.has(multiLegReportingType) {
-		if !m.has(lastPx) && isZero(m.value(avgPx)) {
-			p.Doubts.add("fills without a price", `they count at 0; a rule such as "map px=TAG" takes it from another tag`)
-		}
+	if isZero(m.value(lastPx)) && !isZero(m.value(avgPx)) && isOnlyFill(m) && !m.has(multiLegReportingType) {
 		m.slots[lastPx] = m.slots[avgPx] // the average of one fill
 	}
 	if !m.has(execID) {

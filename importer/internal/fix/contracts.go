@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"example.com/ledger/internal/format/fixrecord"
 )
 
 // A sender may describe one contract with more or fewer tags, from which appendSymbol would make several names:
@@ -200,10 +202,14 @@ func (p *Mapper) nameContract(own string, m *Message) (string, error) {
 		if fitting := all.fitting(parseTerms(text)); len(fitting) == 1 {
 			name = fitting[0]
 		} else if len(fitting) > 1 && !slices.Contains(fitting, own) {
-			p.Doubts.add("symbols that fit several contracts", fmt.Sprintf("%q is kept apart from %q and %q, "+
-				"because it lacks the tags that tell them apart; ask the sender which it is", own, fitting[0], fitting[1]))
+			p.Notes.add("symbols that fit several contracts", fmt.Sprintf("%q is kept apart from %q and %q, "+
+				"because it lacks the tags that tell them apart; %s", own, fitting[0], fitting[1],
+				settling(fixrecord.CauseInstruments, "", "")))
+			if err := p.memory.doubtInstrument(own, fitting); err != nil {
+				return "", err
+			}
 		}
-		if len(entryOf(contractEntry, root, text, name)) > entryMax {
+		if len(fixrecord.Entry(contractEntry, root, text, name)) > entryMax {
 			return own, nil
 		}
 		if err := p.memory.add(contractEntry, root, text, name); err != nil {
@@ -211,7 +217,7 @@ func (p *Mapper) nameContract(own string, m *Message) (string, error) {
 		}
 	}
 	if name != own {
-		p.Doubts.add("contracts that are reported with different tags", fmt.Sprintf("%q counts as %q; if they are "+
+		p.Notes.add("contracts that are reported with different tags", fmt.Sprintf("%q counts as %q; if they are "+
 			"not the same, use a new stream and %s", own, name, advice("", "exact-names")))
 	}
 	return name, nil

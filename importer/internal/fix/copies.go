@@ -2,6 +2,7 @@ package fix
 
 import (
 	"bytes"
+	"errors"
 	"hash/maphash"
 	"slices"
 
@@ -26,22 +27,7 @@ import (
 //	8  VENUE>DESK   8     E2      O1       C1       14:30:05  a copy of 1 if one is stopped, by isConfirmation
 //
 // Fills are paired one to one: a second report like 6 needs a second one like 1. Each copy gets a note with the rule
-// that makes it a fill, and fills such as 3 and 7 get one with the rule that makes them copies: see resemblances.go.
-
-// A Copy makes a memo of the record of a fill.
-type Copy struct {
-	of    string // the ExecID of the fill that counts
-	flags int64
-}
-
-// Apply changes a record as History.Admit has done.
-func (c Copy) Apply(l *Layout, rec []byte) {
-	// holdsCopies has checked the fields. An ID that is too long for prior is only not linked.
-	_ = l.schema.PutBits(rec, l.kind.Index, int64(shapes.Memo))
-	_ = l.schema.PutBits(rec, l.flags.Index, l.get(rec, &l.flags)|c.flags)
-	clear(l.prior.Bytes(rec))
-	_ = l.prior.PutID(l.prior.Bytes(rec), []byte(c.of))
-}
+// that makes it a fill, and fills such as 3 and 7 are stored with a doubt: see resemblances.go.
 
 // idOf returns the text of an ID field.
 func idOf(f *schema.Member, rec []byte) []byte {
@@ -57,7 +43,8 @@ func idOf(f *schema.Member, rec []byte) []byte {
 
 func (h *History) tradeOf(rec []byte, hashed *hashes, e *execution) trade {
 	t := trade{lot: hashed.lot, exec: hashed.exec, order: hashed.orderID, ts: e.ts, account: e.account,
-		client: e.client, session: uint32(h.get(rec, &h.session)), form: formOf(uint64(h.get(rec, &h.flags)))}
+		client: e.client, session: uint32(h.get(rec, &h.session)), form: formOf(uint64(h.get(rec, &h.flags))),
+		symbol: uint32(h.get(rec, &h.sym))}
 	for _, f := range [...]*schema.Member{&h.px, &h.qty, &h.side} {
 		t.amounts = (t.amounts ^ t.amounts>>29 ^ uint64(h.get(rec, f))) * spread
 	}
@@ -81,15 +68,21 @@ func (h *History) addFill(d *tradingDay, rec []byte, r *Report, hashed *hashes, 
 		}
 	}
 	if original == nil {
-		h.sample(d, &t)
+		h.sample(d, &t, r)
 		d.trades.add(t, idOf(&h.exec, rec))
 		return
 	}
-	r.Copy = &Copy{of: string(d.trades.id(original)), flags: shapes.FlagReplay}
+	memo := Change{isCopy: true, original: string(d.trades.id(original)), set: shapes.FlagReplay}
 	if original.session == t.session && !original.form.isCapture() && !t.form.isCapture() {
-		r.Copy.flags |= fixrecord.Confirms
+		memo.set |= fixrecord.Confirms
 	}
-	r.Copy.Apply(h.Layout, rec)
+	h.change(rec, r, memo)
+	if original.symbol != t.symbol { // if fills count under both names, they split a position
+		name, counted := h.stream.Symbol(t.symbol), h.stream.Symbol(original.symbol)
+		h.notes.add("copies that name their instrument otherwise", "each counts under the name of its first report; "+
+			`a rule such as "map sym=48" gives a new stream one name`)
+		h.failure = errors.Join(h.failure, r.memory.doubtInstrument(name, []string{counted}))
+	}
 	h.noteCopy(original, &t)
 	h.pair(original, &t)
 	d.trades.addWithID(&t)
@@ -202,10 +195,7 @@ func (s *copySearch) underOtherName() *trade {
 			return o.lot != t.lot && otherType && s.isOfSameOrder(o) && s.linkTo(o).sign != separateSign
 		})
 	}
-	if found != nil {
-		s.doubts.add("copies that name their instrument otherwise", "each counts under the name of its first report; "+
-			`if a position is split, use a new stream and a rule such as "map sym=48"`)
-	} else if twin != nil {
+	if found == nil && twin != nil {
 		s.offerPairing("fills with the IDs, price and quantity of one in another symbol", s.linkTo(twin), execSign)
 	}
 	return found

@@ -34,14 +34,12 @@ type orderTotal struct {
 	last   int64 // the time of the latest report
 	day    Day
 	closed bool
-	parts  multilegParts
 }
 
 // orderTotals has the open orders, and the closed ones of the days in memory.
 type orderTotals struct {
 	*Layout
 	totals hashtable.Table[orderTotal]
-	lost   int // multileg orders that have ended with trades that are only memos
 }
 
 // add counts a report that is the first of its execution.
@@ -58,14 +56,12 @@ func (t *orderTotals) add(rec []byte, r *Report, order uint64, today *tradingDay
 	}
 	total, there := t.totals.Put(order)
 	if there && t.isAnotherOrder(total, rec, r, today.day, qty) {
-		t.end(total)
 		*total, there = orderTotal{}, false
 	}
 	if !there || total.day < today.day {
 		t.beginDay(total, rec, r, order, today, !there, qty)
 	}
 	total.filled += qty
-	total.parts.add(r)
 	switch {
 	case ts < total.last:
 	case t.isAmendment(rec):
@@ -97,7 +93,6 @@ func (t *orderTotals) beginDay(total *orderTotal, rec []byte, r *Report, order u
 	}
 	total.day = today.day
 	total.filled += stored.filled
-	total.parts.addStored(stored)
 	total.last = max(total.last, stored.last)
 	replaced := first && r.Kind == shapes.Replace && stored.last == 0
 	older := today.hasOlder && !stored.entered && r.Kind != shapes.New
@@ -111,38 +106,15 @@ func (t *orderTotals) beginDay(total *orderTotal, rec []byte, r *Report, order u
 	}
 }
 
-// end takes note of an order that is about to be dropped.
-func (t *orderTotals) end(total *orderTotal) {
-	if total.parts.lost() {
-		t.lost++
-	}
-}
-
 // forget drops the orders of a day, except those that a later day may add to.
 func (t *orderTotals) forget(day Day) {
 	var kept hashtable.Table[orderTotal]
 	for order, total := range t.totals.All() {
 		if total.day == day && (total.closed || total.filled == 0) {
-			t.end(total)
 			continue
 		}
 		place, _ := kept.Put(order)
 		*place = *total
 	}
 	t.totals = kept
-}
-
-// notes describes the orders whose trades do not add up at present.
-func (t *orderTotals) notes() []string {
-	var notes []string
-	lost := t.lost
-	for _, total := range t.totals.All() {
-		if total.parts.lost() {
-			lost++
-		}
-	}
-	if lost > 0 {
-		notes = append(notes, lostNote(lost))
-	}
-	return notes
 }

@@ -10,7 +10,7 @@
 // The second remembers what came before, also in other files and in the stream:
 //
 //   - a History admits each execution once (repeats.go), and makes memos of copies (copies.go). It drops a fill only
-//     on proof, and prints a rule for each doubt;
+//     on proof. It stores each doubt (doubts.go), and amends a fill that a later rule settles (settle.go);
 //   - Sequences finds the messages that the logs lack.
 //
 // The package knows no data dictionary. It finds the entries of a repeating group by their first tag.

@@ -20,11 +20,13 @@ type execution struct {
 	cumQty  uint32 // a hash
 	origin  uint16 // see Memory.originator
 
-	timed   bool // ts is a TransactTime, or may be one
-	rebuilt bool // it comes from a report that may have other tags than the first one
-	late    bool // it has fixrecord.Late
-	stored  bool // the stream has it
-	claimed bool // a report has been taken for this stored record, and has supplied what that lacks
+	timed    bool // ts is a TransactTime, or may be one
+	rebuilt  bool // it comes from a report that may have other tags than the first one
+	late     bool // it has fixrecord.Late
+	unpriced bool // it has fixrecord.Unpriced
+	doubted  bool // it has fixrecord.Duplicate
+	stored   bool // the stream has it
+	claimed  bool // a report has been taken for this stored record, and has supplied what that lacks
 }
 
 // isUnclaimed reports whether nothing is known about an execution but its record.

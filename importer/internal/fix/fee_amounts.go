@@ -129,7 +129,7 @@ func endsOrder(m *Message) bool { return strings.IndexByte("B34C", m.char(execTy
 
 // valueOf returns what a quantity is worth at a price, or nil. It overwrites px.
 func valueOf(m *Message, quantity, px *big.Rat) *big.Rat {
-	value, multiplier := px, numberOf([]byte(worthOf(m, m.price).multiplier))
+	value, multiplier := px, numberOf([]byte(multiplierOf(m, m.price)))
 	kind := string(m.value(securityType))
 	isContract := kind == "FUT" || kind == "OPT" || kind == "OOF" || m.has(maturityMonthYear) || m.has(strikePrice) ||
 		namesContract(m.value(symbol), false)
@@ -192,10 +192,6 @@ func (p *Mapper) exchangeRate(fee statedFee, m *Message) (*big.Rat, error) {
 		return nil, nil
 	case fee.currency == "" && base != "" && base == string(m.value(currency)):
 		return nil, unconvertible(fmt.Sprintf("names no currency, and may be in %s or %s", base, quote))
-	case fee.currency == "" && major != "":
-		p.Doubts.addFor("fees without a currency", quote, fmt.Sprintf("they count in %s, as the price does, not in %s",
-			quote, major))
-		return nil, nil
 	case fee.currency == "", fee.currency == quote, major != "" && major == majorOfFee:
 		return nil, nil
 	case fee.currency == major:
@@ -212,7 +208,18 @@ func (p *Mapper) exchangeRate(fee statedFee, m *Message) (*big.Rat, error) {
 		return nil, unconvertible(fmt.Sprintf("is in %.12s, and its price has no Currency (15)", fee.currency))
 	}
 	p.feeCurrencies[name] = fee.currency
-	p.Doubts.addFor("fees of fills without a Currency (15)", fee.currency,
-		fmt.Sprintf("they count, so check that the price of %q is in %s", name, fee.currency))
 	return nil, nil
+}
+
+// hasUnsureUnit reports whether a fee names no currency, and so may be in pounds although its price is in pence.
+func (p *Mapper) hasUnsureUnit(fee statedFee, m *Message) bool {
+	minor := string(m.value(currency))
+	major := fixrecord.MajorCurrency(minor)
+	isShare := fee.basis == ofValue || fee.basis == basisPoints
+	if fee.currency != "" || major == "" || isShare || isZero([]byte(fee.amount)) {
+		return false
+	}
+	p.Notes.addFor("fees without a currency", minor, fmt.Sprintf("they count in %s, as the price does, not in %s; %s",
+		minor, major, settling(fixrecord.CauseFees, "", "")))
+	return true
 }

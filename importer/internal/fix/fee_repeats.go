@@ -1,6 +1,7 @@
 package fix
 
 import (
+	"errors"
 	"fmt"
 
 	"example.com/ledger/internal/format/fixrecord"
@@ -28,8 +29,7 @@ func (h *History) keepsFee(d *tradingDay, rec []byte, r *Report, hashed *hashes,
 		return false
 	}
 	if known.fees != 0 || !r.sharesID || !h.holdsCopies() {
-		h.doubts.add("repeats with another fee than their stored report", fmt.Sprintf("that of %q is left out; if it "+
-			"is right, book the difference separately, or use a new stream", idOf(&h.exec, rec)))
+		h.leaveOutFee(rec, r, "repeats with another fee than their stored report")
 		return false
 	}
 	if h.isFill(rec) {
@@ -38,16 +38,23 @@ func (h *History) keepsFee(d *tradingDay, rec []byte, r *Report, hashed *hashes,
 		if fill == nil {
 			return false
 		}
-		r.Copy = &Copy{of: string(d.trades.id(fill)), flags: shapes.FlagReplay | fixrecord.Confirms | fixrecord.Charged}
-		r.Copy.Apply(h.Layout, rec)
+		h.change(rec, r, Change{isCopy: true, original: string(d.trades.id(fill)),
+			set: shapes.FlagReplay | fixrecord.Confirms | fixrecord.Charged})
 	} else if r.Flags&fixrecord.Charged == 0 {
 		if r.Flags&shapes.FlagCorrect != 0 {
-			h.doubts.add("corrections whose fee is not stored", "import the logs into a new stream")
+			h.leaveOutFee(rec, r, "corrections whose fee is not stored")
 		}
 		return false
 	}
 	known.fees, d.changed = fees, true
 	return true
+}
+
+func (h *History) leaveOutFee(rec []byte, r *Report, subject string) {
+	h.notes.add(subject, fmt.Sprintf("that of %q is left out; %s", idOf(&h.exec, rec),
+		settling(fixrecord.CauseFees, "", "")))
+	symbol := h.stream.Symbol(uint32(h.get(rec, &h.sym)))
+	h.failure = errors.Join(h.failure, r.memory.doubtFees(symbol, h.dayText(rec)))
 }
 
 // addStoredFee is addStored for a memo of keepsFee, which is no execution of its own. It reports whether rec is one.

@@ -85,7 +85,7 @@ func (p *Mapper) termsOf(f *boundFee, sender string) ([]feeTerm, error) {
 		}
 	}
 	if tags != own && own != "" {
-		p.Doubts.add("senders whose fees have a new mapping", fmt.Sprintf("%s of %s is %s from now on, and stored "+
+		p.Notes.add("senders whose fees have a new mapping", fmt.Sprintf("%s of %s is %s from now on, and stored "+
 			"fills keep %s; to change those too, use a new stream", f.Name, sender, tags, own))
 	}
 	f.terms[sender] = parseFees(tags)
@@ -93,10 +93,15 @@ func (p *Mapper) termsOf(f *boundFee, sender string) ([]feeTerm, error) {
 }
 
 func (p *Mapper) putFees(rec []byte, m *Message, r *Report) error {
-	isFee := func(f field) bool { return f.tag == commissionTag || f.tag == miscFeeAmtTag }
+	isFee := func(f field) bool {
+		return (f.tag == commissionTag || f.tag == miscFeeAmtTag) && !isZero(m.text(f.extent))
+	}
 	if p.unmappedFee != "" && len(p.fees) == 0 && r.Kind == shapes.Execute && slices.ContainsFunc(m.fields, isFee) {
-		p.Doubts.add("fills whose fees are not stored", "import the logs with --again, and "+
-			advice("", "map "+p.unmappedFee+"=12+137"))
+		p.Notes.add("fills whose fees are not stored", "import the logs with --again, and "+
+			advice("", "map "+p.unmappedFee+"=12+137")+"; "+settling(fixrecord.CauseFees, "", ""))
+		if err := p.memory.doubtFees(p.symbolIn(rec), p.dayText(rec)); err != nil {
+			return err
+		}
 	}
 	for i := range p.fees {
 		if err := p.putFee(rec, &p.fees[i], m, r); err != nil {
@@ -131,6 +136,11 @@ func (p *Mapper) putFee(rec []byte, f *boundFee, m *Message, r *Report) error {
 			if err != nil {
 				return &Error{Tag: int(term.tag), Text: fee.amount, Err: err}
 			}
+			if p.hasUnsureUnit(fee, m) && r.Kind == shapes.Execute {
+				if err := p.memory.doubtFees(p.symbolIn(rec), p.dayText(rec)); err != nil {
+					return err
+				}
+			}
 			if term.negated {
 				amount.Neg(amount)
 			}
@@ -142,7 +152,7 @@ func (p *Mapper) putFee(rec []byte, f *boundFee, m *Message, r *Report) error {
 	}
 	text := total.FloatString(int(f.Scale))
 	if decimals, _ := total.FloatPrec(); decimals > int(f.Scale) && !p.clock.round {
-		p.Doubts.add("computed fees that are rounded", fmt.Sprintf("%s is stored as %s; --round accepts that, or a new "+
+		p.Notes.add("computed fees that are rounded", fmt.Sprintf("%s is stored as %s; --round accepts that, or a new "+
 			"stream can give %s more decimals", total.FloatString(decimals), text, f.Name))
 	}
 	v, err := f.parser.Parse(text, 0)
@@ -156,19 +166,23 @@ func (p *Mapper) putFee(rec []byte, f *boundFee, m *Message, r *Report) error {
 	return nil
 }
 
-// leaveOutFee names a fee that does not count. The stream remembers its symbol and day, so that positions can warn too.
+// leaveOutFee names a fee that does not count. The stream remembers its symbol and day, for positions.
 func (p *Mapper) leaveOutFee(rec []byte, m *Message, r *Report, reason string) error {
 	isTrade := r.Kind == shapes.Execute || r.Leg || r.Summary || m.char(execType) == 'B'
 	if !isTrade || r.TradeFlags&shapes.FlagBust != 0 {
 		return nil
 	}
-	p.Doubts.addFor("fees that are left out", reason,
-		fmt.Sprintf("that of %q %s; book them separately", m.value(execID), reason))
-	name := p.symbolOf(uint64(p.get(rec, &p.sym)))
-	if err := p.memory.add(unconvertedEntry, name, ""); err != nil {
+	p.Notes.addFor("fees that are left out", reason,
+		fmt.Sprintf("that of %q %s; %s", m.value(execID), reason, settling(fixrecord.CauseFees, "", "")))
+	return p.memory.doubtFees(p.symbolIn(rec), p.dayText(rec))
+}
+
+// doubtFees remembers that the stored fees of a symbol on a day may not be those that were charged.
+func (m *Memory) doubtFees(symbol, day string) error {
+	if err := m.add(fixrecord.UnconvertedEntry, symbol, ""); err != nil {
 		return err
 	}
-	return p.memory.add(unconvertedEntry, name, fmt.Sprint(p.get(rec, &p.day)))
+	return m.add(fixrecord.UnconvertedEntry, symbol, day)
 }
 
 // The fills or legs of one report share its fees by their quantities.

@@ -1,11 +1,13 @@
 package fix
 
 import (
+	"cmp"
 	"hash/maphash"
 	"iter"
 	"slices"
 
 	"example.com/ledger/importer/internal/hashtable"
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -18,6 +20,8 @@ type Stream interface {
 	HasBefore(day Day) (bool, error)
 	// Session returns the name of a session's code, or "".
 	Session(code uint32) string
+	// Symbol returns the name of a symbol's code, or "".
+	Symbol(code uint32) string
 }
 
 // A Verdict reports whether a report is the first of its execution.
@@ -50,21 +54,23 @@ type History struct {
 	pairings pairings         // of the rules
 	links    map[uint64]*link // by two sessions
 
-	doubts Doubts
+	notes   Notes
+	failure error // of the Memory, while a record is admitted
 }
 
 // A tradingDay has the hashes of the executions of one day.
 type tradingDay struct {
-	day        Day
-	executions executions
-	records    hashtable.Table[struct{}]    // hashes of the stored ones, which a live History may be given twice
-	stored     hashtable.Table[storedOrder] // by the hash of the order
-	views      hashtable.Table[orderView]   // see History.viewOf
-	ended      hashtable.Table[struct{}]    // see History.addToView
-	samples    hashtable.Table[sampled]     // the first fills
-	hasOlder   bool                         // the stream has earlier days
-	hasUnsure  bool                         // one of the fills may belong to another day
-	changed    bool                         // a record has been admitted
+	day         Day
+	executions  executions
+	records     hashtable.Table[struct{}]    // hashes of the stored ones, which a live History may be given twice
+	stored      hashtable.Table[storedOrder] // by the hash of the order
+	views       hashtable.Table[orderView]   // see History.viewOf
+	ended       hashtable.Table[struct{}]    // see History.addToView
+	samples     hashtable.Table[sampled]     // the first fills
+	hasOlder    bool                         // the stream has earlier days
+	hasUnsure   bool                         // one of the fills may belong to another day
+	hasUnpriced bool                         // a stored fill has fixrecord.Unpriced
+	changed     bool                         // a record has been admitted
 
 	trades   trades
 	loaded   int32                     // how many of the trades came from the stream
@@ -72,6 +78,7 @@ type tradingDay struct {
 	previous map[uint32]Day            // by session: its trading day before this one
 	spilled  hashtable.Table[struct{}] // the OrderIDs with fills whose quantity was lost when the day was evicted
 	late     executions                // stored resends of the next days
+	multileg map[multilegPart]*bool    // whether it has a trade that counts
 	unproven hashtable.Table[struct{}] // the lots and ExecIDs of the stored copies that lack proof
 }
 
@@ -95,20 +102,20 @@ func (h *History) Close() error {
 	return h.spill.close()
 }
 
-// Admit decides about a record that a Mapper has made with r, and may change it: see Report.Copy and StateOnly.
+// Admit decides about a record that a Mapper has made with r, and may change it: see Report.Change and StateOnly.
 // After ErrOtherValues it can be called again.
 func (h *History) Admit(rec []byte, r *Report) (Verdict, error) {
+	h.failure = nil
 	verdict, err := h.admit(rec, r)
-	if err != nil || verdict == First || (!r.Status && !r.exceedsFills) {
-		return verdict, err
+	mayAddState := r.Status || r.exceedsFills
+	if err == nil && verdict != First && mayAddState {
+		r.exceedsFills = r.exceedsFills || verdict == Uncounted
+		r.StateOnly = h.admitState(h.days[0], rec, r)
 	}
-	r.exceedsFills = r.exceedsFills || (verdict == Uncounted && r.totals.CumQty > 0)
-	r.StateOnly = h.admitState(h.days[0], rec, r)
-	if !r.StateOnly {
-		return verdict, nil
+	if r.StateOnly {
+		r.Unclear, verdict = verdict == Uncounted, First // the memo lacks those fills
 	}
-	r.Unclear = verdict == Uncounted // the memo lacks those fills
-	return First, nil
+	return verdict, cmp.Or(err, h.failure)
 }
 
 // admit is Admit for the execution in a report. It leaves the record's day in the first place.
@@ -130,6 +137,9 @@ func (h *History) admit(rec []byte, r *Report) (Verdict, error) {
 	}
 	var e execution
 	h.describe(&e, rec, r, &hashed)
+	if h.givesPrice(today, rec, r, &e) {
+		return h.amend(today, rec, r, Change{set: shapes.FlagCorrect}), nil
+	}
 	known, err := h.findRepeated(today, rec, r, &e, hashed.order)
 	switch {
 	case err != nil:
@@ -139,10 +149,7 @@ func (h *History) admit(rec []byte, r *Report) (Verdict, error) {
 	case known != nil && h.keepsFee(today, rec, r, &hashed, known):
 		return First, nil
 	case known != nil:
-		if today.unproven.Find(hashed.lot^hashed.exec) != nil && known.stored {
-			h.doubts.add(storedCopies, "they stay memos; to judge them again, import the logs into a new stream")
-		}
-		return known.verdict(), nil
+		return h.admitAgain(today, rec, r, &hashed, known)
 	case r.Status:
 		if verdict := h.judgeStatus(today, rec, r, &hashed, &e); verdict != First {
 			return verdict, nil
@@ -152,15 +159,42 @@ func (h *History) admit(rec []byte, r *Report) (Verdict, error) {
 	return First, nil
 }
 
+// admitAgain is admit for a report of a known execution.
+func (h *History) admitAgain(d *tradingDay, rec []byte, r *Report, hashed *hashes, known *execution) (Verdict, error) {
+	if known.stored && d.unproven.Find(hashed.lot^hashed.exec) != nil {
+		h.notes.add(storedCopies, "they stay memos; "+settling(fixrecord.CauseRepeats, "", ""))
+		h.doubtDay(rec, r, fixrecord.CauseRepeats)
+	}
+	if !known.stored {
+		return Repeated, nil
+	}
+	amendment, err := h.settlement(d, rec, r, hashed)
+	if amendment == nil {
+		return Stored, err
+	}
+	r.exceedsFills = false
+	return h.amend(d, rec, r, *amendment), nil
+}
+
 // add keeps a report that is the first of its execution.
 func (h *History) add(today *tradingDay, rec []byte, r *Report, hashed *hashes, e *execution) {
+	if r.sharesID && h.mayRepeat(today, rec, r, e) {
+		r.mayBeDuplicate = true
+	}
+	e.doubted = r.mayBeDuplicate
 	today.executions.add(e)
 	today.changed = true
 	if r.Kind == shapes.Execute && r.Flags&amendmentFlags == 0 {
 		h.addFill(today, rec, r, hashed, e)
 	}
-	if r.sharesID && r.Copy == nil {
+	if r.sharesID && r.Change == nil {
 		h.noteSharedID(today, rec, r, hashed.order)
+	}
+	if r.mayBeDuplicate && h.isFill(rec) {
+		h.mark(rec, r, fixrecord.Duplicate)
+	}
+	if (r.Leg || r.Summary) && !r.Status {
+		h.doubtMultileg(today, rec, r, hashed.order)
 	}
 	h.orders.add(rec, r, hashed.order, today)
 	h.addToView(today, rec, hashed.order)
@@ -231,12 +265,16 @@ func (h *History) addStored(d *tradingDay, rec []byte) {
 	h.addToView(d, rec, hashed.order)
 	if h.isFill(rec) {
 		t := h.tradeOf(rec, &hashed, &e)
+		t.isMarked = e.doubted
+		d.hasUnpriced = d.hasUnpriced || e.unpriced
 		d.sample(&t)
 		d.trades.add(t, idOf(&h.exec, rec))
 	} else if h.isCopy(rec) {
 		t := h.tradeOf(rec, &hashed, &e)
 		t.isCopy = true
 		d.trades.add(t, idOf(&h.prior, rec))
+	} else if h.hasMark(rec, fixrecord.Doubted|shapes.FlagBust) {
+		h.addWithdrawal(d, rec, &hashed, &e)
 	}
 }
 
@@ -308,7 +346,8 @@ func (h *History) evict(d *tradingDay) error {
 }
 
 func (h *History) load(day Day, ts int64) (*tradingDay, error) {
-	d := &tradingDay{day: day, routes: map[uint32]*routes{}, previous: map[uint32]Day{}}
+	d := &tradingDay{day: day, routes: map[uint32]*routes{}, previous: map[uint32]Day{},
+		multileg: map[multilegPart]*bool{}}
 	for rec, err := range h.stream.Day(day, ts) {
 		if err != nil {
 			return nil, err
@@ -326,6 +365,4 @@ func (h *History) load(day Day, ts int64) (*tradingDay, error) {
 }
 
 // Notes returns what the user should know about the reports so far.
-func (h *History) Notes() []string {
-	return slices.Concat(h.doubts.Notes(), h.orders.notes())
-}
+func (h *History) Notes() []string { return h.notes.Texts() }

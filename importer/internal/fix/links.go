@@ -2,7 +2,6 @@ package fix
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -51,6 +50,7 @@ type link struct {
 	names      string // as a rule has them
 	sameSender bool
 	router     string // the party that receives in one and sends in the other
+	outbound   uint32 // the session in which the router sends
 	sign       sign   // of a rule
 }
 
@@ -65,16 +65,18 @@ func (h *History) link(first, second uint32) *link {
 		return known
 	}
 	a, b := h.stream.Session(first), h.stream.Session(second)
-	a, b = min(a, b), max(a, b)
+	if a > b {
+		a, b, first, second = b, a, second, first
+	}
 	senderA, targetA, _ := strings.Cut(a, ">")
 	senderB, targetB, _ := strings.Cut(b, ">")
 	l := &link{names: a + "," + b, sameSender: senderA == senderB}
 	switch {
 	case first == second:
 	case targetA == senderB:
-		l.router = targetA
+		l.router, l.outbound = targetA, second
 	case targetB == senderA:
-		l.router = targetB
+		l.router, l.outbound = targetB, first
 	}
 	l.sign = h.pairings[[2]string{a, b}]
 	h.links[key] = l
@@ -100,15 +102,8 @@ func (d *tradingDay) routesOf(session uint32) *routes {
 func (h *History) linked(d *tradingDay, session uint32) []uint32 {
 	known := d.routesOf(session)
 	for _, other := range d.trades.sessions[known.examined:] {
-		link := h.link(session, other)
-		if !link.pairsFills() {
-			continue
-		}
-		known.sessions = append(known.sessions, other)
-		if link.router != "" {
-			h.doubts.add("sessions with fills in both directions", fmt.Sprintf("a fill that %s passes on counts "+
-				"twice if its symbol, side, price or quantity changes; if it sends no fills of its own, use a new "+
-				"stream and %s", link.router, advice("", "skip 49="+link.router)))
+		if h.link(session, other).pairsFills() {
+			known.sessions = append(known.sessions, other)
 		}
 	}
 	known.examined = len(d.trades.sessions)

@@ -35,11 +35,12 @@ type MapperOptions struct {
 // A Mapper makes records of execution reports.
 type Mapper struct {
 	*Layout
-	// Doubts, if not nil, receives what the user should know.
-	Doubts *Doubts
+	// Notes, if not nil, receives what the user should know.
+	Notes *Notes
 
 	rules   *Rules
 	memory  *Memory
+	failure error // see Failure
 	senders map[string]sender
 	last    sender
 	reports []*Message
@@ -117,7 +118,7 @@ func (p *Mapper) Rounded() uint64 { return p.clock.rounded }
 // Map fills the shape's fields of rec from a result of Reports, which it changes. What is wrong with the message is
 // an *Error.
 func (p *Mapper) Map(rec []byte, m *Message, r *Report) error {
-	*r = Report{habits: m.habits}
+	*r = Report{habits: m.habits, memory: p.memory}
 	if err := p.rewrite(m, r); err != nil {
 		return err
 	}
@@ -128,29 +129,32 @@ func (p *Mapper) Map(rec []byte, m *Message, r *Report) error {
 	if err := p.putFees(rec, m, r); err != nil {
 		return err
 	}
-	p.Doubts.see(m, r)
+	if err := p.markDoubts(rec, m, r); err != nil {
+		return err
+	}
 	if err := p.memory.see(m.habits, r); err != nil {
 		return err
 	}
 	return p.seeWorth(rec, m, r)
 }
 
-// Excuses reports whether a report with a bad tag only gets a note. A status report does unless a rule asks for it,
+// Excuses reports whether a report with a bad tag is only left out. A status report does unless a rule asks for it,
 // because most repeat what is known.
 func (p *Mapper) Excuses(m *Message, tag string, err error) bool {
 	if m.source != fixrecord.Status {
 		return false
 	}
 	if !showsFills(m) {
-		p.Doubts.add("status reports that cannot be read",
+		p.Notes.add("status reports that cannot be read",
 			fmt.Sprintf("orders lacks their states; tag %s of the first: %v", tag, err))
 		return true
 	}
 	if m.habits.reads["status"] {
 		return false
 	}
-	p.Doubts.add("status reports that show fills and cannot be read",
-		fmt.Sprintf("they are skipped; tag %s of the first: %v", tag, err))
+	p.Notes.add("status reports that show fills and cannot be read",
+		fmt.Sprintf("tag %s of the first: %v; %s", tag, err, settling(fixrecord.CauseUnreadable, "", "")))
+	p.doubtMessage(m, fixrecord.CauseUnreadable)
 	return true
 }
 
@@ -245,7 +249,7 @@ func (p *Mapper) putTime(rec []byte, m *Message, r *Report) error {
 		if err := p.tradeDate.parse(m.value(tradeDate)); err != nil {
 			return m.wrong(tradeDate, err)
 		}
-		day = p.tradeDate.day
+		day, r.isDated = p.tradeDate.day, true
 	} else if r.Resent && (from == sendingTime || m.char(possResend) == 'Y') {
 		// A TransactTime may be true, and the IDs may have begun again. It is only doubted early in the day.
 		r.MayBeOld = !r.Timed || p.clock.second < earlyHours*3600
@@ -377,7 +381,7 @@ func (p *Mapper) putMarks(rec []byte, m *Message, r *Report) (err error) {
 	r.cumQtyMark = markOf(total)
 	origin := m.value(onBehalfOfCompID)
 	if len(origin) > 0 {
-		if r.origin, r.fromHub, err = p.memory.originator(m.habits.sender, origin); err != nil {
+		if r.origin, r.hasNewOrigin, err = p.memory.originator(m.habits.sender, origin); err != nil {
 			return m.wrong(onBehalfOfCompID, err)
 		}
 	}
@@ -407,10 +411,15 @@ func (p *Mapper) checkTrade(rec []byte, m *Message, r *Report) error {
 		return m.lacks(execRefID, "ref")
 	case p.get(rec, &p.sym) == 0 && (!isBust || r.Flags&fixrecord.Capture == 0):
 		return m.lacks(symbol, "sym", securityDesc)
-	case !isBust && !m.has(lastPx):
-		return m.lacksPrice()
+	case !isBust && !m.has(lastPx) && p.isAmendment(rec):
+		return m.lacks(lastPx, "px")
 	case !isBust && !m.has(side) && (r.Flags&fixrecord.Capture == 0 || p.isAmendment(rec)):
 		return m.lacks(side, "side")
+	case !isBust && !m.has(lastPx):
+		m.hasUnsurePrice = true
+		if (!r.Status || r.Counts) && !p.Notes.again("fills without a price") {
+			p.Notes.add("fills without a price", settling(fixrecord.CausePrices, m.habits.sender, m.priceRule()))
+		}
 	}
 	return nil
 }

@@ -14,9 +14,9 @@ import (
 // ErrOtherRules means that an import would identify executions in another way than the stream does.
 var ErrOtherRules = errors.New("the rules contradict those of the stream")
 
-// An entry of a Memory is a prefix and some parts, as docs/reference/fix.md describes. These forms never change.
+// An entry of a Memory is a prefix and some parts, as docs/spec/format.md describes. These forms never change.
+// Package fixrecord has further kinds.
 const (
-	entryPrefix   = "(fix) "
 	readingEntry  = "reading"  // its version
 	senderEntry   = "sender"   // a SenderCompID, and its rules
 	fillsEntry    = "fills"    // a SenderCompID that sends ordinary fills
@@ -26,8 +26,6 @@ const (
 	contractEntry = "contract" // a Symbol, the terms of a contract, and its name
 	originEntry   = "origin"   // a SenderCompID, and an OnBehalfOfCompID of its fills
 	feeEntry      = "fee"      // a field, a SenderCompID, its tags, and a number; here the last entry holds
-
-	unconvertedEntry = "unconverted" // a symbol, and a day or none, whose fees are incomplete; for package report
 )
 
 // A reading is a way to make symbols, accounts and prices of reports. A stream keeps the one that it began with, or a
@@ -42,11 +40,6 @@ const (
 	currentReading = thirdReading
 )
 
-var (
-	escapePart   = strings.NewReplacer("%", "%25", "|", "%7C")
-	unescapePart = strings.NewReplacer("%25", "%", "%7C", "|")
-)
-
 // A Memory is what a stream knows beside its records: the rules of each sender, and what its names stand for.
 //
 // It is a list of strings that only grows, and that several clients may add to at once. So of two entries that
@@ -56,39 +49,40 @@ type Memory struct {
 	marked  bool
 	store   func(entry string) error
 
-	held        map[string]bool
-	unconfirmed []string
-	senders     map[string][]string
-	hasRules    bool
-	sendsFills  map[string]bool
-	names       map[string]names             // by the kind of entry
-	prices      map[string][]priceForm       // by symbol
-	roots       map[string]bool              // the first words of longer symbols
-	contracts   map[string]*contracts        // by Symbol
-	origins     map[string]map[string]uint16 // by sender
-	fees        []feeMapping
+	held         map[string]bool
+	unconfirmed  []string
+	senders      map[string][]string
+	hasRules     bool
+	sendsFills   map[string]bool
+	names        map[string]names             // by the kind of entry
+	unread       map[[2]string]bool           // the types and dates of unread messages
+	roots        map[string]bool              // the first words of longer symbols
+	contracts    map[string]*contracts        // by Symbol
+	origins      map[string]map[string]uint16 // by sender
+	olderOrigins map[string]int               // by sender: how many origins the stream had at first
+	fees         []feeMapping
 }
 
 // NewMemory reads the entries among texts. Without any, a stream that has records keeps its original reading. store
 // adds an entry.
 func NewMemory(texts []string, hasRecords bool, store func(entry string) error) (*Memory, error) {
 	m := &Memory{store: store, held: map[string]bool{}, senders: map[string][]string{}, sendsFills: map[string]bool{},
-		names: map[string]names{symbolEntry: {}, accountEntry: {}}, prices: map[string][]priceForm{},
+		names: map[string]names{symbolEntry: {}, accountEntry: {}}, unread: map[[2]string]bool{},
 		roots: map[string]bool{}, contracts: map[string]*contracts{}, origins: map[string]map[string]uint16{},
 		reading: currentReading}
 	for _, text := range texts {
-		rest, ok := strings.CutPrefix(text, entryPrefix)
-		if !ok {
+		parts := fixrecord.EntryParts(text)
+		if parts == nil {
 			continue
-		}
-		parts := strings.Split(rest, "|")
-		for i := range parts {
-			parts[i] = unescapePart.Replace(parts[i])
 		}
 		if parts[0] == readingEntry && readingOf(parts) == 0 {
 			return nil, fmt.Errorf("%w: a later release has imported FIX into this stream", errors.ErrUnsupported)
 		}
 		m.held[text] = m.learn(parts)
+	}
+	m.olderOrigins = map[string]int{}
+	for sender, all := range m.origins {
+		m.olderOrigins[sender] = len(all)
 	}
 	if hasRecords && !m.marked {
 		m.reading = originalReading
@@ -124,8 +118,10 @@ func (m *Memory) learn(parts []string) bool {
 		}
 		m.senders[parts[1]] = parts[2:]
 		m.hasRules = m.hasRules || len(parts) > 2
-	case kind == priceEntry && len(parts) == 3:
-		m.prices[parts[1]] = append(m.prices[parts[1]], priceForm(parts[2]))
+	case kind == fixrecord.DoubtEntry && len(parts) == 5:
+		if strings.HasPrefix(parts[1], "35=") {
+			m.unread[[2]string{parts[1], parts[3]}] = true
+		}
 	case m.names[kind] != nil && len(parts) == 4:
 		if kind == symbolEntry {
 			m.addRoots(strings.TrimSpace(parts[1] + " " + parts[3]))
@@ -144,14 +140,17 @@ func (m *Memory) addOriginator(sender, name string) {
 	}
 }
 
-// originator returns a number above 0 for an OnBehalfOfCompID, and whether its sender has had others.
-func (m *Memory) originator(sender string, value []byte) (number uint16, several bool, err error) {
-	if number = m.origins[sender][string(value)]; number != 0 {
-		return number, len(m.origins[sender]) > 1, nil
+// originator returns a number above 0 for an OnBehalfOfCompID. isNew means that the stored fills of its sender have
+// come from others.
+func (m *Memory) originator(sender string, value []byte) (number uint16, isNew bool, err error) {
+	number = m.origins[sender][string(value)]
+	if number == 0 {
+		name := plainWord(value)
+		err = m.add(originEntry, sender, name)
+		number = m.origins[sender][name]
 	}
-	name := plainWord(value)
-	err = m.add(originEntry, sender, name)
-	return m.origins[sender][name], len(m.origins[sender]) > 1, err
+	older := m.olderOrigins[sender]
+	return number, older > 0 && int(number) > older, err
 }
 
 func (m *Memory) addRoots(name string) {
@@ -165,16 +164,8 @@ func (m *Memory) addRoots(name string) {
 // entryMax is the length of the longest string in a dictionary.
 const entryMax = 256
 
-func entryOf(parts ...string) string {
-	escaped := make([]string, len(parts))
-	for i, part := range parts {
-		escaped[i] = escapePart.Replace(part)
-	}
-	return entryPrefix + strings.Join(escaped, "|")
-}
-
 func (m *Memory) add(parts ...string) error {
-	entry := entryOf(parts...)
+	entry := fixrecord.Entry(parts...)
 	if m.held[entry] {
 		return nil
 	}
@@ -183,6 +174,20 @@ func (m *Memory) add(parts ...string) error {
 	}
 	m.held[entry] = m.learn(parts)
 	m.unconfirmed = append(m.unconfirmed, entry)
+	return nil
+}
+
+// KeepDoubts adds the new doubts of the Memory that m replaces. A second reading of a file would not find them all.
+func (m *Memory) KeepDoubts(replaced *Memory) error {
+	for _, entry := range replaced.unconfirmed {
+		parts := fixrecord.EntryParts(entry)
+		if parts[0] != fixrecord.DoubtEntry && parts[0] != fixrecord.UnconvertedEntry {
+			continue
+		}
+		if err := m.add(parts...); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -198,11 +203,6 @@ func (m *Memory) Confirm(texts []string) (bool, error) {
 	for _, entry := range m.unconfirmed {
 		if holds, found := stored.held[entry]; found && !holds {
 			return false, nil
-		}
-	}
-	for name := range stored.prices {
-		if stored.mixesPrices(name) && !m.mixesPrices(name) {
-			return false, nil // neither client may have seen both forms, and a new attempt warns of them
 		}
 	}
 	m.unconfirmed = nil

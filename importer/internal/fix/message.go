@@ -26,7 +26,13 @@ type Message struct {
 	group   *splitGroup // of an entry
 	own     []field     // those of the entry alone
 
-	price priceForm // Mapper.Map sets it
+	// So it does with these doubts.
+	hasUnsureSide    bool // it is a leg of a sale, whose LegSide may be that of a purchase
+	hasUncountedLegs bool
+
+	// Mapper.Map sets these.
+	price          priceForm
+	hasUnsurePrice bool
 
 	slots [slotCount]extent // last, because an Ahead passes it between processors, and most of it is never read
 }

@@ -2,8 +2,8 @@ package fix
 
 import (
 	"errors"
-	"fmt"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/shapes"
 )
 
@@ -11,46 +11,39 @@ import (
 var ErrOtherMultileg = errors.New("the stream counts multileg fills in the other way: " +
 	"use the same --multileg as before")
 
-// multilegParts has a bit for each sort of trade report that a multileg order has had.
-type multilegParts struct{ counted, memos uint8 }
+// A multilegPart stands for the fills of an order, or for its amendments. Either its legs or its summaries count.
+type multilegPart struct {
+	order       uint64
+	isAmendment bool
+}
 
-// The bits of multilegParts.
-const (
-	fillPart = 1 << iota
-	amendmentPart
-)
-
-func (p *multilegParts) add(r *Report) {
-	if !r.Leg && !r.Summary {
-		return
-	}
-	part := uint8(fillPart)
-	if r.TradeFlags&amendmentFlags != 0 {
-		part = amendmentPart
+// doubtMultileg marks the memo of a leg or a summary whose order has no such trade that counts. That trade usually
+// follows, and a second reading of the file then leaves the mark out.
+func (h *History) doubtMultileg(d *tradingDay, rec []byte, r *Report, order uint64) {
+	part := multilegPart{order, r.TradeFlags&amendmentFlags != 0}
+	isAnswered := d.multileg[part]
+	if isAnswered == nil {
+		stored := d.stored.Find(order)
+		isAnswered = new(stored != nil && stored.has(part))
+		d.multileg[part] = isAnswered
 	}
 	if r.Kind == shapes.Execute {
-		p.counted |= part
-	} else {
-		p.memos |= part
+		*isAnswered = true
 	}
+	if *isAnswered || !h.holdsDoubts() {
+		return
+	}
+	mark := int64(fixrecord.OfOrder)
+	if part.isAmendment {
+		mark |= fixrecord.OfAmendment
+	}
+	h.mark(rec, r, mark)
+	r.Change.isAnswered = isAnswered
 }
 
-// addStored adds what the stream has of the order.
-func (p *multilegParts) addStored(s storedOrder) {
-	if s.filled > 0 {
-		p.counted |= fillPart
+func (s *storedOrder) has(part multilegPart) bool {
+	if part.isAmendment {
+		return s.amended
 	}
-	if s.amended {
-		p.counted |= amendmentPart
-	}
-}
-
-// lost reports whether the order has a fill, or an amendment, only as a memo.
-func (p *multilegParts) lost() bool { return p.memos&^p.counted != 0 }
-
-// lostNote describes that many orders of which lost holds.
-func lostNote(orders int) string {
-	return fmt.Sprintf("multileg orders whose fills, busts or corrections are only memos, and do not count: %d; "+
-		"either legs or summaries count, and a sender that reports only summaries needs a new stream and "+
-		"--multileg summary", orders)
+	return s.filled > 0
 }

@@ -130,9 +130,9 @@ func (all *variants) index(suffix string) int {
 
 // A naming says which thing a name with some traits is.
 type naming struct {
-	suffix    string
-	tags      []string // in which it differs from the first thing of its name
-	ambiguous bool     // several things have those traits
+	suffix  string
+	tags    []string // in which it differs from the first thing of its name
+	fitting []string // the suffixes of the things that have those traits
 }
 
 // name finds a thing, and remembers it if its traits are new.
@@ -156,7 +156,7 @@ func (m *Memory) name(kind, name, text string) (naming, error) {
 			}
 		}
 	}
-	n.ambiguous = len(fitting) > 1
+	n.fitting = fitting
 	if suffix, known := all.suffixes[text]; known || text == "" {
 		n.suffix = suffix
 		return n, nil

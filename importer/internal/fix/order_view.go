@@ -121,10 +121,14 @@ func (h *History) admitState(d *tradingDay, rec []byte, r *Report) bool {
 	if isAbsent && r.olderReading && !r.exceedsFills {
 		return false
 	}
-	if !v.isChangedBy(r, schema.Time(rec)) {
+	hasOnlyLastQty := r.exceedsFills && r.totals.CumQty == 0
+	if !hasOnlyLastQty && !v.isChangedBy(r, schema.Time(rec)) {
 		return false
 	}
 	h.KeepState(rec, r)
+	if hasOnlyLastQty { // no query could find that the order lacks a fill
+		h.mark(rec, r, fixrecord.OfOrder)
+	}
 	hashed := h.hash(rec)
 	if d.executions.oldest(hashed.identity) != nil {
 		return false

@@ -5,6 +5,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"example.com/ledger/internal/format/fixrecord"
 )
 
 // debtTypes are the values of SecurityType whose prices are quoted in percent of par: agency, corporate, government,
@@ -69,14 +71,26 @@ func (p *Mapper) impliesPercent(m *Message) bool {
 		return false
 	}
 	isProven := m.has(grossTradeAmt) && isWorth(m, 0.01, withInterest)
-	if !isProven && p.dividesPrices(m) && !isZero(m.value(lastQty)) && !p.Doubts.again(assumedPercent) {
-		p.Doubts.add(assumedPercent, "their prices are taken to be in percent, and are divided by 100; if they are "+
-			"per unit, use a new stream and "+m.advice("map px=31"))
+	if isProven || isZero(m.value(lastQty)) || isUsualQuote(m) {
+		return true
+	}
+	if _, chosen := m.habits.replacements[lastPx]; chosen {
+		return false
+	}
+	if p.dividesPrices(m) {
+		m.hasUnsurePrice = true
+		p.Notes.add("fills of bonds with an unusual price, and no PriceType (423)", "they are taken to be in percent; "+
+			"if they are per unit, "+settling(fixrecord.CausePrices, m.habits.sender, "map px=31"))
 	}
 	return true
 }
 
-const assumedPercent = "fills of bonds without a PriceType (423) or a GrossTradeAmt (381) that shows it"
+// isUsualQuote reports whether a price is one in percent. That of one unit is near 1, and that of a bond near 1,000.
+func isUsualQuote(m *Message) bool {
+	const least, most = 2, 250
+	quote, _ := strconv.ParseFloat(asString(m.value(lastPx)), 64) // Map refuses a bad price
+	return quote == 0 || (least <= quote && quote <= most)
+}
 
 // dividesPrices reports whether a quote in percent is stored per unit. A stream keeps the prices that it began with.
 func (p *Mapper) dividesPrices(m *Message) bool {
@@ -108,9 +122,9 @@ func (p *Mapper) convertPrice(m *Message) priceForm {
 	case inPercent, m.has(lastParPx) && bytes.Equal(m.value(lastPx), m.value(lastParPx)):
 		return percentPrice
 	case !chosen && !isZero(m.value(lastQty)):
-		p.Doubts.add("fills whose PriceType (423) is not per unit",
-			"their price times their quantity is not their cost; if another tag has a price per unit, use a new "+
-				`stream and a rule such as "map px=TAG"`)
+		m.hasUnsurePrice = true
+		p.Notes.add("fills whose PriceType (423) is not per unit", `if another tag has a price per unit, import with `+
+			`--again and a rule such as "map px=TAG"; `+settling(fixrecord.CausePrices, "", ""))
 	}
 	return otherPrice
 }
@@ -125,4 +139,8 @@ func hundredth(number []byte) string {
 	whole, fraction, _ := strings.Cut(digits, ".")
 	whole = strings.Repeat("0", max(3-len(whole), 0)) + whole
 	return sign + whole[:len(whole)-2] + "." + whole[len(whole)-2:] + fraction
+}
+
+func hasFactor(m *Message) bool {
+	return !isZero(m.value(factor)) && string(trimDecimal(m.value(factor))) != "1"
 }

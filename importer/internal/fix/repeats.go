@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
+	"slices"
 
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
@@ -50,6 +51,8 @@ func (h *History) describeFill(e *execution, rec []byte, flags uint32) {
 	if client := h.client.Bytes(rec); !isEmpty(client) {
 		e.client = markOf(client)
 	}
+	e.unpriced = flags&fixrecord.Unpriced == fixrecord.Unpriced
+	e.doubted = flags&fixrecord.Duplicate == fixrecord.Duplicate
 	e.late = flags&fixrecord.Late != 0
 	e.rebuilt = flags&(fixrecord.Late|fixrecord.Rebuilt|fixrecord.Status|fixrecord.Stopped) != 0
 }
@@ -209,7 +212,7 @@ func (s *repeatSearch) claim(all *executions, i int32) {
 		claimed.ts = known.ts // by which the record's own message still finds it
 	}
 	claimed.stored, claimed.late, claimed.claimed = known.stored, known.late, true
-	claimed.fees = known.fees
+	claimed.fees, claimed.unpriced, claimed.doubted = known.fees, known.unpriced, known.doubted
 	all.replace(i, &claimed)
 }
 
@@ -243,53 +246,47 @@ func (h *History) findRepeated(today *tradingDay, rec []byte, r *Report, e *exec
 	return nil, nil
 }
 
-// The subjects of doubts about repeats.
-const (
-	furtherFills  = "further fills under the ExecID of an earlier one, as their CumQty shows"
-	doubtedFills  = "fills that have the ExecID and order of an earlier one, and differ from it"
-	doubtedRepeat = "reports that are left out as repeats, and may be further fills"
-	doubtedOrigin = "reports from a hub that are left out as repeats of stored fills"
-)
-
 // noteSharedID tells the user of a fill that counts although it has the identity of another.
 func (h *History) noteSharedID(d *tradingDay, rec []byte, r *Report, order uint64) {
-	switch {
-	case r.habits.sharesIDs:
-	case r.HasCumQty && r.CumQty == h.filled(d, order)+h.get(rec, &h.qty):
-		h.doubts.add(furtherFills, "each counts, but a later import may take such a fill for a repeat; import all "+
-			"logs of a day together, or use a new stream and "+advice("", "shared-ids"))
-	case !h.doubts.again(doubtedFills):
-		h.doubts.add(doubtedFills, "each counts, so if they are repeats, use a new stream and "+
-			advice(r.habits.sender, "trust-ids"))
+	isProven := r.HasCumQty && r.CumQty == h.filled(d, order)+h.get(rec, &h.qty)
+	if isProven && !r.habits.sharesIDs {
+		h.notes.add("further fills under the ExecID of an earlier one, as their CumQty shows", "each counts; import "+
+			"all logs of a day together, or use a new stream and "+advice("", "shared-ids"))
 	}
+}
+
+// mayRepeat reports whether a fill that counts differs from one with its identity only as a rebuilt report would.
+func (h *History) mayRepeat(d *tradingDay, rec []byte, r *Report, e *execution) bool {
+	const subject = "fills that have the ExecID, order and values of an earlier one"
+	isTwin := func(i int32) bool {
+		known := d.executions.at(i)
+		sameOwner := agree(known.account, e.account) && agree(known.origin, e.origin)
+		return known.values == e.values && sameOwner && agree(known.cumQty, e.cumQty)
+	}
+	isProven := r.habits.sharesIDs || h.hasRoom(d, rec, r, h.hash(rec).order)
+	if isProven || !h.isFill(rec) || !slices.ContainsFunc(d.executions.candidates(e), isTwin) {
+		return false
+	}
+	if !h.notes.again(subject) {
+		h.notes.add(subject, "if they are repeats, "+settling(fixrecord.CauseDuplicates, r.habits.sender, "trust-ids"))
+	}
+	return true
 }
 
 // checkDropped looks for signs that a report which is left out was a fill of its own.
 func (h *History) checkDropped(d *tradingDay, rec []byte, s *repeatSearch, known *execution, order uint64) {
+	const subject = "reports that are left out as repeats, and may be further fills"
 	e := s.reported
 	if s.habits.trustsIDs || s.habits.sharesIDs || h.isAmendment(rec) {
 		return
 	}
-	if known.isUnclaimed() && s.fromHub && !h.doubts.again(doubtedOrigin) {
-		h.doubts.add(doubtedOrigin, "a record has no originator (115), so if two of them may use the same IDs for "+
-			"the same values, use a new stream and "+advice("", "shared-ids"))
+	saysResent := s.Resent || e.rebuilt || known.rebuilt
+	isReplay := !saysResent && e.timed && known.ts != e.ts && e.cumQty == 0
+	isOfOtherVenue := known.isUnclaimed() && s.hasNewOrigin
+	if isReplay || isOfOtherVenue {
+		h.notes.add(subject, settling(fixrecord.CauseRepeats, "", "")+"; if the sender gives several fills one ExecID, "+
+			"use a new stream and "+advice("", "shared-ids"))
+		h.doubtDay(rec, s.Report, fixrecord.CauseRepeats)
 	}
-	otherAccount := !agree(known.account, e.account)
-	if same(known.cumQty, e.cumQty) && !otherAccount {
-		return
-	}
-	otherTime := known.ts != e.ts && (e.timed || e.cumQty != 0) && !s.Status && !s.ofGroup
-	if otherTime || otherAccount {
-		h.doubtRepeats()
-		return
-	}
-	s.exceedsFills = h.exceedsFills(d, rec, s.Report, order)
+	s.exceedsFills = !same(known.cumQty, e.cumQty) && h.exceedsFills(d, rec, s.Report, order)
 }
-
-func (h *History) doubtRepeats() {
-	if !h.doubts.again(doubtedRepeat) {
-		h.doubts.add(doubtedRepeat, sharedIDsRemedy)
-	}
-}
-
-var sharedIDsRemedy = "if the sender gives several fills one ExecID, use a new stream and " + advice("", "shared-ids")

@@ -31,16 +31,17 @@ func (m *Message) lacksQuantity() error {
 	return m.lacks(lastQty, "qty")
 }
 
-// lacksPrice returns the error for a missing LastPx. An average is the price of the first fill only, and a limit is
-// none if an average contradicts it.
-func (m *Message) lacksPrice() error {
+// priceRule returns the rule that finds a missing LastPx, or "". An average is the price of the first fill only, and a
+// limit is none if an average contradicts it.
+func (m *Message) priceRule() string {
+	fitsLimit := isZero(m.value(avgPx)) || bytes.Equal(trimDecimal(m.value(avgPx)), trimDecimal(m.value(price)))
 	switch {
-	case m.has(avgPx) && isOnlyFill(m):
-		return m.lacks(lastPx, "px", avgPx)
-	case isZero(m.value(avgPx)), bytes.Equal(trimDecimal(m.value(avgPx)), trimDecimal(m.value(price))):
-		return m.lacks(lastPx, "px", price)
+	case !isZero(m.value(avgPx)) && isOnlyFill(m):
+		return "fallback px=6"
+	case fitsLimit && m.has(price):
+		return "fallback px=44"
 	}
-	return m.lacks(lastPx, "px")
+	return ""
 }
 
 // A Report is what an execution report says beside its record.
@@ -74,6 +75,7 @@ type Report struct {
 	Summary   bool // it is the fill of a multileg instrument as a whole, whether or not that counts
 	Unclear   bool // it has a LastQty, and an ExecType that may or may not be a trade
 	Emptied   bool // it corrects a fill to a quantity of 0
+	isDated   bool // its day is a TradeDate
 	Timed     bool // its time is a TransactTime
 
 	Status    bool // it is a status report
@@ -81,21 +83,23 @@ type Report struct {
 	Counts    bool // which counts if it is new
 	OwnID     bool // and has an ID that every repetition has too
 
-	// Copy is set by History.Admit if it has made the record a memo.
-	Copy    *Copy
+	// Change is set by History.Admit if it has changed the record.
+	Change  *Change
+	memory  *Memory
 	habits  *habits
 	price   priceForm
 	charged bool // it states a fee other than 0
 
 	// These tell apart the fills of one identity: see repeats.go.
-	cumQtyMark    uint32
-	origin        uint16
-	fromHub       bool // its sender has had several originators
-	ofGroup       bool // it is one of the fills or legs of an execution report
-	rebuilt       bool // it may have other tags than the first report of its fill
-	retransmitted bool // it has only PossDupFlag, and the time of its original
-	exceedsFills  bool // it is no new fill, and its CumQty is more than the records of its order show
-	sharesID      bool // History.Admit has found an execution with its identity
+	cumQtyMark     uint32
+	origin         uint16
+	hasNewOrigin   bool // no stored fill of its sender has its originator
+	ofGroup        bool // it is one of the fills or legs of an execution report
+	rebuilt        bool // it may have other tags than the first report of its fill
+	retransmitted  bool // it has only PossDupFlag, and the time of its original
+	mayBeDuplicate bool // it counts, although it resembles another fill
+	exceedsFills   bool // it is no new fill, and its CumQty is more than the records of its order show
+	sharesID       bool // History.Admit has found an execution with its identity
 }
 
 // orderEvents are the kinds by ExecType, or by OrdStatus in FIX 4.0, which shares its codes.

@@ -1,7 +1,14 @@
 package fix
 
-// Only the user can tell whether two fills that resemble each other are one. So both count, and a note prints the rule
-// that pairs them. That rule has the sign which was seen, and leaves the other fills of both sessions alone.
+import (
+	"slices"
+
+	"example.com/ledger/internal/format/fixrecord"
+)
+
+// Only the user can tell whether two fills that resemble each other are one. So both count, the later one is marked,
+// and a note prints the rule that pairs them. That rule has the sign which was seen, and leaves the other fills of both
+// sessions alone.
 
 // The subjects of doubts about fills that may be copies.
 const (
@@ -35,14 +42,17 @@ func (s *copySearch) noteResemblances() {
 			s.offerPairing(sameMoment, s.linkTo(twin), timeSign)
 		} else if twin := s.findUnpaired(session, bySession, isOpen); twin != nil {
 			s.offerPairing(sameRouted, s.linkTo(twin), valuesSign)
+		} else {
+			s.doubtRouted(session)
 		}
 	}
 	if known := d.routesOf(t.session); known.sampled < samplesMax {
 		known.sampled++
 		unlinked := func(o *trade) bool {
-			return o.session != t.session && o.exec != t.exec && isOpen(o) && s.linkTo(o).router == ""
+			return o.session != t.session && o.exec != t.exec && isOpen(o) && s.linkTo(o).router == "" && s.mayBeRenamed(o)
 		}
 		if twin := s.find(d, byMoment, t, 0, unlinked); twin != nil {
+			known.sampled = 0 // such a session is examined for as long as it has twins
 			s.offerPairing(sameMoment, s.linkTo(twin), timeSign)
 		}
 	}
@@ -59,31 +69,51 @@ func (s *copySearch) noteResemblances() {
 	}
 }
 
-func (h *History) offerPairing(subject string, l *link, by sign) {
-	about := l.names + " by " + string(by)
-	if h.doubts.againFor(subject, about) {
+// mayBeRenamed reports whether a fill of another session and ExecID has more in common than its values. A desk often
+// trades the same amount at several venues at once.
+func (s *copySearch) mayBeRenamed(o *trade) bool {
+	t, perSecond := &s.fill, s.schema.Unit().PerSecond()
+	sameInstant := t.ts%perSecond != 0 && (o.ts-t.ts)%(3600*perSecond) == 0 // in any time zone
+	return same(o.client, t.client) || same(o.order, t.order) || sameInstant
+}
+
+// doubtRouted marks a fill that may be one of another session of its router, with other values such as a markup.
+func (s *copySearch) doubtRouted(other uint32) {
+	l := s.link(other, s.fill.session)
+	if l.sign != "" || !slices.Contains(s.day.trades.counting, other) {
 		return
 	}
-	rule := "copies " + about
-	detail := "both count, so if they are the same trades, use a new stream and " + advice("", rule)
-	if subject == sameCapture {
-		detail += `; if every trade also has an execution report, "skip 35=AE" is enough`
+	isSent := l.outbound == s.fill.session
+	if !isSent && slices.Contains(s.day.trades.counting, s.fill.session) { // the router's own fills have the mark
+		return
 	}
-	h.doubts.addFor(subject, about, detail)
+	s.report.mayBeDuplicate = true
+	s.notes.add("fills on both sides of a router that are not copies", "one that "+l.router+" passes on counts twice "+
+		"if its symbol, side, price or quantity changes; "+settling(fixrecord.CauseDuplicates, "", "")+
+		"; if it sends no fills of its own, use a new stream and "+advice("", "skip 49="+l.router))
+}
+
+func (s *copySearch) offerPairing(subject string, l *link, by sign) {
+	s.report.mayBeDuplicate = true
+	about := l.names + " by " + string(by)
+	if !s.notes.againFor(subject, about) {
+		s.notes.addFor(subject, about, "if they are the same trades, "+
+			settling(fixrecord.CauseDuplicates, "", "copies "+about))
+	}
 }
 
 // noteCopy takes note of a fill that does not count.
 func (h *History) noteCopy(original, duplicate *trade) {
 	l := h.link(original.session, duplicate.session)
-	if l.sign != "" || h.doubts.againFor(copiedFills, l.names) { // a rule has decided it
+	if l.sign != "" || h.notes.againFor(copiedFills, l.names) { // a rule has decided it
 		return
 	}
-	h.doubts.addFor(copiedFills, l.names, "each counts once, and its copy is stored as a memo; if they are different "+
+	h.notes.addFor(copiedFills, l.names, "each counts once, and its copy is stored as a memo; if they are different "+
 		"trades, use a new stream and "+advice("", "separate "+l.names))
 }
 
 // lacksProof reports whether a stored copy contradicts its original, or shares only the values with it. A record cannot
-// change, and a second one could double a true copy, so the user gets a note when its report comes again.
+// change, and a second one could double a true copy, so its day gets a doubt when its report comes again.
 func (h *History) lacksProof(original, duplicate *trade) bool {
 	l := h.link(original.session, duplicate.session)
 	switch {
@@ -118,11 +148,11 @@ func (d *tradingDay) sample(t *trade) bool {
 	return false
 }
 
-func (h *History) sample(d *tradingDay, t *trade) {
+func (h *History) sample(d *tradingDay, t *trade, r *Report) {
 	if !d.sample(t) {
 		return
 	}
 	if l := h.link(t.session, t.session); l.sign == "" {
-		h.offerPairing(sameIDs, l, execSign)
+		(&copySearch{History: h, report: r}).offerPairing(sameIDs, l, execSign)
 	}
 }

@@ -3,6 +3,7 @@ package fix
 import (
 	"slices"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -56,15 +57,21 @@ func (h *History) repeatedIn(all *executions, s *repeatSearch, mayRepeat func(*e
 	timeless.timed = false
 	across := repeatSearch{Report: s.Report, reported: &timeless, perDay: h.perDay}
 	i, like := across.best(all, candidates)
-	hasValues := slices.ContainsFunc(candidates, func(i int32) bool { return all.at(i).values == timeless.values })
 	isProven := like != unlike && (across.agrees(all.at(i)) || s.habits.uniqueIDs || s.Status)
 	if isProven && mayRepeat(all.at(i)) {
 		across.claim(all, i)
 		return all.at(i)
 	}
-	if hasValues && s.Kind == shapes.Execute && !s.Status && !h.doubts.again(otherDay) {
-		h.doubts.add(otherDay, "both count, so if they are resends with a new time, use a new stream and "+
-			advice(s.habits.sender, "unique-ids"))
+	mayBeResent := func(i int32) bool {
+		known := all.at(i)
+		mayHaveNewTime := !s.reported.timed || s.reported.rebuilt || !known.timed || known.rebuilt
+		return known.values == timeless.values && mayHaveNewTime && (s.Resent || across.agrees(known))
+	}
+	isFill := s.Kind == shapes.Execute && s.Flags&amendmentFlags == 0 && !s.Status
+	if isFill && !s.isDated && slices.ContainsFunc(candidates, mayBeResent) {
+		s.mayBeDuplicate = true
+		h.notes.add(otherDay, "if they are resends with a new time, "+
+			settling(fixrecord.CauseDuplicates, s.habits.sender, "unique-ids"))
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ type Rules struct {
 	flags    map[string]string        // like habits.identity, of the flags
 	filters  []filter                 // of the flags
 	checked  map[string]*checkedLines // like bySender
+	accepted [][2]string              // the cause and the scope of each rule "accept"
 }
 
 // Add adds one line, such as "map px=6" or "from VENUE: skip 39=7". After an error, the Rules are of no use.
@@ -30,6 +31,9 @@ func (r *Rules) Add(line string) error {
 		if verb, _, _ := strings.Cut(line, " "); verb == "copies" || verb == "separate" {
 			return errors.New("it names its sessions itself: leave out from")
 		}
+	}
+	if verb, argument, _ := strings.Cut(line, " "); verb == "accept" {
+		return r.addAcceptance(sender, argument)
 	}
 	if err := r.check(sender, line); err != nil {
 		return err
@@ -241,7 +245,7 @@ func (h *habits) apply(line string) error {
 	default:
 		return errors.New("it is not a rule: use map, set, fallback, only, skip, read 35=TYPE, read status, sides, " +
 			"multileg legs, multileg summary, copies, separate, confirms-fills, unique-ids, daily-ids, trust-ids, " +
-			"shared-ids, shorten-ids, whole-fills, exact-names, ignore or day-starts")
+			"shared-ids, shorten-ids, whole-fills, exact-names, ignore, day-starts or accept")
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package fix
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"math"
 	"slices"
@@ -28,9 +27,13 @@ func Tradeless(msgType string) bool { return slices.Contains(tradelessTypes, msg
 // unread says that the message may hold a trade which is not among them.
 func (p *Mapper) Reports(m *Message) (reports []*Message, unread bool) {
 	p.reports = p.reports[:0]
+	m.hasUnsurePrice, m.hasUncountedLegs = false, false // a Scanner uses its Message again
 	p.findHabits(m)
 	if m.char(msgType) == 'n' && p.reads(m) && !m.habits.skips(m) {
 		unread = p.unwrap(m)
+		if !unread && m.habits.reads["n"] {
+			p.settleUnread(m)
+		}
 	} else {
 		unread = p.split(m)
 	}
@@ -61,18 +64,18 @@ func (p *Mapper) split(m *Message) (unread bool) {
 	}
 	switch kind := string(m.Type()); {
 	case m.habits.skips(m):
+		p.settleUnread(m)
 	case endsByCancelReject(m) && !m.habits.reads[kind]:
 		m.source = fixrecord.Status
 		p.reports = append(p.reports, m)
 	case kind == "AE" && p.reads(m):
+		p.settleUnread(m)
 		p.splitCapture(m)
 	case kind != "n" && m.habits.reads[kind]:
+		p.settleUnread(m)
 		p.splitExecution(m)
 	case !Tradeless(kind):
-		if kind == "AE" || kind == "n" || m.has(lastQty) || m.has(execRefID) {
-			p.Doubts.add(fmt.Sprintf("messages that are not read and may hold trades (35=%.8s)", kind),
-				"to count them, "+m.advice("read 35="+kind))
-		}
+		p.leaveUnread(m)
 		return true
 	}
 	return false
@@ -88,7 +91,10 @@ func (p *Mapper) unwrap(outer *Message) (unread bool) {
 		case errors.Is(err, io.EOF) && count > 0:
 			return unread
 		case errors.Is(err, io.EOF):
-			p.Doubts.add("wrapped messages (35=n) without a FIX message", "they are not read; check them for trades")
+			if bytes.Contains(outer.value(xmlData), []byte("LastQty")) { // such as FIXML
+				p.Notes.add("wrapped messages (35=n) with a trade and no FIX message", settling(typeCause(outer), "", ""))
+				p.doubtMessage(outer, typeCause(outer))
+			}
 			return true
 		case err != nil:
 			p.refuse(outer, outer.wrong(xmlData, err))
@@ -179,13 +185,10 @@ func (p *Mapper) splitLegs(m *Message, isTrade bool) ([]*Message, error) {
 		p.noteUncountedLegs(m)
 		return nil, nil
 	}
-	if direction, _ := sideOf(m); direction == shapes.Sell {
-		p.Doubts.add("sales of a multileg instrument that have their legs in one report",
-			"each LegSide (624) counts as it is written, unless the buyer's side of the report counts too; "+
-				"check the signs of those positions")
-	}
+	direction, _ := sideOf(m)
 	for _, leg := range legs {
 		leg.put(multiLegReportingType, "2")
+		leg.hasUnsureSide = direction == shapes.Sell
 	}
 	return legs, err
 }
@@ -205,15 +208,18 @@ func (p *Mapper) usesLegPrice(m *Message) bool {
 	if slices.Equal(m.habits.fallbacks[lastPx], Column{{tag: legPriceTag}}) {
 		return true
 	}
-	p.Doubts.add("trades whose legs have a LegPrice (566), and no LegLastPx (637)",
-		"they do not count; if that is the traded price, import with --again, and "+m.advice("fallback px=566"))
+	p.Notes.add("trades whose legs have a LegPrice (566), and no LegLastPx (637)",
+		"if that is the traded price, "+settling(fixrecord.CauseMemos, m.habits.sender, "fallback px=566"))
+	m.hasUncountedLegs = true
 	return false
 }
 
 func (p *Mapper) noteUncountedLegs(m *Message) {
 	if m.has(lastQty) && !hasOnlyOrderQty(m) {
-		p.Doubts.add("trades with a LastQty of 0 whose legs do not count", "they are stored as memos; legs count if "+
-			"each has a price (637) and a quantity (1418, 687), in a stream with remembered rules and --multileg legs")
+		p.Notes.add("trades with a LastQty of 0 whose legs do not count", "they are stored as memos; legs count if "+
+			"each has a price (637) and a quantity (1418, 687), in a stream with remembered rules and --multileg legs; "+
+			settling(fixrecord.CauseMemos, "", ""))
+		m.hasUncountedLegs = true
 	}
 }
 

@@ -28,7 +28,7 @@ func (h *History) judgeStatus(d *tradingDay, rec []byte, r *Report, hashed *hash
 	if r.Counts && r.Kind == shapes.Execute {
 		if r.OwnID || h.hasRoom(d, rec, r, hashed.order) || !h.repeatsFill(d, h.tradeOf(rec, hashed, e)) {
 			if !r.habits.reads["status"] {
-				h.doubts.add("fills that only a status report shows",
+				h.notes.add("fills that only a status report shows",
 					"they count, because their sender has sent no others; if that is right, "+
 						advice(r.habits.sender, "read status"))
 			}

@@ -149,17 +149,33 @@ func (p *Mapper) nameInstrument(name string, hasTraits bool, m *Message, day Day
 	case err != nil:
 		return "", err
 	case n.suffix != "" && p.memory.reading == originalReading:
-		p.Doubts.add("symbols that stand for several instruments, whose positions are added up",
-			fmt.Sprintf("those of %q differ in %s; a new stream keeps them apart", name, tags))
-		return name, nil
-	case n.ambiguous && r.Kind == shapes.Execute && r.Flags&amendmentFlags == 0:
-		p.Doubts.add("symbols of fills that fit several instruments",
-			fmt.Sprintf("%q is booked to the first, because no tag tells them apart; ask the sender which it is", name))
+		p.Notes.add("symbols that stand for several instruments, whose positions are added up",
+			fmt.Sprintf("those of %q differ in %s; %s", name, tags, settling(fixrecord.CauseInstruments, "", "")))
+		return name, p.memory.doubt(fixrecord.CauseInstruments, name, "", "")
+	case len(n.fitting) > 1 && r.Kind == shapes.Execute && r.Flags&amendmentFlags == 0:
+		p.Notes.add("symbols of fills that fit several instruments",
+			fmt.Sprintf("%q is booked to the first, because no tag tells them apart; %s", name,
+				settling(fixrecord.CauseInstruments, "", "")))
+		for i, suffix := range n.fitting {
+			n.fitting[i] = string(appendWord([]byte(name), []byte(suffix)))
+		}
+		booked := string(appendWord([]byte(name), []byte(n.suffix)))
+		return booked, p.memory.doubtInstrument(booked, n.fitting)
 	case n.suffix != "":
-		p.Doubts.add("symbols that stand for several instruments", fmt.Sprintf("%q is kept apart from %q; "+
+		p.Notes.add("symbols that stand for several instruments", fmt.Sprintf("%q is kept apart from %q; "+
 			"if they are the same, use a new stream and %s", name+" "+n.suffix, name, advice("", "ignore "+tags)))
 	}
 	return string(appendWord([]byte(name), []byte(n.suffix))), nil
+}
+
+// doubtInstrument remembers that the fills of a symbol may belong to others.
+func (m *Memory) doubtInstrument(symbol string, others []string) error {
+	for _, other := range others {
+		if err := m.doubt(fixrecord.CauseInstruments, symbol, "", other); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // markVague lets queries look for the fill of an amendment under another symbol. A bust often omits the currency or
@@ -176,7 +192,7 @@ func (p *Mapper) markVague(rec []byte, m *Message, r *Report) error {
 	return p.put(rec, &p.flags, int64(r.Flags), m, execType)
 }
 
-// checkAccount warns of an account with several owners. That may be intended, as in an omnibus account.
+// checkAccount tells of an account with several owners, such as an omnibus account. Its position is right all the same.
 func (p *Mapper) checkAccount(name string, m *Message) error {
 	if _, chosen := m.habits.replacements[account]; chosen {
 		return nil
@@ -189,7 +205,7 @@ func (p *Mapper) checkAccount(name string, m *Message) error {
 	if role, isParty := strings.CutPrefix(column, "448:"); isParty {
 		column = "448[452=" + role + "]"
 	}
-	p.Doubts.add("further parties that share an account", fmt.Sprintf("the positions of account %q are added up; "+
+	p.Notes.add("further parties that share an account", fmt.Sprintf("the positions of account %q are added up; "+
 		"to keep them apart, use a new stream and %s", cmp.Or(name, "0"), m.advice("map account=1+"+column)))
 	return nil
 }

@@ -15,12 +15,14 @@ type trade struct {
 	amounts          uint64 // lot without the symbol
 	ts               int64
 	session, account uint32
+	symbol           uint32
 	client, cumQty   uint32 // as in an execution
 	idStart          uint32 // in trades.ids: the ExecID of the fill that counts, whose copies have the same place
 	idSize           uint8
 	form             form
 	copies           uint8 // a bit for each form in which it has been copied
 	isCopy           bool
+	isMarked         bool // its stored record has fixrecord.Duplicate
 }
 
 // sharesChannel reports whether two trades have the same session, message type and order.
@@ -58,6 +60,7 @@ type trades struct {
 	ids      []byte
 	forms    uint8 // a bit for each
 	sessions []uint32
+	counting []uint32 // the sessions with a trade that is no copy
 	indexes  [searchKinds][routedForm + 1]tradeIndex
 	gaveUp   bool // the last search has ended at stepsMax
 }
@@ -143,6 +146,9 @@ func (all *trades) addWithID(t *trade) {
 	all.forms |= 1 << t.form
 	if !slices.Contains(all.sessions, t.session) {
 		all.sessions = append(all.sessions, t.session)
+	}
+	if !t.isCopy && !slices.Contains(all.counting, t.session) {
+		all.counting = append(all.counting, t.session)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"example.com/ledger/importer/internal/fix"
@@ -193,7 +192,7 @@ func (h *liveHandle) open(ctx context.Context) (err error) {
 		return err
 	}
 	h.admitted = make([][]byte, len(h.parts))
-	h.stored = &liveDays{storedDays{im: im, layout: h.reader.Layout()}, map[uint32]string{}}
+	h.stored = &liveDays{storedDays{im: im, layout: h.reader.Layout()}, map[liveCode]string{}}
 	im.judge.history = fix.NewHistory(h.reader.Layout(), h.stored, true)
 	return nil
 }
@@ -277,17 +276,27 @@ func (l *Live) connectAgain(ctx context.Context) {
 // liveDays is the fix.Stream of a Live, whose History has final codes and not those of the importer's dictionary.
 type liveDays struct {
 	storedDays
-	sessions map[uint32]string
+	names map[liveCode]string
+}
+
+type liveCode struct {
+	field string
+	code  uint32
 }
 
 // Session implements fix.Stream.
-func (s *liveDays) Session(code uint32) string {
-	if _, known := s.sessions[code]; !known {
+func (s *liveDays) Session(code uint32) string { return s.name(liveCode{"session", code}) }
+
+// Symbol implements fix.Stream.
+func (s *liveDays) Symbol(code uint32) string { return s.name(liveCode{"sym", code}) }
+
+func (s *liveDays) name(c liveCode) string {
+	if _, known := s.names[c]; !known {
 		if d, err := s.im.dest.DictionaryOnDemand(s.ctx); err == nil { // otherwise the append fails too
-			s.sessions[code], _ = d.Text(s.im.versions.Current("session"), uint64(code))
+			s.names[c], _ = d.Text(s.im.versions.Current(c.field), uint64(c.code))
 		}
 	}
-	return s.sessions[code]
+	return s.names[c]
 }
 
 // Notes returns what the user should know about the reports since the stream was last opened.
@@ -295,11 +304,7 @@ func (l *Live) Notes() []string {
 	if l.handle == nil {
 		return nil
 	}
-	notes := l.handle.im.judge.warnings()
-	if lines := l.handle.im.judge.logs.Doubts.InstrumentNotes(); lines != nil {
-		notes = append(notes, strings.Join(lines, "\n"))
-	}
-	return notes
+	return l.handle.im.judge.notes()
 }
 
 // Close closes the stream and its store.

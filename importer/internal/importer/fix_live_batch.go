@@ -62,6 +62,11 @@ func (b *liveBatch) run(ctx context.Context) error {
 	if err := b.admit(); err != nil {
 		return err
 	}
+	if b.im.judge.hasNewEntries() { // the doubts of the History
+		if err := b.im.commitStrings(ctx); err != nil {
+			return err
+		}
+	}
 	for part, rows := range b.admitted {
 		for chunk := range slices.Chunk(rows, b.parts[part].BatchMax()*b.im.width) {
 			if err := b.append(ctx, part, chunk); err != nil {

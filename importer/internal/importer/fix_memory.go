@@ -41,6 +41,7 @@ func (j *fixJudge) memoryOf(d *dictionary.Dictionary, p source.Preset) (*fix.Mem
 		return nil, err
 	}
 	remembers := j.canRemember(d, p)
+	replaced := j.memory
 	j.memory, err = fix.NewMemory(texts, j.hasRecords || !remembers, func(entry string) error {
 		if !remembers {
 			return nil
@@ -48,6 +49,9 @@ func (j *fixJudge) memoryOf(d *dictionary.Dictionary, p source.Preset) (*fix.Mem
 		_, err := d.Assign(j.sessionField(), entry)
 		return err
 	})
+	if err == nil && replaced != nil {
+		err = j.memory.KeepDoubts(replaced)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -55,9 +59,12 @@ func (j *fixJudge) memoryOf(d *dictionary.Dictionary, p source.Preset) (*fix.Mem
 	return j.memory, nil
 }
 
+// hasNewEntries reports whether the memory has strings to store, even if no record is appended. j may be nil.
+func (j *fixJudge) hasNewEntries() bool { return j != nil && j.memory != nil && j.memory.Unconfirmed() }
+
 // confirm is called between storing the new strings and appending. It may return errOvertaken.
 func (j *fixJudge) confirm(ctx context.Context) error {
-	if j.memory == nil || !j.memory.Unconfirmed() {
+	if !j.hasNewEntries() {
 		return nil
 	}
 	stored, err := j.im.dest.DictionaryOnDemand(ctx)

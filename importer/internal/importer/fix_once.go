@@ -69,6 +69,9 @@ func (j *fixJudge) admit(ctx context.Context, r *inputReader, rec []byte) (bool,
 		return false, nil
 	}
 	r.KeepChanges()
+	if change := r.FIXReport().Change; change != nil && change.IsProvisional() && !r.in.Once {
+		r.in.spooled = false // a second reading gives the final record
+	}
 	if ts := schema.Time(rec); im.o.Rejects != nil && im.removed.compacted.contains(ts) {
 		return false, r.Refuse(&source.RowError{Err: im.compactedError(ts)})
 	}
@@ -99,10 +102,8 @@ func (j *fixJudge) unrelated(rec []byte) bool {
 }
 
 // notes returns what the user should know about all inputs together.
-func (j *fixJudge) notes() []string { return append(j.warnings(), j.logs.Doubts.InstrumentNotes()...) }
-
-func (j *fixJudge) warnings() []string {
-	notes := j.logs.Doubts.Notes()
+func (j *fixJudge) notes() []string {
+	notes := j.logs.Notes.Texts()
 	if gaps := j.logs.Sequences.Note(); gaps != "" {
 		notes = append(notes, gaps)
 	}
@@ -129,6 +130,12 @@ type storedDays struct {
 // Session implements fix.Stream.
 func (s storedDays) Session(code uint32) string {
 	name, _ := s.im.dict.Text(s.im.versions.Current("session"), uint64(code))
+	return name
+}
+
+// Symbol implements fix.Stream.
+func (s storedDays) Symbol(code uint32) string {
+	name, _ := s.im.dict.Text(s.im.versions.Current("sym"), uint64(code))
 	return name
 }
 

@@ -44,7 +44,8 @@ func (im *importer) addEntries(d *dictionary.Dictionary) error {
 // mustStoreEntries reports whether the entries are stored even if no record is appended.
 func (im *importer) mustStoreEntries() bool {
 	inferred := im.o.Inferred
-	return len(im.o.Ticks) > 0 || (inferred != nil && inferred.IsAccepted && len(inferred.Remember) > 0)
+	return len(im.o.Ticks) > 0 || im.judge.hasNewEntries() ||
+		(inferred != nil && inferred.IsAccepted && len(inferred.Remember) > 0)
 }
 
 // preview shows the first records of a dry run, so that the user can check the guesses.

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -61,6 +62,9 @@ func openFIX(r *Reader, p Preset, rules *fix.Rules, skipChecks bool) (decoder, e
 	}
 	memory, err := r.logs.Memory(r.env.dict, p)
 	if err != nil {
+		return nil, err
+	}
+	if err := memory.Accept(rules); err != nil {
 		return nil, err
 	}
 	mapped := func(field string) bool {
@@ -128,7 +132,7 @@ func (d *fixDecoder) decode(rec []byte) error {
 		d.pending, _ = d.mapper.Reports(m)
 	}
 	if len(d.pending) == 0 {
-		return errNoRecord
+		return cmp.Or(d.mapper.Failure(), errNoRecord)
 	}
 	m := d.pending[0]
 	d.pending = d.pending[1:]
@@ -138,7 +142,7 @@ func (d *fixDecoder) decode(rec []byte) error {
 	}
 	if wrong, ok := errors.AsType[*RowError](err); ok && d.mapper.Excuses(m, wrong.Column, wrong.Err) {
 		d.unreadable = true
-		return errNoRecord
+		return cmp.Or(d.mapper.Failure(), errNoRecord)
 	}
 	return err
 }

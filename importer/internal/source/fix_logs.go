@@ -26,7 +26,7 @@ type FIXLogs struct {
 	Memory func(*dictionary.Dictionary, Preset) (*fix.Memory, error)
 
 	Sequences fix.Sequences
-	Doubts    fix.Doubts
+	Notes     fix.Notes
 
 	messages uint64                   // good and bad ones
 	changes  map[*File]*recordChanges // of each file that has been opened
@@ -34,16 +34,16 @@ type FIXLogs struct {
 
 // recordChanges has what a fix.History has made of a file's records, by their number. A second reading repeats it.
 type recordChanges struct {
-	copies map[uint64]fix.Copy
+	made   map[uint64]fix.Change
 	states []uint64 // ascending
 }
 
 func (c *recordChanges) apply(d *fixDecoder, rec []byte) {
-	if made, isCopy := c.copies[d.records]; isCopy {
-		made.Apply(d.mapper.Layout, rec)
-	}
 	if _, isState := slices.BinarySearch(c.states, d.records); isState {
 		d.mapper.KeepState(rec, &d.report)
+	}
+	if change, isChanged := c.made[d.records]; isChanged {
+		change.Apply(d.mapper.Layout, rec)
 	}
 }
 
@@ -56,8 +56,8 @@ func (l *FIXLogs) watch(d *fixDecoder) {
 	if l.changes == nil {
 		l.changes = map[*File]*recordChanges{}
 	}
-	l.changes[d.r.in] = &recordChanges{copies: map[uint64]fix.Copy{}}
-	d.sequences, d.mapper.Doubts, d.total = &l.Sequences, &l.Doubts, &l.messages
+	l.changes[d.r.in] = &recordChanges{made: map[uint64]fix.Change{}}
+	d.sequences, d.mapper.Notes, d.total = &l.Sequences, &l.Notes, &l.messages
 	l.Sequences.BeginFile()
 }
 
@@ -83,8 +83,8 @@ func (r *Reader) KeepChanges() {
 		return
 	}
 	d := r.fixDecoder()
-	if d.report.Copy != nil {
-		r.logs.changes[r.in].copies[d.records] = *d.report.Copy
+	if d.report.Change != nil {
+		r.logs.changes[r.in].made[d.records] = *d.report.Change
 	}
 	if d.report.StateOnly {
 		changes := r.logs.changes[r.in]

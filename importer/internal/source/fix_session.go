@@ -82,7 +82,7 @@ func (l *LiveReader) Decode(message *LiveMessage, visit func(rec []byte, report 
 			visit(l.rec, &d.report)
 		}
 	}
-	return unread || d.unreadable, nil
+	return unread || d.unreadable, d.mapper.Failure()
 }
 
 // A liveCursor is the place of a message in its session.
