@@ -173,7 +173,7 @@ var fixNotes = []fixCase{
 		note: "another day: 1"},
 	{name: "a tag that no report has", log: reports(""), options: importer.Options{Map: []string{"market=3000:text"}},
 		note: "no execution report has the tag 3000"},
-	{name: "trade capture", log: reports("", "35=AE"), note: `"copies V>D,V>D by ids"`},
+	{name: "trade capture", log: reports("", "35=AE"), note: `"copies V>D,V>D by values"`},
 	{name: "a clearing hold", log: reports("150=J"), note: "not the ExecType of a trade: 1"},
 	{name: "two instruments", log: reports("48=1", "48=2"), note: `"ignore 48"`},
 }
