@@ -187,6 +187,8 @@ func (d storedDoubt) reason() doubt {
 		finding = "a report that passed for a repeat may be a fill"
 	case fixrecord.CausePrices:
 		finding = "a fill has no sure price per unit"
+	case fixrecord.CauseUnmapped:
+		return "the import has not stored some fees; import their log with --again and --map"
 	case fixrecord.CauseDuplicates:
 		finding = "a fill may repeat another"
 	default:
@@ -261,6 +263,9 @@ func (x *execution) fixTradeDoubts(ctx context.Context) (doubts []tradeDoubt, _ 
 		doubts = append(doubts, found...)
 	}
 	for _, d := range m.doubts {
+		if d.cause == fixrecord.CauseUnmapped {
+			continue
+		}
 		first, last := x.timesOf(d)
 		for _, code := range x.symbolsOf(ctx, m, d) {
 			concerned := query.Between("ts", first, last)
@@ -323,8 +328,11 @@ func (r *positionsRun) doubtFIXRecords(ctx context.Context, list iter.Seq[query.
 func (r *positionsRun) doubtSymbols(d storedDoubt, codes []uint64, hasRow map[uint64]bool) {
 	// Each query reads the entry again, so saved positions need not bring the doubt back.
 	found := positionDoubt{Account: anyCode, Cells: allCells, Reason: d.reason(), Since: math.MaxInt64}
-	if d.cause == fixrecord.CausePrices {
+	switch d.cause {
+	case fixrecord.CausePrices:
 		found.Cells = moneyCells
+	case fixrecord.CauseUnmapped:
+		found.Cells = feeCells
 	}
 	isShown := false
 	for _, found.Symbol = range codes {

@@ -30,7 +30,7 @@ func (r *positionsRun) doubtMissingFees(ctx context.Context, list iter.Seq[query
 	for p := range list {
 		if r.fixMemory.doubtsFees(r.names.symbol(p), dayText(r.end.Day)) {
 			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: feeCells,
-				Reason: doubt("the import could not store or convert some fees; " + remedy(fixrecord.CauseFees))})
+				Reason: doubt("the import could not convert or match some fees; " + remedy(fixrecord.CauseFees))})
 		}
 	}
 }

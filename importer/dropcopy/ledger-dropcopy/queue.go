@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -218,19 +217,13 @@ func persist(items []item) error {
 	return nil
 }
 
-// printNotes prints the notes that have changed. Of one with a list, it repeats only the first line.
+// printNotes prints the notes that have changed.
 func (q *queue) printNotes() {
 	printed := map[string]bool{}
 	for _, note := range q.live.Notes() {
-		var lines []string
-		for i, line := range strings.Split(note, "\n") {
-			printed[line] = true
-			if i == 0 || !q.printed[line] {
-				lines = append(lines, line)
-			}
-		}
-		if len(lines) > 1 || !q.printed[lines[0]] {
-			log.Print(strings.Join(lines, "\n"))
+		printed[note] = true
+		if !q.printed[note] {
+			log.Print(note)
 		}
 	}
 	q.printed = printed

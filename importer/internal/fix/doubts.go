@@ -40,6 +40,14 @@ func (m *Memory) doubt(cause, symbol, day, other string) error {
 	return m.add(fixrecord.DoubtEntry, cause, symbol, day, other)
 }
 
+// settle ends the doubts of a cause on a day, if there are any.
+func (m *Memory) settle(cause, day string) error {
+	if day == "" || !m.doubted[[2]string{cause, day}] {
+		return nil
+	}
+	return m.add(fixrecord.AcceptEntry, cause, day)
+}
+
 // allowMarks makes queries look for marks.
 func (m *Memory) allowMarks() error { return m.add(fixrecord.MarksEntry, "31") }
 
@@ -53,7 +61,8 @@ func settling(cause, sender, rule string) string {
 }
 
 var causes = []string{fixrecord.CauseDuplicates, fixrecord.CausePrices, fixrecord.CauseMemos, fixrecord.CauseRepeats,
-	fixrecord.CauseInstruments, fixrecord.CauseLegs, fixrecord.CauseFees, fixrecord.CauseUnreadable}
+	fixrecord.CauseInstruments, fixrecord.CauseLegs, fixrecord.CauseFees, fixrecord.CauseUnmapped,
+	fixrecord.CauseUnreadable}
 
 // addAcceptance adds a rule such as "accept prices 20261012".
 func (r *Rules) addAcceptance(sender, argument string) error {

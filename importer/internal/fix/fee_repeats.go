@@ -47,6 +47,7 @@ func (h *History) keepsFee(d *tradingDay, rec []byte, r *Report, hashed *hashes,
 		return false
 	}
 	known.fees, d.changed = fees, true
+	h.failure = errors.Join(h.failure, r.memory.settle(fixrecord.CauseUnmapped, h.dayText(rec)))
 	return true
 }
 

@@ -55,7 +55,7 @@ type Memory struct {
 	hasRules     bool
 	sendsFills   map[string]bool
 	names        map[string]names             // by the kind of entry
-	unread       map[[2]string]bool           // the types and dates of unread messages
+	doubted      map[[2]string]bool           // the causes and days of doubts
 	roots        map[string]bool              // the first words of longer symbols
 	contracts    map[string]*contracts        // by Symbol
 	origins      map[string]map[string]uint16 // by sender
@@ -67,7 +67,7 @@ type Memory struct {
 // adds an entry.
 func NewMemory(texts []string, hasRecords bool, store func(entry string) error) (*Memory, error) {
 	m := &Memory{store: store, held: map[string]bool{}, senders: map[string][]string{}, sendsFills: map[string]bool{},
-		names: map[string]names{symbolEntry: {}, accountEntry: {}}, unread: map[[2]string]bool{},
+		names: map[string]names{symbolEntry: {}, accountEntry: {}}, doubted: map[[2]string]bool{},
 		roots: map[string]bool{}, contracts: map[string]*contracts{}, origins: map[string]map[string]uint16{},
 		reading: currentReading}
 	for _, text := range texts {
@@ -119,9 +119,7 @@ func (m *Memory) learn(parts []string) bool {
 		m.senders[parts[1]] = parts[2:]
 		m.hasRules = m.hasRules || len(parts) > 2
 	case kind == fixrecord.DoubtEntry && len(parts) == 5:
-		if strings.HasPrefix(parts[1], "35=") {
-			m.unread[[2]string{parts[1], parts[3]}] = true
-		}
+		m.doubted[[2]string{parts[1], parts[3]}] = true
 	case m.names[kind] != nil && len(parts) == 4:
 		if kind == symbolEntry {
 			m.addRoots(strings.TrimSpace(parts[1] + " " + parts[3]))

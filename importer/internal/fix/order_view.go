@@ -118,7 +118,7 @@ func (h *History) admitState(d *tradingDay, rec []byte, r *Report) bool {
 	v := h.viewOf(d, rec, order)
 	// An earlier reading gave a status no record, and a repeated import must add none unless an order is wrong without.
 	isAbsent := *v == orderView{} && !d.hasOlder
-	if isAbsent && r.olderReading && !r.exceedsFills {
+	if isAbsent && r.olderReading {
 		return false
 	}
 	hasOnlyLastQty := r.exceedsFills && r.totals.CumQty == 0

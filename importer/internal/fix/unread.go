@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"example.com/ledger/internal/format/fixrecord"
 )
 
 // A message that gives no record may still hold a trade. The stream remembers that as a doubt about the message's
@@ -52,10 +50,7 @@ func (p *Mapper) leaveUnread(m *Message) {
 
 // settleUnread ends the doubt about a message that an earlier import has left unread.
 func (p *Mapper) settleUnread(m *Message) {
-	if len(p.memory.unread) == 0 || !p.memory.unread[[2]string{typeCause(m), dateOf(m)}] {
-		return
-	}
-	if err := p.memory.add(fixrecord.AcceptEntry, typeCause(m), dateOf(m)); err != nil {
+	if err := p.memory.settle(typeCause(m), dateOf(m)); err != nil {
 		p.failure = err
 	}
 }

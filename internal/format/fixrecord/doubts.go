@@ -29,6 +29,7 @@ const (
 	CauseInstruments = "instruments"
 	CauseLegs        = "legs"
 	CauseFees        = "fees"
+	CauseUnmapped    = "unmapped"
 	CauseUnreadable  = "unreadable"
 )
 

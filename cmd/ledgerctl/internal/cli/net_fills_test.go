@@ -117,18 +117,16 @@ func TestPositionsForABackOffice(t *testing.T) {
 	failsWith(t, "positions s --opening o.csv --save o.csv", "overwrite")
 }
 
-func TestInstrumentsThatAnImportPrints(t *testing.T) {
+func TestInstrumentsThatAnImportRemembers(t *testing.T) {
 	longtest.Slow(t)
 	t.Chdir(t.TempDir())
 	writeInput(t, "a.log", "8=FIX.4.4|9=0|35=8|49=V|56=D|34=1|52=20261012-14:30:00|17=E|37=O|150=F|54=1|1=A|"+
 		"55=T4%|32=2|31=99|423=1|231=1000|15=USD|10=000|\n")
 	for _, c := range [][3]string{{"divided", "", "1980.00,0.00"}, {"quoted", " --map px=31", "1980,0"}} {
-		_, notes := succeeds(t, "import "+c[0]+" a.log -p fix --skip-checks"+c[1])
-		_, lines, _ := strings.Cut(notes, "--instruments:\n")
-		lines, _, _ = strings.Cut(lines, "created ")
-		writeInput(t, "i.csv", lines)
-		prints(t, "positions --instruments i.csv "+c[0], "A,T4%,2,"+c[2]+",2,0,1,USD")
+		succeeds(t, "import "+c[0]+" a.log -p fix --skip-checks"+c[1])
+		prints(t, "positions "+c[0], "A,T4%,2,"+c[2]+",2,0,1,USD")
 	}
+	writeInput(t, "i.csv", "symbol,multiplier,price_factor\nT4%,1000,0.01\n")
 	failsWith(t, "positions divided --instruments i.csv", "by 100 already")
 }
 
@@ -142,5 +140,5 @@ func TestPositionsDoubtPricesInTwoUnits(t *testing.T) {
 			wantNote(t, "positions s", "")
 		}
 	}
-	withholds(t, "positions s", "only some prices")
+	withholds(t, "positions s", "not divided by 100")
 }

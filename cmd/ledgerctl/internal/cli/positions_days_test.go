@@ -224,11 +224,11 @@ func TestFIXFeesThatDisagreeAreNamed(t *testing.T) {
 				newExecutions(t, "--partitions 2 --key sym")
 				disagree := fees[0]*fees[1] != 0 && fees[0] != fees[1]
 				for _, flags := range []string{"--map fee=12", "--again"} {
-					imported := importReports(t, flags, strings.Fields(fmt.Sprintf(log, fees[0], fees[1]))...)
+					importReports(t, flags, strings.Fields(fmt.Sprintf(log, fees[0], fees[1]))...)
 					const daily = "positions s --fees fee --day 2026-10-12"
-					if disagree && !strings.Contains(imported, "separately") {
-						withholds(t, daily, "its fills have another")
-					} else if !disagree {
+					if disagree {
+						withholds(t, daily, "fee")
+					} else {
 						hasTotals(t, daily, "fees", "A X:3/1")
 					}
 				}

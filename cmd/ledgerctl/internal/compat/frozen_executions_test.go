@@ -81,15 +81,19 @@ func (p program) expectTable(line, want string) {
 func TestFrozenExecutions(t *testing.T) {
 	longtest.SlowSequential(t)
 	p := unpack(t, frozenExecutions)
-	p.run("import executions monday.fix tuesday.fix --preset fix --again")
-	p.expectTable("dump executions", executions)
 	p.expectTable("positions executions", executionPositions)
+
+	// The stream has not read some messages, nor kept a forward apart. Its logs also give an option's multiplier.
+	p.write("accept.rules", "accept 35=AE\naccept 35=n\naccept instruments\n")
+	p.run("import executions monday.fix tuesday.fix --preset fix --again --rules accept.rules")
+	p.expectTable("dump executions", executions)
+	p.expectTable("positions executions", strings.Replace(executionPositions, "C 15,5,7.5,", "C 15,5,750,", 1))
 	p.expectTable("lifecycle executions C2", "event,exec,client,qty\n"+
 		"new,E1,C1,200\nexecute,E2,C1,40\nreplace,E3,C2,300\n")
 
 	// The next log corrects a frozen fill, and adds to a frozen position.
 	p.run("import executions wednesday.fix --preset fix")
-	changes := strings.NewReplacer("C 15,5,7.5,", "C 15,4,6,", "USD,1500,1700,", "USD,1600,1830,")
+	changes := strings.NewReplacer("C 15,5,7.5,", "C 15,4,600,", "USD,1500,1700,", "USD,1600,1830,")
 	p.expectTable("positions executions", changes.Replace(executionPositions))
 	p.run("verify executions")
 }

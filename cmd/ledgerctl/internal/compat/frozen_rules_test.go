@@ -61,11 +61,11 @@ func TestFrozenEqualSlices(t *testing.T) {
 		p.expectTable("positions slices", "sym,quantity,trades\nACME,300,3\n")
 	}
 
-	// The stream keeps its names and its undivided prices.
+	// The stream keeps its names and its undivided prices, whose cost is in money all the same.
 	p.write("optional.fix", fixlog.Message("FIX.4.4", fill+"17=B1|55=BOND|167=CORP|381=99.5")+
 		fixlog.Message("FIX.4.4", fill+"17=F1|55=ES|200=202612")+fixlog.Message("FIX.4.4", fill+"17=F2|55=ES|541=20261218"))
 	p.run("import slices optional.fix --preset fix")
-	p.expectTable("positions slices", "sym,cost\nACME,3000\nBOND,9950\nES 202612,9950\nES 20261218,9950\n")
+	p.expectTable("positions slices", "sym,cost\nACME,3000\nBOND,99.5\nES 202612,9950\nES 20261218,9950\n")
 }
 
 // Unlike in executionPositions, a trade capture report and a wrapped report add 20 ACME, the forward has its own
@@ -96,7 +96,7 @@ func TestFrozenSecondReading(t *testing.T) {
 		}
 		p.run("import " + name + " wednesday.fix --preset fix")
 	}
-	changes := strings.NewReplacer("C 15,5,7.5,", "C 15,4,6,", "USD,500,600,", "USD,600,730,")
+	changes := strings.NewReplacer("C 15,5,7.5,", "C 15,4,600,", "USD,500,600,", "USD,600,730,")
 	p.expectTable("positions executions", changes.Replace(secondReadingPositions))
 	p.expectTable(`positions mapped --where session=="VENUE"&&account=="A2"`,
 		"sym,quantity\nBOLT,-10\nEUR/USD EUR,1000\nEUR/USD USD,600\nZZZ6-ZZH7,2\n")
