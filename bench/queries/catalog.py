@@ -19,6 +19,7 @@ WANTED_ID = "GW04-20261012-0000007777"
 WANTED_UUID = "123e4567-e89b-12d3-a456-426614174000"
 
 NEW, EXECUTE = 14, 12  # shapes.Kind
+ALL_KINDS = f"kind in [{EXECUTE}, {NEW}]"  # a sum would otherwise take only the fills
 CORRECT, BUST = 256, 512
 EXEC_PREFIX, ORDER_PREFIX = "E20261012-", "O20261012-"
 LAST_HALF_HOUR = OPEN + 360 * MINUTE
@@ -51,6 +52,8 @@ def aggregate(
 ) -> Query:
     """Describe a sorted aggregate. sql replaces select where SQL spells it differently."""
     args = ["query", "{data}/" + table, "--raw-values", "-s", select]
+    if table == "trades" and "px" in select and "sym" not in by:
+        args.append("--role=symbol=")  # the peers mix the prices of all symbols
     keys = []
     if every:
         args += ["--every", f"{every // SECOND}s"]
@@ -125,13 +128,22 @@ def on_executions(name: str, select: str, by: str = "", where: str = "", *, sql:
     return replace(aggregate(name, select, by, where, sql=sql, table="executions"), kind="broker")
 
 
+def on_stored(name: str, select: str, by: str = "", where: str = "", *, sql: str = "") -> Query:
+    return as_stored(on_executions(name, select, by, where, sql=sql))
+
+
+def as_stored(query: Query) -> Query:
+    """Describe a query of executions whose peers apply no busts."""
+    return extend(query, "--amendments=ignore", sql=query.sql)
+
+
 def with_orders(name: str, where: str, new: str = f"kind == {NEW}") -> Query:
     """Describe the slippage of fills against their orders. An order is new once, so the peers use a plain join."""
     query = on_executions(name, "count(), sum(px - o.px)", where=where)
     fills = f"(FROM executions WHERE {where.replace('&&', 'AND')})"
     orders = f"(FROM executions WHERE {new.replace('&&', 'AND')})"
     sql = f'SELECT count(), sum(f.px - o.px) FROM {fills} f JOIN {orders} o USING ("order")'
-    return extend(query, "--asof=o={data}/executions", "--on=order", f"--asof-where={new}", sql=sql)
+    return as_stored(extend(query, "--asof=o={data}/executions", "--on=order", f"--asof-where={new}", sql=sql))
 
 
 def report(name: str, command: str, *args: str, compared: str, sql: str) -> Query:
@@ -166,21 +178,21 @@ def last_reports(name: str, account: int) -> Query:
     sql = f"""
 SELECT max(seq), arg_max(px, seq), arg_max(qty, seq) FROM executions WHERE account = {account}
 GROUP BY "order" ORDER BY 1"""
-    return report(name, "latest", *args, compared="seq,px,qty", sql=sql)
+    return as_stored(report(name, "latest", *args, compared="seq,px,qty", sql=sql))
 
 
 def busy_intervals(name: str, by: str, every: int) -> Query:
     """Describe a search for the few intervals in which an account has traded much."""
     query = aggregate(name, "sum(qty)", by, f"kind == {EXECUTE}", every=every, table="executions")
     sql = query.sql.replace(" ORDER BY", f" HAVING sum(qty) > {BUSY_QUANTITY} ORDER BY")
-    return replace(extend(query, f"--having=sum(qty) > {BUSY_SHARES}", sql=sql), kind="broker")
+    return as_stored(replace(extend(query, f"--having=sum(qty) > {BUSY_SHARES}", sql=sql), kind="broker"))
 
 
 def odd_orders(name: str) -> Query:
     """Describe a search for the few orders that have many fills, or a large quantity."""
     query = on_executions(name, TOTALS, "client", f"kind == {EXECUTE}")
     sql = query.sql.replace(" ORDER BY", f" HAVING count() > {MANY_FILLS} OR sum(qty) > {BUSY_QUANTITY} ORDER BY")
-    return extend(query, f"--having=count() > {MANY_FILLS} || sum(qty) > {BUSY_SHARES}", sql=sql)
+    return as_stored(extend(query, f"--having=count() > {MANY_FILLS} || sum(qty) > {BUSY_SHARES}", sql=sql))
 
 
 def on_tickets(query: Query) -> Query:
@@ -219,7 +231,7 @@ WHERE {where} ORDER BY seq"""
 
 
 def typed(name: str, table: str, select: str, by: str, where: str, *, sql: str, sql_where: str) -> Query:
-    """Describe an aggregate with the default flags, so that its time includes the search for warnings."""
+    """Describe an aggregate as users type it, so that its time includes the checks of meanings."""
     text = aggregate(name, sql, by, sql_where, table=table).sql
     args = ("query", "{data}/" + table, "-s", select, "--by", by, "--where", where)
     return Query(name, "typed", args, text, (table,))
@@ -227,7 +239,7 @@ def typed(name: str, table: str, select: str, by: str, where: str, *, sql: str, 
 
 def typed_on_fills(name: str, select: str, by: str, where: str, *, sql: str) -> Query:
     in_words, in_codes = f'kind == "execute" && {where}', f"kind == {EXECUTE} && {where}"
-    return typed(name, "executions", select, by, in_words, sql=sql, sql_where=in_codes)
+    return as_stored(typed(name, "executions", select, by, in_words, sql=sql, sql_where=in_codes))
 
 
 TOTALS = "count(), sum(qty)"
@@ -396,7 +408,7 @@ QUERIES = [
     order_states("orders-open", "filled < qty", "--open"),
     net_fills("broker-net-fills", "account == 40"),
     net_fills("broker-last-fills", RECENT),
-    on_executions(
+    on_stored(
         "broker-bought-sold",
         "sum(if(side == 0, qty, 0)), sum(if(side == 1, qty, 0))",
         "account,sym",
@@ -412,7 +424,7 @@ QUERIES = [
         "--amendments=apply",
         sql=f"SELECT sym, median(qty) FROM {amended('true', 'sym', 'qty')} GROUP BY sym ORDER BY sym",
     ),
-    on_executions(
+    on_stored(
         "broker-notionals",
         "sum(if(side == 0, px * qty, 0)), sum(px * qty)",
         "account,sym",
@@ -423,7 +435,7 @@ QUERIES = [
     busy_intervals("broker-busy-seconds", "account,side", 5 * SECOND),
     odd_orders("broker-odd-orders"),
     with_orders("broker-join-desk", f"kind == {EXECUTE} && account in [5, 6, 7]"),
-    on_executions(
+    on_stored(
         "broker-morning-value",
         f"sum(if(ts < {UNTIL}, px * qty, 0))",
         "sym",
@@ -466,7 +478,7 @@ QUERIES = [
         + quote(f"kind == {EXECUTE} && side == 0"),
     ),
     extend(
-        on_executions("broker-join-symbol", "count(), sum(px - o.px)", where=f"kind == {EXECUTE}"),
+        on_stored("broker-join-symbol", "count(), sum(px - o.px)", where=f"kind == {EXECUTE}"),
         "--asof=o={data}/executions",
         "--on=sym",
         f"--asof-where=kind == {NEW}",
@@ -498,14 +510,14 @@ QUERIES = [
         ("exec", "left_seq", "right_seq"),
         status=4,
     ),
-    on_executions("broker-by-order", TOTALS, "client"),
+    on_stored("broker-by-order", TOTALS, "client", ALL_KINDS),
     extend(
-        on_executions("broker-top-orders", "sum(qty)", "client"),
+        on_stored("broker-top-orders", "sum(qty)", "client", ALL_KINDS),
         "--top=10",
         sql="SELECT client, sum(qty) FROM executions GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 10",
     ),
-    on_executions("broker-distinct", "distinct(exec)", sql="count(DISTINCT exec)"),
-    on_executions("broker-account-orders", "distinct(client)", "account", sql="count(DISTINCT client)"),
+    on_stored("broker-distinct", "distinct(exec)", sql="count(DISTINCT exec)"),
+    on_stored("broker-account-orders", "distinct(client)", "account", sql="count(DISTINCT client)"),
     typed_on_fills("typed-volume", "sum(qty)", "sym", "flags == 0", sql="sum(qty) / 1e8"),
     typed_on_fills("typed-account", "count(), sum(qty)", "sym", "account == 40", sql="count(), sum(qty) / 1e8"),
     typed_on_fills("typed-highs", "max(px)", "sym", "flags == 0", sql="max(px) / 1e8"),
