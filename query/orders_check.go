@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -119,7 +121,10 @@ func (internalAPI) FillDoubts(ctx context.Context, q *Query) (doubts []FillDoubt
 	}
 	list := r.newDoubtList(where)
 	if r.isReports {
-		err = r.examineSuspects(ctx, And(r.concerns.pred(), Ge("ts", list.since)), list.add)
+		concerned := And(r.concerns.pred(), Ge("ts", list.since))
+		if r.mayHaveTotals(ctx, concerned) {
+			err = r.examineSuspects(ctx, concerned, list.add)
+		}
 		if err == nil && len(list.found) > 0 {
 			err = r.confirm(ctx, list)
 		}
@@ -129,6 +134,23 @@ func (internalAPI) FillDoubts(ctx context.Context, q *Query) (doubts []FillDoubt
 	return slices.SortedFunc(maps.Values(list.found), func(a, b FillDoubt) int {
 		return cmp.Or(cmp.Compare(a.To, b.To), cmp.Compare(a.Order, b.Order), cmp.Compare(a.Account, b.Account))
 	}), err
+}
+
+// mayHaveTotals reports whether an execution for which where holds may state what its order has filled. Those of a
+// statement or a program do not, and this search takes a tenth of the time of a screen.
+func (r *orderRun) mayHaveTotals(ctx context.Context, where Pred) bool {
+	flags := r.q.role("flags").Name
+	text := fmt.Sprintf(`(%s != "" && %s & %d == 0) || %[2]s & %[4]d != 0`, r.q.role("ref").Name, flags, amendmentBits,
+		fixrecord.Filled)
+	hasTotals, err := ParseWhere(r.q.s, text)
+	if err != nil { // a field was retired
+		return true
+	}
+	q := r.upToEnd(r.q).Where(And(where, hasTotals)).OnMissing(func(*stream.DroppedError) {})
+	for range q.Limit(1).storedRows(ctx, "seq") { // the screen reports an error
+		return true
+	}
+	return false
 }
 
 // An examiner gets the replay of some suspects, whose orders are not settled yet. isSought tells the suspects from

@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -141,7 +142,7 @@ func (x *execution) checkExecutionScope(ctx context.Context, r *query.Reconcilia
 		}
 		for _, role := range []string{"day", "session"} {
 			name := roleName(s.snapshot, role)
-			if name != "" && !slices.Contains(compared, name) && x.variesByKey(ctx, s, compared[:r.Keys], name) {
+			if name != "" && !slices.Contains(compared, name) && x.variesByKey(ctx, s, r, compared[:r.Keys], name) {
 				return invalid("in the %s stream, fills of different %ss share an id; add %s to --key, or select one with "+
 					"--where, --since or --until", s.side, role, name)
 			}
@@ -150,17 +151,44 @@ func (x *execution) checkExecutionScope(ctx context.Context, r *query.Reconcilia
 	return nil
 }
 
-// variesByKey reports whether some selected fills have the same key, and different values in a field.
-func (x *execution) variesByKey(ctx context.Context, s *comparedStream, keys []string, field string) bool {
+// differingKeys returns a condition that holds for the records whose key has a difference. Other keys have equal
+// records in both streams, however those are paired.
+func differingKeys(r *query.Reconciliation, key schema.Member) query.Pred {
+	const most = 1 << 14
+	if !key.Kind.IsID() || r.Len() > most {
+		return query.And()
+	}
+	var ids []string
+	for i := range r.Len() {
+		d := r.At(i)
+		record := cmp.Or(d.Left, d.Right)
+		if record.IDs == nil || record.IDs[0] == "" { // its stream has no IDs in that field
+			return query.And()
+		}
+		ids = append(ids, record.IDs[0])
+	}
+	return query.In(key.Name, ids...)
+}
+
+// variesByKey reports whether some selected fills have the same key, which has a difference, and other values in a field.
+func (x *execution) variesByKey(ctx context.Context, s *comparedStream, r *query.Reconciliation, keys []string,
+	field string) bool {
 	having, err := query.Scope{Schema: s.schema}.ParseHaving(fmt.Sprintf("min(%s) != max(%[1]s)", field))
 	if err != nil {
 		return false
 	}
 	memory := x.memory.Step()
 	defer memory.Reset()
+	varies := func(q query.Query, keys ...string) bool {
+		result, err := q.By(keys...).Having(having).Run(ctx, query.Count())
+		return err == nil && result.Len() > 0 // the reconciliation has read the same records
+	}
 	q := *s.query
 	q.OnMissing(func(*stream.DroppedError) {}).Within(memory).MaxGroups(math.MaxInt32)
-	q.Where(hasCode(x.rolesOf(s.snapshot), roles.Kind, shapes.Execute)).Amend(query.AmendmentOptions{})
-	result, err := q.By(keys...).Having(having).Run(ctx, query.Count())
-	return err == nil && result.Len() > 0 // the reconciliation has read the same records
+	if !varies(q) {
+		return false
+	}
+	first, _ := s.schema.Member(keys[0])
+	q.Where(differingKeys(r, first)).Where(hasCode(x.rolesOf(s.snapshot), roles.Kind, shapes.Execute))
+	return varies(q, keys...) && varies(*q.Amend(query.AmendmentOptions{}), keys...) // amending costs the most
 }
