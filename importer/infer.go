@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 
+	"example.com/ledger/dictionary"
 	engine "example.com/ledger/importer/internal/importer"
 	"example.com/ledger/importer/internal/infer"
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -131,11 +133,24 @@ func destination(ctx context.Context, db *store.Store, name string) (infer.Desti
 			dest.Strings = append(dest.Strings, m.Name)
 		}
 	}
-	for code := range d.Len(importing.MemoryField) {
-		text, _ := d.Text(importing.MemoryField, uint64(code)+1)
-		dest.Memory = append(dest.Memory, text)
+	const namesMax = 2048 // which a server sends at once
+	meanings := roles.Resolver{History: dest.History, Schema: dest.History.Newest().Schema}
+	dest.Names = map[string][]string{}
+	for _, field := range []string{meanings.Field(roles.Symbol), meanings.Field(roles.Account)} {
+		if d.Len(field) <= namesMax {
+			dest.Names[field] = stringsOf(d, field)
+		}
 	}
+	dest.Memory = stringsOf(d, importing.MemoryField)
 	return dest, d.Err()
+}
+
+func stringsOf(d *dictionary.Dictionary, field string) (texts []string) {
+	for code := range d.Len(field) {
+		text, _ := d.Text(field, uint64(code)+1)
+		texts = append(texts, text)
+	}
+	return texts
 }
 
 // mayHaveRecords is true if the caller may not read the stream, as with only the role append.

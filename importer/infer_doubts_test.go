@@ -139,6 +139,17 @@ func TestTermsOfEarlierFiles(t *testing.T) {
 	}
 }
 
+func TestNamesThatLookAlike(t *testing.T) {
+	const head = "Time,Side,Qty,Price,Symbol,Account\n"
+	const first, later = "1780000000,Buy,1,9,ACME,K1\n", "1780000001,Sell,1,9,"
+	for _, names := range []string{"acme,K1", "ACME.,K1", "ＡＣＭＥ,K1", "AC\u200bME,K1", "ACME,k1"} {
+		s := emptySite(t)
+		wantDoubt(t, names, s.doubts(importer.Options{}, head+first+later+names), "looks like")
+		wantDoubt(t, names, s.doubts(importer.Options{}, head+first), "")
+		wantDoubt(t, names, s.doubts(importer.Options{}, head+later+names), "looks like")
+	}
+}
+
 func TestRejectedTradesNeedAnAnswer(t *testing.T) {
 	const file = usualHeader + tradedAt + ",ACME,Buy,3,10.5\n" + tradedAt + ",ACME,Sell,3,ten"
 	var rejects strings.Builder

@@ -32,6 +32,7 @@ const (
 	aboutRows        = "rows"
 	aboutSales       = "sales"
 	aboutSigns       = "signs"
+	aboutSpelling    = "spelling"
 	aboutSymbol      = "symbol"
 	aboutTable       = "table"
 	aboutTime        = "time"
@@ -43,8 +44,8 @@ const (
 
 var topics = []string{aboutAccounts, aboutAmounts, aboutColumn, aboutFee, aboutFeeUnits, aboutFeeDecimals,
 	aboutInstruments, aboutLimit, aboutList, aboutMultiplier, aboutOrder, aboutOrderTotal, aboutPrice, aboutProduct,
-	aboutRepeats, aboutRows, aboutSales, aboutSigns, aboutSymbol, aboutTable, aboutTime, aboutLeg, aboutRejects,
-	importing.OverlapDoubt}
+	aboutRepeats, aboutRows, aboutSales, aboutSigns, aboutSpelling, aboutSymbol, aboutTable, aboutTime, aboutLeg,
+	aboutRejects, importing.OverlapDoubt}
 
 // CheckAccepted refuses a value of --accept that names no doubt.
 func CheckAccepted(names []string) error {

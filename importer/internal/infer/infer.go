@@ -29,8 +29,9 @@ var ErrUndecided = errors.New("the import needs more options")
 type Destination struct {
 	History    *schema.History
 	HasRecords bool
-	Strings    []string // the fields that hold strings
-	Memory     []string // the strings of importing.MemoryField
+	Strings    []string            // the fields that hold strings
+	Names      map[string][]string // by field, the strings of those that have few
+	Memory     []string            // the strings of importing.MemoryField
 }
 
 // A Plan is the result of inference.

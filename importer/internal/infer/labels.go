@@ -7,7 +7,10 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"golang.org/x/text/unicode/norm"
+
 	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"
 )
 
@@ -43,6 +46,7 @@ func (in *inference) mapSymbol() {
 		in.doubt(aboutColumn, in.sym.name, fmt.Sprintf("earlier files with these columns had no column of symbols, and "+
 			"this one takes %q: import all files into a new stream", in.sym.name))
 	}
+	in.doubtSpellings(roles.Symbol, in.sym)
 	if in.sym.hasGapsIn(in.records) {
 		in.doubtColumn(roles.Symbol, in.sym, aboutSymbol, fmt.Sprintf("some trades have no symbol in %q", in.sym.name))
 	}
@@ -126,12 +130,45 @@ func (in *inference) mapLabels() {
 		if c == nil {
 			continue
 		}
+		if label.role == roles.Account {
+			in.doubtSpellings(label.role, c)
+		}
 		conversion := "text"
 		if label.isID {
 			conversion = idKind(c.valuesIn(in.records))
 		}
 		in.mapColumn(in.field(label.role), c, in.labelConversion(in.field(label.role), conversion))
 	}
+}
+
+// doubtSpellings finds a new symbol or account that looks like another one, but would be a position of its own.
+func (in *inference) doubtSpellings(role string, c *column) {
+	stored := in.dest.Names[in.field(role)]
+	spellings := map[string]string{}
+	for _, name := range stored {
+		spellings[looks(name)] = name
+	}
+	for _, text := range c.valuesIn(in.records) {
+		name := textio.Comparable(text)
+		other, isSeen := spellings[looks(name)]
+		if !isSeen {
+			spellings[looks(name)] = name
+		} else if other != name && !slices.Contains(stored, name) {
+			in.doubt(aboutSpelling, name, fmt.Sprintf("%+.40q in %q looks like %+.40q, but would be another %s: correct "+
+				"the file", name, c.name, other, roles.Word(role)))
+		}
+	}
+}
+
+// looks ignores letter case, the width of letters, blanks, invisible characters and a full stop.
+func looks(name string) string {
+	visible := strings.Map(func(r rune) rune {
+		if unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) {
+			return -1
+		}
+		return unicode.ToLower(r)
+	}, norm.NFKC.String(name))
+	return strings.TrimSuffix(visible, ".")
 }
 
 // doubtMixedAccounts finds accounts that the stream has no field for. One account is harmless unless files with other
