@@ -78,7 +78,7 @@ func recognized(err error) bool {
 func startsWithYear(text string) bool { return len(text) >= 4 && codetext.IsDigits(text[:4]) }
 
 // mappedTime is timeLike for a field that --map or --set names. It also accepts what only append does, such
-// as a date alone or a small count of the stream's unit.
+// as a date alone or 0 for no time.
 func mappedTime(ts Conv) Conv {
 	c := timeLike(ts)
 	strict, format := c.bind, ts.format.String()
@@ -92,11 +92,10 @@ func mappedTime(ts Conv) Conv {
 			return nil, err
 		}
 		e.clocks = append(e.clocks, live.Reader)
-		var edge unitEdge
 		return func(text, day string) (int64, error) {
 			v, err := read(text, day)
 			if err == nil {
-				return v, edge.check(text, v)
+				return v, nil
 			}
 			if text == "" || recognized(err) {
 				return v, err
@@ -113,34 +112,13 @@ func mappedTime(ts Conv) Conv {
 				return 0, err
 			}
 			if notCount == nil && n != 0 {
-				return 0, fmt.Errorf("%s is not a Unix time between 2000 and 2100: name its format, as in --map "+
-					"%s=COLUMN:%s", text, f.Name, e.times.Unit)
+				return 0, fmt.Errorf("%s is not a Unix time between 2000 and 2100: name the column's unit, as in "+
+					"--map %s=COLUMN:ms", text, f.Name)
 			}
-			return v, edge.check(text, v)
+			return v, nil
 		}, nil
 	}
 	return c
-}
-
-// A unitEdge finds a column whose numbers cross 2000 or 2100, so that only some of them are converted.
-type unitEdge struct{ converted, kept int64 } // the last number of each sort
-
-// check takes a cell and its stored time. A number far from the others is a placeholder, and no time in their unit.
-func (e *unitEdge) check(text string, stored int64) error {
-	if !codetext.IsDigits(text) {
-		return nil
-	}
-	if n, _ := strconv.ParseInt(text, 10, 64); n == stored { // a longer number is no count
-		e.kept = cmp.Or(n, e.kept)
-	} else {
-		e.converted = n
-	}
-	const near = 100
-	if min(e.kept, e.converted) > max(e.kept, e.converted)/near {
-		return fmt.Errorf("%d is a Unix time between 2000 and 2100, and %d is none: name the column's unit, "+
-			"as in --map FIELD=COLUMN:ms", e.converted, e.kept)
-	}
-	return nil
 }
 
 func isTradingDay(f schema.Field) bool { return f.Name == "day" && f.Scale == 0 && f.Kind.Size() >= 4 }

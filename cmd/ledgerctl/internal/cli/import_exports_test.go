@@ -133,18 +133,20 @@ func TestTextThatLooksLikeRawValues(t *testing.T) {
 	prints(t, "query empty --select count()", "0")
 	for i, c := range []struct {
 		rows, flags string
-		noted       bool
+		isRefused   bool
 	}{
 		{"1,1709546400000,7203,2500,0", "", true},
-		{"1,1709546400000,1,2500,0", " --time-format ms", true},
+		{"1,1709546400000,1,2500,0", " --time-format ms", false},
 		{"1,1709546400000,7203,2500,0\n2,1709546400001,7203,2500.5,0", "", false},
 		{"1,2024-03-04T10:00:00Z,1,2500,0", "", false},
 	} {
 		writeInput(t, "user.csv", "seq,ts,sym,px,venue_ts\n"+c.rows)
-		_, notes := succeeds(t, fmt.Sprint("import user", i, " user.csv", flags, c.flags))
-		if strings.Contains(notes, "--raw-values") != c.noted {
-			t.Errorf("%q: notes %q", c.rows, notes)
+		line := fmt.Sprint("import user", i, " user.csv", flags, c.flags)
+		if c.isRefused {
+			isRefused(t, line, "--time-format")
+			line += " --time-format ms"
 		}
+		succeeds(t, line)
 		prints(t, fmt.Sprint("dump --raw-values --columns px --limit 1 user", i), "250000")
 	}
 }
@@ -161,7 +163,7 @@ func TestMappedTimeField(t *testing.T) {
 		{"2025-07-01 02:00:00.023", "--tz Europe/Berlin", july},
 		{"2025-07-01", "", "1751328000000000"},
 		{"0", "", "0"},
-		{"12345", "", "12345"},
+		{"12345", "", "name the column's unit"},
 		{"00:00:00.023", "--date 2025-07-01", july},
 		{"01/07/2025 00:00:00.023", "--time-format dmy", july},
 		{"1751328000023", "--time-format dmy", july},

@@ -34,7 +34,7 @@ var flagClasses = map[string]string{
 	"append": "batch linger acks at# defaults learn raw delimiter schema-version" + valueFlagNames + listingFlagNames +
 		signingFlagNames,
 	"import": "preset list-presets dry-run tick rejects/ again dedupe key shape unit px-scale qty-scale " +
-		"durability map set empty only skip time-column date-column symbol file-name " +
+		"durability map set empty only skip change accept time-column date-column symbol file-name " +
 		"columns delimiter skip-lines sheet skip-checks multileg rules/" +
 		valueFlagNames + listingFlagNames + signingFlagNames,
 	"dump": "amendments columns null limit reverse latest-by having order partial memory" + rangeFlagNames,

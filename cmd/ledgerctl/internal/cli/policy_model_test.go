@@ -84,7 +84,7 @@ func (s *operatedStream) newFile() (name string, ages []int) {
 func (s *operatedStream) write() {
 	name, ages := s.newFile()
 	s.ages = append(s.ages, ages...)
-	line := "import DIR --preset csv --time-column ts " + name + s.key
+	line := "import DIR --preset csv --time-column ts --accept overlap " + name + s.key
 	if isPartitions(s.dir) { // an import would need larger segments
 		line = "append DIR --defaults" + s.key + " < " + name
 	}
