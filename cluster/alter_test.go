@@ -130,7 +130,7 @@ func TestOldLevel(t *testing.T) {
 	if err := n.Create(b.ctx, "orders", StreamOptions{Schema: orders}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := n.Learn(b.ctx, "orders", "n", "BTC"); !errors.Is(err, ErrLevel) {
+	if _, err := n.learn(b.ctx, "orders", "n", "BTC"); !errors.Is(err, ErrLevel) {
 		t.Errorf("a text gets a number: %v", err)
 	}
 	c := n.Consumer("orders", "desk")

@@ -57,13 +57,13 @@ type BackupOptions struct {
 
 const backupWaitDefault = 15 * time.Second
 
-// Backup copies all streams of the node in root, as they were at one entry of the cluster's log, to
-// the directory dest. A later Backup to the same place brings what is new; Create refuses the
+// BackupWith copies all streams of the node in root, as they were at one entry of the cluster's log, to
+// the directory dest. A later backup to the same place brings what is new; Create refuses the
 // directory if one was interrupted there.
 //
 // A running node, leader or follower, first confirms with a quorum that it has everything that was
 // acknowledged before the call; if it cannot, the error is ErrStale. Asking it needs write access to
-// root. Of a stopped node Backup copies all that its log has: see BackupReport.Complete.
+// root. Of a stopped node it copies all that its log has: see BackupReport.Complete.
 //
 // The copies are read-only streams, with their consumers, producers and dictionaries. Create makes a
 // new cluster of their restore. A stream that the cluster has removed stays in an older copy, but ledgerctl restore
@@ -71,11 +71,6 @@ const backupWaitDefault = 15 * time.Second
 // ErrNoCluster, ErrDiverged, those of stream.Backup; where a stream was removed meanwhile, stream.ErrNotFound;
 // stream.ErrLocked while another backup to dest runs; stream.ErrExists if dest has newer records or a node, or is
 // another cluster's. A stream in root that the cluster does not replicate is an error, after all others are copied.
-func Backup(ctx context.Context, root, dest string) (BackupReport, error) {
-	return BackupWith(ctx, root, dest, BackupOptions{})
-}
-
-// BackupWith is Backup with options. Errors besides: ErrOption.
 func BackupWith(ctx context.Context, root, dest string, o BackupOptions) (BackupReport, error) {
 	folder := filepath.Join(root, nodeDir)
 	if !o.StartOver {

@@ -17,12 +17,12 @@ func TestBackupHasEverythingAcknowledged(t *testing.T) {
 	i := b.aFollower()
 	b.stop(i)
 	b.append("orders", 2, records(70, 5))
-	r, err := Backup(b.ctx, b.dirs[i], t.TempDir())
+	r, err := backUp(b.ctx, b.dirs[i], t.TempDir())
 	b.ok(err)
 	b.equal(r.Complete, false)
 	b.start(i) // it lags
 	for _, dir := range []string{b.dirs[i], b.dirs[(i+1)%3], b.dirs[(i+2)%3]} {
-		r, err := Backup(b.ctx, dir, t.TempDir())
+		r, err := backUp(b.ctx, dir, t.TempDir())
 		b.ok(err)
 		b.equal(r.Streams["orders"].EndSeq, stream.Seq(75))
 		b.equal(r.Complete, true)
@@ -45,7 +45,7 @@ func TestBackupOfCrashedNode(t *testing.T) {
 	t.Parallel()
 	for _, nodes := range []int{1, 2} {
 		b := newOrdersBench(t, nodes, func(o *Options) { o.CheckpointBytes = 1 << 30 })
-		_, err := Backup(b.ctx, b.dirs[0], t.TempDir()) // makes a checkpoint that has the stream
+		_, err := backUp(b.ctx, b.dirs[0], t.TempDir()) // makes a checkpoint that has the stream
 		b.ok(err)
 		b.onLeader(func(n *Node) error { return n.CreatePartitions(b.ctx, "fills", smallOrders, 2, "n") })
 		b.append("orders", 2, records(70, 5))
@@ -57,7 +57,7 @@ func TestBackupOfCrashedNode(t *testing.T) {
 
 		restored := newBench(t, 0)
 		dest := filepath.Join(restored.root, "node0")
-		r, err := Backup(b.ctx, b.dirs[0], dest)
+		r, err := backUp(b.ctx, b.dirs[0], dest)
 		b.ok(err)
 		b.equal(len(r.Streams), 3)
 		b.equal(r.Complete, nodes == 1)

@@ -21,26 +21,26 @@ func TestBackupRefusesDestinationUnchanged(t *testing.T) {
 	t.Parallel()
 	b := newOrdersBench(t, 2, func(o *Options) { o.CheckpointBytes = 1 << 30 })
 	dest := t.TempDir()
-	_, err := Backup(b.ctx, b.dirs[1], dest)
+	_, err := backUp(b.ctx, b.dirs[1], dest)
 	b.ok(err)
 	b.append("orders", 2, records(70, 5))
-	_, err = Backup(b.ctx, b.dirs[0], dest)
+	_, err = backUp(b.ctx, b.dirs[0], dest)
 	b.ok(err)
 
 	_, err = BackupWith(b.ctx, b.dirs[1], dest, BackupOptions{Stale: true}) // its checkpoint is older
 	b.is(err, stream.ErrExists)
 	b.ok(checkFinished(disk.OS(), dest))
 
-	_, err = Backup(b.ctx, b.dirs[0], b.dirs[1])
+	_, err = backUp(b.ctx, b.dirs[0], b.dirs[1])
 	b.is(err, stream.ErrExists)
 	b.ok(checkFinished(disk.OS(), b.dirs[1]))
 
 	other, err := lockDest(disk.OS(), dest)
 	b.ok(err)
-	_, err = Backup(b.ctx, b.dirs[0], dest)
+	_, err = backUp(b.ctx, b.dirs[0], dest)
 	b.is(err, stream.ErrLocked)
 	b.stop(1)
-	_, err = Backup(b.ctx, b.dirs[1], dest)
+	_, err = backUp(b.ctx, b.dirs[1], dest)
 	b.is(err, stream.ErrLocked)
 	b.ok(other.Close())
 	b.start(1) // the refused backup has released the node's lock
@@ -53,7 +53,7 @@ func TestBackupInterruptedDuringReplay(t *testing.T) {
 	b.ok(os.MkdirAll(filepath.Join(dest, replayDir, "orders"), 0o750))
 	_, err := Create(dest, Options{Listen: "127.0.0.1:0"})
 	b.is(err, ErrExists)
-	_, err = Backup(b.ctx, b.dirs[0], dest)
+	_, err = backUp(b.ctx, b.dirs[0], dest)
 	b.ok(err)
 	b.ok(checkFinished(disk.OS(), dest))
 }
@@ -62,20 +62,20 @@ func TestBackupBelongsToOneCluster(t *testing.T) {
 	t.Parallel()
 	b, drill := newOrdersBench(t, 1, func(*Options) {}), newBench(t, 0)
 	dest := t.TempDir()
-	_, err := Backup(b.ctx, b.dirs[0], dest)
+	_, err := backUp(b.ctx, b.dirs[0], dest)
 	b.ok(err)
 	b.ok(dirbackup.Restore(b.ctx, dest, filepath.Join(drill.root, "node0")))
 	drill.join()
-	_, err = Backup(b.ctx, drill.dirs[0], dest)
+	_, err = backUp(b.ctx, drill.dirs[0], dest)
 	b.is(err, contents.ErrNotOwner)
-	_, err = Backup(b.ctx, b.dirs[0], dest)
+	_, err = backUp(b.ctx, b.dirs[0], dest)
 	b.ok(err)
 
 	for _, adopt := range []bool{true, false} {
 		_, err = BackupWith(b.ctx, drill.dirs[0], dest, BackupOptions{Adopt: adopt})
 		b.ok(err)
 	}
-	_, err = Backup(b.ctx, b.dirs[0], dest)
+	_, err = backUp(b.ctx, b.dirs[0], dest)
 	b.is(err, contents.ErrNotOwner)
 }
 
@@ -90,7 +90,7 @@ func TestWaitingBackupHasTheNewStream(t *testing.T) {
 	done := make(chan error)
 	go func() {
 		var err error
-		r, err = Backup(b.ctx, b.dirs[0], dest)
+		r, err = backUp(b.ctx, b.dirs[0], dest)
 		done <- err
 	}()
 	poll.Until(t, "the backup has its checkpoint", func() bool { // it then removes that folder

@@ -52,7 +52,7 @@ func awaitCheckpoint(ctx context.Context, fsys disk.FS, root string, wait time.D
 		}
 	}
 	return nil, fmt.Errorf("%w: the node in %s did not confirm within %v that it has everything acknowledged: "+
-		"it has no quorum, is still catching up, or runs an older release", ErrStale, root, wait)
+		"it has no quorum, or is still catching up", ErrStale, root, wait)
 }
 
 // backups is a running node's part in a backup: it writes a current checkpoint on request. Backup does the copying,

@@ -46,7 +46,7 @@ func TestBackup(t *testing.T) {
 	dest := filepath.Join(t.TempDir(), "copy")
 	var last BackupReport
 	for last.Streams["fills"].EndSeq < 200 {
-		r, err := Backup(b.ctx, b.dirs[0], dest)
+		r, err := backUp(b.ctx, b.dirs[0], dest)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -74,7 +74,7 @@ func TestBackup(t *testing.T) {
 	if err != nil || first != end-1 {
 		t.Errorf("the last batch comes again: %d, %v; want %d", first, err, end-1)
 	}
-	if _, err := Backup(b.ctx, t.TempDir(), dest); !errors.Is(err, ErrNoCluster) {
+	if _, err := backUp(b.ctx, t.TempDir(), dest); !errors.Is(err, ErrNoCluster) {
 		t.Errorf("a directory without a node: %v", err)
 	}
 }
@@ -105,7 +105,7 @@ func TestBackupInterrupted(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if _, err := Backup(b.ctx, b.dirs[0], dest); (err != nil) != (i == 1) {
+		if _, err := backUp(b.ctx, b.dirs[0], dest); (err != nil) != (i == 1) {
 			t.Fatalf("backup %d: %v", i, err)
 		}
 		if i != 1 {
@@ -126,7 +126,7 @@ func TestBackupInterrupted(t *testing.T) {
 	}
 	b.stop(0)
 	b.start(0)
-	if r, err := Backup(b.ctx, b.dirs[0], dest); err != nil || len(r.Older) != 1 || endOfCopy(b.nodes[0].fsys, r.Older[0]) != 3 {
+	if r, err := backUp(b.ctx, b.dirs[0], dest); err != nil || len(r.Older) != 1 || endOfCopy(b.nodes[0].fsys, r.Older[0]) != 3 {
 		t.Errorf("another stream has the name of one in the copy: %v, %v", r.Older, err)
 	}
 	b.ok(restoring.InPlace(b.ctx, dest))
@@ -185,7 +185,7 @@ func TestBackupDiverged(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.await("a backup is refused", func() bool {
-		_, err := Backup(b.ctx, b.dirs[0], t.TempDir())
+		_, err := backUp(b.ctx, b.dirs[0], t.TempDir())
 		return errors.Is(err, ErrDiverged)
 	})
 }

@@ -35,7 +35,7 @@ func TestAdoptedCodesAreNotReused(t *testing.T) {
 	for i := range got {
 		learners.Go(func() {
 			text := fmt.Sprint("S", i)
-			codes, err := leader.Learn(b.ctx, "orders", "n", text, text)
+			codes, err := leader.learn(b.ctx, "orders", "n", text, text)
 			if err != nil || len(codes) != 2 || codes[0] != codes[1] {
 				t.Errorf("%s: %v, %v", text, codes, err)
 				return

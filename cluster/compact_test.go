@@ -190,7 +190,7 @@ func TestClusterCompactionRefusals(t *testing.T) {
 	c := newChurn(t, byValue)
 	n, o := c.leader(), StreamOptions{Schema: orders, Compaction: byValue}
 	c.is(n.SetRetention(c.ctx, "state", retention.Policy{KeepRecords: 1}), stream.ErrOption)
-	c.is(n.SetTier(c.ctx, "state", c.dirBucket().String()), stream.ErrOption)
+	c.is(tierAPI.SetTier(c.ctx, n, "state", c.dirBucket().String()), stream.ErrOption)
 	c.is(n.CreatePartitions(c.ctx, "set", o, 2, ""), stream.ErrOption)
 	c.ok(n.CreatePartitions(c.ctx, "set", o, 2, "n"))
 	c.is(n.Grow(c.ctx, "set", 3), stream.ErrOption)
@@ -246,7 +246,7 @@ func TestBackupOfACompactedReplica(t *testing.T) {
 		c.append(6)
 		base := c.compact()
 		c.awaitIdentical()
-		_, err := Backup(c.ctx, c.dirs[0], dest)
+		_, err := backUp(c.ctx, c.dirs[0], dest)
 		c.ok(err)
 		report, err := checker.Stream(c.ctx, filepath.Join(dest, "state"))
 		if c.ok(err); !report.OK || report.Records != 10*c.batches-base.Removed() {

@@ -34,13 +34,7 @@ const unheard = math.MaxUint64
 
 // Consumer returns the consumer of that name of a stream. It asks nobody yet.
 func (n *Node) Consumer(stream, name string) *Consumer {
-	return n.ConsumerHeard(stream, name, unheard)
-}
-
-// ConsumerHeard is Consumer for a program that has heard of it before, through another node
-// perhaps, when Moves was as given.
-func (n *Node) ConsumerHeard(stream, name string, moves uint64) *Consumer {
-	return n.Pin(stream, [16]byte{}).Consumer(name, moves)
+	return n.Pin(stream, [16]byte{}).Consumer(name, unheard)
 }
 
 // Moves returns how often the consumer's position had been set, not committed, when the cluster

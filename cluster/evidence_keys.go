@@ -31,10 +31,6 @@ func validateEvidence(o evidence.Options) error {
 	return nil
 }
 
-// CheckEvidence returns nil if the cluster is ready for EnableEvidence. Errors: ErrNotLeader, ErrLevel until the
-// cluster is upgraded, and evidence.ErrKey, which names the voters that have no key.
-func (n *Node) CheckEvidence(ctx context.Context) error { return n.evidence.check(ctx) }
-
 func (t *tamperEvidence) check(ctx context.Context) error {
 	if _, err := t.node.leading(ctx); err != nil {
 		return err

@@ -46,7 +46,7 @@ func TestEvidenceSurvivesFailover(t *testing.T) {
 	t.Parallel()
 	b := newSignedBench(t, 3, nil)
 	b.signedOrders()
-	_, err := b.leader().Learn(b.ctx, "orders", "n", "AAPL", "MSFT")
+	_, err := b.leader().learn(b.ctx, "orders", "n", "AAPL", "MSFT")
 	b.ok(err)
 	old := b.sign("orders")
 	b.equal(old.Size, int64(200))
@@ -147,7 +147,7 @@ func TestEvidenceAuditsAndReachesNewNodes(t *testing.T) {
 	for i := range 5000 {
 		texts = append(texts, fmt.Sprintf("%0100d", i))
 	}
-	_, err = b.leader().Learn(b.ctx, "orders", "note", texts...)
+	_, err = b.leader().learn(b.ctx, "orders", "note", texts...)
 	b.ok(err)
 	newer = b.sign("orders")
 	b.stop(0)
@@ -166,7 +166,7 @@ func TestEvidenceKeepsSignedNumbersFree(t *testing.T) {
 	b := newSignedBench(t, 1, nil)
 	b.signedOrders() // n is 0 to 199
 	old := b.sign("orders")
-	codes, err := b.leader().Learn(b.ctx, "orders", "n", "ACME")
+	codes, err := b.leader().learn(b.ctx, "orders", "n", "ACME")
 	if b.ok(err); codes[0] != 200 {
 		t.Errorf("ACME has the code %d", codes[0])
 	}
@@ -279,7 +279,7 @@ func TestEvidenceOfSets(t *testing.T) {
 	b.ok(n.CreatePartitions(b.ctx, "set", smallOrders, 2, ""))
 	b.is(n.EnableEvidence(b.ctx, "set@1", evidence.Start{}), stream.ErrOption)
 	b.ok(n.EnableEvidence(b.ctx, "set", evidence.Start{}))
-	_, err := n.Learn(b.ctx, "set", "n", "AAPL")
+	_, err := n.learn(b.ctx, "set", "n", "AAPL")
 	b.ok(err)
 	b.ok(n.Grow(WithPrincipal(b.ctx, "bob"), "set", 3))
 	b.ok(n.Grow(b.ctx, "set", 3)) // as after an interruption
@@ -320,7 +320,7 @@ func TestEvidenceAdoptionAndBackup(t *testing.T) {
 	restored := newSignedBench(t, 0, nil)
 	restored.public = b.public
 	dest := filepath.Join(restored.root, "node0")
-	_, err = Backup(b.ctx, b.dirs[1], dest)
+	_, err = backUp(b.ctx, b.dirs[1], dest)
 	b.ok(err)
 	b.equal(b.verify(b.dirLog(filepath.Join(dest, "orders"), evidence.Options{}), old, newer).Verified, uint64(250))
 	b.ok(restoring.InPlace(b.ctx, dest))
@@ -337,14 +337,14 @@ func TestEvidenceOfAFollowersOvertakenBackup(t *testing.T) {
 	b.signedOrders()
 	b.write(11)
 	dest := t.TempDir()
-	_, err := Backup(b.ctx, b.dirs[1], dest)
+	_, err := backUp(b.ctx, b.dirs[1], dest)
 	b.ok(err)
 	b.write(100)
 	b.seal("orders")
 	_, err = b.leader().Retain(b.ctx, "orders", retention.Policy{BeforeSeq: 256}, false)
 	b.ok(err)
 	c := b.sign("orders")
-	_, err = Backup(b.ctx, b.dirs[1], dest)
+	_, err = backUp(b.ctx, b.dirs[1], dest)
 	b.ok(err)
 	b.equal(b.verify(b.dirLog(filepath.Join(dest, "orders"), evidence.Options{}), c).Verified, uint64(211+311-256))
 
@@ -427,14 +427,14 @@ func TestEvidenceWithBucket(t *testing.T) {
 	b.ok(err)
 	b.equal(b.audited("orders", evidence.KindAlter, evidence.KindTier)[:3],
 		[]string{"alter:bob", "alter:node", "tier:node"})
-	_, err = b.leader().UploadTier(b.ctx, "orders")
+	_, err = tierAPI.UploadTier(b.ctx, b.leader(), "orders")
 	b.ok(err)
 	restored := filepath.Join(t.TempDir(), "orders")
 	b.restore(s, restored)
 	b.equal(b.verify(b.dirLog(restored, evidence.Options{})).Verified, uint64(192))
 
 	for range 2 {
-		_, err = b.leader().ExpireTier(WithPrincipal(b.ctx, "carol"), "orders", 1)
+		_, err = tierAPI.ExpireTier(WithPrincipal(b.ctx, "carol"), b.leader(), "orders", 1)
 		b.ok(err)
 	}
 	b.equal(b.audited("orders", evidence.KindDelete), []string{"delete:carol"})

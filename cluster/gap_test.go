@@ -100,7 +100,7 @@ func TestInteriorGap(t *testing.T) {
 	complete(b, 2)
 
 	restored := newBench(t, 0)
-	_, err := Backup(b.ctx, b.dirs[2], filepath.Join(restored.root, "node0"))
+	_, err := backUp(b.ctx, b.dirs[2], filepath.Join(restored.root, "node0"))
 	requireOK(t, err)
 	requireOK(t, restoring.InPlace(b.ctx, filepath.Join(restored.root, "node0")))
 	complete(restored, restored.join())

@@ -94,7 +94,7 @@ func TestIDsReachEveryNode(t *testing.T) {
 		expect(n)
 	}
 	dest := filepath.Join(t.TempDir(), "copy")
-	_, err := Backup(b.ctx, b.dirs[2], dest)
+	_, err := backUp(b.ctx, b.dirs[2], dest)
 	b.ok(err)
 	b.ok(restoring.InPlace(b.ctx, dest))
 	restored, err := Create(dest, Options{Listen: "127.0.0.1:0", logBytes: 1 << 20})

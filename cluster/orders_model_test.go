@@ -327,7 +327,7 @@ func (d *desk) checkSecondCopyOfNames(dir string) {
 func (d *desk) checkBucket() {
 	s := d.dirBucket()
 	s.TailSeconds = 5
-	d.ok(d.atLeader(func(n *Node) error { return n.SetTier(d.ctx, "orders", s.String()) }))
+	d.ok(d.atLeader(func(n *Node) error { return tierAPI.SetTier(d.ctx, n, "orders", s.String()) }))
 	d.await("the bucket has every order", func() bool {
 		stats := d.leader().TierStats("orders")
 		return stats != nil && int(stats.SafeSeq) == len(d.book.acked)

@@ -157,7 +157,7 @@ func TestSetReplicates(t *testing.T) {
 	}
 	b.stop(2)
 	backup := t.TempDir()
-	_, err = Backup(b.ctx, b.dirs[2], backup)
+	_, err = backUp(b.ctx, b.dirs[2], backup)
 	b.ok(err)
 	for _, root := range append([]string{backup}, b.dirs...) {
 		got, err := partition.ReadLayout(filepath.Join(root, "fills"))
@@ -251,14 +251,14 @@ func TestAdoptSet(t *testing.T) {
 
 	b.join()
 	b.equal(strings.Contains(ignored, "--max-lag"), true)
-	codes, err := b.leader().Learn(b.ctx, "fills@1", "n", "BTC", "SOL")
+	codes, err := b.leader().learn(b.ctx, "fills@1", "n", "BTC", "SOL")
 	b.ok(err)
 	b.equal(codes, []uint64{1, 200}) // the two partitions together hold all lower codes
 	i := b.learner()
 	_, values := routed(1, 2)
 	b.equal(b.values(b.nodes[i], "fills@1"), values)
 	backup := t.TempDir()
-	_, err = Backup(b.ctx, b.dirs[i], backup)
+	_, err = backUp(b.ctx, b.dirs[i], backup)
 	b.ok(err)
 	for _, root := range []string{b.dirs[i], backup} {
 		got, err := os.ReadFile(filepath.Join(partition.Path(root, "fills@1"), metafile.ImportsFile))
@@ -275,7 +275,7 @@ func TestUnreplicatedSetIsKept(t *testing.T) {
 	i := b.learner()
 	b.localSet(filepath.Join(b.dirs[0], "old"), stream.Options{})
 	b.is(n.CreatePartitions(b.ctx, "old", smallOrders, 2, "n"), stream.ErrExists)
-	_, err := Backup(b.ctx, b.dirs[0], t.TempDir())
+	_, err := backUp(b.ctx, b.dirs[0], t.TempDir())
 	b.equal(strings.Contains(fmt.Sprint(err), "old is not replicated"), true)
 
 	dir := filepath.Join(b.dirs[i], "fills")

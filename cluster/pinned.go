@@ -23,7 +23,8 @@ type Pinned struct {
 // when an operation starts.
 func (n *Node) Pin(name string, id [16]byte) Pinned { return Pinned{n: n, name: name, id: id} }
 
-// Consumer is Node.ConsumerHeard for this stream only.
+// Consumer is Node.Consumer for this stream only, and for a program that has heard of the consumer before, through
+// another node perhaps, when Moves was as given.
 func (p Pinned) Consumer(name string, moves uint64) *Consumer {
 	return &Consumer{n: p.n, stream: p.name, id: p.id, name: name, moves: moves}
 }

@@ -6,26 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"slices"
 	"time"
 
 	"example.com/ledger/stream"
 )
-
-// Streams returns the names of the streams that this node has, sorted. A set appears as its
-// partitions, such as "fills@3".
-func (n *Node) Streams(ctx context.Context) ([]string, error) {
-	e, err := n.current(ctx)
-	if err != nil {
-		return nil, err
-	}
-	names := []string{}
-	for _, l := range e.catalog.all() {
-		names = append(names, l.name)
-	}
-	slices.Sort(names)
-	return names, nil
-}
 
 // Snapshot takes a snapshot of what a stream has on this node: committed records, maybe not the
 // newest ones, and those in its bucket. See Barrier. Close it. It reads in the newest version of the

@@ -198,7 +198,7 @@ func TestSchemaChangeOfSet(t *testing.T) {
 	b := newBench(t, 1)
 	n := b.leader()
 	b.ok(n.CreatePartitions(b.ctx, "set", smallOrders, 2, "n"))
-	codes, err := n.Learn(b.ctx, "set", "n", "one")
+	codes, err := n.learn(b.ctx, "set", "n", "one")
 	b.ok(err)
 	b.alterSchema("set", addFee)
 	h := b.alterSchema("set", nToID)
@@ -216,7 +216,7 @@ func TestSchemaChangeOfSet(t *testing.T) {
 		_, _, err = n.AppendWith(b.ctx, partition.Name("set", (p+1)%3), newest, AppendOptions{Schema: m.To()})
 		b.is(err, partition.ErrKey)
 	}
-	more, err := n.Learn(b.ctx, "set", "id", "one", "two")
+	more, err := n.learn(b.ctx, "set", "id", "one", "two")
 	b.ok(err)
 	b.equal(more, []uint64{codes[0], 200}) // records hold the codes between
 	d, err := n.Dictionary(b.ctx, "set")
@@ -243,12 +243,12 @@ func TestBackupAndAdoptionOfAlteredStream(t *testing.T) {
 	for range 3 {
 		e.write(3)
 		e.change()
-		_, err := Backup(e.ctx, e.dirs[0], running)
+		_, err := backUp(e.ctx, e.dirs[0], running)
 		e.ok(err)
 		e.wantRecordsIn(filepath.Join(running, "orders"))
 	}
 	e.write(2)
-	_, err := Backup(e.ctx, e.image(0), filepath.Join(root, "node0"))
+	_, err := backUp(e.ctx, e.image(0), filepath.Join(root, "node0"))
 	e.ok(err)
 	e.ok(restoring.InPlace(e.ctx, filepath.Join(root, "node0")))
 
@@ -256,7 +256,7 @@ func TestBackupAndAdoptionOfAlteredStream(t *testing.T) {
 	e.root = root
 	e.join()
 	e.write(3)
-	_, err = e.leader().Learn(e.ctx, "orders", "a", "text") // an adopted stream's records are searched for codes
+	_, err = e.leader().learn(e.ctx, "orders", "a", "text") // an adopted stream's records are searched for codes
 	e.ok(err)
 	e.learner()
 	e.change()
@@ -268,7 +268,7 @@ func TestTierOfAlteredReplica(t *testing.T) {
 	t.Parallel()
 	e := newBenchWith(t, 1, nil, withTier).evolving(segment.Columns)
 	s := tier.Settings{URL: e.dirBucket().URL, TailSeconds: 5}
-	e.ok(e.leader().SetTier(e.ctx, "orders", s.String()))
+	e.ok(tierAPI.SetTier(e.ctx, e.leader(), "orders", s.String()))
 	for range 3 {
 		e.write(3)
 		e.change()

@@ -79,7 +79,7 @@ func TestEveryNodeLearnsWhileTheBucketIsDown(t *testing.T) {
 	b := newSignedBench(t, 2, nil, withTier)
 	b.ok(b.leader().Create(b.ctx, "orders", smallOrders))
 	s := b.dirBucket()
-	b.ok(b.atLeader(func(n *Node) error { return n.SetTier(b.ctx, "orders", s.String()) }))
+	b.ok(b.atLeader(func(n *Node) error { return tierAPI.SetTier(b.ctx, n, "orders", s.String()) }))
 	b.ok(b.leader().EnableEvidence(b.ctx, "orders", evidence.Start{}))
 	for range 2 {
 		_, _, err := b.leader().Append(b.ctx, "orders", make([]byte, 100*orders.Width()))
@@ -101,7 +101,7 @@ func TestEveryNodeLearnsWhileTheBucketIsDown(t *testing.T) {
 	b.ok(b.atLeader(func(n *Node) error { return n.AlterSchema(b.ctx, "orders", addNote) }))
 	for i, text := range []string{"AAPL", "MSFT"} {
 		b.lead(i)
-		codes, err := b.nodes[i].Learn(b.ctx, "orders", "n", text)
+		codes, err := b.nodes[i].learn(b.ctx, "orders", "n", text)
 		b.ok(err)
 		b.equal(codes, []uint64{uint64(i + 1)})
 	}

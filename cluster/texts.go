@@ -51,13 +51,8 @@ func (p Pinned) withDictionary(ctx context.Context, f func(*dictionary.Dictionar
 // dictionary, whose file each node keeps next to the stream. The partitions of a set share one dictionary.
 //
 // Errors: ErrNotLeader, ErrBusy, ErrUnknown, after which it may be called again; stream.ErrNotFound;
-// dictionary.ErrClosed; ErrLevel in a cluster of an older release; stream.ErrOption for what can't be a text of
+// dictionary.ErrClosed; ErrLevel at a low format level; stream.ErrOption for what can't be a text of
 // the field, and for a dictionary of more than 16 MiB.
-func (n *Node) Learn(ctx context.Context, name, field string, texts ...string) (numbers []uint64, err error) {
-	return n.Pin(name, [16]byte{}).Learn(ctx, field, texts...)
-}
-
-// Learn is Node.Learn for this stream only.
 func (p Pinned) Learn(ctx context.Context, field string, texts ...string) (numbers []uint64, err error) {
 	entries := make([]dictionary.Entry, len(texts))
 	for i, text := range texts {

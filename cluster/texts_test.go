@@ -25,7 +25,7 @@ func TestLearn(t *testing.T) {
 	learn := func(texts ...string) []uint64 {
 		t.Helper()
 		for {
-			numbers, err := b.leader().Learn(b.ctx, "orders", "n", texts...)
+			numbers, err := b.leader().learn(b.ctx, "orders", "n", texts...)
 			if err == nil {
 				return numbers
 			}
@@ -86,7 +86,7 @@ func TestLearn(t *testing.T) {
 		}
 	}
 	backup := filepath.Join(t.TempDir(), "backup")
-	if _, err := Backup(b.ctx, b.dirs[0], backup); err != nil {
+	if _, err := backUp(b.ctx, b.dirs[0], backup); err != nil {
 		t.Fatal(err)
 	}
 	if d, err := dictionarytest.Open(filepath.Join(backup, "orders")); err != nil || d.Len("n") != 24 {
@@ -109,11 +109,11 @@ func TestLearnRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range [][]string{{"n", "good", ""}, {"n", "good", "a\nb"}, {"none", "good"}} {
-		if _, err := n.Learn(b.ctx, "orders", c[0], c[1:]...); !errors.Is(err, stream.ErrOption) {
+		if _, err := n.learn(b.ctx, "orders", c[0], c[1:]...); !errors.Is(err, stream.ErrOption) {
 			t.Errorf("%q: %v", c, err)
 		}
 	}
-	if _, err := n.Learn(b.ctx, "other", "n", "good"); !errors.Is(err, stream.ErrNotFound) {
+	if _, err := n.learn(b.ctx, "other", "n", "good"); !errors.Is(err, stream.ErrNotFound) {
 		t.Errorf("a stream that isn't there: %v", err)
 	}
 	if d, err := n.Dictionary(b.ctx, "orders"); err != nil || d.Len("n") != 0 {

@@ -61,7 +61,7 @@ type tierNode interface {
 // for no bucket. No object is moved. The leader first checks that it can write there; every other node
 // needs access, too. Errors: ErrNotLeader, ErrBusy, ErrUnknown, ErrLevel, stream.ErrOption,
 // stream.ErrNotFound, tier.ErrUnavailable for an empty bucket that the cluster has used, and those of the bucket.
-func (n *Node) SetTier(ctx context.Context, name, settings string) error {
+func (internalAPI) SetTier(ctx context.Context, n *Node, name, settings string) error {
 	return n.tiers.set(ctx, name, settings, false)
 }
 
@@ -153,7 +153,7 @@ func locationOf(settings string) (at struct{ URL, Endpoint string }) {
 // UploadTier uploads the sealed segments of a stream or set now. The leader also does that every few
 // seconds. It then brings back the expired records that the settings keep. Errors: those of SetTier,
 // tier.ErrFenced, tier.ErrForked.
-func (n *Node) UploadTier(ctx context.Context, name string) (TierReport, error) {
+func (internalAPI) UploadTier(ctx context.Context, n *Node, name string) (TierReport, error) {
 	return n.tiers.upload(ctx, name)
 }
 
@@ -170,7 +170,9 @@ func (t *tiering) upload(ctx context.Context, name string) (TierReport, error) {
 // AdoptTier makes this cluster the owner of the bucket of a stream or set, and fences the previous one.
 // It is needed after a restore or RecoverAlone. Errors: those of SetTier, and tier.ErrForked if the
 // bucket has records that the cluster lacks.
-func (n *Node) AdoptTier(ctx context.Context, name string) error { return n.tiers.adopt(ctx, name) }
+func (internalAPI) AdoptTier(ctx context.Context, n *Node, name string) error {
+	return n.tiers.adopt(ctx, name)
+}
 
 func (t *tiering) adopt(ctx context.Context, name string) error {
 	var refusals []error
@@ -183,11 +185,6 @@ func (t *tiering) adopt(ctx context.Context, name string) error {
 		return TierReport{}, err
 	})
 	return errors.Join(append(refusals, err)...)
-}
-
-// RepairTier is Repair of package tier, from the leader's disk. Errors: those of UploadTier.
-func (n *Node) RepairTier(ctx context.Context, name string) (TierReport, error) {
-	return n.tiers.repair(ctx, name)
 }
 
 func (t *tiering) repair(ctx context.Context, name string) (TierReport, error) {

@@ -38,7 +38,7 @@ func TestTierAdoptionKeepsTheRecoveryPoint(t *testing.T) {
 	b.o.tierEvery *= 1e5
 	b.start(0)
 	b.awaitStats(b.leader(), "it is fenced", func(s stream.TierStats) bool { return s.Fenced })
-	b.ok(b.leader().AdoptTier(b.ctx, "orders"))
+	b.ok(tierAPI.AdoptTier(b.ctx, b.leader(), "orders"))
 	b.equal(b.restore(s, filepath.Join(t.TempDir(), "orders")).End, stream.Seq(200))
 }
 
@@ -47,15 +47,15 @@ func TestTierResumesAfterAGap(t *testing.T) {
 	t.Parallel()
 	b := newBenchWith(t, 1, nil, withTier)
 	s := b.shippedOrders()
-	b.ok(b.leader().SetTier(b.ctx, "orders", ""))
+	b.ok(tierAPI.SetTier(b.ctx, b.leader(), "orders", ""))
 	b.append("orders", 3, records(200, 100))
 	_, err := b.leader().Retain(b.ctx, "orders", keepOne, false)
 	b.ok(err)
 	b.stop(0)
 	b.start(0)
 	b.append("orders", 4, records(300, 100))
-	b.ok(b.leader().SetTier(b.ctx, "orders", s.String()))
-	r, err := b.leader().UploadTier(b.ctx, "orders")
+	b.ok(tierAPI.SetTier(b.ctx, b.leader(), "orders", s.String()))
+	r, err := tierAPI.UploadTier(b.ctx, b.leader(), "orders")
 	b.ok(err)
 	b.equal(r.End, uint64(384))
 }
@@ -93,7 +93,7 @@ func TestTierKeepsWhatOnlyTheLeaderReaches(t *testing.T) {
 	})
 	b.tieredOrders(b.dirBucket())
 	retain := func(n *Node) error {
-		_, err := n.UploadTier(b.ctx, "orders")
+		_, err := tierAPI.UploadTier(b.ctx, n, "orders")
 		if err == nil {
 			_, err = n.Retain(b.ctx, "orders", keepOne, false)
 		}
@@ -144,10 +144,10 @@ func TestTierTakeOverIsRetried(t *testing.T) {
 	b.ok(errors.Join(err, os.Chmod(pieces[0], 0o600), os.WriteFile(pieces[0], whole[1:], 0o600)))
 
 	b.join()
-	_, err = b.leader().UploadTier(b.ctx, "orders")
+	_, err = tierAPI.UploadTier(b.ctx, b.leader(), "orders")
 	b.is(err, stream.ErrCorrupt)
 	b.ok(os.WriteFile(pieces[0], whole, 0o600))
-	_, err = b.leader().UploadTier(b.ctx, "orders")
+	_, err = tierAPI.UploadTier(b.ctx, b.leader(), "orders")
 	b.ok(err)
 }
 
@@ -164,7 +164,7 @@ func TestTierUploadReplacesACorruptFile(t *testing.T) {
 		}
 	}
 	s := b.dirBucket()
-	b.ok(b.atLeader(func(n *Node) error { return n.SetTier(b.ctx, "orders", s.String()) }))
+	b.ok(b.atLeader(func(n *Node) error { return tierAPI.SetTier(b.ctx, n, "orders", s.String()) }))
 	b.awaitStats(b.leader(), "a good copy is uploaded", func(s stream.TierStats) bool { return s.EndSeq == 64 })
 }
 
@@ -184,7 +184,7 @@ func TestTierExpiresAgainAfterALateUpload(t *testing.T) {
 	b := newBenchWith(t, 1, nil, withTier)
 	b.tieredOrders(b.dirBucket())
 	n := b.leader()
-	_, err := n.UploadTier(b.ctx, "orders")
+	_, err := tierAPI.UploadTier(b.ctx, n, "orders")
 	b.ok(err)
 
 	// A job of another generation keeps its own progress, here that from before the upload.
@@ -210,7 +210,7 @@ func TestTierCompressionNeedsItsLevel(t *testing.T) {
 	})
 	s := b.dirBucket()
 	b.ok(b.leader().Create(b.ctx, "orders", smallOrders))
-	b.ok(b.leader().SetTier(b.ctx, "orders", s.String()))
+	b.ok(tierAPI.SetTier(b.ctx, b.leader(), "orders", s.String()))
 	s.Compress = true
-	b.is(b.leader().SetTier(b.ctx, "orders", s.String()), ErrLevel)
+	b.is(tierAPI.SetTier(b.ctx, b.leader(), "orders", s.String()), ErrLevel)
 }

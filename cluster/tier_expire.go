@@ -18,7 +18,7 @@ const bySettings = 0
 
 // ExpireTier erases from the bucket the oldest segments whose records are all older than keepDays. Raising the
 // stream's setting does not bring them back. Errors: those of UploadTier.
-func (n *Node) ExpireTier(ctx context.Context, name string, keepDays int) (TierReport, error) {
+func (internalAPI) ExpireTier(ctx context.Context, n *Node, name string, keepDays int) (TierReport, error) {
 	return n.tiers.expire(ctx, name, TierRequest{KeepDays: keepDays})
 }
 

@@ -18,7 +18,7 @@ import (
 func (b *bench) keepDays(s tier.Settings, days int) {
 	b.t.Helper()
 	s.KeepDays = days
-	b.ok(b.atLeader(func(n *Node) error { return n.SetTier(b.ctx, "orders", s.String()) }))
+	b.ok(b.atLeader(func(n *Node) error { return tierAPI.SetTier(b.ctx, n, "orders", s.String()) }))
 }
 
 // awaitBucket waits until the bucket of the stream orders has the records from first on.
@@ -34,7 +34,7 @@ func (b *bench) awaitBucket(first stream.Seq) {
 
 func (b *bench) upload() error {
 	return b.atLeader(func(n *Node) error {
-		_, err := n.UploadTier(b.ctx, "orders")
+		_, err := tierAPI.UploadTier(b.ctx, n, "orders")
 		return err
 	})
 }
@@ -64,7 +64,7 @@ func TestTierExpiryIsTakenBack(t *testing.T) {
 	b.equal(b.verify(b.log(b.leader(), "orders"), old).Verified, uint64(200))
 
 	b.ok(b.atLeader(func(n *Node) error {
-		_, err := n.ExpireTier(b.ctx, "orders", 1)
+		_, err := tierAPI.ExpireTier(b.ctx, n, "orders", 1)
 		return err
 	}))
 	b.keepDays(s, 0)
@@ -119,11 +119,11 @@ func TestTierOfAMovedNodeIsShortenedAfterAnAdoption(t *testing.T) {
 	b.start(0)
 	b.keepDays(s, 1)
 	b.awaitStats(b.leader(), "the expiry is held", func(s stream.TierStats) bool { return s.ExpiryHeld != "" })
-	_, err := b.leader().ExpireTier(b.ctx, "orders", 1)
+	_, err := tierAPI.ExpireTier(b.ctx, b.leader(), "orders", 1)
 	b.is(err, tier.ErrFenced)
 	b.awaitBucket(0)
 
-	b.ok(b.leader().AdoptTier(b.ctx, "orders"))
+	b.ok(tierAPI.AdoptTier(b.ctx, b.leader(), "orders"))
 	_, err = RequestTier(b.ctx, filepath.Join(moved, "orders"), TierRequest{Action: ExpireTier, BySettings: true})
 	b.ok(err)
 	b.awaitBucket(192)

@@ -41,7 +41,7 @@ func TestTierTailTakesChangesWithoutRecords(t *testing.T) {
 	risk := n.Consumer("orders", "risk")
 	then(risk.Commit(b.ctx, 199), "false risk 199")
 	then(risk.Reset(b.ctx, 7), "false risk 7")
-	_, err := n.Learn(b.ctx, "orders", "n", "AAPL")
+	_, err := n.learn(b.ctx, "orders", "n", "AAPL")
 	then(err, "true risk 7")
 	then(risk.Remove(b.ctx), "true")
 }

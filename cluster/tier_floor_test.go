@@ -106,7 +106,7 @@ func TestTierErasureLeavesAnUnfinishedExpiry(t *testing.T) {
 	_, err := lost.expire(b.ctx, bySettings)
 	b.is(err, tierapi.ErrUnavailable)
 
-	erased, err := n.ExpireTier(b.ctx, "orders", century)
+	erased, err := tierAPI.ExpireTier(b.ctx, n, "orders", century)
 	b.ok(err)
 	b.equal(erased.Segments, 0)
 	finished, err := b.job(n).expire(b.ctx, bySettings)

@@ -17,7 +17,7 @@ func TestTierHealStaysBehindTheLog(t *testing.T) {
 	b.awaitStats(b.nodes[away], "it is uploaded", func(s stream.TierStats) bool { return s.EndSeq == 192 })
 	b.stop(away)
 	b.append("orders", 3, records(200, 100))
-	_, err := b.leader().UploadTier(b.ctx, "orders")
+	_, err := tierAPI.UploadTier(b.ctx, b.leader(), "orders")
 	b.ok(err)
 
 	dir := filepath.Join(b.dirs[away], "orders")

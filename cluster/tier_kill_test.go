@@ -181,7 +181,7 @@ func TestLeaderDiesAtEveryBucketRequest(t *testing.T) {
 	}
 	for i := range streams {
 		s := tier.Settings{URL: url(i), Options: trapped, KeepDays: 1, TailSeconds: 5}
-		b.ok(b.atLeader(func(n *Node) error { return n.SetTier(b.ctx, name(i), s.String()) }))
+		b.ok(b.atLeader(func(n *Node) error { return tierAPI.SetTier(b.ctx, n, name(i), s.String()) }))
 		b.keep(name(i), keepOne)
 	}
 	// A life is over after its expiry, and a round of the tail's worker that needed no request.

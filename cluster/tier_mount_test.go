@@ -30,12 +30,12 @@ func TestTierWaitsForItsShare(t *testing.T) {
 	b.append("orders", 3, records(200, 100))
 	b.ok(b.leader().Create(b.ctx, "others", smallOrders))
 	upload := func(n *Node) error {
-		_, err := n.UploadTier(b.ctx, "orders")
+		_, err := tierAPI.UploadTier(b.ctx, n, "orders")
 		return err
 	}
 	b.is(b.atLeader(upload), tier.ErrUnavailable)
 	for _, name := range []string{"orders", "others"} {
-		b.is(b.atLeader(func(n *Node) error { return n.SetTier(b.ctx, name, s.String()) }), tier.ErrUnavailable)
+		b.is(b.atLeader(func(n *Node) error { return tierAPI.SetTier(b.ctx, n, name, s.String()) }), tier.ErrUnavailable)
 	}
 	for i := range b.nodes {
 		b.stop(i)
@@ -57,7 +57,7 @@ func TestTierStartsAfreshOnRequest(t *testing.T) {
 	_, err := RequestTier(b.ctx, filepath.Join(b.dirs[0], "orders"),
 		TierRequest{Action: SetTier, Settings: s.String(), Afresh: true})
 	b.ok(err)
-	r, err := b.leader().UploadTier(b.ctx, "orders")
+	r, err := tierAPI.UploadTier(b.ctx, b.leader(), "orders")
 	b.ok(err)
 	b.equal(r.End, uint64(192))
 }
@@ -67,15 +67,15 @@ func TestBackupNoticesAnEmptyDestination(t *testing.T) {
 	t.Parallel()
 	b := newOrdersBench(t, 1, func(*Options) {})
 	dest := t.TempDir()
-	_, err := Backup(b.ctx, b.dirs[0], dest)
+	_, err := backUp(b.ctx, b.dirs[0], dest)
 	b.ok(err)
 	b.unmount(dest)
 	for range 2 {
-		_, err = Backup(b.ctx, b.dirs[0], dest)
+		_, err = backUp(b.ctx, b.dirs[0], dest)
 		b.is(err, stream.ErrNotFound)
 	}
 	_, err = BackupWith(b.ctx, b.dirs[0], dest, BackupOptions{StartOver: true})
 	b.ok(err)
-	_, err = Backup(b.ctx, b.dirs[0], dest)
+	_, err = backUp(b.ctx, b.dirs[0], dest)
 	b.ok(err)
 }

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/replica"
-	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/cluster/internal/transport"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/disk"
@@ -41,7 +40,7 @@ type TierRequest struct {
 	Settings string     `json:"settings,omitempty"`  // for SetTier
 	KeepDays int        `json:"keep_days,omitempty"` // for ExpireTier
 	// BySettings makes ExpireTier apply the stream's setting, as the leader does each day, so that raising it brings
-	// the records back. Only a node of an earlier release uses KeepDays then.
+	// the records back. KeepDays is then ignored.
 	BySettings bool `json:"by_settings,omitempty"`
 	// Afresh makes SetTier accept a bucket that has lost what the cluster stored there, and start a new archive.
 	Afresh bool `json:"afresh,omitempty"`
@@ -231,8 +230,6 @@ func (t *tiering) atLeader(q tierQuestion) (r TierReport, err error) {
 			b := replica.Buffer{Limit: tierResponseMax}
 			if err = t.callLeader(l, question{Op: opTier, Tier: &q}, &b); err == nil {
 				r, err = decodeResponse(b.Bytes())
-			} else if errors.Is(err, transport.ErrRefused) && t.level.Load() < state.LevelTiers { // an older release
-				return r, t.node.requireLevel(t.ctx, state.LevelTiers, "buckets")
 			} else {
 				err = fmt.Errorf("%w: no response from the leader: %w", ErrUnknown, err)
 			}

@@ -79,7 +79,7 @@ func TestConcurrentRetentionsReportEachSegmentOnce(t *testing.T) {
 	t.Parallel()
 	b, _ := uploadedOrders(t)
 	n := b.leader()
-	b.ok(n.SetTier(b.ctx, "orders", ""))
+	b.ok(tierAPI.SetTier(b.ctx, n, "orders", ""))
 	b.ok(n.Barrier(b.ctx))
 	const runs = 8
 	dropped, failures := make([][]retention.Dropped, runs), make([]error, runs)

@@ -50,7 +50,7 @@ func (b *bench) tieredOrders(s tier.Settings) {
 	b.ok(b.leader().Create(b.ctx, "orders", smallOrders))
 	b.append("orders", 1, records(0, 100))
 	b.append("orders", 2, records(100, 100))
-	b.ok(b.atLeader(func(n *Node) error { return n.SetTier(b.ctx, "orders", s.String()) }))
+	b.ok(b.atLeader(func(n *Node) error { return tierAPI.SetTier(b.ctx, n, "orders", s.String()) }))
 }
 
 func (b *bench) keep(name string, p retention.Policy) {
@@ -173,7 +173,7 @@ func TestTierRefusesAnEmptyBucket(t *testing.T) {
 	b.ok(errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o750)))
 	b.start(0)
 	b.append("orders", 3, records(200, 100))
-	_, err := b.leader().UploadTier(b.ctx, "orders")
+	_, err := tierAPI.UploadTier(b.ctx, b.leader(), "orders")
 	b.is(err, stream.ErrCorrupt)
 	b.equal(b.hasFile(0, "orders", 192), true)
 }
@@ -185,7 +185,7 @@ func TestTierRestoreToNewCluster(t *testing.T) {
 	s := old.dirBucket()
 	s.TailSeconds = 5
 	old.tieredOrders(s)
-	_, err := old.leader().Learn(old.ctx, "orders", "n", "AAPL")
+	_, err := old.leader().learn(old.ctx, "orders", "n", "AAPL")
 	old.ok(err)
 	old.append("orders", 3, records(200, 10))
 	old.awaitStats(old.leader(), "the tail is uploaded", func(s stream.TierStats) bool { return s.SafeSeq == 210 })
@@ -204,8 +204,8 @@ func TestTierRestoreToNewCluster(t *testing.T) {
 	_, err = RequestTier(b.ctx, dir, TierRequest{Action: UploadTier})
 	b.is(err, tier.ErrFenced)
 	b.awaitStats(b.leader(), "it reports being fenced", func(s stream.TierStats) bool { return s.Fenced })
-	b.ok(b.leader().AdoptTier(b.ctx, "orders"))
-	r, err := b.leader().UploadTier(b.ctx, "orders")
+	b.ok(tierAPI.AdoptTier(b.ctx, b.leader(), "orders"))
+	r, err := tierAPI.UploadTier(b.ctx, b.leader(), "orders")
 	b.ok(err)
 	b.equal(r.End, uint64(210))
 
@@ -233,9 +233,9 @@ func TestTierRecoverAlone(t *testing.T) {
 	}{{2, tier.ErrForked}, {0, nil}} {
 		b.ok(RecoverAlone(b.dirs[c.node]))
 		b.start(c.node)
-		_, err := b.leader().UploadTier(b.ctx, "orders")
+		_, err := tierAPI.UploadTier(b.ctx, b.leader(), "orders")
 		b.is(err, tier.ErrFenced)
-		b.is(b.leader().AdoptTier(b.ctx, "orders"), c.want)
+		b.is(tierAPI.AdoptTier(b.ctx, b.leader(), "orders"), c.want)
 		b.stop(c.node)
 	}
 }
@@ -281,7 +281,7 @@ func TestTierOfASet(t *testing.T) {
 	s, follower := b.dirBucket(), b.learner()
 	n := b.leader()
 	b.ok(n.CreatePartitions(b.ctx, "set", smallOrders, 2, "n"))
-	b.is(n.SetTier(b.ctx, "set@1", s.String()), stream.ErrOption)
+	b.is(tierAPI.SetTier(b.ctx, n, "set@1", s.String()), stream.ErrOption)
 	b.ok(b.nodes[follower].Barrier(b.ctx))
 	_, err := RequestTier(b.ctx, filepath.Join(b.dirs[follower], "set"),
 		TierRequest{Action: SetTier, Settings: s.String()})
@@ -323,14 +323,14 @@ func TestTierIgnoresAPausedLeader(t *testing.T) {
 	s := b.dirBucket()
 	b.tieredOrders(s)
 	n := b.leader()
-	_, err := n.Learn(b.ctx, "orders", "n", "AAPL")
+	_, err := n.learn(b.ctx, "orders", "n", "AAPL")
 	b.ok(err)
 	paused := b.job(n)
 	cut, err := paused.cut(b.ctx)
 	b.ok(err)
 	defer func() { b.ok(cut.Snapshot.Close()) }()
 	floor, err := func() (uint64, error) {
-		if _, err := n.UploadTier(b.ctx, "orders"); err != nil {
+		if _, err := tierAPI.UploadTier(b.ctx, n, "orders"); err != nil {
 			return 0, err
 		}
 		return paused.bucket.Expirable(b.ctx, paused.target(), 1)
@@ -338,11 +338,11 @@ func TestTierIgnoresAPausedLeader(t *testing.T) {
 	b.ok(err)
 	b.equal(floor, uint64(192))
 
-	_, err = n.Learn(b.ctx, "orders", "n", "MSFT")
+	_, err = n.learn(b.ctx, "orders", "n", "MSFT")
 	b.ok(err)
 	s.KeepDays = 100 * 365
-	b.ok(n.SetTier(b.ctx, "orders", s.String()))
-	_, err = n.UploadTier(b.ctx, "orders")
+	b.ok(tierAPI.SetTier(b.ctx, n, "orders", s.String()))
+	_, err = tierAPI.UploadTier(b.ctx, n, "orders")
 	b.ok(err)
 
 	stale := n.o.Tier.Open(filepath.Join(b.dirs[0], "orders"), n.id.Cluster, n.tiers.paceUpload)
@@ -362,7 +362,7 @@ func TestTierIgnoresAPausedLeader(t *testing.T) {
 	b.equal(d.Texts()["n"][199:], []string{"AAPL", "MSFT"}) // records hold the lower codes
 	b.equal(b.info(dir).Tier, s.String())
 
-	expired, err := n.ExpireTier(b.ctx, "orders", 1)
+	expired, err := tierAPI.ExpireTier(b.ctx, n, "orders", 1)
 	b.ok(err)
 	b.equal([]uint64{uint64(expired.Segments), expired.First}, []uint64{3, 192})
 }
@@ -384,11 +384,11 @@ func TestTierDropsKeepTheirReason(t *testing.T) {
 		b.equal(len(dropped), 1)
 	}
 	retain(136)
-	b.ok(n.SetTier(b.ctx, "orders", b.dirBucket().String()))
-	_, err := n.UploadTier(b.ctx, "orders")
+	b.ok(tierAPI.SetTier(b.ctx, n, "orders", b.dirBucket().String()))
+	_, err := tierAPI.UploadTier(b.ctx, n, "orders")
 	b.ok(err)
 	retain(72)
-	b.ok(n.SetTier(b.ctx, "orders", ""))
+	b.ok(tierAPI.SetTier(b.ctx, n, "orders", ""))
 	retain(1)
 	b.ok(n.Create(b.ctx, "filler", smallOrders))
 	for i := range 60 { // so that the node needs a checkpoint
@@ -415,7 +415,7 @@ func TestTierRefusals(t *testing.T) {
 	s := b.dirBucket().String()
 	b.ok(b.leader().Create(b.ctx, "orders", smallOrders))
 	b.append("orders", 1, records(0, 100))
-	b.is(b.leader().SetTier(b.ctx, "orders", s), ErrLevel)
+	b.is(tierAPI.SetTier(b.ctx, b.leader(), "orders", s), ErrLevel)
 	b.stop(0)
 	dir := filepath.Join(b.dirs[0], "orders")
 	_, err := RequestTier(b.ctx, dir, TierRequest{Action: SetTier, Settings: s})
@@ -432,7 +432,7 @@ func TestTierRefusals(t *testing.T) {
 		_, err := RequestTier(b.ctx, dir, r)
 		b.is(err, stream.ErrOption)
 	}
-	b.ok(b.leader().SetTier(b.ctx, "orders", s))
+	b.ok(tierAPI.SetTier(b.ctx, b.leader(), "orders", s))
 	left, err := filepath.Glob(filepath.Join(b.dirs[0], metafile.NodeDir, "tier-*"))
 	b.ok(err)
 	b.equal(len(left), 0)
@@ -449,7 +449,7 @@ func TestTierRefusals(t *testing.T) {
 	b.stop(0)
 	b.o.Tier = nil
 	b.start(0)
-	b.is(b.leader().SetTier(b.ctx, "orders", s), stream.ErrOption)
+	b.is(tierAPI.SetTier(b.ctx, b.leader(), "orders", s), stream.ErrOption)
 	b.awaitStats(b.leader(), "it reports that it cannot upload", func(s stream.TierStats) bool { return s.Failures > 0 })
 	b.append("orders", 2, records(100, 100))
 	_, err = b.leader().Retain(b.ctx, "orders", keepOne, false)
@@ -507,7 +507,7 @@ func TestTierRepairsALostRoot(t *testing.T) {
 		}
 		b.start(0)
 		b.append("orders", 3, records(200, 100))
-		_, err = b.leader().UploadTier(b.ctx, "orders")
+		_, err = tierAPI.UploadTier(b.ctx, b.leader(), "orders")
 		b.is(err, stream.ErrCorrupt)
 
 		r, err := RequestTier(b.ctx, filepath.Join(b.dirs[follower], "orders"), TierRequest{Action: RepairTier})
@@ -533,9 +533,9 @@ func TestTierTailKeepsTheNewestDictionary(t *testing.T) {
 		}))
 	}
 	for _, symbol := range []string{"AAPL", "MSFT"} {
-		_, err := n.Learn(b.ctx, "orders", "n", symbol)
+		_, err := n.learn(b.ctx, "orders", "n", symbol)
 		b.ok(err)
-		_, err = n.UploadTier(b.ctx, "orders")
+		_, err = tierAPI.UploadTier(b.ctx, n, "orders")
 		b.ok(err)
 		ship(b.job(n)) // the second time there are no new records
 	}

@@ -63,8 +63,8 @@ func Anonymous() *Principal { return newPrincipal("anonymous", rule{RoleRead, []
 // Name returns the principal's name, as the access file gives it.
 func (p *Principal) Name() string { return p.name }
 
-// May reports whether the principal has the role on the stream of that name.
-func (p *Principal) May(role Role, stream string) bool {
+// may reports whether the principal has the role on the stream of that name.
+func (p *Principal) may(role Role, stream string) bool {
 	stream, _, _ = partition.SplitName(stream) // the rules for a set apply to its partitions
 	for _, r := range *p.rules.Load() {
 		if r.roles&(role|RoleAdmin) == 0 {
@@ -83,9 +83,9 @@ func (p *Principal) May(role Role, stream string) bool {
 // connections end then.
 func (p *Principal) Revoked() <-chan struct{} { return p.ctx.Done() }
 
-// AfterRevoked calls f in a goroutine of its own once the credential is no longer valid.
+// afterRevoked calls f in a goroutine of its own once the credential is no longer valid.
 // stop is that of context.AfterFunc.
-func (p *Principal) AfterRevoked(f func()) (stop func() bool) { return context.AfterFunc(p.ctx, f) }
+func (p *Principal) afterRevoked(f func()) (stop func() bool) { return context.AfterFunc(p.ctx, f) }
 
 // silence ends the responses on the principal's connections. A refusal would be final for a request in progress.
 // Without one, the client reconnects, and continues if it has a new credential.

@@ -49,7 +49,7 @@ func TestAccess(t *testing.T) {
 		{ops, RoleAdmin, "other", true}, {ops, RoleAppend, "fills", true},
 		{Anonymous(), RoleRead, "fills", true}, {Anonymous(), RoleAppend, "fills", false},
 	} {
-		if got := c.p.May(c.role, c.stream); got != c.want {
+		if got := c.p.may(c.role, c.stream); got != c.want {
 			t.Errorf("%s role %d on %s: %v, want %v", c.p.Name(), c.role, c.stream, got, c.want)
 		}
 	}
@@ -68,7 +68,7 @@ func TestAccess(t *testing.T) {
 		t.Error("the kept credential is revoked")
 	default:
 	}
-	if !g2.May(RoleRead, "orders") || g2.May(RoleRead, "trades") {
+	if !g2.may(RoleRead, "orders") || g2.may(RoleRead, "trades") {
 		t.Error("the kept principal has its old rules")
 	}
 	writeAccess(t, path, "gateway\n")
@@ -118,7 +118,7 @@ func TestToken(t *testing.T) {
 		t.Fatalf("ReadToken: %q, %v; want %q", got, err, second)
 	}
 	a := TokenAccess(got)
-	if p, ok := a.Token(second); !ok || !p.May(RoleAdmin, "any") {
+	if p, ok := a.Token(second); !ok || !p.may(RoleAdmin, "any") {
 		t.Error("the token's holder may not do everything")
 	}
 	if _, ok := a.Token(first); ok {

@@ -248,7 +248,7 @@ func (o *opened) appendChain(rest []*request, batches []host.Batch, done int) (w
 
 // submit is appendChain with the stream. An error is the outcome of the first batch, and no other was taken.
 func (o *opened) submit(h *Handle, batches []host.Batch) (int, error) {
-	if err := h.Writable(); err != nil {
+	if err := h.writable(); err != nil {
 		return 0, err
 	}
 	var session host.Session

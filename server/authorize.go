@@ -13,7 +13,7 @@ import (
 // Check is May with the reason for a refusal: ErrAccess, or wire.ErrUnauthorized once the
 // credential has been revoked. If role is a set of roles, any one of them is enough.
 func (p *Principal) Check(role Role, stream string) error {
-	if p.May(role, stream) {
+	if p.may(role, stream) {
 		return nil
 	}
 	if p.ctx.Err() != nil {

@@ -19,10 +19,10 @@ type watch struct {
 	news chan struct{} // closed when the first one goes on; nil while nobody waits
 }
 
-// Await returns nil when the stream may have something to read at or after a number: new
+// await returns nil when the stream may have something to read at or after a number: new
 // records, or the news that some are gone or were given again. It may return too early.
 // Errors: the cause of ctx, and those with which a stream's tail ends.
-func (h *Handle) Await(ctx context.Context, next stream.Seq) error {
+func (h *Handle) await(ctx context.Context, next stream.Seq) error {
 	w := &h.entry.watch
 	w.mu.Lock()
 	published := h.Cursors().Published

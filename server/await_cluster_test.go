@@ -23,13 +23,13 @@ func TestAwaitConfirmsThatAStreamIsGone(t *testing.T) {
 	check(t, s.Close())
 	h := acquire(t, r, "a")
 	defer h.Release()
-	if err := h.Await(ctx, 0); !errors.Is(err, stream.ErrNotFound) {
+	if err := h.await(ctx, 0); !errors.Is(err, stream.ErrNotFound) {
 		t.Errorf("with a quorum: %v", err)
 	}
 	members[1].stop(t)
 	members[2].stop(t)
 	r.leaderTimeout = time.Millisecond
-	if err := h.Await(ctx, 0); !errors.Is(err, wire.ErrStale) {
+	if err := h.await(ctx, 0); !errors.Is(err, wire.ErrStale) {
 		t.Errorf("without a quorum: %v", err)
 	}
 }

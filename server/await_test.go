@@ -37,13 +37,13 @@ func TestAwait(t *testing.T) {
 		gone := errors.New("gone")
 		ctx, cancel := context.WithCancelCause(t.Context())
 		first := make(chan error, 1)
-		go func() { first <- reader.Await(ctx, 3) }()
+		go func() { first <- reader.await(ctx, 3) }()
 		const clients, records = 20, 30 // 3 records are there
 		var all sync.WaitGroup
 		for range clients {
 			all.Go(func() {
 				for next := stream.Seq(3); next < 3+records; next = reader.Cursors().Published {
-					if err := reader.Await(t.Context(), next); err != nil {
+					if err := reader.await(t.Context(), next); err != nil {
 						t.Error(err)
 						return
 					}
@@ -82,19 +82,19 @@ func TestAwaitOther(t *testing.T) {
 	h := acquire(t, r, "fills")
 	defer h.Release()
 	ended := make(chan error, 1)
-	go func() { ended <- h.Await(t.Context(), 3) }()
+	go func() { ended <- h.await(t.Context(), 3) }()
 	if _, _, err := w.Append(make([]byte, w.Schema().Width())); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-ended; err != nil {
 		t.Error(err)
 	}
-	if err := h.Await(t.Context(), 3); err != nil {
+	if err := h.await(t.Context(), 3); err != nil {
 		t.Error(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := h.Await(ctx, 4); !errors.Is(err, context.Canceled) {
+	if err := h.await(ctx, 4); !errors.Is(err, context.Canceled) {
 		t.Errorf("without news: %v", err)
 	}
 }

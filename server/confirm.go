@@ -53,7 +53,7 @@ func (r *Registry) besideNode() bool {
 func (r *Registry) List(who *Principal) ([]string, error) {
 	return r.mode.list(func() ([]string, error) {
 		names, err := r.Names()
-		return slices.DeleteFunc(names, func(name string) bool { return !who.May(RoleRead, name) }), err
+		return slices.DeleteFunc(names, func(name string) bool { return !who.may(RoleRead, name) }), err
 	})
 }
 

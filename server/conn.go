@@ -95,7 +95,7 @@ func (c *conn) serve() {
 	if err == nil {
 		c.who.outputs.Store(c.out, nil)
 		defer c.who.outputs.Delete(c.out)
-		unhook := c.who.AfterRevoked(func() { c.end(fmt.Errorf("%w: revoked", wire.ErrUnauthorized)) })
+		unhook := c.who.afterRevoked(func() { c.end(fmt.Errorf("%w: revoked", wire.ErrUnauthorized)) })
 		c.work.Go(func() { c.out.Run(c.ctx, c.server.o.Limits.PingInterval) })
 		c.attend()
 		<-c.ctx.Done() // another goroutine may be reading by now

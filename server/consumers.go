@@ -30,8 +30,8 @@ func (h *Handle) Consumer(ctx context.Context, who *Principal, m *protocol.Commi
 }
 
 func (h *Handle) mayUseConsumer(who *Principal, m *protocol.Commit) error {
-	own := who.May(RoleRead, h.Name()) && who.ownsConsumer(m.Name)
-	if !who.May(RoleAdmin, h.Name()) && (!own || m.Action == protocol.ActionHold) {
+	own := who.may(RoleRead, h.Name()) && who.ownsConsumer(m.Name)
+	if !who.may(RoleAdmin, h.Name()) && (!own || m.Action == protocol.ActionHold) {
 		return fmt.Errorf("%w: %s on consumer %s of %s", ErrAccess, who.Name(), m.Name, h.Name())
 	}
 	if m.Action != protocol.ActionPosition && h.registry.ReadOnly() {

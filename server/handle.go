@@ -33,7 +33,7 @@ type Handle struct {
 	entry    *entry
 	writer   host.Writer // nil if the server only reads
 	released bool
-	assumed  bool // the stream had several schema versions when it was opened, and UseSchema was not called
+	assumed  bool // the stream had several schema versions when it was opened, and useSchema was not called
 }
 
 // Name returns the stream's name.
@@ -42,9 +42,9 @@ func (h *Handle) Name() string { return h.entry.name }
 // Dir returns the stream's directory, for stream.OpenConsumer and the like.
 func (h *Handle) Dir() string { return h.registry.dir(h.entry.name) }
 
-// Writable returns nil if Append can append: by the stream, or by a cluster's node. The error
+// writable returns nil if Append can append: by the stream, or by a cluster's node. The error
 // is ErrReadOnly.
-func (h *Handle) Writable() error {
+func (h *Handle) writable() error {
 	if h.writer == nil {
 		return ErrReadOnly
 	}
@@ -104,9 +104,9 @@ func (h *Handle) Release() {
 	}
 }
 
-// Fresh returns nil when the handle's server has all that was acknowledged longer ago than most, which
+// fresh returns nil when the handle's server has all that was acknowledged longer ago than most, which
 // it waits for some time. Only a cluster's node may lack any: the error is wire.ErrStale.
-func (h *Handle) Fresh(ctx context.Context, most time.Duration) error {
+func (h *Handle) fresh(ctx context.Context, most time.Duration) error {
 	if h.ageUnknown() {
 		return errAgeUnknown
 	}

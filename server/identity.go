@@ -77,7 +77,7 @@ func (o *opened) moved() bool {
 	return false
 }
 
-// identity is the response to wire.IdentityOnly. A read-only server on a node's directory serves
+// identity is the response to protocol.IdentityOnly. A read-only server on a node's directory serves
 // that cluster's records, so it reports that cluster's ID. The staleness and the leader tell a
 // client whether to look for another node.
 func (s *Server) identity() map[string]any {
@@ -86,7 +86,8 @@ func (s *Server) identity() map[string]any {
 		id, _ = cluster.ID(s.registry.root) // most directories are not a node's
 	}
 	if id == "" {
-		return map[string]any{}
+		// With this member, the clients of release 11 too use a standalone server only if all addresses respond.
+		return map[string]any{"lacks_node": true}
 	}
 	staleness := int64(-1)
 	if age, known := s.registry.Staleness(); known {

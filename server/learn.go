@@ -28,7 +28,7 @@ func (c *conn) learn(ctx context.Context, m *protocol.Learn) (protocol.Message, 
 	err = o.with(ctx, func(h *Handle) (err error) {
 		c.shareCodes(o.name)
 		c.noteTold(o.name, h.Info().Versions(), x.Field)
-		answer.Numbers, err = h.Learn(ctx, c.who, x.Field, x.Texts...)
+		answer.Numbers, err = h.learn(ctx, c.who, x.Field, x.Texts...)
 		return err
 	})
 	if err != nil {
@@ -38,10 +38,10 @@ func (c *conn) learn(ctx context.Context, m *protocol.Learn) (protocol.Message, 
 	return &protocol.Learn{Handle: m.Handle, JSON: b}, err
 }
 
-// Learn returns the numbers of texts in a field of the stream for a principal, and gives the next ones
+// learn returns the numbers of texts in a field of the stream for a principal, and gives the next ones
 // to those that have none: all of them or, with an error, none. They are on disk then, in a cluster at
 // a majority. Errors: ErrAccess, ErrReadOnly, stream.ErrOption for what can't be a text of the field.
-func (h *Handle) Learn(ctx context.Context, who *Principal, field string, texts ...string) ([]uint64, error) {
+func (h *Handle) learn(ctx context.Context, who *Principal, field string, texts ...string) ([]uint64, error) {
 	s, err := h.asStore(ctx, who)
 	if err != nil {
 		return nil, err

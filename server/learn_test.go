@@ -37,7 +37,7 @@ func TestLearnInvalidUTF8(t *testing.T) {
 		st, ctx := s.open("ops", "a"), bounded(t)
 		wantError(t, "client", errorOf(st.Intern(ctx, "sym", "M\xdcV", "M\xd6V")), stream.ErrOption)
 		if s.node != nil {
-			wantError(t, "node", errorOf(s.node.Learn(ctx, "a", "sym", "M\xdcV", "M\xd6V")), stream.ErrOption)
+			wantError(t, "node", errorOf(s.node.Pin("a", [16]byte{}).Learn(ctx, "sym", "M\xdcV", "M\xd6V")), stream.ErrOption)
 		}
 		c := s.raw("ops")
 		opened := c.open(&protocol.Open{Name: "a"})

@@ -128,7 +128,7 @@ func onlyLiterals(text string) bool {
 func (r *Registry) laneOf(who *Principal, name string, s *schema.Schema, scan store.ScanRequest,
 	staleness *time.Duration) *jobs {
 	current := staleness != nil && *staleness == 0
-	if who.May(RoleAppend, name) && isLookup(scan, s, current) {
+	if who.may(RoleAppend, name) && isLookup(scan, s, current) {
 		return r.lookups
 	}
 	return r.scans

@@ -46,7 +46,7 @@ func appendedOf(x cluster.Result) (a store.Appended) {
 func (w nodeWriter) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error) {
 	if w.h.assumed {
 		return store.Appended{}, fmt.Errorf(
-			"%w: %s has several versions, so raw records must name theirs: call UseSchema",
+			"%w: %s has several versions, so raw records must name theirs: call useSchema",
 			stream.ErrSchemaChanged, w.h.Name())
 	}
 	x := w.node.AppendAll(ctx, w.h.Name(), []cluster.Batch{w.batch(rows, o)})[0]

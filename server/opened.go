@@ -210,7 +210,7 @@ func (o *opened) fresh(ctx context.Context) error {
 	if !o.bounded {
 		return nil
 	}
-	return o.with(ctx, func(h *Handle) error { return h.Fresh(ctx, o.stale) })
+	return o.with(ctx, func(h *Handle) error { return h.fresh(ctx, o.stale) })
 }
 
 // describe returns what a client learns of a stream.
@@ -231,7 +231,7 @@ func describe(h *Handle, withHistory bool) (*protocol.Opened, error) {
 	}
 	width := h.Schema().Width()
 	return &protocol.Opened{
-		Durability: info.Durability, ReadOnly: h.Writable() != nil, ID: info.ID,
+		Durability: info.Durability, ReadOnly: h.writable() != nil, ID: info.ID,
 		Lineage: n.Position(0).Lineage, First: uint64(n.First()), Published: uint64(n.End()),
 		Durable:  uint64(now.Durable),
 		BatchMax: uint32(min(2*info.Capacity, (protocol.BodyMax-protocol.AppendFields)/width)),
@@ -239,7 +239,7 @@ func describe(h *Handle, withHistory bool) (*protocol.Opened, error) {
 	}, nil
 }
 
-func (o *opened) mayAppend() bool { return o.conn.who.May(RoleAppend, o.name) }
+func (o *opened) mayAppend() bool { return o.conn.who.may(RoleAppend, o.name) }
 
 // find is lookup for a request that needs one of the given roles.
 func (c *conn) find(handle uint32, needs Role) (*opened, error) {

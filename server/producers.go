@@ -148,7 +148,7 @@ func (p *producers) visit(key producerKey) (leave func(), err error) {
 // producer that has one there is refused: wire.ErrProducerBusy. See stream.AppendWith. Only
 // an append to a cluster ends with ctx.
 func (h *Handle) Append(ctx context.Context, recs []byte, o stream.AppendOptions) (first, end stream.Seq, err error) {
-	if err := h.Writable(); err != nil {
+	if err := h.writable(); err != nil {
 		return 0, 0, err
 	}
 	a, err := requestWriter{h.writer, h}.Append(ctx, recs, o)

@@ -151,7 +151,7 @@ func (s *served) Acquire(ctx context.Context, index int, version *schema.Schema,
 	p := &servedPart{s: s, h: h, need: need, endVerifying: func() {}}
 	switch {
 	case need == host.NeedAppend:
-		err = h.Writable()
+		err = h.writable()
 		if epoch, _ := s.CodesEpoch(); !codeguard.From(ctx, version).Holds(epoch) {
 			err = fmt.Errorf("%w: %s", codeguard.ErrChanged, s.name)
 		}
@@ -263,7 +263,7 @@ func (p *servedPart) Name() string { return p.h.Name() }
 
 func (p *servedPart) View(ctx context.Context) (host.View, error) { return p.h.during(ctx), nil }
 
-func (p *servedPart) Await(ctx context.Context, next stream.Seq) error { return p.h.Await(ctx, next) }
+func (p *servedPart) Await(ctx context.Context, next stream.Seq) error { return p.h.await(ctx, next) }
 
 func (p *servedPart) Writer() host.Writer { return requestWriter{p.h.writer, p.h} }
 

@@ -36,7 +36,7 @@ func (c *conn) serverFigures() (map[string]any, error) {
 	}
 	mine := make([]string, 0, len(names))
 	for _, name := range names {
-		if c.who.May(RoleRead, name) {
+		if c.who.may(RoleRead, name) {
 			mine = append(mine, name)
 		}
 	}

@@ -21,7 +21,7 @@ func (c *conn) unique(ctx context.Context, m *protocol.Unique) (protocol.Message
 	}
 	rule := unique.Rule{Fields: m.Fields, Window: m.Window, AllowGaps: m.AllowGaps}
 	err = o.with(ctx, func(h *Handle) error {
-		if err := h.Writable(); err != nil {
+		if err := h.writable(); err != nil {
 			return err
 		}
 		p, err := h.entry.guards.Join(h.Settings(), o.schema, rule, stream.Seq(m.Known))

@@ -11,11 +11,11 @@ import (
 	"example.com/ledger/stream"
 )
 
-// UseSchema makes the handle append and read in a version of the stream's schema. Call it before the
+// useSchema makes the handle append and read in a version of the stream's schema. Call it before the
 // handle is shared. Without it the version is the newest at the time when the Registry opened the stream,
 // and if there were several then, Append fails with stream.ErrSchemaChanged. The error is
 // stream.ErrSchemaMismatch.
-func (h *Handle) UseSchema(version *schema.Schema) error {
+func (h *Handle) useSchema(version *schema.Schema) error {
 	if !h.assumed && h.Schema().Equal(version) {
 		return nil
 	}
@@ -36,7 +36,7 @@ func (r *Registry) acquireIn(ctx context.Context, name string, id [16]byte, vers
 		if err != nil || version == nil {
 			return h, err
 		}
-		if err = h.UseSchema(version); err == nil {
+		if err = h.useSchema(version); err == nil {
 			return h, nil
 		}
 		if h.Release(); retried || !errors.Is(err, stream.ErrClosed) {
@@ -76,7 +76,7 @@ func (o *opened) selectVersion(h *Handle, tag *uint32) error {
 		if o.schema, err = taggedVersion(o.name, h.Settings().Versions(), o.id, tag); err != nil {
 			return err
 		}
-		return h.UseSchema(o.schema)
+		return h.useSchema(o.schema)
 	})
 }
 

@@ -60,18 +60,16 @@ type Driver interface {
 	Refresh(ctx context.Context) error
 	// Log returns the partition with the given index. A plain stream has only index 0.
 	Log(index int) Log
-	// Source returns a reader of all partitions. The result may also implement Executor.
+	// Source returns a reader of all partitions. The result may also implement executor.
 	Source() report.Source
 	Intern(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error)
 	Grow(ctx context.Context, partitions int) error
 	Close() error
 }
 
-// An Executor is a report.Source that runs scans and queries itself, for example by sending them to a server or by
+// An executor is a report.Source that runs scans and queries itself, for example by sending them to a server or by
 // applying a server's resource limits.
-//
-// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
-type Executor interface {
+type executor interface {
 	// Scan behaves like the package-level function Scan.
 	Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, error]
 	Query(ctx context.Context, r report.Request, w report.Writer) error

@@ -107,7 +107,7 @@ func (s *Stream) query(ctx context.Context, r report.Request, w report.Writer, o
 	if !s.store.keepsFlags {
 		r.Args[report.AllowUnknown] = cmp.Or(r.Args[report.AllowUnknown], "true")
 	}
-	executor, remote := s.Source().(Executor)
+	backend, remote := s.Source().(executor)
 	given := map[string]*Stream{}
 	definition, _ := r.Definition() // Resolve has checked it
 	for param, other := range o.Streams {
@@ -119,7 +119,7 @@ func (s *Stream) query(ctx context.Context, r report.Request, w report.Writer, o
 		remote = remote && other.store == s.store && other.isNewest() // a server would use the newest schema
 	}
 	if remote {
-		return executor.Query(ctx, r, w)
+		return backend.Query(ctx, r, w)
 	}
 	var opened []*Stream
 	open := func(ctx context.Context, name string) (report.Source, error) {

@@ -24,8 +24,8 @@
 //
 // Programs do not need the following names. They connect this package to its backends, servers and tools:
 //
-//   - what a backend implements: [Backend], [Driver], [Log], [Pipeline], [Receipt], [Executor],
-//     [OnDemandSource] and [Extension];
+//   - what a backend implements: [Backend], [Driver], [Log], [Pipeline], [Receipt], [OnDemandSource] and
+//     [Extension];
 //   - what a backend, server or tool calls: [New], the function [Scan], [ScanRequestOf], [FromRows], [ConfigOf],
 //     [CommonVersions], [KeyIn] and [Internal].
 package store

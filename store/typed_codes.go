@@ -117,7 +117,7 @@ func (r *readCache) DictionaryOnDemand(ctx context.Context) (*dictionary.Diction
 
 // IsLocal reports whether the stream is in this process, in which case the codec prefetches strings.
 func (r *readCache) IsLocal() bool {
-	_, remote := r.Source().(Executor)
+	_, remote := r.Source().(executor)
 	return !remote
 }
 

@@ -67,7 +67,7 @@ func (t *Tier) adopt(ctx context.Context, s *source, from *tierapi.Owner) error 
 			next.Owner = t.o.Owner
 		}
 		// Before the root: whoever dies here is fenced, and adopts again.
-		state := State{Stream: t.id(), Owner: next.Owner, Epoch: next.Epoch, End: next.End}
+		state := tierState{Stream: t.id(), Owner: next.Owner, Epoch: next.Epoch, End: next.End}
 		if err := t.setState(state); err != nil {
 			return err
 		}
@@ -91,8 +91,8 @@ func (t *Tier) adopt(ctx context.Context, s *source, from *tierapi.Owner) error 
 }
 
 // adoptable returns a copy of base that the stream can continue. shipped is the end of its tail.
-func (t *Tier) adoptable(ctx context.Context, base *Root, s *source,
-	shipped uint64) (_ *Root, takenBack bool, _ error) {
+func (t *Tier) adoptable(ctx context.Context, base *manifest, s *source,
+	shipped uint64) (_ *manifest, takenBack bool, _ error) {
 	err := t.compare(ctx, base, s.snap)
 	if err == nil {
 		err = t.compareEvidence(base, s)
@@ -109,7 +109,7 @@ func (t *Tier) adoptable(ctx context.Context, base *Root, s *source,
 
 // adoptKeepDays puts this directory's setting in force, and records it in next. A server may know the directory by
 // another path, and so could not record a shorter one itself. Only an adoption on request overrules another directory.
-func (t *Tier) adoptKeepDays(ctx context.Context, next *Root, files *smallFiles, requested bool) error {
+func (t *Tier) adoptKeepDays(ctx context.Context, next *manifest, files *smallFiles, requested bool) error {
 	if err := t.markLocation(); err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func (t *Tier) adoptKeepDays(ctx context.Context, next *Root, files *smallFiles,
 }
 
 // tailEnd returns the end of the pieces that continue a root.
-func (s *store) tailEnd(ctx context.Context, root *Root) (uint64, error) {
+func (s *store) tailEnd(ctx context.Context, root *manifest) (uint64, error) {
 	chain, err := s.pieces(ctx, root.Epoch, root.End)
 	if len(chain) == 0 {
 		return root.End, err
@@ -141,7 +141,7 @@ func (s *store) tailEnd(ctx context.Context, root *Root) (uint64, error) {
 
 // carryTail stores the records between a new owner's root and end again. A restore reads only the
 // pieces of the newest epoch, so an adoption would otherwise move the recovery point back.
-func (t *Tier) carryTail(ctx context.Context, root *Root, s *source, end uint64) error {
+func (t *Tier) carryTail(ctx context.Context, root *manifest, s *source, end uint64) error {
 	t.tail.mu.Lock()
 	defer t.tail.mu.Unlock()
 	t.tail.epoch, t.tail.sent = 0, nil

@@ -21,7 +21,7 @@ import (
 // segments without a request. Confirm and Expire never read it.
 
 // digest identifies the segments that a root lists.
-func (r *Root) digest() Sum {
+func (r *manifest) digest() Sum {
 	b := fmt.Appendln(nil, r.Floor, r.End)
 	for _, p := range r.Parts {
 		b = append(b, p.SHA256[:]...)
@@ -67,7 +67,7 @@ func (t *Tier) updateCatalogue(ctx context.Context) {
 }
 
 // reinstatedSince reports whether the catalogue shows that expired records have come back after a root.
-func (t *Tier) reinstatedSince(root *Root) bool {
+func (t *Tier) reinstatedSince(root *manifest) bool {
 	if root.Floor == root.erasedEnd() {
 		return false
 	}
@@ -76,7 +76,7 @@ func (t *Tier) reinstatedSince(root *Root) bool {
 }
 
 // noteExpiry updates a catalogue that has missed an expiry by another copy of the stream, or by an earlier release.
-func (t *Tier) noteExpiry(ctx context.Context, root *Root) {
+func (t *Tier) noteExpiry(ctx context.Context, root *manifest) {
 	if old := t.readCatalogue(); old != nil && old.Floor != root.Floor {
 		t.updateCatalogue(ctx)
 	}
@@ -213,7 +213,7 @@ func (b *catalogueBuilder) endGroup() error {
 
 // cataloguedIn returns a function that reports whether the catalogue shows that root lists a segment. It saves an
 // upload from fetching all the parts. Pass it segments in order.
-func (t *Tier) cataloguedIn(root *Root) func(segment.Header) bool {
+func (t *Tier) cataloguedIn(root *manifest) func(segment.Header) bool {
 	a := t.readCatalogue()
 	if a == nil || a.Digest != root.digest() {
 		return func(segment.Header) bool { return false }

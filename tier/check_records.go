@@ -242,12 +242,12 @@ func (t *Tier) localCopy(first uint64, key string) (localSegment, bool) {
 	defer f.Evict()
 	h := f.Header()
 	return localSegment{path: path, h: h},
-		key == "" || sameSegment(key, Entry{First: h.First, Count: h.Count, Header: h.Append(nil)}.key())
+		key == "" || sameSegment(key, manifestEntry{First: h.First, Count: h.Count, Header: h.Append(nil)}.key())
 }
 
 // pending reports whether the next root may list a key. The upload of such an object is running, or was
 // interrupted and will use the object when it is run again, so it is no orphan.
-func (r *Root) pending(key string) bool {
+func (r *manifest) pending(key string) bool {
 	parts, tables := r.Floor, r.Floor
 	if n := len(r.Parts); n > 0 {
 		parts = r.Parts[n-1].End

@@ -88,7 +88,7 @@ func sameRows(a, b *segment.File) (bool, error) {
 }
 
 // covering returns the entries that have the records [from, to), or nil unless the root lists them all.
-func (v *view) covering(ctx context.Context, from, to uint64) (entries []Entry, _ error) {
+func (v *view) covering(ctx context.Context, from, to uint64) (entries []manifestEntry, _ error) {
 	for from < to {
 		e, ok, err := v.at(ctx, from)
 		if err != nil || !ok || e.First > from {

@@ -60,7 +60,7 @@ func (s spool) discard() {
 //
 // It expands the object again and compares the result with the file. Confirm later compares the object's checksum
 // with the bucket's. Together they show that the bucket has the file.
-func (t *Tier) compress(ctx context.Context, e *Entry, file bucket.Content, to spool) (bucket.Content, error) {
+func (t *Tier) compress(ctx context.Context, e *manifestEntry, file bucket.Content, to spool) (bucket.Content, error) {
 	t.proving.Lock()
 	defer t.proving.Unlock()
 	regions, err := e.regions()
@@ -88,7 +88,7 @@ func (t *Tier) compress(ctx context.Context, e *Entry, file bucket.Content, to s
 }
 
 // regions returns the header, the columns and the footer of the entry's file.
-func (e Entry) regions() ([]compressed.Region, error) {
+func (e manifestEntry) regions() ([]compressed.Region, error) {
 	h := e.header()
 	regions := []compressed.Region{{End: segment.HeaderSize, Width: 1}}
 	if h.Layout() == segment.Rows {

@@ -25,7 +25,7 @@ func (t *Tier) Confirm(ctx context.Context, chosen []retention.Dropped) ([]reten
 	return sure, t.failed("confirm", err)
 }
 
-func (t *Tier) confirm(ctx context.Context, s State, chosen []retention.Dropped) ([]retention.Dropped, error) {
+func (t *Tier) confirm(ctx context.Context, s tierState, chosen []retention.Dropped) ([]retention.Dropped, error) {
 	root, err := t.refresh(ctx)
 	if err != nil || root == nil {
 		return nil, err

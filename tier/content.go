@@ -26,7 +26,7 @@ type content struct {
 	blocks     compressed.Blocks // nil unless the object is compressed
 }
 
-func (e Entry) content() content {
+func (e manifestEntry) content() content {
 	c := content{key: e.key(), first: e.First, end: e.end(), size: e.Size}
 	if e.Compressed != nil {
 		c.blocks, _ = compressed.Parse(e.Compressed.Table) // checked when the entry was read or made
@@ -35,7 +35,7 @@ func (e Entry) content() content {
 }
 
 // objectSize returns the size of the entry's object.
-func (e Entry) objectSize() int64 {
+func (e manifestEntry) objectSize() int64 {
 	if e.Compressed == nil {
 		return e.Size
 	}
@@ -44,7 +44,7 @@ func (e Entry) objectSize() int64 {
 }
 
 // objectSum returns the checksum of the entry's object.
-func (e Entry) objectSum() Sum {
+func (e manifestEntry) objectSum() Sum {
 	if e.Compressed == nil {
 		return e.SHA256
 	}
@@ -52,11 +52,11 @@ func (e Entry) objectSum() Sum {
 }
 
 // wanted returns the object that the bucket must have for the entry.
-func (e Entry) wanted() wanted {
+func (e manifestEntry) wanted() wanted {
 	return wanted{e.key(), e.objectSize(), e.objectSum(), e.First, e.end()}
 }
 
-func (e Entry) checkCompressed() error {
+func (e manifestEntry) checkCompressed() error {
 	if e.Compressed == nil {
 		return nil
 	}
@@ -132,7 +132,7 @@ func (s *store) readFile(ctx context.Context, c content, f func(b []byte, off in
 }
 
 // readEntry is readFile of a listed segment, which it checks against the entry at the end.
-func (s *store) readEntry(ctx context.Context, e Entry, f func(b []byte, off int64) error) error {
+func (s *store) readEntry(ctx context.Context, e manifestEntry, f func(b []byte, off int64) error) error {
 	sum, err := s.readFile(ctx, e.content(), f)
 	if err == nil && sum != e.SHA256 {
 		return s.corrupt(e.key(), fmt.Errorf("checksum mismatch: SHA-256 is %v, want %v", sum, e.SHA256))

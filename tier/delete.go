@@ -19,7 +19,7 @@ import (
 // A lock may last for years, and each day adds objects. So a locked object leaves the root too if a sweep finds it
 // again, and the later ones of its kind are not tried.
 func (x *expiry) deleteDying(ctx context.Context, deletable uint64) error {
-	var left []Doomed
+	var left []doomed
 	locked := make(map[string]bool) // by folder
 	for _, d := range x.next.Dying {
 		_, hasRecords := d.firstRecord()
@@ -52,7 +52,7 @@ func (x *expiry) deleteDying(ctx context.Context, deletable uint64) error {
 }
 
 // below reports whether a dying segment or part is known to have only records below end.
-func (x *expiry) below(ctx context.Context, d Doomed, end uint64) bool {
+func (x *expiry) below(ctx context.Context, d doomed, end uint64) bool {
 	if s, ok := parseStray(d.Key); ok {
 		return s.end <= end
 	}
@@ -78,7 +78,7 @@ func (x *expiry) pastGrace(ctx context.Context) (map[uint64]bool, error) {
 
 // sweepSegments deletes the expired segments that are older than all dying ones. They were locked when their grace
 // ended. It stops at one that the setting keeps, which findExpired can miss if times are out of order.
-func (x *expiry) sweepSegments(ctx context.Context, newest *Root) error {
+func (x *expiry) sweepSegments(ctx context.Context, newest *manifest) error {
 	if newest.Start == nil { // an unlisted segment may then be the only copy of records that never expired
 		return nil
 	}
@@ -102,7 +102,7 @@ func (x *expiry) sweepSegments(ctx context.Context, newest *Root) error {
 var errKept = errors.New("the setting keeps the segment")
 
 // deleteExcluded deletes an expired segment if it was erased or the setting excludes it, and is errKept otherwise.
-func (x *expiry) deleteExcluded(ctx context.Context, newest *Root, s stray) error {
+func (x *expiry) deleteExcluded(ctx context.Context, newest *manifest, s stray) error {
 	if s.end > newest.erasedEnd() {
 		latest, err := x.t.newestTimeIn(ctx, s)
 		if err != nil {
@@ -144,7 +144,7 @@ func deleteUnlocked(objects []stray, remove func(stray) error) (left []stray, _ 
 }
 
 // deleteObject deletes an object, and of a part first the segments that it lists.
-func (t *Tier) deleteObject(ctx context.Context, d Doomed, report *ExpireReport) error {
+func (t *Tier) deleteObject(ctx context.Context, d doomed, report *ExpireReport) error {
 	es, err := t.store.dyingEntries(ctx, d)
 	if err != nil {
 		return err
@@ -158,7 +158,7 @@ func (t *Tier) deleteObject(ctx context.Context, d Doomed, report *ExpireReport)
 }
 
 // dyingEntries returns the segments that die with an object: none unless it is a part that is still there.
-func (s *store) dyingEntries(ctx context.Context, d Doomed) ([]Entry, error) {
+func (s *store) dyingEntries(ctx context.Context, d doomed) ([]manifestEntry, error) {
 	if !strings.HasPrefix(d.Key, "parts/") {
 		return nil, nil
 	}
@@ -243,7 +243,7 @@ func (t *Tier) serverTime(ctx context.Context, root uint64) (time.Time, error) {
 }
 
 // deleteRoots deletes old roots, the oldest first: there is no gap in what stays.
-func (t *Tier) deleteRoots(ctx context.Context, newest *Root) error {
+func (t *Tier) deleteRoots(ctx context.Context, newest *manifest) error {
 	now, err := t.serverTime(ctx, newest.Number)
 	if err != nil {
 		return err

@@ -35,7 +35,7 @@ func isEvidenceFile(name string) bool {
 	return ok && valid
 }
 
-func (r *Root) checkEvidence() error {
+func (r *manifest) checkEvidence() error {
 	last := 0
 	for _, l := range r.Evidence {
 		if l.Generation <= last || l.Generation > evidencelog.GenerationMax || l.End <= 0 || l.End > evidenceMax {
@@ -47,7 +47,7 @@ func (r *Root) checkEvidence() error {
 }
 
 // evidenceEnds returns the end of each generation.
-func (r *Root) evidenceEnds() map[int]int64 {
+func (r *manifest) evidenceEnds() map[int]int64 {
 	ends := make(map[int]int64)
 	for _, l := range r.Evidence {
 		ends[l.Generation] = l.End
@@ -56,8 +56,8 @@ func (r *Root) evidenceEnds() map[int]int64 {
 }
 
 // evidenceRefs returns the files of the evidence by their names within its folder.
-func (r *Root) evidenceRefs() map[string]Ref {
-	refs := make(map[string]Ref)
+func (r *manifest) evidenceRefs() map[string]objectRef {
+	refs := make(map[string]objectRef)
 	for _, f := range r.Files {
 		if name, ok := strings.CutPrefix(f.Name, evidencePrefix); ok {
 			refs[name] = f
@@ -135,7 +135,7 @@ func readEvidence(l evidencelog.Log, offset, n int64) ([]byte, error) {
 	return b[:got], err
 }
 
-func (t *Tier) rolledBack(root *Root, generation int) error {
+func (t *Tier) rolledBack(root *manifest, generation int) error {
 	return fmt.Errorf("%w: the bucket has tamper evidence of generation %d that this copy lacks; restore the stream, "+
 		"or run ledgerctl evidence new-generation", t.shorter(root), generation)
 }
@@ -144,7 +144,7 @@ func (t *Tier) rolledBack(root *Root, generation int) error {
 const comparedBytes = 4 << 10
 
 // extendsEvidence reports whether a local log begins with the end bytes that the bucket has.
-func extendsEvidence(l evidencelog.Log, end int64, refs map[string]Ref) (bool, error) {
+func extendsEvidence(l evidencelog.Log, end int64, refs map[string]objectRef) (bool, error) {
 	for first := max(0, end-comparedBytes) / evidencelog.ChunkSize * evidencelog.ChunkSize; first < end; {
 		size := min(evidencelog.ChunkSize, end-first)
 		b, err := readEvidence(l, first, size)
@@ -160,7 +160,7 @@ func extendsEvidence(l evidencelog.Log, end int64, refs map[string]Ref) (bool, e
 // evidenceAfter returns where the logs of those sizes end, for each one that extends what root has. It scans
 // from known, or else from root's ends. It is ErrForked if the current log does not extend the bucket's.
 // An abandoned generation may differ: the bucket then keeps its own.
-func (t *Tier) evidenceAfter(root *Root, sizes, known map[int]int64) (map[int]int64, error) {
+func (t *Tier) evidenceAfter(root *manifest, sizes, known map[int]int64) (map[int]int64, error) {
 	stored, refs, ends := root.evidenceEnds(), root.evidenceRefs(), make(map[int]int64)
 	current, newest := newestGeneration(sizes), newestGeneration(stored)
 	if current < newest {
@@ -193,7 +193,7 @@ func (t *Tier) evidenceAfter(root *Root, sizes, known map[int]int64) (map[int]in
 	return ends, nil
 }
 
-func hasAll(refs map[string]Ref, files []evidencelog.File) bool {
+func hasAll(refs map[string]objectRef, files []evidencelog.File) bool {
 	return !slices.ContainsFunc(files, func(f evidencelog.File) bool { return refs[f.Name].Size != f.Size })
 }
 
@@ -214,7 +214,7 @@ func completeFrames(l evidencelog.Log, from, limit int64) (int64, error) {
 }
 
 // evidenceNews reports whether the disk has evidence that root lacks.
-func (t *Tier) evidenceNews(root *Root, f *smallFiles) (bool, error) {
+func (t *Tier) evidenceNews(root *manifest, f *smallFiles) (bool, error) {
 	ends, err := t.evidenceAfter(root, f.evidence, nil)
 	stored := root.evidenceEnds()
 	maps.DeleteFunc(ends, func(generation int, end int64) bool { return end == stored[generation] })
@@ -222,7 +222,7 @@ func (t *Tier) evidenceNews(root *Root, f *smallFiles) (bool, error) {
 }
 
 // storeEvidence stores the files of the evidence that next does not list yet, and lists them.
-func (t *Tier) storeEvidence(ctx context.Context, next *Root, sizes map[int]int64) error {
+func (t *Tier) storeEvidence(ctx context.Context, next *manifest, sizes map[int]int64) error {
 	ends, err := t.evidenceAfter(next, sizes, nil)
 	if err != nil || len(ends) == 0 {
 		return err
@@ -238,7 +238,7 @@ func (t *Tier) storeEvidence(ctx context.Context, next *Root, sizes map[int]int6
 			if err != nil {
 				return err
 			}
-			r := Ref{Name: evidencePrefix + f.Name, Root: next.Number, Size: f.Size, SHA256: sha256.Sum256(b)}
+			r := objectRef{Name: evidencePrefix + f.Name, Root: next.Number, Size: f.Size, SHA256: sha256.Sum256(b)}
 			if err := t.store.put(ctx, r.key(), bytes.NewReader(b), r.SHA256); err != nil {
 				return err
 			}
@@ -250,14 +250,14 @@ func (t *Tier) storeEvidence(ctx context.Context, next *Root, sizes map[int]int6
 	for _, generation := range slices.Sorted(maps.Keys(all)) {
 		next.Evidence = append(next.Evidence, EvidenceLog{generation, all[generation]})
 	}
-	next.Files = slices.DeleteFunc(next.Files, func(r Ref) bool { return isEvidenceFile(r.Name) })
+	next.Files = slices.DeleteFunc(next.Files, func(r objectRef) bool { return isEvidenceFile(r.Name) })
 	next.Files = slices.AppendSeq(next.Files, maps.Values(refs))
 	next.supersede(slices.SortedFunc(maps.Values(before), byName))
 	return nil
 }
 
 // storeAllEvidence is storeEvidence of every frame, for a replica whose other files stay as they are.
-func (t *Tier) storeAllEvidence(ctx context.Context, next *Root) error {
+func (t *Tier) storeAllEvidence(ctx context.Context, next *manifest) error {
 	sizes, err := t.evidenceSizes()
 	if err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 )
 
 // commitSigned commits a root that moves the floor. If the stream has tamper evidence, it first signs that action.
-func (t *Tier) commitSigned(ctx context.Context, base, next *Root, a stream.Action) error {
+func (t *Tier) commitSigned(ctx context.Context, base, next *manifest, a stream.Action) error {
 	done, err := t.beginAction(ctx, base, next, a)
 	if err != nil {
 		return err
@@ -24,7 +24,7 @@ func (t *Tier) commitSigned(ctx context.Context, base, next *Root, a stream.Acti
 }
 
 // beginAction signs the action, and adds the log with that entry to next. Pass the result of the commit to done.
-func (t *Tier) beginAction(ctx context.Context, base, next *Root, a stream.Action) (done func(error), err error) {
+func (t *Tier) beginAction(ctx context.Context, base, next *manifest, a stream.Action) (done func(error), err error) {
 	done = func(error) {}
 	if next.Floor == base.Floor {
 		return done, nil
@@ -63,7 +63,7 @@ func (t *Tier) beginAction(ctx context.Context, base, next *Root, a stream.Actio
 }
 
 // compareEvidence is ErrForked unless the stream's evidence extends the root's.
-func (t *Tier) compareEvidence(root *Root, s *source) error {
+func (t *Tier) compareEvidence(root *manifest, s *source) error {
 	_, err := t.evidenceNews(root, s.files)
 	return err
 }

@@ -42,7 +42,7 @@ func (r *restore) evidenceLog(generation int) evidencelog.Log {
 }
 
 // restoreLog writes the files of one log, and returns its end. A salvage stops at the first file that is lost.
-func (r *restore) restoreLog(ctx context.Context, l evidencelog.Log, end int64, refs map[string]Ref) (int64, error) {
+func (r *restore) restoreLog(ctx context.Context, l evidencelog.Log, end int64, refs map[string]objectRef) (int64, error) {
 	var at int64
 	for _, f := range l.Files(end) {
 		var b []byte

@@ -49,7 +49,7 @@ type shippedEvidence struct {
 var errEvidenceWaits = errors.New("the tamper evidence is too large for the tail; the next upload stores it")
 
 // addExtents adds to the files of a piece the frames that the bucket lacks, and returns how far it then has them.
-func (t *Tier) addExtents(root *Root, f *smallFiles, files map[string][]byte) (shippedEvidence, error) {
+func (t *Tier) addExtents(root *manifest, f *smallFiles, files map[string][]byte) (shippedEvidence, error) {
 	shipped := shippedEvidence{root.Number, root.evidenceEnds()}
 	if t.tail.evidence.root == root.Number {
 		shipped = t.tail.evidence
@@ -79,7 +79,7 @@ func (t *Tier) addExtents(root *Root, f *smallFiles, files map[string][]byte) (s
 }
 
 // compareExtents is ErrForked if the current log lacks frames that a piece has.
-func (t *Tier) compareExtents(root *Root, extents []extent) error {
+func (t *Tier) compareExtents(root *manifest, extents []extent) error {
 	if len(extents) == 0 {
 		return nil
 	}

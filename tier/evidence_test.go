@@ -153,7 +153,7 @@ func TestEvidenceIsRestored(t *testing.T) {
 	}
 	b, err := root.encode()
 	noError(t, err)
-	if err := metafile.DecodeSidecarUpTo(rootVersionAltered, "", b, new(Root)); !errors.Is(err, ErrVersion) {
+	if err := metafile.DecodeSidecarUpTo(rootVersionAltered, "", b, new(manifest)); !errors.Is(err, ErrVersion) {
 		t.Errorf("an older release reads the root: %v", err)
 	}
 	if r, err := x.tr.Verify(t.Context(), VerifyOptions{Deep: true, Orphans: true}); err != nil ||

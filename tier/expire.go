@@ -75,7 +75,7 @@ func (t *Tier) Expire(ctx context.Context, o ExpireOptions) (ExpireReport, error
 	var err error
 	switch {
 	case o.BySettings && o.DryRun:
-		err = t.onNewestRoot(ctx, func(base *Root) (err error) {
+		err = t.onNewestRoot(ctx, func(base *manifest) (err error) {
 			back, err = t.reinstatableRange(ctx, base)
 			return err
 		})
@@ -98,7 +98,7 @@ func (t *Tier) Expire(ctx context.Context, o ExpireOptions) (ExpireReport, error
 func (t *Tier) expire(ctx context.Context, o ExpireOptions, committed *uint64) (ExpireReport, error) {
 	o.Grace = cmp.Or(o.Grace, graceDefault)
 	x := new(expiry)
-	err := t.onNewestRoot(ctx, func(base *Root) error {
+	err := t.onNewestRoot(ctx, func(base *manifest) error {
 		*x = expiry{t: t, o: o, committed: committed, base: base, next: base.clone()}
 		return x.run(ctx)
 	})
@@ -110,7 +110,7 @@ type expiry struct {
 	t          *Tier
 	o          ExpireOptions
 	committed  *uint64
-	base, next *Root
+	base, next *manifest
 	life       lifetime
 	report     ExpireReport
 
@@ -215,7 +215,7 @@ func (x *expiry) judgeExpired(ctx context.Context) error {
 }
 
 // commit stores next if it differs from base, and returns the newest of the two.
-func (x *expiry) commit(ctx context.Context) (*Root, error) {
+func (x *expiry) commit(ctx context.Context) (*manifest, error) {
 	base, next, gone := x.base, x.next, x.report.Expired
 	if next.Floor == base.Floor && next.Erased == base.Erased && len(next.Dying) == len(base.Dying) {
 		return base, nil
@@ -238,7 +238,7 @@ func (x *expiry) commit(ctx context.Context) (*Root, error) {
 }
 
 // sweep deletes the objects that no root of the last day needs, and that newest does not list as dying.
-func (x *expiry) sweep(ctx context.Context, newest *Root) error {
+func (x *expiry) sweep(ctx context.Context, newest *manifest) error {
 	if newest == x.base && len(newest.Dying) == 0 && newest.Start != nil && newest.Floor == *newest.Start {
 		return nil // nothing has ever expired
 	}
@@ -255,14 +255,14 @@ func (x *expiry) sweep(ctx context.Context, newest *Root) error {
 }
 
 // forget takes the oldest entries out of a root: parts whole, and then entries of its own.
-func forget(r *Root, before int64, floor uint64, report *ExpireReport) {
+func forget(r *manifest, before int64, floor uint64, report *ExpireReport) {
 	n := 0
 	for _, p := range r.Parts {
 		if p.MaxTime >= before || p.End > floor {
 			break
 		}
 		// Its segments die with a part: the root need not name them all.
-		r.Dying = append(r.Dying, Doomed{Key: p.key(), SHA256: p.SHA256, Root: r.Number})
+		r.Dying = append(r.Dying, doomed{Key: p.key(), SHA256: p.SHA256, Root: r.Number})
 		r.Floor = p.End
 		report.Segments += p.Count
 		n++
@@ -274,17 +274,17 @@ func forget(r *Root, before int64, floor uint64, report *ExpireReport) {
 }
 
 // forgetTables lets the tables below a root's floor die.
-func forgetTables(r *Root) {
+func forgetTables(r *manifest) {
 	for len(r.Tables) > 0 && r.Tables[0].End <= r.Floor {
 		b := r.Tables[0]
-		r.Dying = append(r.Dying, Doomed{Key: b.Key(), SHA256: b.SHA256, Root: r.Number})
+		r.Dying = append(r.Dying, doomed{Key: b.Key(), SHA256: b.SHA256, Root: r.Number})
 		r.Tables = r.Tables[1:]
 	}
 }
 
 // forgetInPart continues forget within the oldest part. A new part lists the entries that stay. The old one must not
 // die, because it lists them too: see parts.go.
-func (t *Tier) forgetInPart(ctx context.Context, r *Root, o ExpireOptions, floor uint64, report *ExpireReport) error {
+func (t *Tier) forgetInPart(ctx context.Context, r *manifest, o ExpireOptions, floor uint64, report *ExpireReport) error {
 	if len(r.Parts) == 0 || r.Parts[0].MinTime >= o.Before || r.Parts[0].First >= floor {
 		return nil
 	}
@@ -305,13 +305,13 @@ func (t *Tier) forgetInPart(ctx context.Context, r *Root, o ExpireOptions, floor
 }
 
 // forgetEntries lets the first of r's oldest entries es die, as far as they have expired, and returns the others.
-func forgetEntries(r *Root, es []Entry, before int64, floor uint64, report *ExpireReport) []Entry {
+func forgetEntries(r *manifest, es []manifestEntry, before int64, floor uint64, report *ExpireReport) []manifestEntry {
 	n := 0
 	for _, e := range es {
 		if h, err := segment.DecodeHeader(e.Header); err != nil || h.MaxTime >= before || e.end() > floor {
 			break
 		}
-		r.Dying = append(r.Dying, Doomed{Key: e.key(), SHA256: e.objectSum(), Root: r.Number})
+		r.Dying = append(r.Dying, doomed{Key: e.key(), SHA256: e.objectSum(), Root: r.Number})
 		r.Floor = e.end()
 		report.Segments++
 		n++

@@ -11,7 +11,7 @@ import (
 
 // heldBack says what keeps records in the bucket that the directory's setting excludes, or returns "". An expiry only
 // raises the floor, so one segment with a late time keeps all that follow it.
-func (t *Tier) heldBack(ctx context.Context, root *Root, life lifetime) (string, error) {
+func (t *Tier) heldBack(ctx context.Context, root *manifest, life lifetime) (string, error) {
 	if life.days != life.wanted {
 		return t.needsAdoption(life), nil
 	}
@@ -43,8 +43,8 @@ func (t *Tier) heldBack(ctx context.Context, root *Root, life lifetime) (string,
 
 // firstKept returns the bounds of the records from the first segment that a cutoff keeps. The others are summed up
 // by their parts.
-func (s *store) firstKept(ctx context.Context, root *Root, cutoff int64) ([]Part, error) {
-	kept := func(p Part) bool { return p.MaxTime >= cutoff }
+func (s *store) firstKept(ctx context.Context, root *manifest, cutoff int64) ([]manifestPart, error) {
+	kept := func(p manifestPart) bool { return p.MaxTime >= cutoff }
 	spans := append(slices.Clone(root.Parts), boundsOf(root.Entries)...)
 	i := slices.IndexFunc(spans, kept)
 	if i < 0 {
@@ -62,11 +62,11 @@ func (s *store) firstKept(ctx context.Context, root *Root, cutoff int64) ([]Part
 }
 
 // boundsOf returns the records and times of each entry.
-func boundsOf(es []Entry) []Part {
-	spans := make([]Part, len(es))
+func boundsOf(es []manifestEntry) []manifestPart {
+	spans := make([]manifestPart, len(es))
 	for i, e := range es {
 		h := e.header()
-		spans[i] = Part{First: e.First, End: e.end(), MinTime: h.MinTime, MaxTime: h.MaxTime}
+		spans[i] = manifestPart{First: e.First, End: e.end(), MinTime: h.MinTime, MaxTime: h.MaxTime}
 	}
 	return spans
 }

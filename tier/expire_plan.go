@@ -87,7 +87,7 @@ func (x *expiry) readClock(ctx context.Context) (err error) {
 }
 
 // checkClock returns the bucket's time, or ErrClock.
-func (t *Tier) checkClock(ctx context.Context, root *Root) (time.Time, error) {
+func (t *Tier) checkClock(ctx context.Context, root *manifest) (time.Time, error) {
 	local := time.Now()
 	there, err := t.serverTime(ctx, root.Number)
 	if err == nil && local.Sub(there) > clockLeadMax {

@@ -18,9 +18,9 @@ type expiredSegment struct {
 	maxTime    int64
 	dated      bool // maxTime is known
 
-	object stray         // its key is "" if the bucket has none, or those of several histories
-	entry  *Entry        // of the object, if an earlier root that lists it is left
-	local  *localSegment // nil unless this disk has it
+	object stray          // its key is "" if the bucket has none, or those of several histories
+	entry  *manifestEntry // of the object, if an earlier root that lists it is left
+	local  *localSegment  // nil unless this disk has it
 }
 
 // expiredSegments are keyed by their ends, because they are brought back from the newest down.
@@ -30,7 +30,7 @@ type expiredSegments map[uint64]*expiredSegment
 //
 // It reads the times of objects that no root describes. Those that have outlasted their grace under a lock may be
 // thousands, so among them it stops at the first that is older than before. sweepSegments checks the others.
-func (t *Tier) findExpired(ctx context.Context, root *Root, before int64) (expiredSegments, error) {
+func (t *Tier) findExpired(ctx context.Context, root *manifest, before int64) (expiredSegments, error) {
 	found := make(expiredSegments)
 	within := root.unerased()
 	if within.From == within.To {
@@ -68,7 +68,7 @@ func (t *Tier) findExpired(ctx context.Context, root *Root, before int64) (expir
 }
 
 // firstDying returns where the records of the dying segments begin, or the floor.
-func (r *Root) firstDying() uint64 {
+func (r *manifest) firstDying() uint64 {
 	lowest := r.Floor
 	for _, d := range r.Dying {
 		if first, ok := d.firstRecord(); ok {
@@ -78,7 +78,7 @@ func (r *Root) firstDying() uint64 {
 	return lowest
 }
 
-func (found expiredSegments) addObject(x stray, entries map[string]Entry) {
+func (found expiredSegments) addObject(x stray, entries map[string]manifestEntry) {
 	other := found[x.end]
 	e, listed := entries[x.key]
 	switch {
@@ -153,14 +153,14 @@ func (s *store) segmentsIn(ctx context.Context, within journal.Range) (objects [
 
 // recentlyListed returns the entries of a root's dying segments by their keys. They come from the roots before each
 // expiry, which outlast the grace together with their parts. It omits what cannot be read any more.
-func (s *store) recentlyListed(ctx context.Context, root *Root) (map[string]Entry, error) {
+func (s *store) recentlyListed(ctx context.Context, root *manifest) (map[string]manifestEntry, error) {
 	expiries := make(map[uint64]bool)
 	for _, d := range root.Dying {
 		if _, ok := d.firstRecord(); ok {
 			expiries[d.Root] = true
 		}
 	}
-	entries := make(map[string]Entry)
+	entries := make(map[string]manifestEntry)
 	for number := range expiries {
 		earlier, err := s.root(ctx, number-1)
 		if damage(err) {

@@ -135,7 +135,7 @@ func isConsumerFile(name string) bool { return strings.HasPrefix(name, metafile.
 var settings = []string{metafile.StreamFile, metafile.DictionaryFile, metafile.ImportsFile, metafile.DropsFile}
 
 // news reports whether the stream's settings or consumers aren't those of a root.
-func (f *smallFiles) news(r *Root) bool {
+func (f *smallFiles) news(r *manifest) bool {
 	names, stored := slices.Concat(settings, f.consumers()), make(map[string]Sum)
 	for _, x := range r.Files {
 		if f.lost(x) {
@@ -157,7 +157,7 @@ func (f *smallFiles) news(r *Root) bool {
 }
 
 // store stores the files that the root before doesn't have, and names them in next.
-func (f *smallFiles) store(ctx context.Context, t *Tier, next *Root) error {
+func (f *smallFiles) store(ctx context.Context, t *Tier, next *manifest) error {
 	if err := f.producers(next.End); err != nil {
 		return err
 	}
@@ -168,15 +168,15 @@ func (f *smallFiles) store(ctx context.Context, t *Tier, next *Root) error {
 		return err
 	}
 	before := next.Files
-	next.Files = slices.DeleteFunc(slices.Clone(before), func(r Ref) bool {
+	next.Files = slices.DeleteFunc(slices.Clone(before), func(r objectRef) bool {
 		return !isEvidenceFile(r.Name) && !isKeyRun(r) && !f.lost(r)
 	})
 	used := make(map[string]bool) // keys
 	g, gctx := errgroup.WithContext(ctx)
 	g.SetLimit(uploadsTogether)
 	for name, b := range f.content {
-		r := Ref{Name: name, Root: next.Number, Size: int64(len(b)), SHA256: sha256.Sum256(b)}
-		if i := slices.IndexFunc(before, func(x Ref) bool { return x.SHA256 == r.SHA256 }); i >= 0 {
+		r := objectRef{Name: name, Root: next.Number, Size: int64(len(b)), SHA256: sha256.Sum256(b)}
+		if i := slices.IndexFunc(before, func(x objectRef) bool { return x.SHA256 == r.SHA256 }); i >= 0 {
 			r.Root = before[i].Root
 		} else if key := r.key(); !used[key] {
 			g.Go(func() error { return t.store.putBytes(gctx, key, b) })
@@ -191,10 +191,10 @@ func (f *smallFiles) store(ctx context.Context, t *Tier, next *Root) error {
 	return t.storeEvidence(ctx, next, f.evidence)
 }
 
-func byName(a, b Ref) int { return strings.Compare(a.Name, b.Name) }
+func byName(a, b objectRef) int { return strings.Compare(a.Name, b.Name) }
 
 // supersede sorts the root's files, and lists those of before that it no longer uses as dying.
-func (r *Root) supersede(before []Ref) {
+func (r *manifest) supersede(before []objectRef) {
 	slices.SortFunc(r.Files, byName)
 	used := make(map[string]bool)
 	for _, f := range r.Files {
@@ -203,14 +203,14 @@ func (r *Root) supersede(before []Ref) {
 	for _, f := range before {
 		if !used[f.key()] {
 			used[f.key()] = true
-			r.Dying = append(r.Dying, Doomed{Key: f.key(), SHA256: f.SHA256, Root: r.Number})
+			r.Dying = append(r.Dying, doomed{Key: f.key(), SHA256: f.SHA256, Root: r.Number})
 		}
 	}
 	r.forgetSuperseded()
 }
 
 // smallFile fetches and checks one of a root's files.
-func (s *store) smallFile(ctx context.Context, f Ref) ([]byte, error) {
+func (s *store) smallFile(ctx context.Context, f objectRef) ([]byte, error) {
 	b, err := s.whole(ctx, f.key(), sidecarMax)
 	if err == nil && sha256.Sum256(b) != f.SHA256 {
 		err = s.corrupt(f.key(), errors.New("checksum mismatch"))

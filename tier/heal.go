@@ -118,7 +118,7 @@ func (t *Tier) healLimit() (uint64, error) {
 }
 
 // damaged reports whether the file of an entry isn't there, or isn't valid.
-func (t *Tier) damaged(ctx context.Context, v *view, e Entry) (bool, error) {
+func (t *Tier) damaged(ctx context.Context, v *view, e manifestEntry) (bool, error) {
 	f, err := t.openLocal(e.First)
 	if err == nil {
 		defer f.Evict()
@@ -135,7 +135,7 @@ func (t *Tier) damaged(ctx context.Context, v *view, e Entry) (bool, error) {
 
 // bringBack sets a damaged file aside and puts the one of the bucket in its place. It gets its
 // name when it has been checked.
-func (t *Tier) bringBack(ctx context.Context, e Entry, report *HealReport) error {
+func (t *Tier) bringBack(ctx context.Context, e manifestEntry, report *HealReport) error {
 	name := segment.Name(e.First)
 	path := filepath.Join(t.dir, name)
 	if b, err := streamdir.Read(t.fsys, path, e.Size+readPiece); err == nil {

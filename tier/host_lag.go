@@ -15,7 +15,7 @@ import (
 type observation struct {
 	end     stream.Seq      // of the records
 	waiting []sealedSegment // those that the bucket was not known to have, oldest first
-	owner   State           // without its End
+	owner   tierState       // without its End
 	stamp   string          // changes with the settings of the stream and of its set
 	files   string          // see stampFiles
 }

@@ -109,7 +109,7 @@ func (t *Tier) wantedDays() (int, error) {
 }
 
 // lifetime returns the setting in force for the bucket whose newest root is given.
-func (t *Tier) lifetime(ctx context.Context, root *Root) (lifetime, error) {
+func (t *Tier) lifetime(ctx context.Context, root *manifest) (lifetime, error) {
 	wanted, err := t.wantedDays()
 	if err != nil {
 		return lifetime{}, err
@@ -121,7 +121,7 @@ func (t *Tier) lifetime(ctx context.Context, root *Root) (lifetime, error) {
 }
 
 // daysInForce returns wanted, or the value in a root's files if this directory may not shorten that.
-func (t *Tier) daysInForce(ctx context.Context, files []Ref, wanted int) (int, error) {
+func (t *Tier) daysInForce(ctx context.Context, files []objectRef, wanted int) (int, error) {
 	if wanted == 0 || len(files) == 0 {
 		return wanted, nil
 	}
@@ -137,13 +137,13 @@ func (t *Tier) daysInForce(ctx context.Context, files []Ref, wanted int) (int, e
 
 // recordedSetting is the KeepDays of a stream.json in the bucket.
 type recordedSetting struct {
-	file Ref // zero if it is lost, which proves no limit
+	file objectRef // zero if it is lost, which proves no limit
 	days int
 }
 
 // recordedDays returns the setting among a root's files.
-func (t *Tier) recordedDays(ctx context.Context, files []Ref) (none recordedSetting, _ error) {
-	i := slices.IndexFunc(files, func(f Ref) bool { return f.Name == metafile.StreamFile })
+func (t *Tier) recordedDays(ctx context.Context, files []objectRef) (none recordedSetting, _ error) {
+	i := slices.IndexFunc(files, func(f objectRef) bool { return f.Name == metafile.StreamFile })
 	if i < 0 {
 		return none, nil
 	}
@@ -173,7 +173,7 @@ func (t *Tier) recordedDays(ctx context.Context, files []Ref) (none recordedSett
 
 // keepRecordedDays gives the stream.json that is about to be uploaded the setting in force. Otherwise a copy would
 // shorten the recorded value, and a restore would bring that back.
-func (t *Tier) keepRecordedDays(ctx context.Context, root *Root, f *smallFiles) error {
+func (t *Tier) keepRecordedDays(ctx context.Context, root *manifest, f *smallFiles) error {
 	m, err := metafile.DecodeStream(metafile.StreamFile, f.content[metafile.StreamFile])
 	if err != nil {
 		return err
@@ -195,9 +195,9 @@ func (t *Tier) keepRecordedDays(ctx context.Context, root *Root, f *smallFiles) 
 
 // noteRaise lets the setting decide about records whose reason for expiring is unknown, if the files raise it. See
 // Root.Lapsed. next still lists the files of the root before it.
-func (t *Tier) noteRaise(ctx context.Context, next *Root, f *smallFiles) error {
+func (t *Tier) noteRaise(ctx context.Context, next *manifest, f *smallFiles) error {
 	own := f.content[metafile.StreamFile]
-	unchanged := func(r Ref) bool { return r.SHA256 == sha256.Sum256(own) }
+	unchanged := func(r objectRef) bool { return r.SHA256 == sha256.Sum256(own) }
 	if next.lapsedFrom() <= next.erasedEnd() || slices.ContainsFunc(next.Files, unchanged) {
 		return nil
 	}

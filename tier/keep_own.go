@@ -62,7 +62,7 @@ func (t *Tier) settleOwnDays(ctx context.Context) {
 }
 
 // mayShorten reports whether this directory may keep records for fewer days than a root's files say.
-func (t *Tier) mayShorten(ctx context.Context, files []Ref) (bool, error) {
+func (t *Tier) mayShorten(ctx context.Context, files []objectRef) (bool, error) {
 	if t.moved() {
 		return false, nil
 	}
@@ -74,7 +74,7 @@ func (t *Tier) mayShorten(ctx context.Context, files []Ref) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if recorded.file == (Ref{}) || !keepsLonger(recorded.days, wanted) {
+	if recorded.file == (objectRef{}) || !keepsLonger(recorded.days, wanted) {
 		return true, nil
 	}
 	if own, noted := t.ownDays(); noted {

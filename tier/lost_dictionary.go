@@ -42,11 +42,13 @@ func (f *smallFiles) dictionaryLoss() string {
 }
 
 // lost reports whether r is a dictionary that the stream no longer has. It stays in the root.
-func (f *smallFiles) lost(r Ref) bool { return r.Name == metafile.DictionaryFile && !f.hasDictionary() }
+func (f *smallFiles) lost(r objectRef) bool {
+	return r.Name == metafile.DictionaryFile && !f.hasDictionary()
+}
 
 // fallBackOnCorruptDictionary puts a corrupt dictionary back if root has no other. Without any, a restored stream
 // would print its codes as plain numbers and report nothing.
-func (f *smallFiles) fallBackOnCorruptDictionary(root *Root) {
+func (f *smallFiles) fallBackOnCorruptDictionary(root *manifest) {
 	if f.corruptDictionary != nil && !f.hasDictionary() && !slices.ContainsFunc(root.Files, f.lost) {
 		f.content[metafile.DictionaryFile] = f.corruptDictionary
 	}
@@ -54,7 +56,7 @@ func (f *smallFiles) fallBackOnCorruptDictionary(root *Root) {
 
 // keepDictionary warns if the stream has lost its dictionary. If the tail up to end has a newer one than base, it adds
 // that to f, because the next root or epoch takes the place of those pieces.
-func (t *Tier) keepDictionary(ctx context.Context, base *Root, f *smallFiles, end uint64) error {
+func (t *Tier) keepDictionary(ctx context.Context, base *manifest, f *smallFiles, end uint64) error {
 	corrupt := f.corruptDictionary != nil
 	if corrupt {
 		delete(f.content, metafile.DictionaryFile) // an earlier step chose it for another base
@@ -78,7 +80,7 @@ func (t *Tier) keepDictionary(ctx context.Context, base *Root, f *smallFiles, en
 
 // keepDictionaryInTail is keepDictionary for a piece that continues the tail. The earlier pieces stay in use, so it
 // downloads none of them.
-func (t *Tier) keepDictionaryInTail(ctx context.Context, root *Root, f *smallFiles) error {
+func (t *Tier) keepDictionaryInTail(ctx context.Context, root *manifest, f *smallFiles) error {
 	if f.hasDictionary() {
 		return t.keepStrings(ctx, root, f)
 	}
@@ -101,10 +103,10 @@ type mergedDictionary struct {
 
 // keepStrings adds the strings that only root has to the dictionary in f. Their sizes do not tell which has more,
 // because an indexed file shrinks when it is rewritten.
-func (t *Tier) keepStrings(ctx context.Context, root *Root, f *smallFiles) error {
+func (t *Tier) keepStrings(ctx context.Context, root *manifest, f *smallFiles) error {
 	const name = metafile.DictionaryFile
 	own := f.content[name]
-	i := slices.IndexFunc(root.Files, func(r Ref) bool { return r.Name == name })
+	i := slices.IndexFunc(root.Files, func(r objectRef) bool { return r.Name == name })
 	if i < 0 {
 		return nil
 	}
@@ -152,7 +154,7 @@ func (t *Tier) mergeStrings(own, stored []byte) ([]byte, error) {
 }
 
 // storedDictionary downloads a root's dictionary. A damaged one is a warning, and nil.
-func (t *Tier) storedDictionary(ctx context.Context, ref Ref) ([]byte, error) {
+func (t *Tier) storedDictionary(ctx context.Context, ref objectRef) ([]byte, error) {
 	b, err := t.store.whole(ctx, ref.key(), sidecarMax)
 	if err == nil && sha256.Sum256(b) != ref.SHA256 {
 		err = t.store.corrupt(ref.key(), errors.New("checksum mismatch"))
@@ -166,7 +168,7 @@ func (t *Tier) storedDictionary(ctx context.Context, ref Ref) ([]byte, error) {
 }
 
 // shippedDictionary returns the newest dictionary of the pieces between root and end, or nil.
-func (t *Tier) shippedDictionary(ctx context.Context, root *Root, end uint64) ([]byte, error) {
+func (t *Tier) shippedDictionary(ctx context.Context, root *manifest, end uint64) ([]byte, error) {
 	if !t.tail.hadDictionary.Load() {
 		return nil, nil // so a stream without strings does not download its tail for each upload
 	}

@@ -23,7 +23,7 @@ import (
 type minioServer struct{ o bucket.Options }
 
 // open returns a prefix that is named after the test. Without policies it is the root user's.
-func (m minioServer) open(t *testing.T, name string, lock bool, policies ...string) *bucket.S3 {
+func (m minioServer) open(t *testing.T, name string, lock bool, policies ...string) bucket.Versioned {
 	t.Helper()
 	prefix := regexp.MustCompile(`\W`).ReplaceAllString(t.Name(), "-")
 	for i, policy := range policies {
@@ -43,10 +43,10 @@ func (m minioServer) open(t *testing.T, name string, lock bool, policies ...stri
 	if _, err := b.Head(t.Context(), "absent"); !errors.Is(err, bucket.ErrNotFound) { // reads the credentials
 		t.Fatal(err)
 	}
-	return b.(*bucket.S3)
+	return b.(bucket.Versioned)
 }
 
-func versions(t *testing.T, b *bucket.S3, part string) (all []bucket.Version) {
+func versions(t *testing.T, b bucket.Versioned, part string) (all []bucket.Version) {
 	for v, err := range b.Versions(t.Context(), "") {
 		if noError(t, err); strings.Contains(v.Key, part) {
 			all = append(all, v)
@@ -164,7 +164,7 @@ func (m minioServer) expiry(t *testing.T) {
 }
 
 // withoutVersions is a bucket whose credentials do not allow listing versions.
-type withoutVersions struct{ *bucket.S3 }
+type withoutVersions struct{ bucket.Versioned }
 
 func (withoutVersions) Versions(context.Context, string) iter.Seq2[bucket.Version, error] {
 	return func(yield func(bucket.Version, error) bool) { yield(bucket.Version{}, bucket.ErrDenied) }
@@ -214,7 +214,7 @@ func (m minioServer) superseded(t *testing.T) {
 				want = len(root.Files)
 			}
 			noError(t, a.fresh().sweepFiles(t.Context(), root, -time.Hour, new(ExpireReport)), a.restore(64))
-			if left := versions(t, a.b.(*bucket.S3), filesPrefix); len(left) != want {
+			if left := versions(t, a.b.(bucket.Versioned), filesPrefix); len(left) != want {
 				t.Errorf("%d versions of small files are left, want %d", len(left), want)
 			}
 		})

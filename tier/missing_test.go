@@ -16,7 +16,7 @@ import (
 )
 
 func newDirArchive(t *testing.T) *archive {
-	b, err := bucket.OpenDir(t.TempDir())
+	b, err := bucket.Open("file://"+filepath.ToSlash(t.TempDir()), bucket.Options{})
 	noError(t, err)
 	return newArchive(t, b)
 }
@@ -117,7 +117,7 @@ func (a *archive) punchHole(from, to uint64) {
 	noError(a.t, err)
 	next := v.root.clone()
 	next.Number, next.Parts, next.Tables = next.Number+1, nil, nil
-	next.Entries = slices.DeleteFunc(v.entries, func(e Entry) bool { return e.First >= from && e.First < to })
+	next.Entries = slices.DeleteFunc(v.entries, func(e manifestEntry) bool { return e.First >= from && e.First < to })
 	noError(a.t, a.tr.store.commit(a.t.Context(), next))
 }
 

@@ -12,7 +12,7 @@ import (
 type object struct {
 	disk.FS // nil: a segment is opened, described and mapped, and nothing else
 	r       *Reader
-	e       Entry
+	e       manifestEntry
 	key     string
 }
 

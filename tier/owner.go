@@ -18,7 +18,7 @@ var errReplicated = fmt.Errorf("%w: its leader writes to the bucket; see cluster
 func (t *Tier) replicated() bool { return t.info.Durability == stream.Replicated }
 
 // owns reports whether this copy of the stream, whose state is s, may follow a root.
-func (t *Tier) owns(s State, root *Root) bool {
+func (t *Tier) owns(s tierState, root *manifest) bool {
 	if t.replicated() {
 		return root.Owner == t.o.Owner
 	}
@@ -26,7 +26,7 @@ func (t *Tier) owns(s State, root *Root) bool {
 	return s.Owner == root.Owner && s.Epoch == root.Epoch && original == ""
 }
 
-func (t *Tier) checkOwner(s State, root *Root) error {
+func (t *Tier) checkOwner(s tierState, root *manifest) error {
 	if err := t.checkOriginal(); err != nil {
 		return err
 	}
@@ -39,7 +39,7 @@ func (t *Tier) checkOwner(s State, root *Root) error {
 // refreshOwned reads the newest root, which must exist and be this copy's.
 func (t *Tier) refreshOwned(ctx context.Context) error {
 	root, err := t.newestRoot(ctx)
-	var s State
+	var s tierState
 	if err == nil {
 		s, err = readState(t.fsys, t.dir, t.id())
 	}
@@ -51,13 +51,13 @@ func (t *Tier) refreshOwned(ctx context.Context) error {
 
 // claim makes this copy of the stream the owner of a bucket that has none. It is ErrFenced
 // where another copy is it.
-func (t *Tier) claim(base *Root) error {
+func (t *Tier) claim(base *manifest) error {
 	if err := t.checkOriginal(); err != nil {
 		return err
 	}
 	s := t.state
 	if t.replicated() {
-		s = State{}
+		s = tierState{}
 	}
 	switch {
 	case s.Owner != "" && (base == nil || t.owns(s, base)):
@@ -66,14 +66,14 @@ func (t *Tier) claim(base *Root) error {
 		if err := contents.CheckWritable(t.fsys, t.dir); err != nil { // a backup would fence its own stream
 			return err
 		}
-		s = State{Stream: t.id(), Owner: cmp.Or(t.o.Owner, newOwner()), Epoch: 1}
+		s = tierState{Stream: t.id(), Owner: cmp.Or(t.o.Owner, newOwner()), Epoch: 1}
 		if !t.replicated() && t.moved() { // a new owner shares no bucket with the directory that it was copied from
 			if err := t.markLocation(); err != nil {
 				return err
 			}
 		}
 	case s.Owner == "" && base.Owner == t.o.Owner: // a replica of the one that began
-		s = State{Stream: t.id(), Owner: base.Owner, Epoch: base.Epoch}
+		s = tierState{Stream: t.id(), Owner: base.Owner, Epoch: base.Epoch}
 	default:
 		return fmt.Errorf("%w: manifest %d belongs to owner %.8s, epoch %d, and this copy is %.8s, epoch %d", ErrFenced,
 			base.Number, base.Owner, base.Epoch, cmp.Or(s.Owner, t.o.Owner, "none"), s.Epoch)
@@ -82,7 +82,7 @@ func (t *Tier) claim(base *Root) error {
 }
 
 // setState stores the state. The caller has the turn.
-func (t *Tier) setState(s State) error {
+func (t *Tier) setState(s tierState) error {
 	if !t.replicated() {
 		if err := t.withReserve(func() error { return s.write(t.fsys, t.dir) }); err != nil {
 			return err
@@ -111,7 +111,7 @@ func (t *Tier) noteEnd(end uint64) error {
 
 // shorter is the error for a stream that lacks what the bucket has. A replica only has to catch
 // up with what its own cluster has uploaded.
-func (t *Tier) shorter(root *Root) error {
+func (t *Tier) shorter(root *manifest) error {
 	if t.replicated() && root.Owner == t.o.Owner {
 		return tierapi.ErrBehind
 	}
@@ -119,7 +119,7 @@ func (t *Tier) shorter(root *Root) error {
 }
 
 // checkOrder keeps a deposed leader from publishing an older state than the root has.
-func (t *Tier) checkOrder(root *Root, s *source) error {
+func (t *Tier) checkOrder(root *manifest, s *source) error {
 	switch {
 	case s.cut == nil:
 	case root == nil && s.cut.Uploaded > 0:

@@ -22,12 +22,12 @@ const (
 )
 
 // moveToParts stores the entries that next has no room for.
-func (t *Tier) moveToParts(ctx context.Context, next *Root) error {
+func (t *Tier) moveToParts(ctx context.Context, next *manifest) error {
 	full := t.o.entriesMax
 	room := min(rootEntriesMax, full)
 	for len(next.Entries) > room {
 		n := min(full, (len(next.Entries)-1)/room*room)
-		var merged []Entry
+		var merged []manifestEntry
 		if from, count := smallParts(next.Parts, full); count+n >= full {
 			var err error
 			merged, err = t.store.entriesOf(ctx, next.Parts[from:])
@@ -51,7 +51,7 @@ func (t *Tier) moveToParts(ctx context.Context, next *Root) error {
 }
 
 // smallParts returns where the last parts begin that together have fewer than full entries, and how many they have.
-func smallParts(parts []Part, full int) (from, count int) {
+func smallParts(parts []manifestPart, full int) (from, count int) {
 	from = len(parts)
 	for from > 0 && count+parts[from-1].Count < full {
 		from--
@@ -60,7 +60,7 @@ func smallParts(parts []Part, full int) (from, count int) {
 	return from, count
 }
 
-func (s *store) entriesOf(ctx context.Context, parts []Part) (all []Entry, _ error) {
+func (s *store) entriesOf(ctx context.Context, parts []manifestPart) (all []manifestEntry, _ error) {
 	for _, p := range parts {
 		es, err := s.part(ctx, p)
 		if err != nil {
@@ -71,7 +71,7 @@ func (s *store) entriesOf(ctx context.Context, parts []Part) (all []Entry, _ err
 	return all, nil
 }
 
-func (s *store) putPart(ctx context.Context, es []Entry) (Part, error) {
+func (s *store) putPart(ctx context.Context, es []manifestEntry) (manifestPart, error) {
 	p, packed, err := encodePart(es)
 	if err != nil {
 		return p, err
@@ -80,7 +80,7 @@ func (s *store) putPart(ctx context.Context, es []Entry) (Part, error) {
 }
 
 // sweepParts deletes the parts that were replaced more than grace ago, and none of their segments.
-func (t *Tier) sweepParts(ctx context.Context, newest *Root, grace time.Duration, report *ExpireReport) error {
+func (t *Tier) sweepParts(ctx context.Context, newest *manifest, grace time.Duration, report *ExpireReport) error {
 	old, err := t.rootOlderThan(ctx, newest, grace)
 	if old == nil {
 		return err

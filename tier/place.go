@@ -51,7 +51,7 @@ func (t *Tier) uploadedHere() (progress, bool) {
 }
 
 // noteUploaded records that the bucket has a root.
-func (t *Tier) noteUploaded(root *Root) {
+func (t *Tier) noteUploaded(root *manifest) {
 	t.noteBucket()
 	if t.place.URL == "" || t.replicated() {
 		return

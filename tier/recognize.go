@@ -167,7 +167,7 @@ func (t *Tier) stillThere(ctx context.Context) error {
 }
 
 // checkStart refuses the root of another archive of the stream, which lacks its earlier records.
-func (t *Tier) checkStart(root *Root) error {
+func (t *Tier) checkStart(root *manifest) error {
 	last, _ := t.uploadedHere()
 	if last.Start == nil || root.Start == nil || *root.Start <= *last.Start {
 		return nil
@@ -178,7 +178,7 @@ func (t *Tier) checkStart(root *Root) error {
 
 // checkAge looks at a root that ends before the last upload did. An older state of the archive is filled again
 // from this disk. An archive that began later than the stream's is another one.
-func (t *Tier) checkAge(ctx context.Context, root *Root, s *source) error {
+func (t *Tier) checkAge(ctx context.Context, root *manifest, s *source) error {
 	last, _ := t.uploadedHere()
 	uploaded := uint64(last.End)
 	if s.cut != nil {

@@ -34,8 +34,8 @@ func newShare(t *testing.T) share {
 
 func (s share) settings() Settings { return Settings{URL: "file://" + filepath.ToSlash(s.path)} }
 
-func (s share) open() *bucket.Dir {
-	b, err := bucket.OpenDir(s.path)
+func (s share) open() bucket.Bucket {
+	b, err := bucket.Open(s.settings().URL, bucket.Options{})
 	noError(s.t, err)
 	return b
 }

@@ -17,7 +17,7 @@ import (
 
 // reinstatable returns the expired segments that the setting keeps, from the newest down. A root has no holes, so
 // they end where a segment has no copy left. Retention still keeps the local ones below that.
-func (t *Tier) reinstatable(ctx context.Context, root *Root) ([]*expiredSegment, error) {
+func (t *Tier) reinstatable(ctx context.Context, root *manifest) ([]*expiredSegment, error) {
 	if root.lapsedFrom() == root.Floor {
 		return nil, nil
 	}
@@ -53,7 +53,7 @@ func (t *Tier) reinstatable(ctx context.Context, root *Root) ([]*expiredSegment,
 }
 
 // reinstatableRange returns the records of the reinstatable segments.
-func (t *Tier) reinstatableRange(ctx context.Context, root *Root) (none stream.Range, _ error) {
+func (t *Tier) reinstatableRange(ctx context.Context, root *manifest) (none stream.Range, _ error) {
 	chosen, err := t.reinstatable(ctx, root)
 	if err != nil || len(chosen) == 0 {
 		return none, err
@@ -62,12 +62,12 @@ func (t *Tier) reinstatableRange(ctx context.Context, root *Root) (none stream.R
 }
 
 // reinstate lists the reinstatable segments again in a new root, none below limit, and returns their records.
-func (t *Tier) reinstate(ctx context.Context, base *Root, limit uint64) (none stream.Range, _ error) {
+func (t *Tier) reinstate(ctx context.Context, base *manifest, limit uint64) (none stream.Range, _ error) {
 	chosen, err := t.reinstatable(ctx, base)
 	if err != nil {
 		return none, err
 	}
-	var entries []Entry
+	var entries []manifestEntry
 	for _, s := range chosen {
 		if s.first < limit {
 			break
@@ -102,30 +102,30 @@ func (t *Tier) reinstate(ctx context.Context, base *Root, limit uint64) (none st
 }
 
 // entryOf returns the entry of an expired segment, and stores the segment if only this disk has it.
-func (t *Tier) entryOf(ctx context.Context, s *expiredSegment) (Entry, error) {
+func (t *Tier) entryOf(ctx context.Context, s *expiredSegment) (manifestEntry, error) {
 	if s.entry != nil {
 		return *s.entry, nil
 	}
 	err := bucket.ErrNotFound
 	if s.local != nil {
-		var e Entry
+		var e manifestEntry
 		if e, err = t.storeSegment(ctx, *s.local); !damage(err) {
 			return e, err
 		}
 	}
 	if s.object.key == "" {
-		return Entry{}, err
+		return manifestEntry{}, err
 	}
 	return t.describeStray(ctx, s.object)
 }
 
 // withEarlier returns the root after base, which also lists entries below its floor.
-func (t *Tier) withEarlier(ctx context.Context, base *Root, entries []Entry) (*Root, error) {
+func (t *Tier) withEarlier(ctx context.Context, base *manifest, entries []manifestEntry) (*manifest, error) {
 	next := base.clone()
 	next.Number++
 	next.Floor = entries[0].First
 	next.Lapsed = next.Floor - base.lapsedFrom()
-	var parts []Part
+	var parts []manifestPart
 	for es := range slices.Chunk(entries, t.o.entriesMax) {
 		p, err := t.store.putPart(ctx, es)
 		if err != nil {
@@ -134,14 +134,14 @@ func (t *Tier) withEarlier(ctx context.Context, base *Root, entries []Entry) (*R
 		parts = append(parts, p)
 	}
 	next.Parts = append(parts, next.Parts...)
-	next.compressed = next.compressed || slices.ContainsFunc(entries, func(e Entry) bool { return e.Compressed != nil })
+	next.compressed = next.compressed || slices.ContainsFunc(entries, func(e manifestEntry) bool { return e.Compressed != nil })
 	return next, errors.Join(t.spareSegments(ctx, next), t.relistTables(ctx, next))
 }
 
 // spareSegments takes the segments from the floor on out of next.Dying. Every release deletes a dying part with all
 // that it lists, so a part that straddles the floor is replaced by its lower segments.
-func (t *Tier) spareSegments(ctx context.Context, next *Root) error {
-	var dying []Doomed
+func (t *Tier) spareSegments(ctx context.Context, next *manifest) error {
+	var dying []doomed
 	for _, d := range next.Dying {
 		first, hasRecords := d.firstRecord()
 		if hasRecords && first >= next.Floor {
@@ -160,7 +160,7 @@ func (t *Tier) spareSegments(ctx context.Context, next *Root) error {
 			continue
 		}
 		for _, e := range es[:below] {
-			dying = append(dying, Doomed{Key: e.key(), SHA256: e.objectSum(), Root: d.Root})
+			dying = append(dying, doomed{Key: e.key(), SHA256: e.objectSum(), Root: d.Root})
 		}
 	}
 	next.Dying = dying
@@ -169,7 +169,7 @@ func (t *Tier) spareSegments(ctx context.Context, next *Root) error {
 
 // relistTables lists the dying tables again that have records from the floor on. Package tables writes those again
 // that have been deleted.
-func (t *Tier) relistTables(ctx context.Context, next *Root) error {
+func (t *Tier) relistTables(ctx context.Context, next *manifest) error {
 	for i, d := range slices.Backward(next.Dying) {
 		b, ok := ParseTableKey(d.Key)
 		if !ok || b.Schema != next.TableSchema || b.End <= next.Floor {
@@ -193,7 +193,7 @@ func (t *Tier) relistTables(ctx context.Context, next *Root) error {
 
 // reinstateFrom is reinstate on the newest root.
 func (t *Tier) reinstateFrom(ctx context.Context, limit uint64) (back stream.Range, err error) {
-	err = t.onNewestRoot(ctx, func(base *Root) (err error) {
+	err = t.onNewestRoot(ctx, func(base *manifest) (err error) {
 		back, err = t.reinstate(ctx, base, limit)
 		return err
 	})
@@ -201,10 +201,10 @@ func (t *Tier) reinstateFrom(ctx context.Context, limit uint64) (back stream.Ran
 }
 
 // lapsedFrom returns where the records begin that a setting has expired, and may bring back. They end at the floor.
-func (r *Root) lapsedFrom() uint64 { return max(r.erasedEnd(), r.Floor-min(r.Floor, r.Lapsed)) }
+func (r *manifest) lapsedFrom() uint64 { return max(r.erasedEnd(), r.Floor-min(r.Floor, r.Lapsed)) }
 
 // erasedEnd returns the end of the records that never come back, or that this bucket never had.
-func (r *Root) erasedEnd() uint64 {
+func (r *manifest) erasedEnd() uint64 {
 	end := r.Erased
 	if r.Start != nil {
 		end = max(end, *r.Start)
@@ -213,4 +213,4 @@ func (r *Root) erasedEnd() uint64 {
 }
 
 // unerased returns the expired records that are not known to be erased.
-func (r *Root) unerased() journal.Range { return journal.Range{From: r.erasedEnd(), To: r.Floor} }
+func (r *manifest) unerased() journal.Range { return journal.Range{From: r.erasedEnd(), To: r.Floor} }

@@ -44,7 +44,7 @@ func (s *scene) wantFirst(first stream.Seq) Status {
 // forgetReasons writes a root as a release does that has neither Erased nor Lapsed.
 func (s *scene) forgetReasons() {
 	tr := s.tier()
-	noError(s.t, tr.onNewestRoot(s.t.Context(), func(base *Root) error {
+	noError(s.t, tr.onNewestRoot(s.t.Context(), func(base *manifest) error {
 		next := base.clone()
 		next.Number, next.Erased, next.Lapsed = base.Number+1, 0, 0
 		return tr.commit(s.t.Context(), next)

@@ -111,7 +111,7 @@ const filesMax = 1 << 16
 
 // file returns the segment of an entry. The same one comes back as long as it is kept, so that
 // its columns are fetched and checked once.
-func (r *Reader) file(e Entry) (*segment.File, error) {
+func (r *Reader) file(e manifestEntry) (*segment.File, error) {
 	key := e.key() + e.objectSum().String() // a repair may store another compressed object under a key
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -156,7 +156,7 @@ func (r *Reader) evict(key string) {
 
 // gone returns the error of an object that isn't there although a root lists it: an expiry
 // may have taken it since.
-func (r *Reader) gone(ctx context.Context, e Entry, err error) error {
+func (r *Reader) gone(ctx context.Context, e manifestEntry, err error) error {
 	root, rerr := r.t.refresh(ctx)
 	if rerr != nil && ctx.Err() != nil {
 		return r.t.store.interrupted(ctx)
@@ -173,7 +173,7 @@ func (r *Reader) gone(ctx context.Context, e Entry, err error) error {
 }
 
 // fetch reads a piece of a segment's file.
-func (r *Reader) fetch(ctx context.Context, e Entry, piece journal.Range) ([]byte, error) {
+func (r *Reader) fetch(ctx context.Context, e manifestEntry, piece journal.Range) ([]byte, error) {
 	b, err := r.t.store.readPiece(ctx, e.content(), piece)
 	if errors.Is(err, bucket.ErrNotFound) {
 		return nil, r.gone(ctx, e, err)
@@ -197,7 +197,7 @@ func (r *Reader) newView(ctx context.Context, cancel context.CancelFunc, v *view
 
 // at is view.at. A snapshot can outlive the parts of its root, which are deleted a day after they were merged,
 // rewritten or expired. It then continues with the newest root.
-func (v *remoteView) at(seq uint64) (Entry, bool, error) {
+func (v *remoteView) at(seq uint64) (manifestEntry, bool, error) {
 	old := v.v.Load()
 	e, ok, err := old.at(v.ctx, seq)
 	if !errors.Is(err, bucket.ErrNotFound) {
@@ -209,10 +209,10 @@ func (v *remoteView) at(seq uint64) (Entry, bool, error) {
 		return err
 	})
 	if failure != nil {
-		return Entry{}, false, failure
+		return manifestEntry{}, false, failure
 	}
 	if newest.root.Number <= old.root.Number {
-		return Entry{}, false, err
+		return manifestEntry{}, false, err
 	}
 	v.v.CompareAndSwap(old, newest)
 	return newest.at(v.ctx, seq)

@@ -97,7 +97,7 @@ func (r *repair) run(ctx context.Context) error {
 			return err
 		}
 	}
-	slices.SortFunc(base.Entries, func(a, b Entry) int { return cmp.Compare(a.First, b.First) })
+	slices.SortFunc(base.Entries, func(a, b manifestEntry) int { return cmp.Compare(a.First, b.First) })
 	if base.Files, err = r.intactFiles(ctx); err != nil {
 		return err
 	}
@@ -155,7 +155,7 @@ func (r *repair) own() error {
 			first = 0
 		}
 		r.start = first
-		r.root = &Root{Stream: r.t.id(), Floor: first, End: first, Start: new(first)}
+		r.root = &manifest{Stream: r.t.id(), Floor: first, End: first, Start: new(first)}
 		return err
 	case r.root == nil && (state.Owner == "" || len(r.unlisted) == 0):
 		if r.lost != nil {
@@ -164,7 +164,7 @@ func (r *repair) own() error {
 		return ErrNone
 	case r.root == nil:
 		r.start = r.unlisted[0].first
-		r.root = &Root{Stream: r.t.id(), Floor: r.start, End: r.start, Start: new(r.start)}
+		r.root = &manifest{Stream: r.t.id(), Floor: r.start, End: r.start, Start: new(r.start)}
 		return nil
 	case r.lost != nil && state.Epoch > r.root.Epoch: // the lost root was this copy's adoption
 		return nil
@@ -229,7 +229,7 @@ func (r *repair) intact(ctx context.Context, w wanted) (bool, error) {
 }
 
 // intactFiles returns those of the root's small files that need not be stored again.
-func (r *repair) intactFiles(ctx context.Context) (files []Ref, _ error) {
+func (r *repair) intactFiles(ctx context.Context) (files []objectRef, _ error) {
 	for _, f := range r.root.Files {
 		intact, err := r.intact(ctx, wanted{key: f.key(), size: f.Size, sum: f.SHA256})
 		if err != nil {
@@ -243,7 +243,7 @@ func (r *repair) intactFiles(ctx context.Context) (files []Ref, _ error) {
 }
 
 // fill adds the segments that can be found for a hole to base.
-func (r *repair) fill(ctx context.Context, base *Root, hole journal.Range) error {
+func (r *repair) fill(ctx context.Context, base *manifest, hole journal.Range) error {
 	for seq := hole.From; seq < hole.To; {
 		e, err := r.segmentAt(ctx, seq)
 		if err != nil && !damage(err) {
@@ -282,10 +282,10 @@ func (r *repair) nextStart(seq, end uint64) (uint64, error) {
 }
 
 // segmentAt returns the entry of the segment that starts at seq, and stores it if only this disk has it.
-func (r *repair) segmentAt(ctx context.Context, seq uint64) (Entry, error) {
+func (r *repair) segmentAt(ctx context.Context, seq uint64) (manifestEntry, error) {
 	if l, ok := r.t.localCopy(seq, ""); ok {
 		if r.dryRun {
-			return Entry{First: seq, Count: l.h.Count}, nil
+			return manifestEntry{First: seq, Count: l.h.Count}, nil
 		}
 		if e, err := r.t.storeSegment(ctx, l); !errors.Is(err, ErrCorrupt) {
 			return e, err
@@ -293,13 +293,13 @@ func (r *repair) segmentAt(ctx context.Context, seq uint64) (Entry, error) {
 	}
 	x, ok := r.strayAt(seq)
 	if !ok {
-		return Entry{}, bucket.ErrNotFound
+		return manifestEntry{}, bucket.ErrNotFound
 	}
 	return r.t.describeStray(ctx, x)
 }
 
 // commit stores the root after base, with new parts and the current small files.
-func (r *repair) commit(ctx context.Context, base *Root, s *source) error {
+func (r *repair) commit(ctx context.Context, base *manifest, s *source) error {
 	if err := r.t.checkOrder(base, s); err != nil {
 		return err
 	}
@@ -314,7 +314,7 @@ func (r *repair) commit(ctx context.Context, base *Root, s *source) error {
 }
 
 // extend appends the records of an entry to ranges.
-func extend(ranges []stream.Range, e Entry) []stream.Range {
+func extend(ranges []stream.Range, e manifestEntry) []stream.Range {
 	if n := len(ranges) - 1; n >= 0 && ranges[n].To == stream.Seq(e.First) {
 		ranges[n].To = stream.Seq(e.end())
 		return ranges

@@ -173,7 +173,7 @@ func (r *replica) Check(ctx context.Context, target tierapi.Target) error {
 	case root != nil && root.End < target.Uploaded:
 		err = lostUploads(t, target)
 	case root != nil && target.Uploaded > 0:
-		err = t.checkOwner(State{}, root)
+		err = t.checkOwner(tierState{}, root)
 	}
 	if err == nil {
 		t.settleOwnDays(ctx)
@@ -208,7 +208,7 @@ func (r *replica) Upload(ctx context.Context, c tierapi.Cut) (tierapi.Report, er
 	err := r.withCut(c, "upload", func(t *Tier, s *source) error {
 		t.work.Lock()
 		defer t.work.Unlock()
-		if root := t.seen(); root == nil || !t.owns(State{}, root) {
+		if root := t.seen(); root == nil || !t.owns(tierState{}, root) {
 			if err := t.takeOver(ctx, s); err != nil {
 				return err
 			}
@@ -266,7 +266,7 @@ func (r *replica) Confirm(ctx context.Context, target tierapi.Target,
 	if err != nil {
 		return nil, err
 	}
-	sure, err := t.confirm(ctx, State{}, chosen)
+	sure, err := t.confirm(ctx, tierState{}, chosen)
 	return sure, t.failed("confirm", err)
 }
 

@@ -103,7 +103,7 @@ type restore struct {
 	salvage bool
 	partly  bool // see RestoreOn
 	survey  *survey
-	root    *Root
+	root    *manifest
 	stream  metafile.Stream // its stream.json, before relocate
 	id      [16]byte
 	tail    []tailRows        // the records after the root's
@@ -233,7 +233,7 @@ func (r *restore) segments(ctx context.Context) (held []metafile.Drop, err error
 }
 
 // download writes a segment to path, unless it is there, and checks it against the root.
-func (s *store) download(ctx context.Context, fsys disk.FS, e Entry, path string) (there bool, err error) {
+func (s *store) download(ctx context.Context, fsys disk.FS, e manifestEntry, path string) (there bool, err error) {
 	if sum, err := fileSum(fsys, path); err == nil && sum == e.SHA256 {
 		return true, nil
 	}

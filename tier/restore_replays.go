@@ -157,7 +157,7 @@ func (c *replayCheck) checkHolds(l *replays.Log) error {
 
 // snapshotsKeptFrom returns the first record that the bucket needs for the newest snapshot in a root and for those that
 // it keeps. For a stream of anything else, it is the highest number.
-func (t *Tier) snapshotsKeptFrom(ctx context.Context, root *Root) (from uint64, err error) {
+func (t *Tier) snapshotsKeptFrom(ctx context.Context, root *manifest) (from uint64, err error) {
 	if !snapshotlog.Is(t.info.Schema) {
 		return math.MaxUint64, nil
 	}

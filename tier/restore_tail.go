@@ -89,7 +89,7 @@ func (r *restore) noteSources(sources []sourceEnd) {
 }
 
 // follows reports whether a piece's small files take the place of the root's.
-func (h tailHead) follows(root *Root) bool {
+func (h tailHead) follows(root *manifest) bool {
 	if h.Index > 0 || root.Index > 0 {
 		return h.Index >= root.Index
 	}

@@ -57,13 +57,13 @@ func (r *restore) leaveInBucket(ctx context.Context, files map[string][]byte, dr
 	return codes.Forget(r.dest) // dest may have the remains of another copy
 }
 
-func (r *restore) leave(e Entry, reason string, at time.Time) {
+func (r *restore) leave(e manifestEntry, reason string, at time.Time) {
 	r.left = r.left.Add(metafile.Drop{From: e.First, To: e.end(), Reason: reason, At: at, MaxTime: e.header().MaxTime})
 }
 
 // leaveUnreadable leaves a segment in the bucket that a thin restore could not fetch. It can be read once its object
 // is repaired, or restored from an archive storage class.
-func (r *restore) leaveUnreadable(e Entry, err error) {
+func (r *restore) leaveUnreadable(e manifestEntry, err error) {
 	r.store.warn.damaged(fmt.Errorf("the records [%d, %d) stay in the bucket: %w", e.First, e.end(), err))
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -39,22 +39,22 @@ const (
 	sidecarMax = metafile.SidecarMax
 )
 
-// A Root is the state of a stream in a bucket: what is not in the newest one isn't there.
+// A manifest is the state of a stream in a bucket: what is not in the newest one isn't there.
 // Roots are numbered from 1, and none is ever changed.
-type Root struct {
-	Version int      `json:"version"`
-	Number  uint64   `json:"number,string"`
-	Stream  string   `json:"stream"` // the id, 32 hex digits
-	Name    string   `json:"name"`   // of the stream's directory
-	Owner   string   `json:"owner"`  // who may write: see State
-	Epoch   uint64   `json:"epoch,string"`
-	Floor   uint64   `json:"floor,string"` // the records below have expired
-	End     uint64   `json:"end,string"`   // after the last record
-	Files   []Ref    `json:"files"`        // the stream's small files, by name
-	Parts   []Part   `json:"parts,omitempty"`
-	Entries []Entry  `json:"entries"` // the newest ones
-	Tables  []Table  `json:"tables,omitempty"`
-	Dying   []Doomed `json:"dying,omitempty"`
+type manifest struct {
+	Version int             `json:"version"`
+	Number  uint64          `json:"number,string"`
+	Stream  string          `json:"stream"` // the id, 32 hex digits
+	Name    string          `json:"name"`   // of the stream's directory
+	Owner   string          `json:"owner"`  // who may write: see State
+	Epoch   uint64          `json:"epoch,string"`
+	Floor   uint64          `json:"floor,string"` // the records below have expired
+	End     uint64          `json:"end,string"`   // after the last record
+	Files   []objectRef     `json:"files"`        // the stream's small files, by name
+	Parts   []manifestPart  `json:"parts,omitempty"`
+	Entries []manifestEntry `json:"entries"` // the newest ones
+	Tables  []Table         `json:"tables,omitempty"`
+	Dying   []doomed        `json:"dying,omitempty"`
 
 	Start *uint64     `json:"start,string,omitempty"` // the Floor of root 1; nil if not recorded
 	Set   *Membership `json:"set,omitempty"`          // nil unless the stream is known to be a partition
@@ -94,16 +94,16 @@ type Root struct {
 	keys []byte // the stream's keys.json, or nil; those of its runs that the bucket has are among Files
 }
 
-// A Ref is a small object, and the file that it is in the stream's directory.
-type Ref struct {
+// An objectRef is a small object, and the file that it is in the stream's directory.
+type objectRef struct {
 	Name   string `json:"name"`        // with slashes
 	Root   uint64 `json:"root,string"` // the first one that has it
 	Size   int64  `json:"size,string"`
 	SHA256 Sum    `json:"sha256"`
 }
 
-// A Part is an object with entries that a root has no room for.
-type Part struct {
+// A manifestPart is an object with entries that a root has no room for.
+type manifestPart struct {
 	First   uint64 `json:"first,string"`
 	End     uint64 `json:"end,string"`
 	Count   int    `json:"count"` // entries
@@ -113,9 +113,9 @@ type Part struct {
 	SHA256  Sum    `json:"sha256"`
 }
 
-// An Entry is a sealed segment. Its first and last bytes are here, so that a reader needs no
+// A manifestEntry is a sealed segment. Its first and last bytes are here, so that a reader needs no
 // request to know what is in it.
-type Entry struct {
+type manifestEntry struct {
 	First  uint64 `json:"first,string"`
 	Count  uint64 `json:"count,string"`
 	Size   int64  `json:"size,string"`
@@ -126,15 +126,15 @@ type Entry struct {
 	Compressed *compressed.Object `json:"compressed,omitempty"` // nil if the object is the file itself
 }
 
-// A Doomed object isn't used any more, and is deleted when no reader can need it.
-type Doomed struct {
+// A doomed object isn't used any more, and is deleted when no reader can need it.
+type doomed struct {
 	Key    string `json:"key"`
 	SHA256 Sum    `json:"sha256"`
 	Root   uint64 `json:"root,string"` // the first one that doesn't use it
 }
 
 // firstRecord returns where the records of a segment or part begin. It is false for other objects.
-func (d Doomed) firstRecord() (first uint64, ok bool) {
+func (d doomed) firstRecord() (first uint64, ok bool) {
 	folder, name, _ := strings.Cut(d.Key, "/")
 	_, err := fmt.Sscanf(name, "%20d-", &first)
 	return first, err == nil && (folder+"/" == segmentsPrefix || folder+"/" == partsPrefix)
@@ -162,10 +162,10 @@ func (s Sum) String() string { return hex.EncodeToString(s[:]) }
 // Keys of a stream's objects, below its id.
 func rootKey(n uint64) string { return fmt.Sprintf("root/%020d.json", n) }
 
-func (p Part) key() string {
+func (p manifestPart) key() string {
 	return fmt.Sprintf("parts/%020d-%d-%s.jsonl.zst", p.First, p.Count, p.SHA256)
 }
-func (e Entry) end() uint64 { return e.First + e.Count }
+func (e manifestEntry) end() uint64 { return e.First + e.Count }
 
 const (
 	hintKey        = "hint"
@@ -174,20 +174,20 @@ const (
 
 // key has the root's number, as no key is used again: the content may come back after the
 // object was given up.
-func (r Ref) key() string { return fmt.Sprintf("files/%020d-%s", r.Root, r.SHA256) }
+func (r objectRef) key() string { return fmt.Sprintf("files/%020d-%s", r.Root, r.SHA256) }
 
 // crc is the checksum in the header: of the footer, which has those of the columns, or of a
 // row file's records.
-func (e Entry) crc() uint32 { return e.header().CRC }
+func (e manifestEntry) crc() uint32 { return e.header().CRC }
 
-func (e Entry) header() segment.Header {
+func (e manifestEntry) header() segment.Header {
 	h, _ := segment.DecodeHeader(e.Header) // checked when the entry was read or made
 	return h
 }
 
 // key says first number, count and the checksum of the footer, which has those of the
 // columns: two segments of one key have the same records.
-func (e Entry) key() string {
+func (e manifestEntry) key() string {
 	key := fmt.Sprintf("segments/%020d-%d-%08x.seg", e.First, e.Count, e.crc())
 	if e.Compressed != nil {
 		return key + compressedSuffix
@@ -196,16 +196,16 @@ func (e Entry) key() string {
 }
 
 // newEntry describes a segment of the given first and last bytes.
-func newEntry(s *schema.Schema, head, tail []byte, size int64, sum Sum) (Entry, error) {
+func newEntry(s *schema.Schema, head, tail []byte, size int64, sum Sum) (manifestEntry, error) {
 	h, err := segment.DecodeHeader(head)
 	if err != nil {
-		return Entry{}, err
+		return manifestEntry{}, err
 	}
-	e := Entry{First: h.First, Count: h.Count, Size: size, SHA256: sum,
+	e := manifestEntry{First: h.First, Count: h.Count, Size: size, SHA256: sum,
 		Header: bytes.Clone(head[:segment.HeaderSize])}
 	foot := h.FooterSize(s)
 	if h.Size(s) != size || foot > int64(len(tail)) {
-		return Entry{}, fmt.Errorf("%w: a segment of %d records has %d bytes", segment.ErrCorrupt, h.Count, size)
+		return manifestEntry{}, fmt.Errorf("%w: a segment of %d records has %d bytes", segment.ErrCorrupt, h.Count, size)
 	}
 	e.Footer = bytes.Clone(tail[int64(len(tail))-foot:])
 	return e, nil
@@ -214,7 +214,7 @@ func newEntry(s *schema.Schema, head, tail []byte, size int64, sum Sum) (Entry, 
 // footerMax is at least the size of every footer.
 const footerMax = 4 << 10
 
-func (e Entry) check() error {
+func (e manifestEntry) check() error {
 	h, err := segment.DecodeHeader(e.Header)
 	switch {
 	case err != nil:
@@ -228,7 +228,7 @@ func (e Entry) check() error {
 }
 
 // first returns the number of the first record that is there, or the end.
-func (r *Root) first() uint64 {
+func (r *manifest) first() uint64 {
 	switch {
 	case len(r.Parts) > 0:
 		return max(r.Floor, r.Parts[0].First)
@@ -238,7 +238,7 @@ func (r *Root) first() uint64 {
 	return r.End
 }
 
-func (r *Root) encode() ([]byte, error) {
+func (r *manifest) encode() ([]byte, error) {
 	if r.Version = rootVersion; r.Index > 0 {
 		r.Version = rootVersionIndexed
 	}
@@ -258,12 +258,12 @@ func (r *Root) encode() ([]byte, error) {
 }
 
 // decodeRoot reads a root and checks that it can be one. It reads no object.
-func decodeRoot(b []byte) (*Root, error) {
+func decodeRoot(b []byte) (*manifest, error) {
 	stored := new(storedRoot)
 	if err := metafile.DecodeSidecarUpTo(rootVersionCompressed, "", b, stored); err != nil {
 		return nil, err
 	}
-	r := &stored.Root
+	r := &stored.manifest
 	r.keys, r.Files = stored.Keys, slices.Insert(r.Files, 0, stored.KeyRuns...) // their names sort first
 	r.ignoresRemovals = !stored.Removals
 	r.extended = r.Version == rootVersionExtended
@@ -305,7 +305,7 @@ func validKey(key string) bool {
 }
 
 // checkEntries returns an error unless the entries are in order, from at on; and their end.
-func checkEntries(es []Entry, at uint64) (end uint64, err error) {
+func checkEntries(es []manifestEntry, at uint64) (end uint64, err error) {
 	for _, e := range es {
 		if err := e.check(); err != nil {
 			return at, err
@@ -324,9 +324,9 @@ var (
 )
 
 // encodePart returns the object of entries, and what a root says of it.
-func encodePart(es []Entry) (Part, []byte, error) {
+func encodePart(es []manifestEntry) (manifestPart, []byte, error) {
 	var b bytes.Buffer
-	p := Part{First: es[0].First, End: es[len(es)-1].end(), Count: len(es)}
+	p := manifestPart{First: es[0].First, End: es[len(es)-1].end(), Count: len(es)}
 	for i, e := range es {
 		line, err := json.Marshal(e)
 		if err != nil {
@@ -346,7 +346,7 @@ func encodePart(es []Entry) (Part, []byte, error) {
 }
 
 // decodePart reads the object that a root's part names.
-func decodePart(p Part, packed []byte) ([]Entry, error) {
+func decodePart(p manifestPart, packed []byte) ([]manifestEntry, error) {
 	es, err := decodeEntries(p.SHA256, packed)
 	if err != nil {
 		return nil, err
@@ -359,7 +359,7 @@ func decodePart(p Part, packed []byte) ([]Entry, error) {
 }
 
 // decodeEntries reads the lines of a part.
-func decodeEntries(sum Sum, packed []byte) ([]Entry, error) {
+func decodeEntries(sum Sum, packed []byte) ([]manifestEntry, error) {
 	if sha256.Sum256(packed) != sum {
 		return nil, errors.New("checksum mismatch")
 	}
@@ -367,9 +367,9 @@ func decodeEntries(sum Sum, packed []byte) ([]Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	var es []Entry
+	var es []manifestEntry
 	for line := range bytes.Lines(b) {
-		var e Entry
+		var e manifestEntry
 		if err := json.Unmarshal(line, &e); err != nil {
 			return nil, err
 		}
@@ -382,12 +382,12 @@ func decodeEntries(sum Sum, packed []byte) ([]Entry, error) {
 }
 
 // find returns the index of the first entry that ends after seq.
-func find(es []Entry, seq uint64) int {
+func find(es []manifestEntry, seq uint64) int {
 	return sort.Search(len(es), func(i int) bool { return es[i].end() > seq })
 }
 
 // clone returns a root that can be changed to be the next one.
-func (r *Root) clone() *Root {
+func (r *manifest) clone() *manifest {
 	n := *r
 	n.Files, n.Parts, n.Entries = slices.Clone(r.Files), slices.Clone(r.Parts), slices.Clone(r.Entries)
 	n.Dying, n.Tables = slices.Clone(r.Dying), slices.Clone(r.Tables)

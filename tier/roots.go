@@ -13,7 +13,7 @@ import (
 )
 
 // root returns root n.
-func (s *store) root(ctx context.Context, n uint64) (*Root, error) {
+func (s *store) root(ctx context.Context, n uint64) (*manifest, error) {
 	b, err := s.whole(ctx, rootKey(n), rootMax)
 	if err != nil {
 		return nil, err
@@ -46,13 +46,13 @@ func rootNumber(key string) uint64 {
 type lostRoot struct {
 	error
 	number uint64
-	last   *Root // the newest root that is left, or nil
+	last   *manifest // the newest root that is left, or nil
 }
 
 func (e *lostRoot) Unwrap() error { return e.error }
 
 // lose returns the error of a lost root. why is that of the request for it.
-func (s *store) lose(number uint64, last *Root, why error) error {
+func (s *store) lose(number uint64, last *manifest, why error) error {
 	detail := "the newest manifest is missing, and so are all others"
 	if last != nil {
 		detail = fmt.Sprintf("the newest manifest is missing; the last one left is manifest %d, which ends at "+
@@ -67,12 +67,12 @@ func (s *store) lose(number uint64, last *Root, why error) error {
 
 // newest returns the newest root. known is one that was there, or 0. It is ErrNone where the bucket
 // never had one, and a *lostRoot where known, the hint or a delete marker shows that the newest is gone.
-func (s *store) newest(ctx context.Context, known uint64) (*Root, error) {
+func (s *store) newest(ctx context.Context, known uint64) (*manifest, error) {
 	hint, err := s.readHint(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var r *Root
+	var r *manifest
 	if known = max(known, hint); known > 0 {
 		r, err = s.root(ctx, known)
 	}
@@ -82,7 +82,7 @@ func (s *store) newest(ctx context.Context, known uint64) (*Root, error) {
 	// Roots have no gap: beyond one that is there the first that isn't is the end. As a rule
 	// that is the next number.
 	for step := uint64(1); err == nil && step > 0; {
-		var next *Root
+		var next *manifest
 		switch next, err = s.root(ctx, r.Number+step); {
 		case err == nil:
 			r, step = next, 2*step
@@ -99,13 +99,13 @@ func (s *store) newest(ctx context.Context, known uint64) (*Root, error) {
 }
 
 // newestListed returns the last root of a listing. Root gone, unless 0, existed, and reading it failed with why.
-func (s *store) newestListed(ctx context.Context, gone uint64, why error) (*Root, error) {
+func (s *store) newestListed(ctx context.Context, gone uint64, why error) (*manifest, error) {
 	var last uint64
 	_, err := s.findKey(ctx, rootPrefix, func(key string) bool {
 		last = max(last, rootNumber(key))
 		return false
 	})
-	var r *Root
+	var r *manifest
 	if err == nil && last > 0 {
 		r, err = s.root(ctx, last)
 	}
@@ -133,7 +133,7 @@ func (s *store) none() error {
 }
 
 // rootOrNone is root, but nil if there is none.
-func (s *store) rootOrNone(ctx context.Context, n uint64) (*Root, error) {
+func (s *store) rootOrNone(ctx context.Context, n uint64) (*manifest, error) {
 	r, err := s.root(ctx, n)
 	if errors.Is(err, bucket.ErrNotFound) {
 		return nil, nil
@@ -146,7 +146,7 @@ var errOutrun = errors.New("tier: a concurrent upload committed first")
 
 // commit stores r, which is the next root: with it everything that it names is in the
 // bucket. It is errOutrun if there is another one of this number.
-func (s *store) commit(ctx context.Context, r *Root) error {
+func (s *store) commit(ctx context.Context, r *manifest) error {
 	b, err := r.encode()
 	if err != nil {
 		return err
@@ -224,13 +224,13 @@ func (s *store) unused(ctx context.Context, n uint64) error {
 }
 
 // part returns the entries of a part.
-func (s *store) part(ctx context.Context, p Part) ([]Entry, error) {
+func (s *store) part(ctx context.Context, p manifestPart) ([]manifestEntry, error) {
 	k, err := s.loadPart(ctx, p, nil)
 	return k.entries, err
 }
 
 // loadPart decodes the object of a part, which it fetches if packed is nil.
-func (s *store) loadPart(ctx context.Context, p Part, packed []byte) (_ keptPart, err error) {
+func (s *store) loadPart(ctx context.Context, p manifestPart, packed []byte) (_ keptPart, err error) {
 	if packed == nil {
 		if packed, err = s.whole(ctx, p.key(), rootMax); err != nil {
 			return keptPart{}, s.needed(p.key(), p.First, p.End, err)
@@ -244,7 +244,7 @@ func (s *store) loadPart(ctx context.Context, p Part, packed []byte) (_ keptPart
 }
 
 // start returns the first sequence number that the bucket ever held, or 0 if that is unknown.
-func (s *store) start(ctx context.Context, r *Root) (uint64, error) {
+func (s *store) start(ctx context.Context, r *manifest) (uint64, error) {
 	if r.Start != nil {
 		return *r.Start, nil
 	}

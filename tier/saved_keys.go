@@ -17,33 +17,33 @@ import (
 // A storedRoot has the saved keys in members of their own. An older release ignores those, but would refuse the runs
 // among the files.
 type storedRoot struct {
-	Root
-	Keys    []byte `json:"keys,omitempty"`
-	KeyRuns []Ref  `json:"key_runs,omitempty"`
+	manifest
+	Keys    []byte      `json:"keys,omitempty"`
+	KeyRuns []objectRef `json:"key_runs,omitempty"`
 	// Removals says that the writer records the stream's removal. Releases that do not also omit this member.
 	Removals bool `json:"removals,omitzero"`
 }
 
-func (r *Root) stored() storedRoot {
-	s := storedRoot{Root: *r, Keys: r.keys, Removals: true}
+func (r *manifest) stored() storedRoot {
+	s := storedRoot{manifest: *r, Keys: r.keys, Removals: true}
 	s.Files = slices.DeleteFunc(slices.Clone(r.Files), isKeyRun)
-	s.KeyRuns = slices.DeleteFunc(slices.Clone(r.Files), func(f Ref) bool { return !isKeyRun(f) })
+	s.KeyRuns = slices.DeleteFunc(slices.Clone(r.Files), func(f objectRef) bool { return !isKeyRun(f) })
 	return s
 }
 
-func isKeyRun(r Ref) bool { return metafile.IsKeyRun(r.Name) }
+func isKeyRun(r objectRef) bool { return metafile.IsKeyRun(r.Name) }
 
-func (r *Root) keyRun(run savedkeys.Run) (Ref, bool) {
+func (r *manifest) keyRun(run savedkeys.Run) (objectRef, bool) {
 	for _, f := range r.Files {
 		if f.Name == run.Name() {
 			return f, true
 		}
 	}
-	return Ref{}, false
+	return objectRef{}, false
 }
 
 // newKeyBytes returns the size of the runs that were stored for this root.
-func (r *Root) newKeyBytes() (n int64) {
+func (r *manifest) newKeyBytes() (n int64) {
 	for _, f := range r.Files {
 		if isKeyRun(f) && f.Root == r.Number {
 			n += f.Size
@@ -54,7 +54,7 @@ func (r *Root) newKeyBytes() (n int64) {
 
 // storeKeys gives a root the stream's keys.json, and the runs with keys of records that the bucket lacks. An expiry
 // changes which those are, so every root needs this. If the keys are damaged, the root keeps those that it has.
-func (t *Tier) storeKeys(ctx context.Context, next *Root) error {
+func (t *Tier) storeKeys(ctx context.Context, next *manifest) error {
 	place := savedkeys.Place{FS: t.fsys, Dir: t.dir, Stream: t.info.ID}
 	err := place.Visit(func(f *savedkeys.File) error {
 		old, err := savedkeys.Decode(next.keys, next.Stream)
@@ -91,17 +91,17 @@ func (t *Tier) storeKeys(ctx context.Context, next *Root) error {
 	return err
 }
 
-func (r *Root) hasRecordsOf(run savedkeys.Run, drops metafile.Drops) bool {
+func (r *manifest) hasRecordsOf(run savedkeys.Run, drops metafile.Drops) bool {
 	isHole := func(d metafile.Drop) bool { return !inBucket(d) && d.From < run.End && run.First < d.To }
 	return !run.Renumbered && run.First >= r.Floor && !slices.ContainsFunc(drops.Ranges, isHole)
 }
 
-func (t *Tier) storeRun(ctx context.Context, place savedkeys.Place, run savedkeys.Run, root uint64) (Ref, error) {
+func (t *Tier) storeRun(ctx context.Context, place savedkeys.Place, run savedkeys.Run, root uint64) (objectRef, error) {
 	sum := sha256.New()
 	if err := place.Send(run, sum); err != nil {
-		return Ref{}, err
+		return objectRef{}, err
 	}
-	ref := Ref{Name: run.Name(), Root: root, Size: run.Size(), SHA256: Sum(sum.Sum(nil))}
+	ref := objectRef{Name: run.Name(), Root: root, Size: run.Size(), SHA256: Sum(sum.Sum(nil))}
 	return ref, place.With(run, func(object *io.SectionReader) error {
 		return t.store.put(ctx, ref.key(), &throttled{object, t, ctx}, ref.SHA256)
 	})

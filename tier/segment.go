@@ -16,7 +16,7 @@ import (
 )
 
 // storeSegment checks a whole file, stores it, and returns what a root says of it.
-func (t *Tier) storeSegment(ctx context.Context, l localSegment) (Entry, error) {
+func (t *Tier) storeSegment(ctx context.Context, l localSegment) (manifestEntry, error) {
 	e, err := t.storeSegmentAs(ctx, l, storing{compress: t.compressing})
 	if t.compressing && errors.Is(err, errNoSpool) { // a bucket can hold both forms
 		t.store.warn.warn("uploading without compression", err)
@@ -32,34 +32,34 @@ type storing struct {
 }
 
 // storeSegmentAs is storeSegment, whatever the settings say.
-func (t *Tier) storeSegmentAs(ctx context.Context, l localSegment, how storing) (Entry, error) {
+func (t *Tier) storeSegmentAs(ctx context.Context, l localSegment, how storing) (manifestEntry, error) {
 	f, err := t.openIn(t.fsys, l.path)
 	if err != nil {
-		return Entry{}, err
+		return manifestEntry{}, err
 	}
 	defer f.Evict()
 	if f.Header() != l.h {
-		return Entry{}, fmt.Errorf("%w: %s is another segment now", ErrCorrupt, l.path)
+		return manifestEntry{}, fmt.Errorf("%w: %s is another segment now", ErrCorrupt, l.path)
 	}
 	d, err := descriptors.OpenFile(l.path, os.O_RDONLY, 0)
 	if err != nil {
-		return Entry{}, err
+		return manifestEntry{}, err
 	}
 	defer d.Close()
 	body := paced{io.NewSectionReader(d, 0, f.Size())}
 	e, err := t.prove(ctx, f, body)
 	if err != nil {
-		return Entry{}, err
+		return manifestEntry{}, err
 	}
 	var object bucket.Content = body
 	if how.compress {
 		spool, err := newSpool()
 		if err != nil {
-			return Entry{}, spoolError(err)
+			return manifestEntry{}, spoolError(err)
 		}
 		defer spool.discard()
 		if object, err = t.compress(ctx, &e, body, spool); err != nil {
-			return Entry{}, spoolError(err)
+			return manifestEntry{}, spoolError(err)
 		}
 	}
 	put := t.store.put
@@ -78,28 +78,28 @@ func (t *Tier) storeSegmentAs(ctx context.Context, l localSegment, how storing) 
 
 // prove checks a sealed file, and makes its entry. One file at a time is enough to keep the
 // requests busy, and leaves the other processors to who appends.
-func (t *Tier) prove(ctx context.Context, f *segment.File, body bucket.Content) (Entry, error) {
+func (t *Tier) prove(ctx context.Context, f *segment.File, body bucket.Content) (manifestEntry, error) {
 	t.proving.Lock()
 	defer t.proving.Unlock()
 	if err := f.Check(ctx); err != nil {
-		return Entry{}, err
+		return manifestEntry{}, err
 	}
 	return describe(f.Schema(), body)
 }
 
 // describe makes the entry of a file with the schema s.
-func describe(s *schema.Schema, body bucket.Content) (Entry, error) {
+func describe(s *schema.Schema, body bucket.Content) (manifestEntry, error) {
 	sum := sha256.New()
 	if _, err := io.Copy(sum, io.NewSectionReader(body, 0, body.Size())); err != nil {
-		return Entry{}, err
+		return manifestEntry{}, err
 	}
 	head := make([]byte, segment.HeaderSize)
 	tail := make([]byte, min(footerMax, body.Size()))
 	if _, err := body.ReadAt(head, 0); err != nil {
-		return Entry{}, err
+		return manifestEntry{}, err
 	}
 	if _, err := body.ReadAt(tail, body.Size()-int64(len(tail))); err != nil && !errors.Is(err, io.EOF) {
-		return Entry{}, err
+		return manifestEntry{}, err
 	}
 	return newEntry(s, head, tail, body.Size(), Sum(sum.Sum(nil)))
 }
@@ -110,7 +110,7 @@ const readPiece = 8 << 20
 // same takes the object that is there under a segment's key. It was sealed at another time,
 // after a crash perhaps, so that its header differs; all else must be the same, byte for byte.
 // Another version of the compressor may also have made other frames of the same file.
-func (t *Tier) same(ctx context.Context, e Entry, local bucket.Content) (Entry, error) {
+func (t *Tier) same(ctx context.Context, e manifestEntry, local bucket.Content) (manifestEntry, error) {
 	c, object, err := t.store.unlistedContent(ctx, stray{e.key(), e.First, e.end()})
 	if err != nil {
 		return e, err

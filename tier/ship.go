@@ -54,7 +54,7 @@ func (t *Tier) ShipTail(ctx context.Context) (stream.Seq, error) {
 	return end, t.failed("newest records", err)
 }
 
-func (t *Tier) shipTail(ctx context.Context, root *Root, src *source) (_ stream.Seq, err error) {
+func (t *Tier) shipTail(ctx context.Context, root *manifest, src *source) (_ stream.Seq, err error) {
 	snap := src.snap
 	if err := t.checkOrder(root, src); err != nil {
 		return 0, err
@@ -112,7 +112,7 @@ func newestWidth(snap *stream.Snapshot) uint64 {
 }
 
 // shipPieces stores the records [from, to), with one piece for each schema version.
-func (t *Tier) shipPieces(ctx context.Context, root *Root, src *source, from, to uint64) error {
+func (t *Tier) shipPieces(ctx context.Context, root *manifest, src *source, from, to uint64) error {
 	for from < to {
 		end := versionEnd(src.snap.Versions(), from, to)
 		if err := t.shipPiece(ctx, root, src, from, end); err != nil {
@@ -125,7 +125,7 @@ func (t *Tier) shipPieces(ctx context.Context, root *Root, src *source, from, to
 
 // shipPiece stores the records [from, to). It omits only the small files that both the root and the
 // piece before have, since a restore may take them from either.
-func (t *Tier) shipPiece(ctx context.Context, root *Root, src *source, from, to uint64) error {
+func (t *Tier) shipPiece(ctx context.Context, root *manifest, src *source, from, to uint64) error {
 	if err := src.files.producers(to); err != nil {
 		return err
 	}
@@ -172,7 +172,7 @@ func (t *Tier) shipPiece(ctx context.Context, root *Root, src *source, from, to 
 }
 
 // sweepTail deletes pieces whose records the root has, after a while by the bucket's clock.
-func (t *Tier) sweepTail(ctx context.Context, root *Root) error {
+func (t *Tier) sweepTail(ctx context.Context, root *manifest) error {
 	o, err := t.store.head(ctx, rootKey(root.Number))
 	if err != nil {
 		return err

@@ -64,7 +64,7 @@ func (t *Tier) withSourceAfterTail(ctx context.Context, f func(*source) error) e
 	if t.replicated() || t.noTail && !t.mayShip() {
 		return t.withSource(f)
 	}
-	shipped, err := t.store.tailEnd(ctx, &Root{Epoch: t.state.Epoch, End: t.state.End})
+	shipped, err := t.store.tailEnd(ctx, &manifest{Epoch: t.state.Epoch, End: t.state.End})
 	if err != nil {
 		return err
 	}
@@ -84,7 +84,7 @@ func (t *Tier) mayShip() bool {
 }
 
 // news reports whether a restore of root and its tail may get other small files than those of s.
-func (s *source) news(root *Root) bool {
+func (s *source) news(root *manifest) bool {
 	return s.shipped > max(root.End, root.Shipped) || s.files.news(root)
 }
 

@@ -17,9 +17,9 @@ import (
 // stateFile is in the folder metafile.Tier of the stream's directory.
 const stateFile = tierapi.StateFile
 
-// A State is what this copy of the stream has to do with the bucket. Backups and restores
+// A tierState is what this copy of the stream has to do with the bucket. Backups and restores
 // leave it out, so that a copy that is opened is another owner.
-type State struct {
+type tierState struct {
 	Version int    `json:"version"`
 	Stream  string `json:"stream"`       // the id
 	Owner   string `json:"owner"`        // 32 random hex digits, or what the host chose
@@ -36,16 +36,16 @@ func newOwner() string {
 }
 
 // readState reads the state. It is the zero State if there is none.
-func readState(fsys disk.FS, dir, id string) (State, error) {
+func readState(fsys disk.FS, dir, id string) (tierState, error) {
 	path := filepath.Join(dir, metafile.Tier, stateFile)
 	b, err := streamdir.Read(fsys, path, streamdir.SmallMax)
 	if errors.Is(err, fs.ErrNotExist) {
-		return State{}, nil
+		return tierState{}, nil
 	}
 	if err != nil {
-		return State{}, err
+		return tierState{}, err
 	}
-	var s State
+	var s tierState
 	if err := metafile.DecodeSidecar(path, b, &s); err != nil {
 		return s, err
 	}
@@ -56,7 +56,7 @@ func readState(fsys disk.FS, dir, id string) (State, error) {
 }
 
 // write puts the state on disk. The folder's lock must be held.
-func (s State) write(fsys disk.FS, dir string) error {
+func (s tierState) write(fsys disk.FS, dir string) error {
 	s.Version = stateVersion
 	b, err := metafile.EncodeSidecar(s)
 	if err != nil {

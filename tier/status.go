@@ -78,7 +78,7 @@ func (t *Tier) status(ctx context.Context) (s Status, err error) {
 }
 
 // describeExpiry fills in the parts of a status that depend on the stream's KeepDays.
-func (t *Tier) describeExpiry(ctx context.Context, root *Root, s *Status) error {
+func (t *Tier) describeExpiry(ctx context.Context, root *manifest, s *Status) error {
 	life, err := t.lifetime(ctx, root)
 	if err != nil {
 		return err
@@ -99,7 +99,7 @@ func (t *Tier) describeExpiry(ctx context.Context, root *Root, s *Status) error 
 }
 
 // size returns the number of segments, and their bytes.
-func (r *Root) size() (segments int, bytes int64) {
+func (r *manifest) size() (segments int, bytes int64) {
 	for _, p := range r.Parts {
 		segments += p.Count
 		bytes += p.Bytes

@@ -15,10 +15,10 @@ import (
 // fetchStray downloads an unlisted segment to path and returns its entry. No root vouches for it, so all
 // of it is checked: it must be a valid segment of the stream, with the records that its key names.
 func (s *store) fetchStray(ctx context.Context, fsys disk.FS, x stray, h *schema.History, id [16]byte,
-	path string) (Entry, error) {
+	path string) (manifestEntry, error) {
 	c, object, err := s.unlistedContent(ctx, x)
 	if err != nil {
-		return Entry{}, err
+		return manifestEntry{}, err
 	}
 	var head, tail []byte
 	var sum Sum
@@ -34,7 +34,7 @@ func (s *store) fetchStray(ctx context.Context, fsys disk.FS, x stray, h *schema
 		return err
 	})
 	if err != nil {
-		return Entry{}, err
+		return manifestEntry{}, err
 	}
 	e, err := newEntry(storedAt(h, x.first), head, tail, c.size, sum)
 	e.Compressed = object
@@ -42,7 +42,7 @@ func (s *store) fetchStray(ctx context.Context, fsys disk.FS, x stray, h *schema
 		err = errors.New("not the records that its key names")
 	}
 	if err != nil {
-		return Entry{}, s.corrupt(x.key, err)
+		return manifestEntry{}, s.corrupt(x.key, err)
 	}
 	f, err := segment.Internal(access.Key{}).OpenIn(fsys, path, h, id)
 	if err == nil {
@@ -56,15 +56,15 @@ func (s *store) fetchStray(ctx context.Context, fsys disk.FS, x stray, h *schema
 }
 
 // describeStray checks an unlisted segment in a temporary file, and returns its entry.
-func (t *Tier) describeStray(ctx context.Context, x stray) (Entry, error) {
+func (t *Tier) describeStray(ctx context.Context, x stray) (manifestEntry, error) {
 	scratch, err := os.MkdirTemp("", "ledger-repair-")
 	if err != nil {
-		return Entry{}, err
+		return manifestEntry{}, err
 	}
 	defer func() { _ = os.RemoveAll(scratch) }()
 	versions, err := t.Versions()
 	if err != nil {
-		return Entry{}, err
+		return manifestEntry{}, err
 	}
 	return t.store.fetchStray(ctx, disk.OS(), x, versions, t.info.ID, filepath.Join(scratch, segment.Name(x.first)))
 }

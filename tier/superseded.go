@@ -18,14 +18,14 @@ const supersededMax = 256
 const filesPrefix = "files/"
 
 // forgetSuperseded drops the oldest dying small files beyond supersededMax. sweepFiles finds them again.
-func (r *Root) forgetSuperseded() {
+func (r *manifest) forgetSuperseded() {
 	extra := -supersededMax
 	for _, d := range r.Dying {
 		if strings.HasPrefix(d.Key, filesPrefix) {
 			extra++
 		}
 	}
-	r.Dying = slices.DeleteFunc(r.Dying, func(d Doomed) bool {
+	r.Dying = slices.DeleteFunc(r.Dying, func(d doomed) bool {
 		if extra <= 0 || !strings.HasPrefix(d.Key, filesPrefix) {
 			return false
 		}
@@ -35,7 +35,7 @@ func (r *Root) forgetSuperseded() {
 }
 
 // rootOlderThan returns the newest root that is older than grace, or nil.
-func (t *Tier) rootOlderThan(ctx context.Context, newest *Root, grace time.Duration) (*Root, error) {
+func (t *Tier) rootOlderThan(ctx context.Context, newest *manifest, grace time.Duration) (*manifest, error) {
 	now, err := t.serverTime(ctx, newest.Number)
 	old := sort.Search(int(newest.Number), func(i int) bool {
 		if err != nil {
@@ -55,7 +55,7 @@ func (t *Tier) rootOlderThan(ctx context.Context, newest *Root, grace time.Durat
 
 // sweepFiles deletes the small files that were already superseded in the newest root that is older
 // than grace. An upload never uses such a key again.
-func (t *Tier) sweepFiles(ctx context.Context, newest *Root, grace time.Duration, report *ExpireReport) error {
+func (t *Tier) sweepFiles(ctx context.Context, newest *manifest, grace time.Duration, report *ExpireReport) error {
 	root, err := t.rootOlderThan(ctx, newest, grace)
 	if root == nil {
 		return err
@@ -69,7 +69,7 @@ func (t *Tier) sweepFiles(ctx context.Context, newest *Root, grace time.Duration
 	}
 	for o, err := range t.store.b.List(ctx, t.store.prefix+filesPrefix) {
 		key := strings.TrimPrefix(o.Key, t.store.prefix)
-		if err != nil || key > (Ref{Root: root.Number + 1}).key() {
+		if err != nil || key > (objectRef{Root: root.Number + 1}).key() {
 			return err
 		}
 		if listed[key] {

@@ -17,15 +17,15 @@ import (
 // A survey is a stream's newest root beside a listing of all its objects.
 type survey struct {
 	store   *store
-	root    *Root             // the newest one that is there; nil if there is none
+	root    *manifest         // the newest one that is there; nil if there is none
 	lost    *lostRoot         // nil unless a newer root existed
 	objects map[string]listed // by key below the stream's prefix
 	blind   error             // why delete markers could not be listed, or nil
 
-	entries  []Entry   // of the root and its readable parts, in order
-	broken   []Problem // the parts that cannot be read
-	unlisted []stray   // segments that are not among entries, in order
-	start    uint64    // see store.start
+	entries  []manifestEntry // of the root and its readable parts, in order
+	broken   []Problem       // the parts that cannot be read
+	unlisted []stray         // segments that are not among entries, in order
+	start    uint64          // see store.start
 }
 
 // A stray is a segment's object that the newest root does not list.

@@ -31,7 +31,7 @@ func (b Table) Key() string {
 }
 
 // checkTables returns an error unless the tables are in order, and of records that are there.
-func (r *Root) checkTables() error {
+func (r *manifest) checkTables() error {
 	at := uint64(0)
 	for _, b := range r.Tables {
 		if b.First < at || b.End <= b.First || b.End > r.End || b.Size <= 0 {
@@ -89,7 +89,7 @@ func (t *Tier) addTable(ctx context.Context, b Table, body bucket.Content) error
 
 // listTable commits a root that lists a stored table, unless another run has listed it.
 func (t *Tier) listTable(ctx context.Context, b Table) error {
-	return t.onNewestRoot(ctx, func(base *Root) error {
+	return t.onNewestRoot(ctx, func(base *manifest) error {
 		if slices.Contains(base.Tables, b) {
 			return nil
 		}
@@ -102,7 +102,7 @@ func (t *Tier) listTable(ctx context.Context, b Table) error {
 }
 
 // with returns the next root, with one more table.
-func (r *Root) with(b Table) (*Root, error) {
+func (r *manifest) with(b Table) (*manifest, error) {
 	next := r.clone()
 	next.Number++
 	at := len(r.Tables)
@@ -124,7 +124,7 @@ func (t *Tier) DictionaryFile(ctx context.Context) ([]byte, error) {
 	if err != nil || root == nil {
 		return nil, t.failed("dictionary", err)
 	}
-	i := slices.IndexFunc(root.Files, func(r Ref) bool { return r.Name == metafile.DictionaryFile })
+	i := slices.IndexFunc(root.Files, func(r objectRef) bool { return r.Name == metafile.DictionaryFile })
 	if i < 0 {
 		return nil, nil
 	}

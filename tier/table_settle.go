@@ -79,7 +79,7 @@ func (t *Tier) settleTables(ctx context.Context, keys []string) error {
 }
 
 // tablesEnd returns the sequence number at which the next table starts.
-func (r *Root) tablesEnd() uint64 {
+func (r *manifest) tablesEnd() uint64 {
 	if len(r.Tables) == 0 {
 		return r.first()
 	}

@@ -53,14 +53,14 @@ func (t *Tier) TableState(ctx context.Context) (TableState, error) {
 // RestartTables makes version the schema version of the tables, unless they have it or a later one. The
 // tables that are listed are given up, and an expiry deletes them after its grace. Errors: ErrNone, ErrFenced.
 func (t *Tier) RestartTables(ctx context.Context, version int) error {
-	err := t.onNewestRoot(ctx, func(base *Root) error {
+	err := t.onNewestRoot(ctx, func(base *manifest) error {
 		if tableSchema(version) <= base.TableSchema {
 			return nil
 		}
 		next := base.clone()
 		next.Number++
 		for _, b := range base.Tables {
-			next.Dying = append(next.Dying, Doomed{Key: b.Key(), SHA256: b.SHA256, Root: next.Number})
+			next.Dying = append(next.Dying, doomed{Key: b.Key(), SHA256: b.SHA256, Root: next.Number})
 			next.TablesDue = max(next.TablesDue, b.End)
 		}
 		next.Tables, next.TableSchema, next.Altered = nil, version, true

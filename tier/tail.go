@@ -186,7 +186,7 @@ func (s *store) piece(ctx context.Context, p piece, owner string) (h tailHead, f
 
 // tailOf returns up to where the pieces after a root go. It is ErrForked if the stream has other
 // records there, or has lost them.
-func (t *Tier) tailOf(ctx context.Context, root *Root, snap *stream.Snapshot) (end uint64, err error) {
+func (t *Tier) tailOf(ctx context.Context, root *manifest, snap *stream.Snapshot) (end uint64, err error) {
 	end = root.End
 	chain, err := t.store.pieces(ctx, root.Epoch, root.End)
 	if err != nil {

@@ -36,7 +36,7 @@ func (t *Tier) declareUnadopted(ctx context.Context) error {
 }
 
 // mayTakeBack reports whether this is the directory that became the owner, and a copy of it has uploaded since.
-func (t *Tier) mayTakeBack(root *Root) bool {
+func (t *Tier) mayTakeBack(root *manifest) bool {
 	if root == nil || !root.Unadopted || t.replicated() {
 		return false
 	}
@@ -56,14 +56,14 @@ func (t *Tier) withRemedy(err error) error {
 }
 
 // ownPart returns a root without what follows the last segment that the stream shares with it.
-func (t *Tier) ownPart(ctx context.Context, root *Root, s *source) (*Root, error) {
+func (t *Tier) ownPart(ctx context.Context, root *manifest, s *source) (*manifest, error) {
 	v := &view{store: t.store, root: root}
 	end, err := t.sharedEnd(ctx, v, s.snap)
 	if err != nil {
 		return nil, err
 	}
 	own := root.clone()
-	cut := slices.IndexFunc(own.Parts, func(p Part) bool { return p.End > end })
+	cut := slices.IndexFunc(own.Parts, func(p manifestPart) bool { return p.End > end })
 	if cut >= 0 {
 		if own.Entries, err = t.store.part(ctx, own.Parts[cut]); err != nil {
 			return nil, err
@@ -73,13 +73,13 @@ func (t *Tier) ownPart(ctx context.Context, root *Root, s *source) (*Root, error
 	own.End, own.Entries, own.Sources = end, own.Entries[:find(own.Entries, end)], nil
 	for len(own.Tables) > 0 && own.Tables[len(own.Tables)-1].End > end { // other engines read all tables in the folder
 		last := own.Tables[len(own.Tables)-1]
-		own.Dying = append(own.Dying, Doomed{Key: last.Key(), SHA256: last.SHA256, Root: root.Number + 1})
+		own.Dying = append(own.Dying, doomed{Key: last.Key(), SHA256: last.SHA256, Root: root.Number + 1})
 		own.Tables = own.Tables[:len(own.Tables)-1]
 	}
 	err = t.compareEvidence(own, s)
 	if errors.Is(err, ErrForked) { // the stream's own log is stored afresh
 		own.Evidence = nil
-		own.Files = slices.DeleteFunc(own.Files, func(r Ref) bool { return isEvidenceFile(r.Name) })
+		own.Files = slices.DeleteFunc(own.Files, func(r objectRef) bool { return isEvidenceFile(r.Name) })
 	} else if err != nil {
 		return nil, err
 	}
@@ -89,7 +89,7 @@ func (t *Tier) ownPart(ctx context.Context, root *Root, s *source) (*Root, error
 }
 
 // checkShared returns ErrForked unless all segments of a root are the stream's own.
-func (t *Tier) checkShared(ctx context.Context, root *Root, snap *stream.Snapshot) error {
+func (t *Tier) checkShared(ctx context.Context, root *manifest, snap *stream.Snapshot) error {
 	end, err := t.sharedEnd(ctx, &view{store: t.store, root: root}, snap)
 	if err == nil && end < root.End {
 		return fmt.Errorf("%w: from %d", ErrForked, end)

@@ -26,7 +26,7 @@ type throttled struct {
 	ctx context.Context
 }
 
-// Unthrottled implements bucket.Throttled.
+// Unthrottled lets package bucket read the content without the limit.
 func (c *throttled) Unthrottled() bucket.Content { return c.Content }
 
 func (c *throttled) ReadAt(b []byte, off int64) (int, error) {

@@ -100,10 +100,10 @@ type Tier struct {
 	compared bool       // under work: the local segments are those of the bucket
 	written  uint64     // under work: the last root that this Tier has committed
 	noTail   bool       // under work: no piece followed the root when that was last looked up
-	state    State      // under work: as it is on disk
+	state    tierState  // under work: as it is on disk
 
 	mu   sync.Mutex
-	base *Root // the newest root that was seen, or nil
+	base *manifest // the newest root that was seen, or nil
 }
 
 // Open returns the Tier of the stream in dir. It sends no request.
@@ -157,7 +157,7 @@ func (t *Tier) withTurn(ctx context.Context, f func() error) error {
 
 // onNewestRoot takes the turn and calls f with the newest root, which must be this copy's. It starts over if
 // f is outrun.
-func (t *Tier) onNewestRoot(ctx context.Context, f func(base *Root) error) error {
+func (t *Tier) onNewestRoot(ctx context.Context, f func(base *manifest) error) error {
 	return t.withTurn(ctx, func() error {
 		for {
 			base, err := t.newestRoot(ctx)
@@ -193,7 +193,7 @@ func (t *Tier) failed(what string, err error) error {
 }
 
 // refresh reads the newest root. It is nil if the bucket has none, and the stream's first may go there.
-func (t *Tier) refresh(ctx context.Context) (*Root, error) {
+func (t *Tier) refresh(ctx context.Context) (*manifest, error) {
 	known := uint64(0)
 	if base := t.seen(); base != nil {
 		known = base.Number
@@ -216,7 +216,7 @@ func (t *Tier) refresh(ctx context.Context) (*Root, error) {
 }
 
 // newestRoot is refresh for a root that must exist. It is ErrNone otherwise.
-func (t *Tier) newestRoot(ctx context.Context) (*Root, error) {
+func (t *Tier) newestRoot(ctx context.Context) (*manifest, error) {
 	root, err := t.refresh(ctx)
 	if err == nil && root == nil {
 		err = ErrNone
@@ -225,13 +225,13 @@ func (t *Tier) newestRoot(ctx context.Context) (*Root, error) {
 }
 
 // seen returns the newest root that was seen, or nil.
-func (t *Tier) seen() *Root {
+func (t *Tier) seen() *manifest {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.base
 }
 
-func (t *Tier) see(r *Root) {
+func (t *Tier) see(r *manifest) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.base == nil || t.base.Number < r.Number {

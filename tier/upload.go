@@ -82,7 +82,7 @@ func (t *Tier) upload(ctx context.Context, s *source, report *UploadReport) (err
 }
 
 // step stores some segments and the root that lists them. It reports whether there may be more.
-func (t *Tier) step(ctx context.Context, base *Root, s *source, report *UploadReport) (more bool, err error) {
+func (t *Tier) step(ctx context.Context, base *manifest, s *source, report *UploadReport) (more bool, err error) {
 	snap, files := s.snap, s.files
 	if err := t.claim(base); err != nil {
 		return false, err
@@ -95,7 +95,7 @@ func (t *Tier) step(ctx context.Context, base *Root, s *source, report *UploadRe
 	}
 	if base == nil {
 		t.warnIfBare()
-		base = &Root{Stream: t.id(), Floor: uint64(snap.First()), End: uint64(snap.First())}
+		base = &manifest{Stream: t.id(), Floor: uint64(snap.First()), End: uint64(snap.First())}
 		base.Start = new(base.Floor)
 		if err := t.recordPredecessors(ctx); err != nil {
 			return false, err
@@ -187,8 +187,8 @@ func (t *Tier) waiting(ctx context.Context, s *source, end uint64) (todo []local
 
 // storeSegments stores segments, several at once. It returns the entries of those before the
 // first that failed, and its error.
-func (t *Tier) storeSegments(ctx context.Context, todo []localSegment) ([]Entry, error) {
-	entries, errs := make([]Entry, len(todo)), make([]error, len(todo))
+func (t *Tier) storeSegments(ctx context.Context, todo []localSegment) ([]manifestEntry, error) {
+	entries, errs := make([]manifestEntry, len(todo)), make([]error, len(todo))
 	var failed atomic.Int64 // the first segment that did
 	failed.Store(int64(len(todo)))
 	var g errgroup.Group
@@ -219,7 +219,7 @@ func (t *Tier) storeSegments(ctx context.Context, todo []localSegment) ([]Entry,
 var errSkipped = errors.New("not tried")
 
 // next makes the root after base, with more segments, and stores what it refers to.
-func (t *Tier) next(ctx context.Context, base *Root, more []Entry, files *smallFiles) (*Root, error) {
+func (t *Tier) next(ctx context.Context, base *manifest, more []manifestEntry, files *smallFiles) (*manifest, error) {
 	next := base.clone()
 	if base.Epoch != t.state.Epoch { // a repair replaces a lost adoption
 		next.Shipped = 0
@@ -236,7 +236,7 @@ func (t *Tier) next(ctx context.Context, base *Root, more []Entry, files *smallF
 		next.Entries = append(next.Entries, e)
 		next.End = e.end()
 	}
-	if t.compressing || slices.ContainsFunc(next.Entries, func(e Entry) bool { return e.Compressed != nil }) {
+	if t.compressing || slices.ContainsFunc(next.Entries, func(e manifestEntry) bool { return e.Compressed != nil }) {
 		next.compressed = true
 	}
 	if err := t.moveToParts(ctx, next); err != nil {
@@ -246,7 +246,7 @@ func (t *Tier) next(ctx context.Context, base *Root, more []Entry, files *smallF
 }
 
 // commit stores a root. Before, it is on disk that its records may be in the bucket.
-func (t *Tier) commit(ctx context.Context, next *Root) error {
+func (t *Tier) commit(ctx context.Context, next *manifest) error {
 	if err := t.stillThere(ctx); err != nil {
 		return err
 	}
@@ -269,7 +269,7 @@ func (t *Tier) commit(ctx context.Context, next *Root) error {
 
 // compare returns ErrForked if the stream and the bucket have different records under the same
 // numbers. The files that are there are compared once.
-func (t *Tier) compare(ctx context.Context, base *Root, snap *stream.Snapshot) error {
+func (t *Tier) compare(ctx context.Context, base *manifest, snap *stream.Snapshot) error {
 	shipped := max(t.state.End, base.End)
 	if uint64(snap.End()) < shipped {
 		return fmt.Errorf("%w: records up to %d were stored, but the stream ends at %d: it has lost them, or is an older copy",

@@ -53,7 +53,7 @@ func (t *Tier) openLocal(first uint64) (*segment.File, error) {
 }
 
 // checkVersion returns ErrForked unless the stream has the schema version of a segment in the bucket.
-func (t *Tier) checkVersion(h *schema.History, e Entry) error {
+func (t *Tier) checkVersion(h *schema.History, e manifestEntry) error {
 	if h.StoredByTag(t.info.ID, e.header().Tag) == nil {
 		return fmt.Errorf("%w: the records from %d have a schema version that this copy lacks; restore the stream",
 			ErrForked, e.First)
@@ -91,7 +91,7 @@ func (f *smallFiles) extended() bool {
 }
 
 // noteSchema raises the root's version to the one that the files need.
-func (r *Root) noteSchema(f *smallFiles) {
+func (r *manifest) noteSchema(f *smallFiles) {
 	r.Altered = r.Altered || f.altered()
 	r.extended = r.extended || f.extended()
 }

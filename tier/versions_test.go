@@ -147,7 +147,7 @@ func TestOlderReleaseRefusesAlteredRoot(t *testing.T) {
 	readByOlder := func() error {
 		b, err := e.tr.store.whole(t.Context(), rootKey(e.tr.seen().Number), rootMax)
 		noError(t, err)
-		return metafile.DecodeSidecarUpTo(rootVersionIndexed, "", b, new(Root))
+		return metafile.DecodeSidecarUpTo(rootVersionIndexed, "", b, new(manifest))
 	}
 	noError(t, readByOlder())
 	e.change()

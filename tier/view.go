@@ -17,22 +17,22 @@ const partsMax = 256
 // A view is what one root says, with the parts that were needed so far.
 type view struct {
 	store *store
-	root  *Root
+	root  *manifest
 
 	mu      sync.Mutex
-	parts   map[Part]keptPart
-	decoded []Part // those with entries
+	parts   map[manifestPart]keptPart
+	decoded []manifestPart // those with entries
 	reading turn
 }
 
 type keptPart struct {
 	packed  []byte
-	entries []Entry // may be nil
+	entries []manifestEntry // may be nil
 }
 
 // at returns the entry that has record seq; without one the first after it. It is false
 // where there is none from seq on.
-func (v *view) at(ctx context.Context, seq uint64) (e Entry, ok bool, err error) {
+func (v *view) at(ctx context.Context, seq uint64) (e manifestEntry, ok bool, err error) {
 	parts := v.root.Parts
 	if i := sort.Search(len(parts), func(i int) bool { return parts[i].End > seq }); i < len(parts) {
 		es, err := v.part(ctx, parts[i])
@@ -47,7 +47,7 @@ func (v *view) at(ctx context.Context, seq uint64) (e Entry, ok bool, err error)
 	return e, false, nil
 }
 
-func (v *view) part(ctx context.Context, p Part) ([]Entry, error) {
+func (v *view) part(ctx context.Context, p manifestPart) ([]manifestEntry, error) {
 	k := v.kept(p)
 	if k.entries != nil {
 		return k.entries, nil
@@ -64,17 +64,17 @@ func (v *view) part(ctx context.Context, p Part) ([]Entry, error) {
 	return k.entries, err
 }
 
-func (v *view) kept(p Part) keptPart {
+func (v *view) kept(p manifestPart) keptPart {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return v.parts[p]
 }
 
-func (v *view) keep(p Part, k keptPart) {
+func (v *view) keep(p manifestPart, k keptPart) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.parts == nil {
-		v.parts = make(map[Part]keptPart)
+		v.parts = make(map[manifestPart]keptPart)
 	}
 	v.parts[p] = k
 	if k.entries == nil {

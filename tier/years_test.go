@@ -270,7 +270,7 @@ func TestCompressedObjectsDescribeThemselves(t *testing.T) {
 	h := newHistory(t, segment.Columns, true)
 	h.grow(20)
 	root := h.m.Objects()[h.keys("/root/")[0]]
-	if err := metafile.DecodeSidecarUpTo(rootVersionExtended, "", root, new(Root)); !errors.Is(err, ErrVersion) {
+	if err := metafile.DecodeSidecarUpTo(rootVersionExtended, "", root, new(manifest)); !errors.Is(err, ErrVersion) {
 		t.Errorf("an earlier release: %v", err)
 	}
 	h.m.Set(h.keys("/parts/")[0], nil)
@@ -319,7 +319,7 @@ func TestViewFetchesNoPartTwice(t *testing.T) {
 	tr := h.tier()
 	all, err := tr.survey(t.Context())
 	noError(t, err)
-	root := &Root{Entries: all.entries}
+	root := &manifest{Entries: all.entries}
 	tr.o.entriesMax = 1
 	noError(t, tr.moveToParts(t.Context(), root))
 	old, requests := new(view), h.m.Requests()

@@ -17,6 +17,7 @@ import (
 
 	"example.com/ledger/bench/internal/source"
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/shapes"
 	"example.com/ledger/tier"
 )
@@ -128,10 +129,10 @@ func BenchmarkSteady(b *testing.B) {
 			if !tiered {
 				return l.rate(b, n, "fills", lasting(turn))
 			}
-			check(b, n.SetTier(ctx, "fills", newBucket()))
+			check(b, cluster.Internal(access.Key{}).SetTier(ctx, n, "fills", newBucket()))
 			return l.rate(b, n, "fills", func() error {
 				time.Sleep(turn)
-				_, err := n.UploadTier(ctx, "fills")
+				_, err := cluster.Internal(access.Key{}).UploadTier(ctx, n, "fills")
 				return err
 			})
 		}
@@ -155,10 +156,10 @@ func BenchmarkBacklog(b *testing.B) {
 			check(b, err)
 		}
 		upload := func() error {
-			if err := n.SetTier(ctx, "old", newBucket()); err != nil {
+			if err := cluster.Internal(access.Key{}).SetTier(ctx, n, "old", newBucket()); err != nil {
 				return err
 			}
-			_, err := n.UploadTier(ctx, "old")
+			_, err := cluster.Internal(access.Key{}).UploadTier(ctx, n, "old")
 			return err
 		}
 		check(b, upload())

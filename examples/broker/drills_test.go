@@ -103,7 +103,7 @@ func TestBrokerSurvivesAWipeARollbackAndARestore(t *testing.T) {
 			d.upgraded(500)
 			d.broker(600)
 			if kind == "cluster" {
-				must(cluster.Backup(t.Context(), root, backup))
+				must(cluster.BackupWith(t.Context(), root, backup, cluster.BackupOptions{}))
 				d.broker(700)
 				check(local.Restore(t.Context(), backup, restored))
 				d.location = startCluster(t, restored)

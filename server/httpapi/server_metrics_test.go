@@ -66,7 +66,7 @@ func TestBackupMetric(t *testing.T) {
 		return err
 	})
 	checkBackupMetric(t, node, "orders", filepath.Join(root, metafile.NodeDir), func() error {
-		_, err := cluster.Backup(t.Context(), root, filepath.Join(dest, "node"))
+		_, err := cluster.BackupWith(t.Context(), root, filepath.Join(dest, "node"), cluster.BackupOptions{})
 		return err
 	})
 }

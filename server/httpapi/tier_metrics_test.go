@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
@@ -65,8 +66,8 @@ func TestMetricsOfANodeWithoutItsBucket(t *testing.T) {
 	t.Cleanup(func() { must(node.Close()) })
 	must(errors.Join(node.Barrier(ctx), os.Mkdir(bucket, 0o750)))
 	must(node.Create(ctx, "cold", cluster.StreamOptions{Schema: s, Capacity: 8}))
-	must(node.SetTier(ctx, "cold", tier.Settings{URL: "file://" + filepath.ToSlash(bucket)}.String()))
-	_, err = node.UploadTier(ctx, "cold")
+	must(cluster.Internal(access.Key{}).SetTier(ctx, node, "cold", tier.Settings{URL: "file://" + filepath.ToSlash(bucket)}.String()))
+	_, err = cluster.Internal(access.Key{}).UploadTier(ctx, node, "cold")
 	must(errors.Join(err, os.Rename(bucket, bucket+".away")))
 	_, _, err = node.Append(ctx, "cold", trades(t, s, 0, 9))
 	must(err)

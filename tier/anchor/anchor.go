@@ -21,7 +21,7 @@ import (
 // ErrUnlocked means that the bucket does not protect new objects.
 var ErrUnlocked = errors.New("an anchor needs an S3 bucket with Object Lock and a default retention")
 
-// store is what an anchor needs of a *bucket.S3.
+// store is what an anchor needs of an S3 bucket.
 type store interface {
 	bucket.Versioned
 	LocksByDefault(ctx context.Context) (bool, error)

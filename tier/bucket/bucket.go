@@ -77,8 +77,8 @@ type Content interface {
 	Size() int64
 }
 
-// Throttled is Content that limits how fast it is read, and so the bandwidth of an upload.
-type Throttled interface {
+// throttled is Content that limits how fast it is read, and so the bandwidth of an upload.
+type throttled interface {
 	Content
 	// Unthrottled returns the same bytes without the limit, for reads that are not sent.
 	Unthrottled() Content

@@ -83,7 +83,7 @@ func watchMarker(ctx context.Context) context.Context {
 }
 
 // failed classifies the error of a request, and adds the server's reason.
-func (s *S3) failed(ctx context.Context, op, key string, off, n int64, err error) error {
+func (s *s3Bucket) failed(ctx context.Context, op, key string, off, n int64, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -95,7 +95,7 @@ func (s *S3) failed(ctx context.Context, op, key string, off, n int64, err error
 	return &Error{Op: op, Bucket: s.String(), Key: key, Off: off, N: n, Err: err}
 }
 
-func (s *S3) explain(ctx context.Context, op string, e minio.ErrorResponse) error {
+func (s *s3Bucket) explain(ctx context.Context, op string, e minio.ErrorResponse) error {
 	kind, err := kindOf(e), error(e)
 	if e.Code != "" && e.Code != e.Message {
 		err = fmt.Errorf("%s: %w", e.Code, e)

@@ -21,9 +21,9 @@ import (
 	"example.com/ledger/internal/wait"
 )
 
-// Dir is a directory as a Bucket: an object is a file, its key the file's path in it. A file
+// dirBucket is a directory as a Bucket: an object is a file, its key the file's path in it. A file
 // gets its name by link(2), which fails if there is one, on network file systems too.
-type Dir struct {
+type dirBucket struct {
 	root string
 	fsys disk.FS
 }
@@ -31,8 +31,8 @@ type Dir struct {
 // unfinished begins the names of files that are being written. List passes over them.
 const unfinished = ".unfinished-"
 
-// OpenDir returns the directory root, which must be there, as a Bucket.
-func OpenDir(root string) (*Dir, error) {
+// openDir returns the directory root, which must be there, as a Bucket.
+func openDir(root string) (*dirBucket, error) {
 	e, err := os.Stat(root)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotFound, err)
@@ -40,21 +40,21 @@ func OpenDir(root string) (*Dir, error) {
 	if !e.IsDir() {
 		return nil, fmt.Errorf("%w: %s is not a directory", ErrSettings, root)
 	}
-	return &Dir{root: root, fsys: disk.OS()}, nil
+	return &dirBucket{root: root, fsys: disk.OS()}, nil
 }
 
 // String returns the directory as a URL.
-func (d *Dir) String() string { return "file://" + filepath.ToSlash(d.root) }
+func (d *dirBucket) String() string { return "file://" + filepath.ToSlash(d.root) }
 
 // path returns the file of a key. Keys can't leave the directory.
-func (d *Dir) path(key string) (string, error) {
+func (d *dirBucket) path(key string) (string, error) {
 	if !filepath.IsLocal(filepath.FromSlash(key)) || strings.HasSuffix(key, "/") {
 		return "", fmt.Errorf("%w: key %q", ErrSettings, key)
 	}
 	return filepath.Join(d.root, filepath.FromSlash(key)), nil
 }
 
-func (d *Dir) failed(op, key string, off, n int64, err error) error {
+func (d *dirBucket) failed(op, key string, off, n int64, err error) error {
 	switch {
 	case err == nil:
 		return nil
@@ -71,12 +71,12 @@ func (d *Dir) failed(op, key string, off, n int64, err error) error {
 }
 
 // Put writes and syncs a file, and then gives it its name, synced too.
-func (d *Dir) Put(ctx context.Context, key string, body Content, o PutOptions) error {
+func (d *dirBucket) Put(ctx context.Context, key string, body Content, o PutOptions) error {
 	err := wait.Do(ctx, d.String(), func() error { return d.put(ctx, key, body, o) })
 	return d.failed("put", key, 0, 0, err)
 }
 
-func (d *Dir) put(ctx context.Context, key string, body Content, o PutOptions) error {
+func (d *dirBucket) put(ctx context.Context, key string, body Content, o PutOptions) error {
 	path, err := d.path(key)
 	if err != nil {
 		return err
@@ -98,7 +98,7 @@ func absent(path string) bool {
 }
 
 // create makes the file of an object.
-func (d *Dir) create(ctx context.Context, path, witness string, body Content, o PutOptions) error {
+func (d *dirBucket) create(ctx context.Context, path, witness string, body Content, o PutOptions) error {
 	if _, err := os.Lstat(path); err == nil && !o.Overwrite {
 		return ErrExists
 	}
@@ -137,7 +137,7 @@ func explainLink(err error) error {
 
 // makeFolders makes a folder and those above it, each on disk in its own. It makes none that the
 // witness lies in: those are missing only if the mount is gone.
-func (d *Dir) makeFolders(folder, witness string) error {
+func (d *dirBucket) makeFolders(folder, witness string) error {
 	if _, err := os.Stat(folder); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -180,12 +180,12 @@ func write(ctx context.Context, f disk.File, body Content, want [32]byte) error 
 }
 
 // Get reads a part of a file.
-func (d *Dir) Get(ctx context.Context, key string, off, n int64) ([]byte, error) {
+func (d *dirBucket) Get(ctx context.Context, key string, off, n int64) ([]byte, error) {
 	b, err := wait.Call(ctx, d.String(), func() ([]byte, error) { return d.get(ctx, key, off, n) })
 	return b, d.failed("get", key, off, n, err)
 }
 
-func (d *Dir) get(ctx context.Context, key string, off, n int64) ([]byte, error) {
+func (d *dirBucket) get(ctx context.Context, key string, off, n int64) ([]byte, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -210,12 +210,12 @@ func (d *Dir) get(ctx context.Context, key string, off, n int64) ([]byte, error)
 }
 
 // Head reads a file, and returns its checksum with its size.
-func (d *Dir) Head(ctx context.Context, key string) (Object, error) {
+func (d *dirBucket) Head(ctx context.Context, key string) (Object, error) {
 	o, err := wait.Call(ctx, d.String(), func() (Object, error) { return d.head(ctx, key) })
 	return o, d.failed("head", key, 0, 0, err)
 }
 
-func (d *Dir) head(ctx context.Context, key string) (o Object, err error) {
+func (d *dirBucket) head(ctx context.Context, key string) (o Object, err error) {
 	path, err := d.path(key)
 	if err != nil {
 		return o, err
@@ -242,7 +242,7 @@ func (d *Dir) head(ctx context.Context, key string) (o Object, err error) {
 }
 
 // List yields the files whose paths begin with prefix, but for unfinished ones.
-func (d *Dir) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
+func (d *dirBucket) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
 		all, err := wait.Call(ctx, d.String(), func() ([]Object, error) { return d.list(ctx, prefix) })
 		if err != nil {
@@ -257,7 +257,7 @@ func (d *Dir) List(ctx context.Context, prefix string) iter.Seq2[Object, error] 
 	}
 }
 
-func (d *Dir) list(ctx context.Context, prefix string) ([]Object, error) {
+func (d *dirBucket) list(ctx context.Context, prefix string) ([]Object, error) {
 	var all []Object
 	top := d.root
 	if i := strings.LastIndexByte(prefix, '/'); i > 0 {
@@ -295,7 +295,7 @@ func (d *Dir) list(ctx context.Context, prefix string) ([]Object, error) {
 }
 
 // Delete removes a file. Its folder stays.
-func (d *Dir) Delete(ctx context.Context, key, _ string) error {
+func (d *dirBucket) Delete(ctx context.Context, key, _ string) error {
 	path, err := d.path(key)
 	if err == nil {
 		err = wait.Do(ctx, d.String(), func() error { return d.fsys.Remove(path) })

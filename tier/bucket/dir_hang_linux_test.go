@@ -17,7 +17,7 @@ func TestDirThatHangsEndsWithTheContext(t *testing.T) {
 	longtest.Slow(t)
 	root := t.TempDir()
 	pipe := filepath.Join(root, "key")
-	d, err := OpenDir(root)
+	d, err := openDir(root)
 	if err = errors.Join(err, syscall.Mkfifo(pipe, 0o600)); err != nil {
 		t.Fatal(err)
 	}

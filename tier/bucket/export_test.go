@@ -18,3 +18,7 @@ func SetStallTimeout(t testing.TB, d time.Duration) {
 	stallTimeout = d
 	t.Cleanup(func() { stallTimeout = old })
 }
+
+type S3 = s3Bucket
+
+var OpenDir = openDir

@@ -35,7 +35,7 @@ func TestEndpointIsNotMadeDualStack(t *testing.T) {
 func TestMissingHardLinksAreNamed(t *testing.T) {
 	t.Parallel()
 	for errno, named := range map[syscall.Errno]bool{syscall.EPERM: true, syscall.ENOTSUP: true, syscall.EEXIST: false} {
-		err := (&Dir{}).failed("put", "key", 0, 0, explainLink(&os.LinkError{Op: "link", Err: errno}))
+		err := (&dirBucket{}).failed("put", "key", 0, 0, explainLink(&os.LinkError{Op: "link", Err: errno}))
 		if strings.Contains(err.Error(), "hard links") != named || errors.Is(err, fs.ErrPermission) {
 			t.Errorf("%v gives %v", errno, err)
 		}

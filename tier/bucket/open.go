@@ -73,11 +73,11 @@ func Open(where string, o Options) (Bucket, error) {
 // mountTime is how long the directory of a bucket may take to appear. A mount that hangs must not hang its user.
 const mountTime = 8 * time.Second
 
-// openMounted is OpenDir with a time limit.
+// openMounted is openDir with a time limit.
 func openMounted(root string) (Bucket, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), mountTime)
 	defer cancel()
-	return wait.Call(ctx, "the directory "+root, func() (Bucket, error) { return OpenDir(root) })
+	return wait.Call(ctx, "the directory "+root, func() (Bucket, error) { return openDir(root) })
 }
 
 func (o Options) check() error {

@@ -34,8 +34,8 @@ var (
 // hold for uploads in parts.
 const PutMax = 5 << 30
 
-// S3 is a bucket of an S3-compatible server.
-type S3 struct {
+// s3Bucket is a bucket of an S3-compatible server.
+type s3Bucket struct {
 	core   minio.Core
 	name   string
 	prefix string // of all keys: "" or with a slash at its end
@@ -48,7 +48,7 @@ type S3 struct {
 }
 
 // openS3 returns a bucket. It sends no request.
-func openS3(name, prefix string, o Options) (*S3, error) {
+func openS3(name, prefix string, o Options) (*s3Bucket, error) {
 	endpoint, secure := o.endpoint()
 	base, err := minio.DefaultTransport(secure)
 	if err != nil {
@@ -76,7 +76,7 @@ func openS3(name, prefix string, o Options) (*S3, error) {
 	}
 	// The client replaces an Amazon host by its dual-stack twin, which a firewall or a VPC endpoint may not admit.
 	core.SetS3EnableDualstack(o.Endpoint == "" || strings.Contains(endpoint, ".dualstack."))
-	s := &S3{core: *core, name: name, prefix: prefix, o: o, sources: sources, creds: creds}
+	s := &s3Bucket{core: *core, name: name, prefix: prefix, o: o, sources: sources, creds: creds}
 	if s.sse, err = o.encryption(); err != nil {
 		return nil, err
 	}
@@ -84,12 +84,12 @@ func openS3(name, prefix string, o Options) (*S3, error) {
 }
 
 // String returns the bucket as a URL.
-func (s *S3) String() string { return "s3://" + s.name + "/" + strings.TrimSuffix(s.prefix, "/") }
+func (s *s3Bucket) String() string { return "s3://" + s.name + "/" + strings.TrimSuffix(s.prefix, "/") }
 
 const checksumHeader = "X-Amz-Checksum-Sha256"
 
 // Put stores an object by one request.
-func (s *S3) Put(ctx context.Context, key string, body Content, o PutOptions) error {
+func (s *s3Bucket) Put(ctx context.Context, key string, body Content, o PutOptions) error {
 	if body.Size() > PutMax {
 		return s.failed(ctx, "put", key, 0, 0, fmt.Errorf("%w: %d bytes are more than one request may have",
 			ErrSettings, body.Size()))
@@ -120,7 +120,7 @@ func (s *S3) Put(ctx context.Context, key string, body Content, o PutOptions) er
 
 // contentMD5 returns the Content-MD5 header of body. Reading for it uses no bandwidth.
 func contentMD5(body Content) (string, error) {
-	if t, ok := body.(Throttled); ok {
+	if t, ok := body.(throttled); ok {
 		body = t.Unthrottled()
 	}
 	sum := md5.New()
@@ -129,7 +129,7 @@ func contentMD5(body Content) (string, error) {
 }
 
 // lock asks for the object to be kept as the options say.
-func (s *S3) lock(put *minio.PutObjectOptions) {
+func (s *s3Bucket) lock(put *minio.PutObjectOptions) {
 	if s.o.LockMode != "" {
 		put.Mode = minio.RetentionMode(strings.ToUpper(s.o.LockMode))
 		put.RetainUntilDate = time.Now().UTC().AddDate(0, 0, s.o.LockDays)
@@ -140,18 +140,18 @@ func (s *S3) lock(put *minio.PutObjectOptions) {
 }
 
 // Get reads a range of an object.
-func (s *S3) Get(ctx context.Context, key string, off, n int64) ([]byte, error) {
+func (s *s3Bucket) Get(ctx context.Context, key string, off, n int64) ([]byte, error) {
 	return s.GetVersion(ctx, key, "", off, n)
 }
 
 // GetVersion implements Versioned.
-func (s *S3) GetVersion(ctx context.Context, key, version string, off, n int64) ([]byte, error) {
+func (s *s3Bucket) GetVersion(ctx context.Context, key, version string, off, n int64) ([]byte, error) {
 	ctx = watchMarker(ctx)
 	b, err := s.get(ctx, key, version, off, n)
 	return b, s.failed(ctx, "get", key, off, n, err)
 }
 
-func (s *S3) get(ctx context.Context, key, version string, off, n int64) ([]byte, error) {
+func (s *s3Bucket) get(ctx context.Context, key, version string, off, n int64) ([]byte, error) {
 	o := minio.GetObjectOptions{VersionID: version}
 	if err := o.SetRange(off, off+n-1); err != nil {
 		return nil, err
@@ -175,12 +175,12 @@ func (s *S3) get(ctx context.Context, key, version string, off, n int64) ([]byte
 
 // Head describes an object. Its SHA256 is the server's own if it keeps one, else the one
 // that went along with the object.
-func (s *S3) Head(ctx context.Context, key string) (Object, error) {
+func (s *s3Bucket) Head(ctx context.Context, key string) (Object, error) {
 	return s.HeadVersion(ctx, key, "")
 }
 
 // HeadVersion implements Versioned.
-func (s *S3) HeadVersion(ctx context.Context, key, version string) (Object, error) {
+func (s *s3Bucket) HeadVersion(ctx context.Context, key, version string) (Object, error) {
 	ctx = watchMarker(ctx)
 	info, err := s.core.StatObject(ctx, s.name, s.prefix+key,
 		minio.StatObjectOptions{Checksum: true, VersionID: version})
@@ -216,7 +216,7 @@ func offline(class string) string {
 }
 
 // List yields the objects whose keys begin with prefix.
-func (s *S3) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
+func (s *s3Bucket) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
 		for v, err := range s.list(ctx, prefix, minio.ListObjectsOptions{Recursive: true}) {
 			if !yield(v.Object, err) {
@@ -226,7 +226,7 @@ func (s *S3) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
 	}
 }
 
-func (s *S3) list(ctx context.Context, prefix string, o minio.ListObjectsOptions) iter.Seq2[Version, error] {
+func (s *s3Bucket) list(ctx context.Context, prefix string, o minio.ListObjectsOptions) iter.Seq2[Version, error] {
 	o.Prefix = s.prefix + prefix
 	return func(yield func(Version, error) bool) {
 		for info := range s.core.ListObjectsIter(ctx, s.name, o) {
@@ -248,7 +248,7 @@ func (s *S3) list(ctx context.Context, prefix string, o minio.ListObjectsOptions
 
 // Delete removes a version of an object, or hides it where version is "" and the bucket
 // keeps versions. It is ErrLocked while a retention period or a legal hold protects the version.
-func (s *S3) Delete(ctx context.Context, key, version string) error {
+func (s *s3Bucket) Delete(ctx context.Context, key, version string) error {
 	err := s.core.RemoveObject(ctx, s.name, s.prefix+key, minio.RemoveObjectOptions{VersionID: version})
 	// Some servers give no reason when a lock refuses a delete.
 	if e := minio.ToErrorResponse(err); strings.TrimSuffix(e.Message, ".") == "Access Denied" && version != "" &&
@@ -262,7 +262,7 @@ func (s *S3) Delete(ctx context.Context, key, version string) error {
 }
 
 // locked reports whether the server shows a lock on a version.
-func (s *S3) locked(ctx context.Context, key, version string) bool {
+func (s *s3Bucket) locked(ctx context.Context, key, version string) bool {
 	info, err := s.core.StatObject(ctx, s.name, s.prefix+key, minio.StatObjectOptions{VersionID: version})
 	if err != nil {
 		return false

@@ -42,18 +42,18 @@ type FolderLister interface {
 }
 
 var (
-	_ Versioned    = (*S3)(nil)
-	_ FolderLister = (*S3)(nil)
-	_ FolderLister = (*Dir)(nil)
+	_ Versioned    = (*s3Bucket)(nil)
+	_ FolderLister = (*s3Bucket)(nil)
+	_ FolderLister = (*dirBucket)(nil)
 )
 
 // Versions implements Versioned.
-func (s *S3) Versions(ctx context.Context, prefix string) iter.Seq2[Version, error] {
+func (s *s3Bucket) Versions(ctx context.Context, prefix string) iter.Seq2[Version, error] {
 	return s.list(ctx, prefix, minio.ListObjectsOptions{Recursive: true, WithVersions: true})
 }
 
 // DeleteCommand implements Versioned, with the AWS command line.
-func (s *S3) DeleteCommand(key, version string) string {
+func (s *s3Bucket) DeleteCommand(key, version string) string {
 	command := fmt.Sprintf("aws s3api delete-object --bucket %s --key %s --version-id=%s", shellWord(s.name),
 		shellWord(s.prefix+key), shellWord(version))
 	if s.o.Endpoint != "" {
@@ -71,7 +71,7 @@ func shellWord(text string) string {
 }
 
 // Folders implements FolderLister.
-func (s *S3) Folders(ctx context.Context) ([]string, error) {
+func (s *s3Bucket) Folders(ctx context.Context) ([]string, error) {
 	names, err := s.folders(ctx, true)
 	if errors.Is(err, ErrDenied) || errors.Is(err, ErrRejected) {
 		return s.folders(ctx, false)
@@ -79,7 +79,7 @@ func (s *S3) Folders(ctx context.Context) ([]string, error) {
 	return names, err
 }
 
-func (s *S3) folders(ctx context.Context, versions bool) (names []string, err error) {
+func (s *s3Bucket) folders(ctx context.Context, versions bool) (names []string, err error) {
 	for v, err := range s.list(ctx, "", minio.ListObjectsOptions{WithVersions: versions}) {
 		if err != nil {
 			return nil, err
@@ -93,7 +93,7 @@ func (s *S3) folders(ctx context.Context, versions bool) (names []string, err er
 }
 
 // Folders implements FolderLister.
-func (d *Dir) Folders(context.Context) (names []string, err error) {
+func (d *dirBucket) Folders(context.Context) (names []string, err error) {
 	entries, err := os.ReadDir(d.root)
 	for _, e := range entries {
 		if e.IsDir() {
@@ -105,7 +105,7 @@ func (d *Dir) Folders(context.Context) (names []string, err error) {
 
 // LocksByDefault reports whether the bucket has Object Lock with a default retention, which then protects
 // every new object.
-func (s *S3) LocksByDefault(ctx context.Context) (bool, error) {
+func (s *s3Bucket) LocksByDefault(ctx context.Context) (bool, error) {
 	enabled, mode, period, _, err := s.core.GetObjectLockConfig(ctx, s.name)
 	if minio.ToErrorResponse(err).Code == "ObjectLockConfigurationNotFoundError" {
 		return false, nil
@@ -117,7 +117,7 @@ func (s *S3) LocksByDefault(ctx context.Context) (bool, error) {
 }
 
 // VersionsAfter is Versions for the keys that sort after a key.
-func (s *S3) VersionsAfter(ctx context.Context, prefix, after string) iter.Seq2[Version, error] {
+func (s *s3Bucket) VersionsAfter(ctx context.Context, prefix, after string) iter.Seq2[Version, error] {
 	return s.list(ctx, prefix,
 		minio.ListObjectsOptions{Recursive: true, WithVersions: true, StartAfter: s.prefix + after})
 }

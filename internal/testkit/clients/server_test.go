@@ -11,11 +11,15 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/raftfiles"
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
 )
@@ -36,6 +40,7 @@ type serverSettings struct {
 func runServer(argument string) {
 	var s serverSettings
 	mustSucceed(json.Unmarshal([]byte(argument), &s))
+	restoreCopy(filepath.Join(s.Dir, "orders"))
 	node := s.openNode()
 	patient := stream.OpenOptions{WriteStallTimeout: poll.Patience}
 	registry := must(server.OpenRegistry(s.Dir, server.RegistryOptions{Node: node, Stream: patient}))
@@ -52,6 +57,18 @@ func runServer(argument string) {
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
 		fmt.Println(votersLed(node))
 	}
+}
+
+// restoreCopy restores a backup in its place. Release 11's suite only copies one there, and no writer opens that.
+func restoreCopy(dir string) {
+	drops, _ := contents.ReadDrops(disk.OS(), dir) // most servers start without the stream
+	if drops.Source == nil || contents.Opened(disk.OS(), dir) {
+		return
+	}
+	backup := filepath.Join(filepath.Dir(dir), ".copy")
+	mustSucceed(os.Rename(dir, backup))
+	must(restoring.Copy(context.Background(), backup, dir))
+	mustSucceed(os.RemoveAll(backup))
 }
 
 func (s serverSettings) openNode() *cluster.Node {

@@ -69,7 +69,7 @@ func TestUniqueAfterRestoreFromBucket(t *testing.T) {
 		check(s.T, s.nodes[0].stop())
 		check(s.T, os.RemoveAll(dest))
 		id := metafile.FormatID(orders.Stream().ID())
-		must(tier.Restore(s.ctx, must(bucket.OpenDir(archive)), id, dest, tier.Options{}))
+		must(tier.Restore(s.ctx, must(bucket.Open("file://"+filepath.ToSlash(archive), bucket.Options{})), id, dest, tier.Options{}))
 		drops := must(metafile.DecodeDrops("", must(os.ReadFile(filepath.Join(dest, metafile.DropsFile)))))
 		if drops.Ranges[0].MaxTime != 1000 || drops.Keys != nil {
 			s.Errorf("the copy has %+v", drops)

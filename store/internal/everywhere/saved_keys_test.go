@@ -81,7 +81,7 @@ func TestKeysOfTieredRecords(t *testing.T) {
 			must(east.Append(s.ctx, rawOrders(now, 2)))
 			archive, dir := s.tierAll(orders.Stream(), 2), filepath.Join(s.root, "s")
 			check(s.T, s.nodes[0].stop())
-			b := must(bucket.OpenDir(archive))
+			b := must(bucket.Open("file://"+filepath.ToSlash(archive), bucket.Options{}))
 			uploader := must(tier.Open(dir, b, tier.Options{}))
 			must(uploader.Upload(s.ctx))
 			if loss == "expiry" {

@@ -7,7 +7,9 @@ import (
 	"path/filepath"
 	"slices"
 
+	"example.com/ledger/cluster"
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk/volumetest"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/restoring"
@@ -188,8 +190,8 @@ func (l *life) upload() {
 	settings := tier.Settings{URL: l.bucketURL(), Compress: l.compress}.String()
 	if clustered(l) {
 		leader := l.leader().member
-		l.check(leader.SetTier(l.ctx, streamName, settings))
-		l.ok(leader.UploadTier(l.ctx, streamName))
+		l.check(cluster.Internal(access.Key{}).SetTier(l.ctx, leader, streamName, settings))
+		l.ok(cluster.Internal(access.Key{}).UploadTier(l.ctx, leader, streamName))
 		return
 	}
 	l.stopped(func() {

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"example.com/ledger/cluster"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/replay"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
@@ -173,8 +175,8 @@ func (s *service) setBucket() {
 	}
 	if s.location == inCluster {
 		for _, name := range serviceStreams {
-			s.check(s.leader().member.SetTier(s.ctx, name, settings(name)))
-			s.ok(s.leader().member.UploadTier(s.ctx, name))
+			s.check(cluster.Internal(access.Key{}).SetTier(s.ctx, s.leader().member, name, settings(name)))
+			s.ok(cluster.Internal(access.Key{}).UploadTier(s.ctx, s.leader().member, name))
 		}
 		return
 	}
@@ -211,7 +213,7 @@ func (s *service) fetch(dest string) (reports map[string]tier.RestoreReport, _ e
 // upload stores the sealed segments of one stream, without waiting for its timer.
 func (s *service) upload(name string) error {
 	if s.location == inCluster {
-		_, err := s.leader().member.UploadTier(s.ctx, name)
+		_, err := cluster.Internal(access.Key{}).UploadTier(s.ctx, s.leader().member, name)
 		return err
 	}
 	t, _, err := tier.OpenStream(filepath.Join(s.root, name), tier.Options{})

@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"example.com/ledger/cluster"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/format/catalogue"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/poll"
@@ -53,7 +55,7 @@ func (l *life) expire() {
 	if clustered(l) { // it expires by days, and all orders are from 1970
 		first = len(l.orders)
 		l.dropBefore(first)
-		l.ok(l.leader().member.ExpireTier(l.ctx, streamName, 1))
+		l.ok(cluster.Internal(access.Key{}).ExpireTier(l.ctx, l.leader().member, streamName, 1))
 	} else {
 		l.stopped(func() { l.ok(l.tier().Expire(l.ctx, tier.ExpireOptions{Before: l.orders[first].TS})) })
 	}

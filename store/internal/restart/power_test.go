@@ -364,7 +364,7 @@ func (h *history) backUp() {
 
 // upload is never told of anything, because it takes only durable records.
 func (h *history) upload() {
-	ctx, archive := h.t.Context(), must(bucket.OpenDir(h.bucket))
+	ctx, archive := h.t.Context(), must(bucket.Open("file://"+filepath.ToSlash(h.bucket), bucket.Options{}))
 	for i, now := range h.now {
 		dir := filepath.Join(h.mirror, h.dirs[i])
 		uploader := must(tier.Open(dir, archive, tier.Options{Owner: "machine"}))

@@ -12,7 +12,7 @@ import (
 func TestCrashedDirectoryIsUploadedWhole(t *testing.T) {
 	needMarks(t)
 	ctx, root := t.Context(), crashed(t, store.Config{Capacity: 64})
-	archive := must(bucket.OpenDir(t.TempDir()))
+	archive := must(bucket.Open("file://"+filepath.ToSlash(t.TempDir()), bucket.Options{}))
 	uploader := must(tier.Open(filepath.Join(root, "orders"), archive, tier.Options{}))
 	must(uploader.Upload(ctx))
 	if end := must(uploader.ShipTail(ctx)); end != 4 {

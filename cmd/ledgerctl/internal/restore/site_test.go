@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/control"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/raftfiles"
 	"example.com/ledger/partition"
 	"example.com/ledger/server"
@@ -99,7 +100,7 @@ func (s *site) dirs(name string) []string {
 
 func (s *site) setTier(name, settings string) {
 	if s.nodes != nil {
-		check(s.nodes[0].SetTier(s.ctx, name, settings))
+		check(cluster.Internal(access.Key{}).SetTier(s.ctx, s.nodes[0], name, settings))
 		return
 	}
 	for _, dir := range s.dirs(name) {
@@ -120,7 +121,7 @@ func (s *site) tiers(name string) (all []*tier.Tier) {
 
 func (s *site) upload(name string) {
 	if s.nodes != nil {
-		must(s.nodes[0].UploadTier(s.ctx, name))
+		must(cluster.Internal(access.Key{}).UploadTier(s.ctx, s.nodes[0], name))
 		return
 	}
 	for _, t := range s.tiers(name) {
@@ -130,7 +131,7 @@ func (s *site) upload(name string) {
 
 func (s *site) adopt(name string) {
 	if s.nodes != nil {
-		check(s.nodes[0].AdoptTier(s.ctx, name))
+		check(cluster.Internal(access.Key{}).AdoptTier(s.ctx, s.nodes[0], name))
 		return
 	}
 	for _, t := range s.tiers(name) {
