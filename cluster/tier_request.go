@@ -155,7 +155,7 @@ func RequestTier(ctx context.Context, dir string, r TierRequest) (TierReport, er
 			return decodeResponse(b)
 		}
 		if time.Since(began) > tierPickup && fsys.Remove(path(tierRequestPrefix)) == nil {
-			return TierReport{}, fmt.Errorf("%w: the node in %s did not respond; it may run an older release",
+			return TierReport{}, fmt.Errorf("%w: the node in %s did not respond; check its log",
 				ErrLevel, root)
 		}
 		if stopped(fsys, folder) {

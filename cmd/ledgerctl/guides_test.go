@@ -76,7 +76,7 @@ var guides = map[string]guide{
 		want:    map[string]string{"ledgerctl verify": "ok: ", "ledgerctl tier adopt": "owns its bucket"},
 	},
 	"docs/tuning.md": {replace: []string{"200ms", "10ms"}, want: map[string]string{"ledgerctl bench": "times_floor"}},
-	"docs/upgrading-older.md": {prepare: func(term *terminal) {
+	"docs/upgrading.md": {prepare: func(term *terminal) {
 		term.run(step{command: "for n in 0 1 2 3; do ledgerctl create data/fills/00$n --shape fill; done"})
 	}},
 }
@@ -174,9 +174,8 @@ func checkNoHiddenCommands(t *testing.T, page string) {
 // TestGuidesHaveNoHistory: only the pages on upgrading name releases.
 func TestGuidesHaveNoHistory(t *testing.T) {
 	const releases = "4a7f566|a7945b9|d54550d|4aa0460|c68f28e3|745f641c|6968b905|1c7f03e6|14d280ed|9d6d0e16|c4cabfac"
-	history := regexp.MustCompile(`(?i)` + releases + `|(older|earlier)\s+(release|client|server)`)
-	allowed := []string{"docs/upgrading.md", "docs/upgrading-older.md", "docs/reference/guarantees.md",
-		"docs/reference/cli.md"}
+	history := regexp.MustCompile(`(?i)` + releases + `|releases?\s+\d|(older|earlier)\s+(release|client|server)`)
+	allowed := []string{"docs/upgrading.md", "docs/advisories.md", "docs/reference/guarantees.md"}
 	for _, name := range manualPages(t) {
 		found := history.FindString(readPage(t, name))
 		if found != "" && !slices.Contains(allowed, name) {

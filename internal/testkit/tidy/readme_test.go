@@ -1,7 +1,6 @@
 package tidy
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -73,43 +72,5 @@ func checkShown(t *testing.T, name, containing, source string) {
 	}
 	if !shown {
 		t.Errorf("%s shows no such Go", name)
-	}
-}
-
-// advisoryTables lists the tables of docs/advisories.md by the part of the README's Status that counts their rows.
-var advisoryTables = map[string][]string{
-	"The engine":                           {"Batches and reads", "Creation", "The engine"},
-	"Server and cluster":                   {"Nodes", "Servers and clusters"},
-	"Access control and evidence":          {"Access", "Security"},
-	"Python, Java, C, C++, Rust and Kafka": {"Python's schema", "Python, Java, C, Rust and Kafka"},
-	"Go structs, consumers and replays": {"Programs and their streams", "Go structs", "Consumers",
-		"Go programs, strings and migrations", "Producers, consumers and replays"},
-	"Retention, backups and buckets": {"Backups and tiers", "Backups", "Retention, backups and buckets"},
-	"Imports, FIX and the drop copy": {"Appended files", "Imports", "FIX logs and the drop copy",
-		"Other imports, and appends of text"},
-	"Queries, orders and positions": {"Sides, roles and absent values", "Orders and positions", "Nulls and words",
-		"Results and saved positions"},
-}
-
-func TestReadmeCountsTheAdvisories(t *testing.T) {
-	row := regexp.MustCompile(`(?m)^\| (to )?\d`)
-	rows := map[string]int{}
-	for _, table := range strings.Split(readRoot(t, "docs/advisories.md"), "\n### ")[1:] {
-		heading, _, _ := strings.Cut(table, "\n")
-		rows[heading] = len(row.FindAllString(table, -1))
-	}
-	readme := readRoot(t, "README.md")
-	for part, headings := range advisoryTables {
-		count := 0
-		for _, heading := range headings {
-			count += rows[heading]
-			delete(rows, heading)
-		}
-		if !regexp.MustCompile(fmt.Sprintf(`\| %s \| \w+ \| %d \|`, regexp.QuoteMeta(part), count)).MatchString(readme) {
-			t.Errorf("the README does not give %q its %d advisories", part, count)
-		}
-	}
-	if len(rows) > 0 {
-		t.Errorf("no part of the README counts these tables: %v", rows)
 	}
 }

@@ -72,7 +72,7 @@ func TestVersionCopies(t *testing.T) {
 func TestVersionFollowsTheGates(t *testing.T) {
 	gate := regexp.MustCompile(`(?m)^RELEASE \?= (\w+)$`).FindStringSubmatch(readRoot(t, "Makefile"))
 	// The table lists the newest release first.
-	row := regexp.MustCompile("(?m)^\\| \\[([0-9]+)\\].*?\\| `(\\w+)` \\|")
+	row := regexp.MustCompile("(?m)^\\| ([0-9]+) \\| `(\\w+)` \\|")
 	releases := row.FindAllStringSubmatch(readRoot(t, "docs/upgrading.md"), -1)
 	if gate == nil || len(releases) == 0 {
 		t.Fatal("the Makefile has no RELEASE, or docs/upgrading.md no table of releases")

@@ -95,7 +95,7 @@ func TestAbsentValuesStayAbsent(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds(t, "create s"+tradeFields)
 	fillStream(t, "s", "px,qty", "1,1")
-	wantNote(t, "alter s --add fee:i32:2=-21474836.48 --null fee=min", "permanent: release 8 and its clients")
+	succeeds(t, "alter s --add fee:i32:2=-21474836.48 --null fee=min")
 	writeInput(t, "a.csv", "ts,px,qty,fee\n2026-10-12T11:00:00Z,1,1,\n2026-10-12T11:00:01Z,1,1,0.5\n")
 	succeeds(t, "import s a.csv")
 	succeeds(t, "alter s --change fee:i64:2 --null fee=min")

@@ -71,9 +71,6 @@ func (a *app) alterSchema(ctx context.Context, s *store.Stream, location string,
 	if c.Meanings != nil {
 		a.note("altered %s: meanings: %s", location, cmp.Or(roles.Spell(versionsOf(now)), "none"))
 	}
-	if now.Meanings.IsRequired() && !statedBefore.Required {
-		a.note("this step is permanent: release 8 and its clients refuse the stream, even if you withdraw the statement")
-	}
 	if c.Schema != nil {
 		for _, added := range c.Schema.Add {
 			if null, ok := now.Meanings.Clone().Null[added.Field.Name]; ok && null != 0 && added.Default == 0 {

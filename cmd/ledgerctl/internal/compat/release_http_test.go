@@ -4,6 +4,7 @@ package compat
 
 import (
 	"io"
+	"maps"
 	"net/http"
 	"regexp"
 	"strings"
@@ -52,6 +53,8 @@ func TestReleaseRoutes(t *testing.T) {
 	t.Parallel()
 	compare(t, func(p program, f facts) {
 		f.addJSON(t, "OpenAPI", p.serve(".").request(t, "GET /api/v1/openapi.json", "", http.StatusOK), values)
+		// The changelog lists this parameter among the removals.
+		maps.DeleteFunc(f, func(fact string, _ bool) bool { return strings.Contains(fact, "book.get.parameters[at]") })
 	})
 }
 

@@ -244,7 +244,7 @@ func (p *Plan) noteDoubts() {
 		}
 	}
 	if len(unrecorded) > 0 {
-		p.warn("earlier releases and backups of single streams record no removals, so these are restored even if they "+
+		p.warn("the source records no removals of these streams, so they are restored even if they "+
 			"were removed: %s", strings.Join(unrecorded, ", "))
 	}
 }
