@@ -55,7 +55,8 @@ func (r answers) receive(l *link, h protocol.Header, body []byte) (bool, error) 
 }
 
 // decodeOutcomes reads any response to a frame of appends. It may append the outcomes to scratch.
-func decodeOutcomes(scratch []protocol.Outcome, h protocol.Header, body []byte) (_ []protocol.Outcome, remembered int, err error) {
+func decodeOutcomes(scratch []protocol.Outcome, h protocol.Header, body []byte,
+) (_ []protocol.Outcome, remembered int, err error) {
 	switch h.Type {
 	case protocol.TypeAppendedGroup:
 		var m protocol.AppendedGroup

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/remote/protocol"
@@ -14,7 +16,6 @@ import (
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"golang.org/x/sync/semaphore"
 )
 
 // Store returns the streams of the server or cluster. Closing the Store closes the Client.

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"golang.org/x/sync/semaphore"
+
 	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/report"
@@ -14,7 +16,6 @@ import (
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 	"example.com/ledger/wire"
-	"golang.org/x/sync/semaphore"
 )
 
 // A part is one partition or plain stream of a driver. It implements store.Log.

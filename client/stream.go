@@ -9,13 +9,14 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
-	"golang.org/x/sync/semaphore"
 )
 
 // A wireStream has a handle on one of the server's streams, across reconnects, and the queue of its appends. Its
@@ -247,7 +248,8 @@ func (s *wireStream) Newest() uint64 { return s.opened.Newest }
 func (s *wireStream) BatchMax() int { return int(s.opened.BatchMax) }
 
 // call sends a request that may be carried out twice, once it has a handle for it.
-func (s *wireStream) call(ctx context.Context, answer protocol.Message, with func(handle uint32) protocol.Message) error {
+func (s *wireStream) call(ctx context.Context, answer protocol.Message, with func(handle uint32) protocol.Message,
+) error {
 	return s.client.call(ctx, answer, func(l *link) (protocol.Message, error) {
 		handle, err := s.handle(ctx, l)
 		return with(handle), err

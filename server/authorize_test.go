@@ -7,8 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/store"
 	"golang.org/x/text/encoding/unicode"
+
+	"example.com/ledger/store"
 )
 
 func TestAccessFileForms(t *testing.T) {

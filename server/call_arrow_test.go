@@ -6,13 +6,14 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/apache/arrow-go/v18/arrow/array"
+	"github.com/apache/arrow-go/v18/arrow/ipc"
+
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"github.com/apache/arrow-go/v18/arrow/array"
-	"github.com/apache/arrow-go/v18/arrow/ipc"
 )
 
 func TestScanAsArrow(t *testing.T) {

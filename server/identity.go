@@ -85,9 +85,11 @@ func (s *Server) identity() map[string]any {
 	if id == "" && s.registry.ReadOnly() {
 		id, _ = cluster.ID(s.registry.root) // most directories are not a node's
 	}
-	if id == "" {
-		// With this member, the clients of release 11 too use a standalone server only if all addresses respond.
+	if id == "" && s.o.LacksNode {
 		return map[string]any{"lacks_node": true}
+	}
+	if id == "" {
+		return map[string]any{}
 	}
 	staleness := int64(-1)
 	if age, known := s.registry.Staleness(); known {

@@ -11,9 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/longtest"
-	"golang.org/x/sync/errgroup"
 )
 
 // idleConnections is what a server takes by default.

@@ -11,13 +11,14 @@ import (
 	"sync"
 	"testing"
 
+	"golang.org/x/sync/semaphore"
+
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"golang.org/x/sync/semaphore"
 )
 
 // A user is a line of the access file and what it must allow: the first letters of read, write,

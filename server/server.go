@@ -12,11 +12,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/descriptors/sockets"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/wire"
-	"golang.org/x/sync/semaphore"
 )
 
 // Options configure a Server. The zero value admits nobody.
@@ -28,6 +29,9 @@ type Options struct {
 	TLS    *tls.Config
 	Limits Limits
 	Logger *slog.Logger // nil discards
+	// LacksNode says that the server runs standalone although it has the settings of a cluster's node, as after the
+	// loss of its disk. Only the clients of release 11 need it: later ones assume it of every standalone server.
+	LacksNode bool
 }
 
 // Limits bound what connections take. 0 means the default.

@@ -4,8 +4,9 @@ import (
 	"errors"
 	"net/http"
 
-	"example.com/ledger/internal/remote/protocol"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"example.com/ledger/internal/remote/protocol"
 )
 
 // clusterFacts are what the server's node knows of its cluster. Their names are those of

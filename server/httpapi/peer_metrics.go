@@ -3,8 +3,9 @@ package httpapi
 import (
 	"strconv"
 
-	"example.com/ledger/internal/remote/protocol"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"example.com/ledger/internal/remote/protocol"
 )
 
 // peerMetrics describes how the server's node gets along with the others. It is empty without a node.

@@ -5,8 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/remote/protocol"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"example.com/ledger/internal/remote/protocol"
 )
 
 func TestPeerMetrics(t *testing.T) {

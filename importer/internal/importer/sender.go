@@ -51,8 +51,7 @@ type sender struct {
 
 	// expected, if not nil, is each target's next sequence number. Records of another client might be duplicates.
 	expected []stream.Seq
-	// waits is set if the server pipelines only for a client that holds the producer, which would shut out an
-	// identical import. Batches then go one at a time.
+	// waits is set once another client has appended to a target. Batches then go one at a time.
 	waits bool
 }
 

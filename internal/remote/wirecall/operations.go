@@ -67,8 +67,7 @@ func (d Driver) Grow(ctx context.Context, partitions int) error {
 	return err
 }
 
-// Package client has the methods for these operations, because it keeps state for them, or falls back to other
-// messages if a server has no wire.Call.
+// Package client has the methods for these operations, because it keeps state for them.
 var (
 	OpOpen     = define("open", Reads|OnSets, open)
 	OpDescribe = define("describe", Reads, describe)

@@ -1,4 +1,4 @@
-// Package wirecall encodes the content of wire.Call and wire.Result, for servers and clients.
+// Package wirecall encodes the content of protocol.Call and protocol.Result, for servers and clients.
 // docs/spec/wire.md defines it. The JSON names, including those of nested types, are part of the protocol.
 package wirecall
 
@@ -53,7 +53,7 @@ type Request struct {
 
 	Schema SchemaText `json:"schema,omitzero"`
 
-	Rows []byte `json:"-"` // wire.Call.Rows
+	Rows []byte `json:"-"` // protocol.Call.Rows
 }
 
 // Arrow makes OpScan send its records in items of KindArrow.

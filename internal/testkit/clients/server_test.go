@@ -33,6 +33,8 @@ type serverSettings struct {
 	Peer   string // the node's own address in a cluster
 	Member string // the node to join
 	Opened bool   // the node has run before
+
+	LacksNode bool // set by release 11's suite
 }
 
 // runServer serves until the end of its input. It responds to each line with the number of voters if it is a
@@ -44,7 +46,7 @@ func runServer(argument string) {
 	node := s.openNode()
 	patient := stream.OpenOptions{WriteStallTimeout: poll.Patience}
 	registry := must(server.OpenRegistry(s.Dir, server.RegistryOptions{Node: node, Stream: patient}))
-	o := server.Options{Access: must(server.OpenAccess(s.Access))}
+	o := server.Options{Access: must(server.OpenAccess(s.Access)), LacksNode: s.LacksNode}
 	if s.Key != "" {
 		o.TLS = &tls.Config{Certificates: []tls.Certificate{must(tls.LoadX509KeyPair(s.Key, s.Key))}}
 	}

@@ -24,11 +24,12 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"example.com/ledger/client"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/store"
-	"golang.org/x/sys/unix"
 )
 
 var (

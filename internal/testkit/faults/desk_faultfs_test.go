@@ -12,10 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"example.com/ledger/client"
 	"example.com/ledger/store"
 	"example.com/ledger/wire"
-	"golang.org/x/sys/unix"
 )
 
 // A desk runs everything but plain appends against a cluster, each workload through its own clients.

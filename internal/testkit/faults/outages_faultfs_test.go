@@ -11,9 +11,10 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/store"
-	"golang.org/x/sys/unix"
 )
 
 // vanishingMount leaves empty mount points in place of the shares of the bucket and of the anchor.

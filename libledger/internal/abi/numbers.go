@@ -22,7 +22,7 @@ type gainedStrings struct {
 	fields     []schema.Member
 }
 
-// refuseMisread does for a directory what a server does with wire.Numbers.
+// refuseMisread does for a directory what a server does with protocol.Numbers.
 func (s *openStream) refuseMisread(ctx context.Context, rows []byte) error {
 	g, age := s.gained.Load(), stringsAge.Load()
 	if g == nil || g.age != age {
@@ -51,8 +51,7 @@ func (s *openStream) findGained(ctx context.Context, age uint64) *gainedStrings 
 	return g
 }
 
-// checkNumbers warns if a field for numbers has got its first string since it was opened. That is for readers,
-// and for the writers of a server that does not know wire.Numbers.
+// checkNumbers warns if a field for numbers has got its first string since it was opened. That is for readers.
 func (s *openStream) checkNumbers(rows []byte) {
 	isUsed := func(m schema.Member) bool {
 		for at, size := m.Offset, m.Kind.Size(); at < len(rows); at += s.width {

@@ -11,6 +11,8 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/spf13/cobra"
+
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
@@ -19,7 +21,6 @@ import (
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/wire"
-	"github.com/spf13/cobra"
 )
 
 func newCluster(a *app) *cobra.Command {

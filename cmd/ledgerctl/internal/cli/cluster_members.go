@@ -7,11 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
-	"github.com/spf13/cobra"
 )
 
 // nodeVerb is verb for a command that takes SERVERS and a node ID. An ID that is not required and not given is 0.

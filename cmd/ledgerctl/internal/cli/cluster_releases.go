@@ -13,7 +13,8 @@ const releaseTimeout = 2 * time.Second
 
 // releasesOf returns the release of each member that has responded, or now does at its advertised address. Only a node
 // itself can tell, because in a rolling upgrade the leader is the last to run a release that could pass it on.
-func releasesOf(ctx context.Context, at address.Servers, best *protocol.Cluster, heard []*protocol.Cluster) map[uint64]string {
+func releasesOf(ctx context.Context, at address.Servers, best *protocol.Cluster, heard []*protocol.Cluster,
+) map[uint64]string {
 	ctx, cancel := context.WithTimeout(ctx, releaseTimeout)
 	defer cancel()
 	releases := make(map[uint64]string)

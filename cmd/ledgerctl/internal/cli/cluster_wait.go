@@ -9,13 +9,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/wire"
-	"github.com/spf13/cobra"
 )
 
 const (

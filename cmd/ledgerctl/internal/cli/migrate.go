@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/spf13/cobra"
+
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/format/contents"
@@ -15,7 +17,6 @@ import (
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
-	"github.com/spf13/cobra"
 )
 
 type migrateFlags struct {

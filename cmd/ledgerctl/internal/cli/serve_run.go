@@ -126,7 +126,8 @@ func (s *service) open() (doors []door, err error) {
 			}
 		}
 	}()
-	w := server.New(s.registry, server.Options{Access: s.access, TLS: s.tlsFor(protocol.ALPN), Logger: s.log})
+	w := server.New(s.registry, server.Options{Access: s.access, TLS: s.tlsFor(protocol.ALPN), Logger: s.log,
+		LacksNode: s.lacksNode()})
 	s.wire = w
 	if !off(s.f.wire) {
 		l, err := listen(s.f.wire)

@@ -16,9 +16,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rogpeppe/go-internal/testscript"
+
 	"example.com/ledger/cmd/ledgerctl/internal/cli"
 	"example.com/ledger/stream"
-	"github.com/rogpeppe/go-internal/testscript"
 )
 
 func TestMain(m *testing.M) {
