@@ -51,7 +51,7 @@ func (s *openStream) findGained(ctx context.Context, age uint64) *gainedStrings 
 	return g
 }
 
-// checkNumbers warns if a field for numbers has got its first string since it was opened. That is for readers.
+// checkNumbers warns if a field for numbers has got its first string since it was opened.
 func (s *openStream) checkNumbers(rows []byte) {
 	isUsed := func(m schema.Member) bool {
 		for at, size := m.Offset, m.Kind.Size(); at < len(rows); at += s.width {
