@@ -22,6 +22,7 @@ var languages = []language{
 		declarations: []string{
 			`(?m)^(?:    )?(?:def|class) ([A-Za-z]\w*)`,
 			`[(,\s]([a-z]\w*): [\w\[\]| .,]+? = `, // an optional argument
+			`self\.([a-z]\w*): `,                  // an attribute
 		},
 	},
 	{
