@@ -116,12 +116,14 @@ var acceptFlag = regexp.MustCompile(`--accept ('[^']*'|[\w=-]+)`)
 
 func TestAnswersAreRemembered(t *testing.T) {
 	file := func(month string) string {
-		return "Date,Symbol,Side,Qty,Price,Currency\n2026-" + month + "-16,A,Buy,1,9,EUR\n2026-" + month + "-17,A,Sell,1,9,USD"
+		const rows = "2026-MM-16,A,Buy,1,9,EUR\n2026-MM-17,A,Sell,1,9,USD"
+		return "Date,Symbol,Side,Qty,Price,Currency\n" + strings.ReplaceAll(rows, "MM", month)
 	}
 	s := emptySite(t)
 	wantDoubt(t, "", s.doubts(importer.Options{Zone: "UTC", Accept: []string{"instruments=Currency"}}, file("03")), "")
 	wantDoubt(t, "", s.doubts(importer.Options{}, file("04")), "")
-	if _, err := s.infer(direct, importer.Options{Accept: []string{"all"}}, file("05")); !errors.Is(err, stream.ErrOption) {
+	_, err := s.infer(direct, importer.Options{Accept: []string{"all"}}, file("05"))
+	if !errors.Is(err, stream.ErrOption) {
 		t.Errorf("a name of no doubt: %v", err)
 	}
 }

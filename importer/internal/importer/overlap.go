@@ -22,6 +22,7 @@ const overlapRows = 1 << 20
 type overlap struct {
 	im      *importer
 	earlier []*input // to be appended by this run, before the input
+	isFirst bool     // the stream is known to have no records
 
 	rows   uint64
 	unread error // why the destination could not be read
@@ -109,7 +110,7 @@ func (im *importer) stopsForOverlap() bool { return !im.o.acceptsOverlap && !im.
 // verdict refuses an input whose rows the stream has, or may have. With mayRepeat, known rows are only counted.
 func (o *overlap) verdict(in *input, mayRepeat bool) error {
 	im := o.im
-	if im.appendTime && im.dest != nil {
+	if im.appendTime && im.dest != nil && !o.isFirst {
 		o.unread = errors.New("the stream replaces their times")
 	}
 	if o.unread != nil && o.rows == 0 && im.stopsForOverlap() {
@@ -184,7 +185,7 @@ func (p planner) unlessOvertaken(ctx context.Context, in *input, refusal error) 
 }
 
 func (im *importer) refuseOverlap(ctx context.Context, in *input, pending []*input) error {
-	o := &overlap{im: im}
+	o := &overlap{im: im, isFirst: im.appendTime && im.isEmpty(ctx)}
 	for _, other := range pending {
 		if other.extent.meets(in.extent) {
 			o.earlier = append(o.earlier, other)

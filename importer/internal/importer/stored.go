@@ -104,6 +104,17 @@ func scanRows(ctx context.Context, s *store.Stream, r store.ScanRequest, yield f
 	return true
 }
 
+// isEmpty reports whether the destination provably has never had a record.
+func (im *importer) isEmpty(ctx context.Context) bool {
+	parts, err := im.dest.Parts(ctx)
+	for _, part := range parts {
+		if end, err := part.Locate(ctx, store.Start{End: true}); err != nil || end > 0 {
+			return false
+		}
+	}
+	return err == nil
+}
+
 // holdsAny reports whether the destination has a record within an extent.
 func (im *importer) holdsAny(ctx context.Context, e extent) (bool, error) {
 	for _, err := range im.stored(ctx, e) {

@@ -36,7 +36,8 @@ func (in *inference) findMultiples(unused []*column) {
 		for _, r := range rows {
 			in.multiples[textio.Comparable(cmp.Or(r.cell(in.sym), in.given.Symbol))] = factorOf(r, c)
 		}
-		i := slices.IndexFunc(in.records, func(r *row) bool { return factorOf(r, c) == 1 && in.multiples[r.cell(in.sym)] > 1 })
+		isMixed := func(r *row) bool { return in.multiples[r.cell(in.sym)] > 1 && factorOf(r, c) == 1 }
+		i := slices.IndexFunc(in.records, isMixed)
 		if i >= 0 && in.sym != nil && !in.hasSplitSymbol {
 			in.askAboutMixedMultiples(in.records[i].cell(in.sym), c)
 		}

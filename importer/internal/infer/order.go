@@ -38,7 +38,8 @@ func (in *inference) checkOrderOfFile(written []*row, datesFall bool) {
 	})
 	ids := where(in.table.columns, func(c *column) bool { return in.holdsTradeIDs(c) || c.key == "id" })
 	witnesses = append(witnesses, where(ids, func(c *column) bool { return in.fallsEachDay(rows, c) })...)
-	witnesses = append(witnesses, where(in.table.columns, func(c *column) bool { return in.clockFallsEachDay(rows, c) })...)
+	clocks := where(in.table.columns, func(c *column) bool { return in.clockFallsEachDay(rows, c) })
+	witnesses = append(witnesses, clocks...)
 	text := ""
 	if len(witnesses) > 0 {
 		text = fmt.Sprintf("%q shows that the rows of a day are %s first, but their dates do not, so positions would "+

@@ -68,8 +68,8 @@ func (in *inference) askAboutTerms(symbol string, terms []*column) {
 	if in.needsNewStream {
 		remedy += " if you import all files into a new stream"
 	}
-	q := in.ask(fmt.Sprintf("%.40q in %q may stand for several %s, which differ in %s: %s; if they are one position, give %s",
-		symbol, in.sym.name, what, listed(namesOf(terms)), remedy, source.ShellWords(accept...)))
+	q := in.ask(fmt.Sprintf("%.40q in %q may stand for several %s, which differ in %s: %s; if they are one "+
+		"position, give %s", symbol, in.sym.name, what, listed(namesOf(terms)), remedy, source.ShellWords(accept...)))
 	q.Template = join
 	if !in.needsNewStream {
 		q.Offer("keep them apart", join...)

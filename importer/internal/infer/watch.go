@@ -83,7 +83,8 @@ func (in *inference) checkFirstFees(proven []charge) {
 	}
 	fees := in.feeColumns(in.records)
 	if len(fees) > 0 && (proven != nil || (len(fees) == 1 && in.flawOfFee(fees[0]) == "")) {
-		in.doubtWithout(newFeeField, aboutColumn, fees[0].name, "the stream has no field for the fees in "+listed(namesOf(fees)))
+		in.doubtWithout(newFeeField, aboutColumn, fees[0].name,
+			"the stream has no field for the fees in "+listed(namesOf(fees)))
 	}
 }
 
@@ -105,8 +106,8 @@ func (in *inference) nextWatch(consent importing.Consent) string {
 	return watch.Encode()
 }
 
-// nextUnused returns the columns to watch in the next file, or nil if no file has had records. A column that has changed
-// is not watched any more.
+// nextUnused returns the columns to watch in the next file, or nil if no file has had records. A column that has
+// changed is not watched any more.
 func (in *inference) nextUnused() url.Values {
 	if len(in.records) == 0 {
 		return in.unused

@@ -124,7 +124,7 @@ func importFolders(c *cell, run importFunc) error {
 	return nil
 }
 
-// importHistory compares a file with all records, including those in the bucket, and warns of dropped ones.
+// importHistory compares a file with all records, including those in the bucket, and refuses dropped ones.
 func importHistory(c *cell, run importFunc) error {
 	o := c.csvImport("history.csv", input(slices.Concat(c.model.live(), c.model.upcoming(2))))
 	o.Dedupe = true
@@ -142,13 +142,13 @@ func importHistory(c *cell, run importFunc) error {
 	if len(gone) == 0 {
 		return nil
 	}
-	// A dry run warns too, and leaves the model in force.
+	// A dry run says so too, and leaves the model in force.
 	c.write("import.csv", input(gone))
 	for _, flag := range []string{"--dedupe", ""} {
 		p := c.spawn(os.DevNull, "import $S --dry-run "+flag+c.importFlags())
 		c.ok(c.finish(p).err)
-		if !strings.Contains(p.stderr.text(), "dropped by retention") {
-			c.Errorf("dropped rows got no warning: %q", p.stderr.text())
+		if !strings.Contains(p.stderr.text(), "after retention") {
+			c.Errorf("dropped rows are not refused: %q", p.stderr.text())
 		}
 	}
 	return nil
@@ -240,10 +240,7 @@ func importCompacted(c *cell, run importFunc) error {
 		c.Errorf("new rows got the warning %q", notes)
 	}
 	c.replays(c.command(dump), longer+5)
-	notes := c.imported(run, name, c.csvImport("removed.csv", updateRows(12, 13)))
-	if !strings.Contains(notes, "compaction has removed") {
-		c.Errorf("a removed row was appended without a warning: %q", notes)
-	}
+	c.importRefused(run, name, c.csvImport("removed.csv", updateRows(12, 13)), importer.ErrRemoved.Error())
 	return nil
 }
 
@@ -278,6 +275,7 @@ func importAppendTime(c *cell, run importFunc) error {
 	}
 	c.imported(run, name, c.csvImport("first.csv", updateRows(0, 6)))
 	o := c.csvImport("longer.csv", updateRows(0, 12))
+	c.importRefused(run, name, o, "--accept overlap")
 	o.Dedupe = true
 	c.importRefused(run, name, o, "needs a key")
 	o.Key = []string{"order"}
