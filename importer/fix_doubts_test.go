@@ -204,3 +204,20 @@ func TestFIXOrdinaryLogsLeaveNoDoubt(t *testing.T) {
 		}
 	}
 }
+
+func TestFIXOrderWithoutAPriceHasNoAverage(t *testing.T) {
+	s := smallSite(t)
+	for _, step := range []struct{ log, want string }{
+		{reports("150=0|38=200", "14=100", "14=200|31="), ""},
+		{reports("17=G|150=G|19=E3|31=12|52=20261012-15:00:00"), "11"},
+	} {
+		s.load(direct, importer.Options{}, step.log)
+		s.stream(func(st *store.Stream) {
+			table, err := st.Query(t.Context(), "orders", nil)
+			const averageColumn = 9
+			if got := schema.TrimZeros(table.Rows[0][averageColumn]); got != step.want || (err == nil) != (got != "") {
+				t.Errorf("the average is %q with %v, want %q", got, err, step.want)
+			}
+		})
+	}
+}

@@ -378,6 +378,13 @@ func (t *orderTable) applyReportedFill(s *orderState, e *orderEvent) {
 		s.notes |= noteLegs
 	}
 	s.fillClient = e.client
+	px, flags := e.px, e.flags
+	if e.net != nil {
+		px, flags = e.net.px, e.net.flags
+	}
+	if px == 0 && flags&fixrecord.Unpriced == fixrecord.Unpriced {
+		s.notes |= noteUnpriced
+	}
 	if e.net != nil && e.net.qty < e.qty {
 		s.notes |= noteReopened
 	}

@@ -14,6 +14,7 @@ import (
 
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/query"
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -32,7 +33,7 @@ type markedDoubt struct {
 
 // remedy returns the end of a note about a stored doubt.
 func remedy(cause string) string {
-	return fmt.Sprintf("a FIX rule such as 'accept %s' settles that", cause)
+	return fmt.Sprintf("if what is stored is right, import with the FIX rule 'accept %s'", cause)
 }
 
 func (x *execution) executionField(name string) string { return roleName(x.view.Snapshots[0], name) }
@@ -40,6 +41,9 @@ func (x *execution) executionField(name string) string { return roleName(x.view.
 // hasMark holds for the records with a mark of package fixrecord.
 func (x *execution) hasMark(mark int64) query.Pred {
 	flags := x.executionField("flags")
+	if field, _ := x.schema.Member(flags); field.Kind.Size() < 4 || field.Kind == schema.I32 {
+		return query.Or()
+	}
 	marked := query.Ge(flags, int64(fixrecord.Doubted)) // the bounds of most segments decide this part
 	if mark == fixrecord.Doubted {
 		return marked
@@ -75,9 +79,10 @@ func (x *execution) markedDoubts(ctx context.Context, m *fixMemory) (doubts []ma
 	}
 	for _, d := range []markedDoubt{
 		{records: query.And(x.hasMark(fixrecord.Duplicate), x.unaccepted(m, fixrecord.CauseDuplicates)), cells: allCells,
-			reason: doubt("record %d may repeat another fill; " + remedy(fixrecord.CauseDuplicates))},
+			reason: doubt("record %d may repeat another fill; import its log --again with the rule that the import prints, or " +
+				remedy(fixrecord.CauseDuplicates))},
 		{records: query.And(x.hasMark(fixrecord.Unpriced), x.unaccepted(m, fixrecord.CausePrices)), cells: moneyCells,
-			reason: doubt("record %d has no sure price per unit; a correction or " + remedy(fixrecord.CausePrices))},
+			reason: doubt("record %d has no sure price per unit; import a correction, or " + remedy(fixrecord.CausePrices))},
 	} {
 		d.records, d.isNet = query.And(x.isFill(), d.records), true
 		if _, _, found := x.findAnywhere(ctx, d.records, "ts"); found { // cheaper than a net query
@@ -88,7 +93,7 @@ func (x *execution) markedDoubts(ctx context.Context, m *fixMemory) (doubts []ma
 	memos := query.And(x.hasMark(fixrecord.Doubted), query.Eq(kind, int64(shapes.Memo)),
 		x.unaccepted(m, fixrecord.CauseMemos))
 	plain, multileg := x.unansweredMemos(ctx, memos)
-	reason := doubt("the memo %d may be a trade; its fill or " + remedy(fixrecord.CauseMemos))
+	reason := doubt("the memo %d may be a trade; import its fill, or " + remedy(fixrecord.CauseMemos))
 	for i, seqs := range [][]stream.Seq{plain, multileg} {
 		if len(seqs) > 0 {
 			doubts = append(doubts, markedDoubt{records: query.And(memos, query.In("seq", seqs...)), hasLegs: i == 1,
@@ -196,6 +201,10 @@ func (d storedDoubt) reason() doubt {
 	}
 	if place := strings.TrimSpace(d.symbol + " " + d.day); place != "" {
 		finding += " (" + place + ")"
+	}
+	if strings.HasPrefix(d.cause, "35=") {
+		return doubt(fmt.Sprintf("%s; import its log --again with the rule 'read %s' or 'skip %[2]s', or give 'accept %[2]s'",
+			finding, d.cause))
 	}
 	return doubt(finding + "; " + remedy(d.cause))
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
@@ -130,6 +131,9 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 	}
 	if unpriced, ok := r.unpriced(snap); ok {
 		q.Where(query.Not(unpriced))
+	}
+	if holdsExecutions(snap) {
+		q.Where(query.Not(query.And(query.Eq(px, 0), other.hasMark(fixrecord.Unpriced))))
 	}
 	q.Where(other.known(px, query.And())) // the time of a mark is that of its price
 	if other.hasField(sym) {

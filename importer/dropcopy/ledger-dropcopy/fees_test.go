@@ -34,3 +34,19 @@ func TestRememberedFees(t *testing.T) {
 		t.Errorf("want 3 trades with fees of 1.75: %s", got)
 	}
 }
+
+// The session goes on after a repeat with another fee and a fill without a price, and the stream keeps both doubts.
+func TestDoubtsAreStored(t *testing.T) {
+	r := newRig(t, true)
+	r.startCopy("--map=fee=12:2")
+	p := r.logOn(must(new(net.Dialer).DialContext(t.Context(), "tcp", r.address())))
+	const report = "60=20261012-14:30:00|37=O|150=F|54=1|32=1|55=X|"
+	p.write("8", 2, report+"17=A|31=5|12=1")
+	p.write("8", 3, "97=Y|"+report+"17=A|31=5|12=2")
+	p.write("8", 4, report+"17=B")
+	r.awaitStored(2)
+	got := ledgerctl(t, "positions", r.location, "--fees", "fee", "--partial")
+	if !strings.Contains(got, "X,2,,") || !strings.Contains(got, "no sure price") || !strings.Contains(got, "accept fees") {
+		t.Errorf("want a quantity of 2 without a cost and fees: %s", got)
+	}
+}

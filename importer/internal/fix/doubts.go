@@ -53,11 +53,11 @@ func (m *Memory) allowMarks() error { return m.add(fixrecord.MarksEntry, "31") }
 
 // settling returns the end of a note about a stored doubt. rule is the one that reads the reports otherwise, or "".
 func settling(cause, sender, rule string) string {
-	accept := fmt.Sprintf(`the rule "accept %s" confirms what is stored`, cause)
+	accept := fmt.Sprintf(`if what is stored is right, the rule "accept %s" completes the results`, cause)
 	if rule == "" {
-		return "results are incomplete until " + accept
+		return accept
 	}
-	return "results are incomplete until you import with --again, and " + advice(sender, rule) + "; or " + accept
+	return "import with --again, and " + advice(sender, rule) + "; " + accept
 }
 
 var causes = []string{fixrecord.CauseDuplicates, fixrecord.CausePrices, fixrecord.CauseMemos, fixrecord.CauseRepeats,

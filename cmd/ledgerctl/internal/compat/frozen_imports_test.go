@@ -62,3 +62,12 @@ func TestFrozenWatchedColumns(t *testing.T) {
 	p.run("import fills second.csv")
 	p.expectTable("dump fills", "sym,px,qty\nBOLT,11.5,300\nACME,10.5,200\nBOLT,11.25,100\n")
 }
+
+// Marks (bit 31 of flags) and entries keep the doubts. A bust has settled that of COPY, and a rule that of KEPT.
+func TestFrozenDoubts(t *testing.T) {
+	longtest.Sequential(t)
+	p := unpack(t, "22149c5c-doubts")
+	p.run("import executions first.fix --again")
+	p.expectTable("positions executions --partial", "sym,quantity,cost\nCOPY,100,1000\nTWIN,,\nBARE,100,\nHELD,,\n"+
+		"ES,100,50000\nUNREAD,,\nKEPT,100,1000\n")
+}

@@ -464,6 +464,11 @@ expiry() {
 	cp "$here"/../fix/expiry/* .
 	ctl import executions first.fix
 }
+doubts() {
+	cp "$here"/../fix/doubts/* .
+	ctl import executions first.fix
+	ctl import executions first.fix --again --rules later.rules
+}
 histories() { # the stream was restored to 300 records, and then got one with the time of record 0
 	create data/fills
 	records | sed -n 1,301p | ctl append data/fills
@@ -617,3 +622,4 @@ freeze 9d6d0e16 passes
 freeze c4cabfac streams
 freeze c4cabfac refusals
 freeze c4cabfac watched
+freeze 22149c5c doubts
