@@ -43,14 +43,14 @@ func writeExport(b *testing.B, rows int) string {
 // The target for the ratio is at most 2.
 func BenchmarkInferredImport(b *testing.B) {
 	stated := strings.Fields(`--preset csv --time-column Time --map sym=Symbol:text --map side=Action:side
-		--map qty=Quantity:8 --map px=Price:8 --map fee=Fee:8 --map trade=ID:char24 --set import_map=auto
-		--skip Action=Dividend`)
+		--map qty=Quantity:8 --map px=Price:8 --map fee=Fee:8 --map trade=ID:char24 --set import_map=auto`)
 	ledgerctl := buildLedgerctl(b)
 	for _, rows := range []int{1_000_000, 10_000_000} {
 		b.Run(fmt.Sprint("rows=", rows), func(b *testing.B) {
 			file, dir := writeExport(b, rows), filepath.Join(b.TempDir(), "fills")
 			load := func(c *cost, flags ...string) string {
-				c.run(b, append([]string{ledgerctl, "import", dir, file, "--tz", "UTC"}, flags...)...)
+				command := []string{ledgerctl, "import", dir, file, "--tz", "UTC", "--skip", "Action=Dividend"}
+				c.run(b, append(command, flags...)...)
 				sums := new(cost).run(b, ledgerctl, "query", dir, "--select", "count(), vwap(px,qty)", "--by", "side")
 				if err := os.RemoveAll(dir); err != nil {
 					b.Fatal(err)
