@@ -3,6 +3,7 @@ package query
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"math"
@@ -26,6 +27,8 @@ type OrderOptions struct {
 	To *stream.Seq
 	// Open selects only the orders that are open or may be. Closed orders are then not kept in memory.
 	Open bool
+	// InParts accepts a list that continues in OrderList.Next, if the orders do not fit in memory at once.
+	InParts bool
 	// Events, if not nil, selects the orders with these events, which come from Lifecycle with the History option.
 	Events []Event
 
@@ -67,6 +70,9 @@ type OrderList struct {
 	// Strays counts the references from fills to orders that are not in the stream. When a filter or option selects
 	// only some orders, Strays is 0, except if none of the fills matched an order.
 	Strays int
+	// Next, if not nil, ends this part of a list, and returns the next. It needs the snapshots. The counts above are
+	// those of one part, and Strays is 0. See OrderOptions.InParts.
+	Next func(context.Context) (*OrderList, error)
 }
 
 // Orders returns the state of each order after its replacements, busts and corrections. fills may be nil, and must be
@@ -92,21 +98,33 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 	if err != nil {
 		return nil, err
 	}
-	if o.Open && o.Events == nil {
-		r, err = r.findOpen(ctx)
+	list, err := r.listAtOnce(ctx)
+	if errors.Is(err, ErrMemory) && o.InParts && o.Events == nil {
+		return r.listInParts(ctx)
+	}
+	return list, err
+}
+
+// listAtOnce replays all orders, or those that may be open. After an error, their memory is free again.
+func (r *orderRun) listAtOnce(ctx context.Context) (list *OrderList, err error) {
+	whole, q := *r, *r.q
+	q.budget = r.q.budget.Step()
+	whole.q, whole.prepared = &q, &whole
+	var f *orderRun
+	if r.o.Open && r.o.Events == nil {
+		f, err = whole.findOpen(ctx)
 	} else {
-		r, err = r.pass(ctx, func(*orderRun) error { return nil })
+		f, err = whole.pass(ctx, func(*orderRun) error { return nil })
 	}
 	if err == nil {
-		err = r.finish()
-	}
-	if err == nil && r.isReports {
-		err = r.settleBustedRests(ctx)
+		err = f.finish(ctx)
 	}
 	if err != nil {
+		q.budget.Reset()
+		r.isUnordered = whole.isUnordered
 		return nil, err
 	}
-	return r.list(), nil
+	return f.list(), nil
 }
 
 func newOrderRun(q *Query, o *OrderOptions) *orderRun {
@@ -223,7 +241,7 @@ func (r *orderRun) take(ctx context.Context, e *orderEvent) error {
 }
 
 // finish computes the final state of each order after the last record, and adds a note to orders that share an ID.
-func (r *orderRun) finish() error {
+func (r *orderRun) finish(ctx context.Context) error {
 	if r.own.hasGap || cmp.Or(r.fills, r.own).hasGap {
 		r.beforeGap = r.count
 	}
@@ -235,10 +253,15 @@ func (r *orderRun) finish() error {
 	if r.holdsStates {
 		r.doubtFollowed()
 	}
-	if !r.isReports || isOneDay {
+	if !r.isReports {
 		return nil
 	}
-	return r.markNamesakes()
+	if !isOneDay {
+		if err := r.markNamesakes(); err != nil {
+			return err
+		}
+	}
+	return r.settleBustedRests(ctx)
 }
 
 // narrow limits the scans to the records of OrderOptions.Events.

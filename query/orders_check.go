@@ -246,12 +246,7 @@ func (r *orderRun) ordersWith(ids map[string]bool) func(*orderState) bool {
 func (r *orderRun) addFurtherIDs(c *candidates, isSought func(*orderState) bool) bool {
 	if r.holdsStates {
 		before := len(c.names[ofIDs])
-		for id := range nameID(r.ids.Len()) {
-			isEmpty := !slices.ContainsFunc(r.ids.wordsOf(id+1), func(word uint64) bool { return word != 0 })
-			if !isEmpty { // as the prior ID is in most records
-				c.names[ofIDs][r.ids.keyOf(id+1)] = true
-			}
-		}
+		c.addMentioned(r.ids, ofIDs)
 		return len(c.names[ofIDs]) > before
 	}
 	disagrees := make([]bool, r.count+1)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"strings"
 
 	"example.com/ledger/internal/roles"
@@ -109,7 +110,7 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	if fills != nil {
 		ofFills = x.from(fills)
 	}
-	o.Events = events
+	o.Events, o.InParts = events, true
 	holds, err := x.orderCondition(ctx, ofFills, &o)
 	if err != nil {
 		return err
@@ -134,12 +135,19 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	}
 	x.nulls = map[string]int64{x.roles().Field(roles.Account): 0, x.sym: 0}
 	_, keys := x.symbolColumn()
-	p, err := x.begin(columns, keys)
+	begin := x.begin
+	if list.Next != nil {
+		begin = x.beginWithView
+	}
+	p, err := begin(columns, keys)
 	if err != nil {
 		return err
 	}
 	left := x.args.number("limit")
-	for order := range list.All {
+	for order, err := range x.ordersOf(list) {
+		if err != nil {
+			return err
+		}
 		amended.withhold(order)
 		x.printOrder(p, order)
 		if events != nil {
@@ -154,6 +162,35 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 		}
 	}
 	return nil
+}
+
+// ordersOf yields the orders of a list and of its further parts. It takes a scan slot for each of those.
+func (x *execution) ordersOf(list *query.OrderList) iter.Seq2[*query.Order, error] {
+	return func(yield func(*query.Order, error) bool) {
+		for {
+			for order := range list.All {
+				if !yield(order, nil) {
+					return
+				}
+			}
+			if list.Next == nil {
+				return
+			}
+			err := x.admit()
+			if err == nil {
+				list, err = list.Next(x.scan)
+				err = x.failure(err)
+			}
+			x.yieldSlot()
+			if err == nil {
+				err = x.writeEvents()
+			}
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+		}
+	}
 }
 
 // checkOrderMeanings refuses a stream in which nothing is known to tell what has become of an order. A role that is

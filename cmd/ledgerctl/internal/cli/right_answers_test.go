@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -132,4 +133,28 @@ func TestEveryReaderOfNetTradesShowsADoubt(t *testing.T) {
 	hasRows(t, "lifecycle o s 12 --partial", "event qty filled", "order 6 0", "fill - -")
 	hasRows(t, "lifecycle o s 11", "event filled", "order 0", "fill 5")
 	hasRows(t, "dump s --amendments apply --where order==11", "qty", "5")
+}
+
+func TestAListOfOrdersDependsOnNoMemoryLimit(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const orders = 6000
+	var rows strings.Builder
+	rows.WriteString("ts,kind,exec,order,account,sym,side,px,qty")
+	for i := range 2 * orders {
+		kind, order := "new", i
+		if i >= orders {
+			kind, order = "execute", i*7%orders
+		}
+		fmt.Fprintf(&rows, " %d,%s,E%d,O%d,%d,1,buy,10,%d", i+1, kind, i, order, 1+order%3, 5-i/orders*(order%2))
+	}
+	for name, flags := range map[string]string{"plain": "", "set": " --partitions 3 --key account"} {
+		succeeds(t, "create "+name+" --shape execution --durability os"+flags)
+		appendText(t, name, rows.String())
+		for _, line := range []string{"orders " + name, "orders " + name + " --open", "orders " + name + " -n 5000"} {
+			want, _ := succeeds(t, line)
+			if got, _ := succeeds(t, line+" --memory 1MiB"); got != want || strings.Count(got, "\n") <= orders/2 {
+				t.Errorf("%s: %d bytes with little memory, and otherwise %d", line, len(got), len(want))
+			}
+		}
+	}
 }
