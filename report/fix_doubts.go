@@ -78,11 +78,12 @@ func (x *execution) markedDoubts(ctx context.Context, m *fixMemory) (doubts []ma
 		return nil
 	}
 	for _, d := range []markedDoubt{
-		{records: query.And(x.hasMark(fixrecord.Duplicate), x.unaccepted(m, fixrecord.CauseDuplicates)), cells: allCells,
-			reason: doubt("record %d may repeat another fill; import its log --again with the rule that the import prints, or " +
-				remedy(fixrecord.CauseDuplicates))},
+		{records: query.And(x.hasMark(fixrecord.Duplicate), x.unaccepted(m, fixrecord.CauseDuplicates)),
+			cells: allCells, reason: doubt("record %d may repeat another fill; import its log --again with the " +
+				"rule that the import prints, or " + remedy(fixrecord.CauseDuplicates))},
 		{records: query.And(x.hasMark(fixrecord.Unpriced), x.unaccepted(m, fixrecord.CausePrices)), cells: moneyCells,
-			reason: doubt("record %d has no sure price per unit; import a correction, or " + remedy(fixrecord.CausePrices))},
+			reason: doubt("record %d has no sure price per unit; import a correction, or " +
+				remedy(fixrecord.CausePrices))},
 	} {
 		d.records, d.isNet = query.And(x.isFill(), d.records), true
 		if _, _, found := x.findAnywhere(ctx, d.records, "ts"); found { // cheaper than a net query
@@ -126,7 +127,8 @@ func (x *execution) linkedRecords(ctx context.Context, seed maphash.Seed, p quer
 			}
 			for i, flags := range rows.Bits(2) {
 				r := linkedRecord{seq: rows.Seq(i), day: rows.Bits(1)[i], flags: flags}
-				amends := flags&(shapes.FlagBust|shapes.FlagCorrect) != 0 || flags&fixrecord.OfAmendment == fixrecord.OfAmendment
+				amends := flags&(shapes.FlagBust|shapes.FlagCorrect) != 0 ||
+					flags&fixrecord.OfAmendment == fixrecord.OfAmendment
 				hash := func(column int, amends bool) uint64 {
 					id = rows.AppendID(id[:0], i, column)
 					if len(id) == 0 {
@@ -203,8 +205,8 @@ func (d storedDoubt) reason() doubt {
 		finding += " (" + place + ")"
 	}
 	if strings.HasPrefix(d.cause, "35=") {
-		return doubt(fmt.Sprintf("%s; import its log --again with the rule 'read %s' or 'skip %[2]s', or give 'accept %[2]s'",
-			finding, d.cause))
+		return doubt(fmt.Sprintf("%s; import its log --again with the rule 'read %s' or 'skip %[2]s', "+
+			"or give 'accept %[2]s'", finding, d.cause))
 	}
 	return doubt(finding + "; " + remedy(d.cause))
 }
@@ -282,7 +284,8 @@ func (x *execution) fixTradeDoubts(ctx context.Context) (doubts []tradeDoubt, _ 
 				concerned = query.And(concerned, query.Eq(x.sym, code))
 			}
 			if _, _, isSelected := x.findLast(ctx, query.And(x.testable(), concerned), "ts"); isSelected {
-				doubts = append(doubts, tradeDoubt{doubt: d.reason(), symbol: code, anySymbol: code == anyCode, from: first, to: last})
+				doubts = append(doubts, tradeDoubt{doubt: d.reason(), symbol: code, anySymbol: code == anyCode,
+					from: first, to: last})
 			}
 		}
 	}

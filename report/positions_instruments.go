@@ -186,9 +186,11 @@ func (r *positionsRun) doubtMixedPrices(ctx context.Context, names accountNames,
 		undivided := names.hasPrices(symbol, percentPrice) || names.hasPrices(symbol, unstatedPrice)
 		if undivided && names.hasPrices(symbol, dividedPrice) {
 			isQuote, _ := query.ParseWhere(r.schema, r.px+" >= 2") // a price per unit is near 1
-			q := r.countedFills(query.And(query.Eq(r.sym, p.Instrument), isQuote, r.unaccepted(r.fixMemory, fixrecord.CausePrices)))
-			r.withholdWhere(ctx, q, positionDoubt{Cells: moneyCells, Reason: doubt("unlike others, the price of record %d " +
-				"was not divided by 100; import a correction, or " + remedy(fixrecord.CausePrices))})
+			q := r.countedFills(query.And(query.Eq(r.sym, p.Instrument), isQuote,
+				r.unaccepted(r.fixMemory, fixrecord.CausePrices)))
+			r.withholdWhere(ctx, q, positionDoubt{Cells: moneyCells,
+				Reason: doubt("unlike others, the price of record %d was not divided by 100; import a correction, or " +
+					remedy(fixrecord.CausePrices))})
 		}
 	}
 }

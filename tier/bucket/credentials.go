@@ -35,7 +35,8 @@ func (s *credentialSource) RetrieveWithCredContext(cc *credentials.CredContext) 
 	for _, variables := range []credentials.Provider{new(credentials.EnvAWS), new(credentials.EnvMinio)} {
 		v, _ := variables.RetrieveWithCredContext(cc) // reading variables does not fail
 		if (v.AccessKeyID == "") != (v.SecretAccessKey == "") {
-			return v, fmt.Errorf("%w: environment: only one of the access key and the secret key is set", ErrCredentials)
+			return v, fmt.Errorf("%w: environment: only one of the access key and the secret key is set",
+				ErrCredentials)
 		}
 		if v.AccessKeyID != "" {
 			s.renewAt = time.Time{}
@@ -68,7 +69,8 @@ func (s *credentialSource) fromSDK(ctx context.Context) (credentials.Value, erro
 	found, err := settings.Credentials.Retrieve(ctx)
 	if err != nil && asksMachine && !s.hasRole && ctx.Err() == nil {
 		s.renewAt = time.Now().Add(anonymousFor)
-		s.anonymous.Store(new("AWS_ACCESS_KEY_ID is not set, no profile has any, and the machine has no role: " + err.Error()))
+		s.anonymous.Store(new("AWS_ACCESS_KEY_ID is not set, no profile has any, and the machine has no role: " +
+			err.Error()))
 		return credentials.Value{SignerType: credentials.SignatureAnonymous}, nil
 	}
 	if err != nil {

@@ -71,7 +71,8 @@ func (r *Rules) addAcceptance(sender, argument string) error {
 		return errors.New("it applies to the whole stream: leave out from")
 	}
 	if !slices.Contains(causes, cause) && !strings.HasPrefix(cause, "35=") {
-		return fmt.Errorf("write accept and one of %s or 35=TYPE; a day or a symbol may follow", strings.Join(causes, ", "))
+		return fmt.Errorf("write accept and one of %s or 35=TYPE; a day or a symbol may follow",
+			strings.Join(causes, ", "))
 	}
 	r.accepted = append(r.accepted, [2]string{cause, scope})
 	return nil

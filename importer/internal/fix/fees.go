@@ -97,7 +97,8 @@ func (p *Mapper) putFees(rec []byte, m *Message, r *Report) error {
 		return (f.tag == commissionTag || f.tag == miscFeeAmtTag) && !isZero(m.text(f.extent))
 	}
 	if p.unmappedFee != "" && len(p.fees) == 0 && r.Kind == shapes.Execute && slices.ContainsFunc(m.fields, isFee) {
-		p.Notes.add("fills whose fees are not stored", settling(fixrecord.CauseUnmapped, "", "map "+p.unmappedFee+"=12+137"))
+		p.Notes.add("fills whose fees are not stored",
+			settling(fixrecord.CauseUnmapped, "", "map "+p.unmappedFee+"=12+137"))
 		if err := p.memory.doubt(fixrecord.CauseUnmapped, p.symbolIn(rec), p.dayText(rec), ""); err != nil {
 			return err
 		}

@@ -284,8 +284,8 @@ func (h *History) checkDropped(d *tradingDay, rec []byte, s *repeatSearch, known
 	isReplay := !saysResent && e.timed && known.ts != e.ts && e.cumQty == 0
 	isOfOtherVenue := known.isUnclaimed() && s.hasNewOrigin
 	if isReplay || isOfOtherVenue {
-		h.notes.add(subject, settling(fixrecord.CauseRepeats, "", "")+"; if the sender gives several fills one ExecID, "+
-			"use a new stream and "+advice("", "shared-ids"))
+		h.notes.add(subject, settling(fixrecord.CauseRepeats, "", "")+"; if the sender gives several fills one "+
+			"ExecID, use a new stream and "+advice("", "shared-ids"))
 		h.doubtDay(rec, s.Report, fixrecord.CauseRepeats)
 	}
 	s.exceedsFills = !same(known.cumQty, e.cumQty) && h.exceedsFills(d, rec, s.Report, order)
