@@ -26,6 +26,9 @@ PQARROW = -tags pqarrow
 # Tests have small heaps and many short-lived files. Fewer collections and a tmpfs save much of their CPU time.
 FAST = GOGC=$${GOGC:-400} TMPDIR="$$(.ci/tmpdir)"
 
+# Amazon's SDK would ask the metadata service for credentials, but tests stay on loopback.
+export AWS_EC2_METADATA_DISABLED = true
+
 # Without debug information, Go compiles a fifth faster. Stack traces and profiles need none. All targets share the flag,
 # and so the build cache, but for those that build programs to keep.
 ifeq ($(filter install% dist libledger iceberg dropcopy,$(MAKECMDGOALS)),)
