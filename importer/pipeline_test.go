@@ -29,11 +29,9 @@ const (
 
 // A relay stands between a client and its server, and counts the pipelined batches that are unanswered.
 type relay struct {
-	unshared bool   // hide that the server can share a producer
-	hold     int    // keep heldAnswer back until so many batches are unanswered
-	held     func() // called then; it may be nil
-	cut      bool   // then break the connection, so that the answers are lost
-	older    bool   // from then on it is unshared, as if another node led
+	hold int    // keep heldAnswer back until so many batches are unanswered
+	held func() // called then; it may be nil
+	cut  bool   // then break the connection, so that the answers are lost
 
 	claims atomic.Int64 // of producers, by an Open that does not share them
 
@@ -55,9 +53,6 @@ func (r *relay) connect(t *testing.T, address string) *store.Store {
 		go forward(near, far, r.request)
 		go forward(far, near, func(h protocol.Header, body []byte) (pass bool) {
 			pass = true
-			if h.Type == protocol.TypeWelcome && (r.unshared || r.older && answers.Load() > 0) {
-				body[3] &^= 2
-			}
 			if h.Type == protocol.TypeAppended {
 				pass = answers.Add(1) != heldAnswer || r.release()
 				r.count(-1)
@@ -147,25 +142,24 @@ func listening(t *testing.T, partitions, records int, f func(s site, address str
 func TestImportKeepsBatchesInFlight(t *testing.T) {
 	longtest.Slow(t)
 	for name, c := range map[string]struct {
-		partitions, want        int
-		dedupe, again, unshared bool
+		partitions, want int
+		dedupe, again    bool
 	}{
-		"stream":                 {want: 16},
-		"set":                    {want: 16, partitions: 2},
-		"dedupe":                 {want: 16, dedupe: true},
-		"again":                  {want: 16, again: true},
-		"server without sharing": {unshared: true},
+		"stream": {want: 16},
+		"set":    {want: 16, partitions: 2},
+		"dedupe": {want: 16, dedupe: true},
+		"again":  {want: 16, again: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			listening(t, c.partitions, pipelineRecords, func(s site, address string) {
-				r := &relay{hold: c.want, unshared: c.unshared}
+				r := &relay{hold: c.want}
 				db, o := r.connect(t, address), s.file(0, pipelineRecords)
 				o.Dedupe, o.Again = c.dedupe, c.again
 				if report := must(importer.Import(t.Context(), db, "s", o)); report.Appended != pipelineRecords {
 					t.Errorf("the import: %+v", report)
 				}
-				if most := r.count(0); most < r.hold || most > 16*max(1, c.partitions) || (most == 0) != c.unshared {
+				if most := r.count(0); most < r.hold || most > 16*max(1, c.partitions) {
 					t.Errorf("up to %d batches were unanswered, want %d", most, c.want)
 				}
 				o.Again = false
@@ -181,39 +175,23 @@ func TestImportKeepsBatchesInFlight(t *testing.T) {
 func TestPipelinedImportIsOvertaken(t *testing.T) {
 	longtest.Slow(t) // it must seal more than 2,000 segments
 	const records = pipelineBatch * (stream.ProducerWindow + 100)
-	for _, unshared := range longtest.Short([]bool{false}, []bool{false, true}) {
-		listening(t, 0, records, func(s site, address string) {
-			other, o := (&relay{unshared: unshared}).connect(t, address), s.file(0, records)
-			second := make(chan importer.Report, 1)
-			r := &relay{hold: 16, held: func() { second <- must(importer.Import(t.Context(), other, "s", o)) }}
-			slow := must(importer.Import(t.Context(), r.connect(t, address), "s", o))
-			fast := <-second
-			if fast.Appended == 0 || slow.Appended+fast.Appended != records || slow.Appended+slow.Existing != records {
-				t.Errorf("the imports: %+v and %+v", slow, fast)
-			}
-		})
-	}
-}
-
-func TestPipelinedImportContinuesAfterReconnect(t *testing.T) {
-	for _, dedupe := range []bool{false, true} {
-		listening(t, 0, pipelineRecords, func(s site, address string) {
-			o := s.file(0, pipelineRecords)
-			o.Dedupe = dedupe
-			report := must(importer.Import(t.Context(), (&relay{hold: 16, cut: true}).connect(t, address), "s", o))
-			if report.Appended+report.Existing != pipelineRecords {
-				t.Errorf("the import: %+v", report)
-			}
-		})
-	}
+	listening(t, 0, records, func(s site, address string) {
+		other, o := new(relay).connect(t, address), s.file(0, records)
+		second := make(chan importer.Report, 1)
+		r := &relay{hold: 16, held: func() { second <- must(importer.Import(t.Context(), other, "s", o)) }}
+		slow := must(importer.Import(t.Context(), r.connect(t, address), "s", o))
+		fast := <-second
+		if fast.Appended == 0 || slow.Appended+fast.Appended != records || slow.Appended+slow.Existing != records {
+			t.Errorf("the imports: %+v and %+v", slow, fast)
+		}
+	})
 }
 
 // A claim on the producer would refuse the batches that follow one at a time, and those of an identical import.
-func TestPipelinedImportContinuesWithoutSharing(t *testing.T) {
-	longtest.Slow(t)
+func TestPipelinedImportContinuesAfterReconnect(t *testing.T) {
 	for _, dedupe := range []bool{false, true} {
 		listening(t, 0, pipelineRecords, func(s site, address string) {
-			r, o := &relay{hold: 16, cut: true, older: true}, s.file(0, pipelineRecords)
+			r, o := &relay{hold: 16, cut: true}, s.file(0, pipelineRecords)
 			o.Dedupe = dedupe
 			report := must(importer.Import(t.Context(), r.connect(t, address), "s", o))
 			if report.Appended+report.Existing != pipelineRecords || r.claims.Load() > 0 {
