@@ -218,7 +218,7 @@ func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
 	if newest := f.newestOf(list); newest > f.newest {
 		f.newest, f.needed = newest, f.ends
 	}
-	f.ends = f.view.Ends()
+	f.ends = f.view.ends()
 	if !f.begun {
 		f.needed = f.ends
 	}

@@ -270,13 +270,13 @@ func (r *positionsRun) describeRules() {
 	// The first names let the file outlive a new name of a field.
 	s.Fees = fieldName.ReplaceAllStringFunc(o.Fee, first.Versions().Original)
 	_, to := r.bounds()
-	s.Seqs = r.view.Ends()
+	s.Seqs = r.view.ends()
 	s.Seqs[0] = min(s.Seqs[0], to)
 	if !r.view.Partitioned {
 		s.Seq, s.Seqs = s.Seqs[0], nil
 	}
 	if others := r.around[streamOf(r.view)].others; others != nil {
-		s.Others = others.Ends()
+		s.Others = others.ends()
 	}
 }
 

@@ -178,7 +178,7 @@ type periodStart struct {
 }
 
 func (x *execution) findStart(ctx context.Context, period query.Pred) (periodStart, error) {
-	start := periodStart{seqs: x.view.Ends(), time: math.MaxInt64}
+	start := periodStart{seqs: x.view.ends(), time: math.MaxInt64}
 	for i, snap := range x.view.Snapshots {
 		q := query.From(snap).Workers(x.workers).Seqs(x.bounds()).Where(period)
 		r, err := q.Run(ctx, query.Min("seq"), query.Min("ts"))

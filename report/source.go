@@ -41,8 +41,8 @@ func (v *View) Close() {
 // are missing without a reason, or are in another tier.
 func (v *View) Start(partition int) stream.Seq { return streams.Start(v.Snapshots[partition]) }
 
-// Ends returns the next sequence number of each partition.
-func (v *View) Ends() []stream.Seq {
+// ends returns the next sequence number of each partition.
+func (v *View) ends() []stream.Seq {
 	ends := make([]stream.Seq, len(v.Snapshots))
 	for i, snap := range v.Snapshots {
 		ends[i] = snap.End()
