@@ -102,8 +102,8 @@ func newEvidenceInit(a *app) *cobra.Command {
 		Use:   "init DIR [flags]",
 		Short: "Enable tamper evidence",
 		Long: `Enable tamper evidence and sign the existing records. This cannot be undone:
-older releases can no longer open the stream, and alter and retention need the
-key from now on. If the command is interrupted, run it again.`,
+alter and retention need the key from now on. If the command is interrupted,
+run it again.`,
 		Example: `  ledgerctl evidence init data/fills --key venue.key`,
 	}, a.initEvidence)
 }

@@ -14,9 +14,7 @@ import (
 const meaningsHelp = `--role, --values, --null and --holds state how every query reads the fields.
 They change no record. The words of --values are buy, sell and none for a side;
 open, filled, cancelled, rejected and expired for a status; and kinds such as
-new, execute and cancel. Release 8 and its clients permanently refuse a stream
-that they would misread.
-See docs/meanings.md.`
+new, execute and cancel. See docs/meanings.md.`
 
 // meaningFlags are the flags of create and alter that state meanings.
 type meaningFlags struct {
