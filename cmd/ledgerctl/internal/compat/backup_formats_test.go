@@ -59,7 +59,7 @@ func formatsBelow(t *testing.T, dir string) map[string][]string {
 // which the last release reads.
 var anyRelease = regexp.MustCompile(
 	`^(segment [123]|(producers|drops.json|consumers|\.contents.json) 1|drops.json with (max_ts|source)|` +
-		`keys.json 2|key run 1)$`)
+		`keys.json (2|with max_ts)|key run 1)$`)
 
 // A rollback runs the last release on a backup that the new one has made.
 func TestBackupRaisesNoFormat(t *testing.T) {
