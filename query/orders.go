@@ -128,7 +128,7 @@ func (r *orderRun) listAtOnce(ctx context.Context) (list *OrderList, err error) 
 }
 
 func newOrderRun(q *Query, o *OrderOptions) *orderRun {
-	r := &orderRun{q: q, o: o}
+	r := &orderRun{q: q, o: o, habits: new(map[int64]bustHabit)}
 	r.prepared, r.mem, r.days = r, q.budget, map[int64]sessionDays{}
 	r.isReports, r.holdsStates = q.holdsExecutions(), q.resolver().HoldsStates()
 	r.hasKinds = q.role("kind").Name != "" && !r.holdsStates
@@ -179,8 +179,9 @@ type orderRun struct {
 
 	periods    int64 // the number of time ranges scanned at once, which share the memory budget; 0 means 1
 	prepared   *orderRun
-	waiting    []orderEvent // fills that have been read but not yet applied
-	forgetting *forgetting  // nil if the pass keeps all orders
+	habits     *map[int64]bustHabit // by session; the parts of a list learn them once
+	waiting    []orderEvent         // fills that have been read but not yet applied
+	forgetting *forgetting          // nil if the pass keeps all orders
 	fillCounts fillCounts
 	row        testedOrder // scratch space for orderRun.selects, reused for each order
 	preview    struct {

@@ -19,18 +19,18 @@ const bustExamplesMax = 1024
 
 // settleBustedRests corrects the open quantity of the settled orders that no report has followed since a bust.
 func (r *orderRun) settleBustedRests(ctx context.Context) error {
-	var habits map[int64]bustHabit
 	for s := range r.all {
 		if s.notes&noteReopened == 0 || s.more == nil {
 			continue
 		}
-		if habits == nil {
-			var err error
-			if habits, err = r.learnBustHabits(ctx); err != nil {
+		if *r.habits == nil {
+			learned, err := r.learnBustHabits(ctx)
+			if err != nil {
 				return err
 			}
+			*r.habits = learned
 		}
-		switch habit := habits[s.source]; {
+		switch habit := (*r.habits)[s.source]; {
 		case habit.keeps && habit.returns:
 			s.unsure |= unsureStatus
 		case habit.keeps:
