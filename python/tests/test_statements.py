@@ -118,7 +118,10 @@ class StatementTest(ServerTest):
         for condition in "desk = 'north'", "desk in ('north', 'south')", "desk = 'south' or desk is null":
             statement = f"select sum(qty) from {s.name} where {condition}"
             self.assertRaisesRegex(lc.UnsupportedError, "net_fills", self.client.sql, statement)
-        self.assertEqual(self.client.sql(f"select sum(qty) from {s.name} where flags = 0").rows, [(12,)])
+        unflagged = f"select sum(qty) from {s.name} where flags = 0"
+        self.assertRaisesRegex(lc.UnsupportedError, "net_fills", self.client.sql, unflagged)
+        self.assertEqual(self.client.sql(f"select sum(qty) from {s.name} where flags = 512").rows, [(5,)])
+        self.assertEqual(self.client.sql(f"select sum(qty) from {s.name} group by flags order by 1").rows, [(5,), (12,)])
         result = s.query("query", select="sum(qty)", amendments="apply")
         self.assertEqual((result.notes, result.stats), ([], {"amendments_applied": 1}))
 

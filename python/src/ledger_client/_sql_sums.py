@@ -30,18 +30,23 @@ class Sums:
         holds = self._meanings.holds
         if holds.warning and not holds.last_fills and not self._tells_events:
             raise self._unknown_records()
-        if "flags" in self._fields_read or (holds.last_fills and self._tells_events):
-            return
-        if not (holds.fills or holds.last_fills or "flags" in self._stream.schema.names):
+        if holds.last_fills and self._tells_events:
             return
         for where in self._conditions():
-            if self._differs(where):
-                name = self._stream.name
-                fields = " or ".join([*holds.fields, *{"flags"}.intersection(self._stream.schema.names)])
-                raise UnsupportedError(
-                    f"{name} has records that are no net fills, so their sum is no traded quantity; "
-                    f"select from net_fills.{name}, or use {fields} in the statement"
-                )
+            # A statement that groups by flags or tests a bit is about the amendments. flags = 0 keeps busted fills.
+            asks_for_flags = "flags" in self._fields_read and "flags >=" not in where
+            if holds.fills and not self._tells_events and self._has_order_events(where):
+                raise self._no_net_fills("order events", f"select or group by {holds.fields[0]}")
+            if holds.last_fills and self._is_amended(where):
+                raise self._no_net_fills("repeats or busts", f"select or group by {holds.fields[0]}")
+            if "flags" in self._stream.schema.names and not asks_for_flags and self._is_amended(where):
+                raise self._no_net_fills("busts or corrections", "group by flags")
+
+    def _no_net_fills(self, records: str, otherwise: str) -> UnsupportedError:
+        name = self._stream.name
+        return UnsupportedError(
+            f"{name} has {records}, so the sum is no traded quantity; select from net_fills.{name}, or {otherwise}"
+        )
 
     def _unknown_records(self) -> UnsupportedError:
         return UnsupportedError(
@@ -49,18 +54,15 @@ class Sums:
             "or group by its status, or state that each record is a fill: ledgerctl alter DIR --holds fills"
         )
 
-    def _differs(self, where: str) -> bool:
-        holds = self._meanings.holds
-        fills = f"({holds.fills})" if holds.fills else ""
-        of_fills = " && ".join(filter(None, [where, fills]))
-        if fills and not self._tells_events and self._has_quantity(" && ".join(filter(None, [where, f"!{fills}"]))):
-            return True
-        stored = self._total(of_fills, partial="true", amendments="ignore")
-        return self._total(of_fills, partial="true") != stored
-
-    def _has_quantity(self, where: str) -> bool:
-        where = f"{where} && {self._meanings.field_of('qty')} != 0"
+    def _has_order_events(self, where: str) -> bool:
+        has_quantity = f"!({self._meanings.holds.fills}) && {self._meanings.field_of('qty')} != 0"
+        where = " && ".join(filter(None, [where, has_quantity]))
         return bool(list(self._stream.read(where=where, limit=1, amendments="ignore", on_gap=lambda _: None)))
+
+    def _is_amended(self, where: str) -> bool:
+        if fills := self._meanings.holds.fills:
+            where = " && ".join(filter(None, [where, f"({fills})"]))
+        return self._total(where, partial="true") != self._total(where, partial="true", amendments="ignore")
 
     def _total(self, where: str, **arguments: str) -> list[Any]:
         amounts = [field for field in map(self._meanings.field_of, ("qty", "px")) if field in self._fields_read]
