@@ -96,6 +96,8 @@ var doubtfulLogs = []doubtfulLog{
 		rule: "confirms-fills", want: "ACME,200,2000"},
 	{name: "a replay", log: reports("75=20261012|60=20261012-23:00:00", "17=E1|75=20261012|60=20261013-00:05:00"),
 		rows: "ACME,,", note: "passed for a repeat", rule: "accept repeats ACME", want: "ACME,100,1000"},
+	{name: "a hub's log, twice", log: reports("115=A|37=P|11=D|55=B", "115=B|37=Q|11=F|55=B|32=7", "115=A"),
+		rows: "ACME,100,1000;B,107,1070", want: "ACME,100,1000;B,107,1070"},
 
 	{name: "no price", log: reports("31=|44=10"), rows: "ACME,100,", note: "no sure price", rule: "fallback px=44",
 		want: "ACME,100,1000"},

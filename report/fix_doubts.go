@@ -180,7 +180,8 @@ func (x *execution) unansweredMemos(ctx context.Context, memos query.Pred) (plai
 
 // isUnread reports whether the doubt is about a message without a record, whose symbol may lack its terms.
 func (d storedDoubt) isUnread() bool {
-	return strings.HasPrefix(d.cause, "35=") || d.cause == fixrecord.CauseUnreadable
+	return strings.HasPrefix(d.cause, "35=") ||
+		slices.Contains([]string{fixrecord.CauseUnreadable, fixrecord.CauseRejected, fixrecord.CauseMissing}, d.cause)
 }
 
 func (d storedDoubt) reason() doubt {
@@ -198,6 +199,11 @@ func (d storedDoubt) reason() doubt {
 		return "the import has not stored some fees; import their log with --again and --map"
 	case fixrecord.CauseDuplicates:
 		finding = "a fill may repeat another"
+	case fixrecord.CauseMissing:
+		return doubtf("a drop copy has missed messages; import the venue's log of them, with the FIX rule 'accept %s %s'",
+			d.cause, d.day)
+	case fixrecord.CauseRejected:
+		finding = "a message that went to --rejects may be a trade"
 	default:
 		finding = "a message that does not count may be a trade"
 	}
@@ -207,6 +213,9 @@ func (d storedDoubt) reason() doubt {
 	if strings.HasPrefix(d.cause, "35=") {
 		return doubt(fmt.Sprintf("%s; import its log --again with the rule 'read %s' or 'skip %[2]s', "+
 			"or give 'accept %[2]s'", finding, d.cause))
+	}
+	if d.cause == fixrecord.CauseRejected {
+		return doubt(finding + "; correct it and import it --again, or " + remedy(d.cause))
 	}
 	return doubt(finding + "; " + remedy(d.cause))
 }
@@ -246,14 +255,17 @@ func (x *execution) timesOf(d storedDoubt) (first, last int64) {
 		return math.MinInt64, math.MaxInt64
 	}
 	start, end := dateOf(day), dateOf(day).AddDate(0, 0, 1)
-	if !d.isUnread() { // a trading day may begin on the evening before
+	if !d.isUnread() || d.cause == fixrecord.CauseRejected { // a trading day may begin on the evening before
 		start = start.Add(-12 * time.Hour)
+	}
+	if d.cause == fixrecord.CauseMissing {
+		return math.MinInt64, stamp(end, x.schema.Unit()) - 1
 	}
 	return stamp(start, x.schema.Unit()), stamp(end, x.schema.Unit()) - 1
 }
 
 // fixTradeDoubts returns the stored doubts about the selected fills.
-func (x *execution) fixTradeDoubts(ctx context.Context) (doubts []tradeDoubt, _ error) {
+func (x *execution) fixTradeDoubts(ctx context.Context) ([]tradeDoubt, error) {
 	if !x.holdsExecutions() || x.args["amendments"] == "ignore" {
 		return nil, nil
 	}
@@ -261,20 +273,29 @@ func (x *execution) fixTradeDoubts(ctx context.Context) (doubts []tradeDoubt, _ 
 	if err != nil {
 		return nil, err
 	}
-	m := x.readFIXMemory(names)
-	usesPrice := !x.args.has("select") || mentions(x.args["select"]+" "+x.args["having"], x.px)
+	var harmless []string
+	if x.args.has("select") && !mentions(x.args["select"]+" "+x.args["having"], x.px) {
+		harmless = append(harmless, fixrecord.CausePrices)
+	}
+	return x.storedTradeDoubts(ctx, x.readFIXMemory(names), func() query.Pred { return x.guarded(ctx).records }, harmless)
+}
+
+// storedTradeDoubts is fixTradeDoubts without the causes that do not matter to the result. memos selects the memos that
+// may stand for a selected fill.
+func (x *execution) storedTradeDoubts(ctx context.Context, m *fixMemory, memos func() query.Pred,
+	harmless []string) (doubts []tradeDoubt, _ error) {
 	for _, d := range x.markedDoubts(ctx, m) {
-		if d.cells == moneyCells && !usesPrice {
+		if d.cells == moneyCells && slices.Contains(harmless, fixrecord.CausePrices) {
 			continue
 		}
-		found, err := x.doubtsOfMarks(ctx, d)
+		found, err := x.doubtsOfMarks(ctx, d, memos)
 		if err != nil {
 			return nil, err
 		}
 		doubts = append(doubts, found...)
 	}
 	for _, d := range m.doubts {
-		if d.cause == fixrecord.CauseUnmapped {
+		if d.cause == fixrecord.CauseUnmapped || slices.Contains(harmless, d.cause) {
 			continue
 		}
 		first, last := x.timesOf(d)
@@ -292,12 +313,13 @@ func (x *execution) fixTradeDoubts(ctx context.Context) (doubts []tradeDoubt, _ 
 	return doubts, nil
 }
 
-func (x *execution) doubtsOfMarks(ctx context.Context, d markedDoubt) (doubts []tradeDoubt, _ error) {
+func (x *execution) doubtsOfMarks(ctx context.Context, d markedDoubt, memos func() query.Pred) (doubts []tradeDoubt,
+	_ error) {
 	q := x.from(x.view).Seqs(x.bounds()).Where(d.records).OnMissing(func(*stream.DroppedError) {})
 	if d.isNet {
 		q.Where(x.testable()).Amend(query.AmendmentOptions{})
 	} else { // the condition of a query of fills leaves out every memo
-		q.Where(x.guarded(ctx).records)
+		q.Where(memos())
 	}
 	for rows, err := range q.Rows(ctx, "ts", x.sym) {
 		if err != nil {
@@ -369,7 +391,7 @@ func (r *positionsRun) includes(d storedDoubt) bool {
 	if opening.Until != nil {
 		isOlder = last < *opening.Until
 	}
-	isLater := end.Day > 0 && day > end.Day
+	isLater := end.Day > 0 && day > end.Day && d.cause != fixrecord.CauseMissing
 	if end.Until != nil {
 		isLater = first >= *end.Until
 	}

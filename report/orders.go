@@ -130,6 +130,9 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 		}
 		amended = amendments.ofSelectedOrders(ctx, holds).doubtsOfOrders()
 		x.noteOrderList(ctx, list)
+		if amended.stored, err = x.storedOrderDoubts(ctx, o.Until); err != nil {
+			return err
+		}
 	} else {
 		columns = append(columns, textColumn("events"))
 	}

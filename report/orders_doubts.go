@@ -9,6 +9,7 @@ import (
 type orderDoubts struct {
 	byID   map[string]doubt // in executions, whose amendments have an OrderID
 	trades []tradeDoubt     // in other streams
+	stored []tradeDoubt     // of FIX imports
 }
 
 // doubtsOfOrders is takeDoubts for a list of orders.
@@ -38,6 +39,11 @@ func (d orderDoubts) withhold(o *query.Order) {
 	for i := 0; i < len(d.trades) && cause == ""; i++ {
 		if d.trades[i].mayBeOf(o) {
 			cause = d.trades[i].doubt
+		}
+	}
+	for i := 0; i < len(d.stored) && cause == ""; i++ {
+		if d.stored[i].mayChange(o) {
+			cause = d.stored[i].doubt
 		}
 	}
 	if cause != "" {

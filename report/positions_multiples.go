@@ -5,7 +5,7 @@ import "example.com/ledger/internal/text/importing"
 // doubtMultiples doubts the money of the contracts that an import has found, unless the query has instruments. The
 // multiple is only what the amounts of a statement suggest, so the query does not apply it.
 func (r *positionsRun) doubtMultiples(names accountNames) {
-	if r.instruments != nil || r.args.flag("raw") {
+	if r.args.has("instruments") || r.args.flag("raw") {
 		return
 	}
 	for code := range uint64(names.Len(importing.MemoryField)) {

@@ -77,6 +77,7 @@ type comparedStream struct {
 	schema      *schema.Schema
 	dictionary  *dictionary.Dictionary
 	query       *query.Query
+	selection   fillSelection
 	unknown     bool // the condition has a string that is not in the dictionary
 	printer     *printing.Results
 }
@@ -103,6 +104,7 @@ func (x *execution) compared(ctx context.Context, side string, source Source, v 
 		codes.allowUnknown, codes.onUnknown = true, nil
 	}
 	holds, _, err := c.filter(s.schema, codes)
+	s.selection = fillSelection{source, v, s.dictionary, Args{}, holds}
 	if s.query, s.unknown = x.from(v).Where(holds), codes.awaited != nil; x.args.flag("partial") {
 		s.query.OnMissing(x.missing)
 	}
@@ -173,7 +175,17 @@ func reconcile(ctx context.Context, x *execution) error {
 	if err := cmp.Or(left.setPrinter(leftNames, raw), right.setPrinter(rightNames, raw)); err != nil {
 		return err
 	}
-	doubts := slices.Compact(amendments.takeDoubts())
+	doubts := amendments.takeDoubts()
+	for _, s := range []*comparedStream{left, right} {
+		stored, err := x.doubtsOfFills(ctx, s.selection)
+		if err != nil {
+			return err
+		}
+		for _, d := range stored {
+			doubts = append(doubts, tradeDoubt{doubt: doubtf("in the %s stream, %s", s.side, d.doubt)})
+		}
+	}
+	doubts = slices.Compact(doubts)
 	if err := x.checkExecutionScope(ctx, r, left, right); err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/roles"
@@ -102,9 +103,11 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	first := v.Snapshots[0]
 	meanings := roles.Resolve(first.Versions(), first.Schema(), nil, nil)
 	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments, OnAmendment: s.collectDoubts(meanings, v.HasDropped())})
+	var names *dictionary.Dictionary
 	if meanings.Holds().HasLastFill || query.HoldsExecutions(first.Versions(), first.Schema()) {
 		// The dictionary is optional for a scan, so ignore a failure to load it.
 		if d, err := s.loader()(ctx); err == nil {
+			names = d
 			queries.UseNames(q, d)
 		}
 	}
@@ -115,6 +118,15 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	if errors.Is(err, query.ErrInvalid) {
 		return &report.ArgumentError{Message: strings.TrimPrefix(err.Error(), query.ErrInvalid.Error()+": ")}
 	}
+	if err != nil || names == nil {
+		return err
+	}
+	from, to := stream.Seq(0), slices.Max(ends)
+	if len(v.Snapshots) == 1 {
+		from, to = s.cursor[0].Next.Seq, s.cursor[0].End
+	}
+	stored, err := report.Internal(access.Key{}).NetDoubts(ctx, s.source, v, names, s.filter, from, to, s.memory)
+	s.doubts = append(s.doubts, stored...)
 	return err
 }
 
@@ -136,7 +148,7 @@ func (s *scanner) collectDoubts(meanings roles.Resolver, hasDropped bool) func(q
 	}
 }
 
-// A netError lists the busts and corrections that leave a scan's net records undecided.
+// A netError lists the busts, corrections and doubts of FIX imports that leave a scan's net records undecided.
 type netError []string
 
 func (e netError) Error() string {

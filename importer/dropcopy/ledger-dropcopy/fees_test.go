@@ -50,3 +50,18 @@ func TestDoubtsAreStored(t *testing.T) {
 		t.Errorf("want a quantity of 2 without a cost and fees: %s", got)
 	}
 }
+
+func TestRejectedAndMissingMessagesAreDoubts(t *testing.T) {
+	r := newRig(t, true)
+	r.startCopy("--rejects=" + filepath.Join(r.dir, "rejects.json"))
+	p := r.logOn(must(new(net.Dialer).DialContext(t.Context(), "tcp", r.address())))
+	const report = "60=20261012-14:30:00|37=O|150=F|54=1|32=1|55=X|"
+	p.write("8", 2, report+"17=A|31=five")
+	p.write("4", 3, "36=9")
+	p.write("8", 9, report+"17=B|31=5")
+	r.awaitStored(1)
+	got := ledgerctl(t, "positions", r.location, "--day", "2026-10-12", "--partial")
+	if !strings.Contains(got, "X,,") || !strings.Contains(got, "accept rejected") || !strings.Contains(got, "accept missing") {
+		t.Errorf("want no quantity, for both causes: %s", got)
+	}
+}

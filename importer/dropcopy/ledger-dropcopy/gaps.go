@@ -179,10 +179,15 @@ func (s *session) recordMissing(from, to int, reason string) error {
 	if to == 0 {
 		line = fmt.Sprintf("messages from %d on, if there were any, may be lost: %s", from, reason)
 	}
-	err := s.dir.append(missingFile, []byte(time.Now().UTC().Format(time.RFC3339)+" "+line+"\n"))
+	now := time.Now().UTC()
+	err := s.dir.append(missingFile, []byte(now.Format(time.RFC3339)+" "+line+"\n"))
 	s.queue.check(err)
 	s.logf("%s; see %s", line, s.dir.path(missingFile))
-	return err
+	if err != nil || to == 0 {
+		return err
+	}
+	s.queue.add(item{session: s, number: from, missingOn: now.Format("20060102")})
+	return s.queue.flush() // the doubt is durable before the session's number passes the range
 }
 
 // printMissing reports all that the session lacks, at the start and at the end.

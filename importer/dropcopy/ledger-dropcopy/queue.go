@@ -29,6 +29,8 @@ type item struct {
 	number  int
 	text    []byte // nil for none
 	next    int    // 0 for none
+
+	missingOn string // see source.LiveMessage
 }
 
 // A queue lies between the engine, which delivers one message at a time, and the stream. Its worker stores all that
@@ -144,8 +146,9 @@ func (q *queue) store(batch []item) error {
 	messages := make([]source.LiveMessage, 0, len(batch))
 	places := make([]int, 0, len(batch))
 	for i, it := range batch {
-		if it.text != nil {
-			messages = append(messages, source.LiveMessage{Source: it.session.name, Number: it.number, Text: it.text})
+		if it.text != nil || it.missingOn != "" {
+			messages = append(messages, source.LiveMessage{Source: it.session.name, Number: it.number, Text: it.text,
+				MissingOn: it.missingOn})
 			places = append(places, i)
 		}
 	}

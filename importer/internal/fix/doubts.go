@@ -62,7 +62,7 @@ func settling(cause, sender, rule string) string {
 
 var causes = []string{fixrecord.CauseDuplicates, fixrecord.CausePrices, fixrecord.CauseMemos, fixrecord.CauseRepeats,
 	fixrecord.CauseInstruments, fixrecord.CauseLegs, fixrecord.CauseFees, fixrecord.CauseUnmapped,
-	fixrecord.CauseUnreadable}
+	fixrecord.CauseUnreadable, fixrecord.CauseRejected, fixrecord.CauseMissing}
 
 // addAcceptance adds a rule such as "accept prices 20261012".
 func (r *Rules) addAcceptance(sender, argument string) error {

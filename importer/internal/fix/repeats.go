@@ -282,7 +282,9 @@ func (h *History) checkDropped(d *tradingDay, rec []byte, s *repeatSearch, known
 	}
 	saysResent := s.Resent || e.rebuilt || known.rebuilt
 	isReplay := !saysResent && e.timed && known.ts != e.ts && e.cumQty == 0
-	isOfOtherVenue := known.isUnclaimed() && s.hasNewOrigin
+	isFromHub := e.origin != 0 && len(s.memory.origins[s.habits.sender]) > 1
+	isOtherMessage := !saysResent && known.ts != e.ts
+	isOfOtherVenue := known.isUnclaimed() && (s.hasNewOrigin || (isFromHub && isOtherMessage))
 	if isReplay || isOfOtherVenue {
 		h.notes.add(subject, settling(fixrecord.CauseRepeats, "", "")+"; if the sender gives several fills one "+
 			"ExecID, use a new stream and "+advice("", "shared-ids"))

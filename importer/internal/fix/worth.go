@@ -53,6 +53,9 @@ func (p *Mapper) seeWorth(rec []byte, m *Message, r *Report) error {
 func worthOf(m *Message, form priceForm) (parts [][2]string) {
 	if multiplier := multiplierOf(m, form); multiplier != "" {
 		parts = append(parts, [2]string{fixrecord.WorthMultiplier, multiplier})
+		if omitsMultiplier(m, form) { // queries take two multipliers as a doubt
+			parts = append(parts, [2]string{fixrecord.WorthMultiplier, "1"})
+		}
 	}
 	if form == percentPrice {
 		parts = append(parts, [2]string{fixrecord.WorthPercent, "0.01"})
@@ -79,6 +82,16 @@ func multiplierOf(m *Message, form priceForm) string {
 		return ""
 	}
 	return stated
+}
+
+// omitsMultiplier reports whether a fill's GrossTradeAmt is its price times its quantity alone. Either the quantity has
+// the multiplier already, as the face amount of a bond does, or the sender's amount is not money.
+func omitsMultiplier(m *Message, form priceForm) bool {
+	const roundingOnly = 0.001
+	if form == percentPrice {
+		return isWorth(m, 0.01, roundingOnly)
+	}
+	return isWorth(m, 1, roundingOnly)
 }
 
 // positiveNumber returns the shortest form of a decimal above 0, or "".

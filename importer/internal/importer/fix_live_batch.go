@@ -125,6 +125,9 @@ func (b *liveBatch) admit() error {
 		switch {
 		case errors.Is(err, fix.ErrOtherValues):
 			err = b.reader.Refuse(&b.messages[r.message], conflictOf(err))
+			if err == nil {
+				err = b.im.judge.history.DoubtRejected(rec, &r.Report)
+			}
 		case err == nil && (verdict == fix.Uncounted || r.Unclear):
 			err = b.keep(r.message)
 		}

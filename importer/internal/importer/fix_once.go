@@ -55,7 +55,7 @@ func (j *fixJudge) admit(ctx context.Context, r *inputReader, rec []byte) (bool,
 	verdict, err := j.history.Admit(rec, r.FIXReport())
 	switch {
 	case errors.Is(err, fix.ErrOtherValues):
-		return false, r.Refuse(conflictOf(err))
+		return false, j.refuse(r, rec, conflictOf(err))
 	case err != nil:
 		return false, err
 	case verdict == fix.Stored:
@@ -73,10 +73,18 @@ func (j *fixJudge) admit(ctx context.Context, r *inputReader, rec []byte) (bool,
 		r.in.spooled = false // a second reading gives the final record
 	}
 	if ts := schema.Time(rec); im.o.Rejects != nil && im.removed.compacted.contains(ts) {
-		return false, r.Refuse(&source.RowError{Err: im.compactedError(ts)})
+		return false, j.refuse(r, rec, &source.RowError{Err: im.compactedError(ts)})
 	}
 	im.count(r.in, rec)
 	return true, nil
+}
+
+// refuse sets a record's report aside, or returns its error.
+func (j *fixJudge) refuse(r *inputReader, rec []byte, wrong *source.RowError) error {
+	if err := r.Refuse(wrong); err != nil {
+		return err
+	}
+	return j.history.DoubtRejected(rec, r.FIXReport())
 }
 
 // conflictOf returns the error of a report for fix.ErrOtherValues.

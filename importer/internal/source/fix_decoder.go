@@ -22,6 +22,8 @@ type fixDecoder struct {
 	sequences *fix.Sequences
 	total     *uint64 // of the messages in all inputs
 
+	message    *fix.Message   // the current one
+	hasFailed  bool           // one of its reports has
 	pending    []*fix.Message // the further reports of the current message
 	unreadable bool           // a status report was skipped for an error
 	changes    *recordChanges // nil in the first reading
@@ -123,28 +125,51 @@ func (d *fixDecoder) decode(rec []byte) error {
 	if len(d.pending) == 0 {
 		m, err := d.scanner.Next()
 		if err != nil {
-			return asRowError(err)
+			return d.damaged(asRowError(err))
 		}
 		d.messages++
 		if d.sequences != nil {
 			d.sequences.See(m, d.r.in.Name, d.scanner.Line())
 		}
-		d.pending, _ = d.mapper.Reports(m)
+		d.split(m)
 	}
 	if len(d.pending) == 0 {
-		return cmp.Or(d.mapper.Failure(), errNoRecord)
+		return cmp.Or(d.mapper.Failure(), d.mapper.SettleRejected(d.message), errNoRecord)
 	}
 	m := d.pending[0]
 	d.pending = d.pending[1:]
 	err := d.decodeReport(rec, m)
-	if err == nil {
-		return nil
+	if err == nil || errors.Is(err, errNoRecord) {
+		if len(d.pending) > 0 || d.hasFailed {
+			return err
+		}
+		return cmp.Or(d.mapper.SettleRejected(d.message), err)
 	}
-	if wrong, ok := errors.AsType[*RowError](err); ok && d.mapper.Excuses(m, wrong.Column, wrong.Err) {
+	d.hasFailed = true
+	wrong, isOfRow := errors.AsType[*RowError](err)
+	switch {
+	case isOfRow && d.mapper.Excuses(m, wrong.Column, wrong.Err):
 		d.unreadable = true
 		return cmp.Or(d.mapper.Failure(), errNoRecord)
+	case isOfRow && d.r.Rejects != nil:
+		return cmp.Or(d.mapper.DoubtRejected(d.message, m), err)
 	}
 	return err
+}
+
+// split makes m the current message. unread means that m may hold a trade which is not among its reports.
+func (d *fixDecoder) split(m *fix.Message) (unread bool) {
+	d.message, d.hasFailed = m, false
+	d.pending, unread = d.mapper.Reports(m)
+	return unread
+}
+
+// damaged returns an error of the scanner, after storing a doubt if the message is going to be set aside.
+func (d *fixDecoder) damaged(err error) error {
+	if _, isOfRow := errors.AsType[*RowError](err); !isOfRow || d.r.Rejects == nil {
+		return err
+	}
+	return cmp.Or(d.mapper.DoubtDamaged(d.scanner.Text()), err)
 }
 
 // decodeReport fills rec from a report, or returns errNoRecord.

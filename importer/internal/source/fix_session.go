@@ -13,6 +13,8 @@ type LiveMessage struct {
 	Source string // names the session in errors
 	Number int    // its MsgSeqNum
 	Text   []byte
+	// MissingOn, a date such as 20261012, says in place of a Text that some messages will never arrive.
+	MissingOn string
 }
 
 // A LiveReader makes records of the messages of running FIX sessions, one message at a time.
@@ -58,20 +60,24 @@ func (l *LiveReader) point(m *LiveMessage) {
 
 // Decode calls visit for each record of a message. unread means that it may hold a trade which no record has.
 func (l *LiveReader) Decode(message *LiveMessage, visit func(rec []byte, report *fix.Report)) (unread bool, _ error) {
+	d := l.r.fixDecoder()
+	if message.MissingOn != "" {
+		return false, d.mapper.DoubtMissing(message.MissingOn)
+	}
 	l.point(message)
 	l.scanner.Reset(message.Text, 1)
 	m, err := l.scanner.Next()
 	if errors.Is(err, io.EOF) {
 		return false, l.r.Refuse(&RowError{Err: errNoFIX})
 	}
-	if wrong, ok := errors.AsType[*RowError](asRowError(err)); ok {
+	err = d.damaged(asRowError(err))
+	if wrong, ok := errors.AsType[*RowError](err); ok {
 		return false, l.r.Refuse(wrong)
 	}
 	if err != nil {
 		return false, err
 	}
-	d := l.r.fixDecoder()
-	d.pending, unread = d.mapper.Reports(m)
+	unread = d.split(m)
 	d.unreadable = false
 	for len(d.pending) > 0 {
 		good, err := l.r.decodeStep(l.rec)

@@ -31,6 +31,8 @@ const (
 	CauseFees        = "fees"
 	CauseUnmapped    = "unmapped"
 	CauseUnreadable  = "unreadable"
+	CauseRejected    = "rejected" // its entry has the message's key in place of another symbol, and so may an AcceptEntry
+	CauseMissing     = "missing"  // its day is the last that it concerns
 )
 
 // The kinds of entry that queries read among the strings of the field session. docs/spec/format.md has all.
