@@ -121,7 +121,8 @@ class StatementTest(ServerTest):
         unflagged = f"select sum(qty) from {s.name} where flags = 0"
         self.assertRaisesRegex(lc.UnsupportedError, "net_fills", self.client.sql, unflagged)
         self.assertEqual(self.client.sql(f"select sum(qty) from {s.name} where flags = 512").rows, [(5,)])
-        self.assertEqual(self.client.sql(f"select sum(qty) from {s.name} group by flags order by 1").rows, [(5,), (12,)])
+        by_flags = f"select sum(qty) from {s.name} group by flags order by 1"
+        self.assertEqual(self.client.sql(by_flags).rows, [(5,), (12,)])
         result = s.query("query", select="sum(qty)", amendments="apply")
         self.assertEqual((result.notes, result.stats), ([], {"amendments_applied": 1}))
 
