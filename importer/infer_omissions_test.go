@@ -20,9 +20,9 @@ func TestScriptsStopForWhatIsLeftOut(t *testing.T) {
 		{head + "\n2026-03-13,BOLT,Buy,10,30" + at + "Dividend,2,41", "", `"Dividend"`},
 		{head + ",Amount" + at + "Buy,10,40,400" + at + "Dividend,0.1,,4.1", "", `"Dividend"`},
 		{head + ",Amount" + at + "Buy,10,40,400" + at + "Dividend,10,,4.1", "", ""},
-		{head + "\n2026-03-13,BOLT,Buy,10,30" + at + "Dividend,2,3", "", ""},
+		{head + "\n2026-03-13,BOLT,Buy,10,30" + at + "Dividend,2,3", "", `"Dividend"`},
 		{head + at + "Buy,10,40" + at + "Dividend,10,0.4", "", ""},
-		{head + at + "Buy,10,40\n2026-03-17,BOLT,Dividend,10.5,0.4", "", ""},
+		{head + at + "Buy,10,40\n2026-03-17,BOLT,Dividend,10.5,0.4", "", `"Dividend"`},
 		{head + ",Amount" + at + "Buy,10,40,400" + at + "Dividend,10,41,4", "", ""},
 		{head + at + "Buy,10,40" + at + "Dividend,1,", "", `"Dividend"`},
 		{head + at + "Buy,10,40" + at + "Stock Split,,", "", "write their quantity into the file"},
@@ -131,7 +131,8 @@ func TestListOfTradesInJSON(t *testing.T) {
 		"trades": [` + trade + `]}`
 	for file, timeColumn := range map[string]string{assets: "", plans: "trades[].time"} {
 		s := emptySite(t)
-		wantDoubt(t, file, s.doubts(importer.Options{TimeColumn: timeColumn}, file), "")
+		o := importer.Options{TimeColumn: timeColumn, Accept: []string{"list=plans"}}
+		wantDoubt(t, file, s.doubts(o, file), "")
 		if got := s.stored(ofTrade); got != bought {
 			t.Errorf("%s\nstores %s", file, got)
 		}
@@ -162,7 +163,8 @@ func TestLaterJSONIsReadFromTheSameList(t *testing.T) {
 		{assets + "," + trades, "assets[].time", "e", "1, 1"},
 	} {
 		s, file := emptySite(t), "{"+c.lists+"}"
-		must(s.infer(direct, importer.Options{TimeColumn: c.timeColumn}, file))
+		o := importer.Options{TimeColumn: c.timeColumn, Accept: []string{"list=plans", "list=trades"}}
+		must(s.infer(direct, o, file))
 		must(s.infer(direct, importer.Options{}, strings.ReplaceAll(file, tradedAt, "2026-11-02T15:00:00Z")))
 		if got := strings.Join(s.columns(c.field), ", "); got != c.stored {
 			t.Errorf("%s\nstores %s", file, got)

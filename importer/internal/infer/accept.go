@@ -37,15 +37,16 @@ const (
 	aboutTable       = "table"
 	aboutTime        = "time"
 
-	// These two hold for one import. Remembered, they would drop trades of a later file in silence.
+	// These hold for one import. Remembered, they would drop trades of a later file in silence.
 	aboutLeg     = "leg"
+	aboutPart    = "part"
 	aboutRejects = "rejects"
 )
 
 var topics = []string{aboutAccounts, aboutAmounts, aboutColumn, aboutFee, aboutFeeUnits, aboutFeeDecimals,
 	aboutInstruments, aboutLimit, aboutList, aboutMultiplier, aboutOrder, aboutOrderTotal, aboutPrice, aboutProduct,
 	aboutRepeats, aboutRows, aboutSales, aboutSigns, aboutSpelling, aboutSymbol, aboutTable, aboutTime, aboutLeg,
-	aboutRejects, importing.OverlapDoubt}
+	aboutPart, aboutRejects, importing.OverlapDoubt}
 
 // CheckAccepted refuses a value of --accept that names no doubt.
 func CheckAccepted(names []string) error {
@@ -62,7 +63,7 @@ func (in *inference) splitAccepted() {
 	in.accepted = in.Settings.Accept
 	in.Settings.Accept = where(in.accepted, func(name string) bool { return name == importing.OverlapDoubt })
 	in.decisions.Accept = where(in.accepted, func(name string) bool {
-		return leftOf(name) != aboutLeg && leftOf(name) != aboutRejects
+		return !slices.Contains([]string{aboutLeg, aboutPart, aboutRejects}, leftOf(name))
 	})
 }
 

@@ -144,6 +144,8 @@ func (in *inference) choosePriceAndQuantity() {
 	}
 	switch {
 	case in.isStated(roles.Price):
+	case in.hasOnlyChanges() && (len(prices) == 0 || in.priceRank(prices[0]) == vague):
+		in.lacksPrices = true
 	case len(prices) == 0:
 		in.chooseAmount(l)
 	default:
@@ -268,10 +270,13 @@ func (in *inference) mapPriceAndQuantity() {
 		in.mapColumn(field, in.qty, in.scaleFor(field, in.qty))
 		in.checkQuantities()
 	}
+	field := in.field(roles.Price)
+	if in.lacksPrices { // --change replaces this price, whose zeros give a new field its decimals
+		in.Settings.Sets = append(in.Settings.Sets, field+"=0."+strings.Repeat("0", usualScale))
+	}
 	if in.px == nil {
 		return
 	}
-	field := in.field(roles.Price)
 	if !in.pxIsAmount {
 		scale := in.scaleFor(field, in.px)
 		if !in.isStated(roles.Price) && in.priceHasSignOfCash() {

@@ -149,7 +149,7 @@ func (in *inference) checkSymbols(unused []*column) {
 		mayBeFiner := mayBeClass && symbolRank(c) == 1 && c.key != "market" && !c.hasGapsIn(in.records)
 		switch {
 		case c.index == in.sym.index, slices.Contains(in.sym.terms, c):
-		case contractTerm.names(c), currency.names(c), slices.Contains(unused, c) && in.holdsTerms(c):
+		case contractTerm.names(c), in.holdsCurrencies(c), slices.Contains(unused, c) && in.holdsTerms(c):
 			terms = append(terms, c)
 		case mayBeFiner, in.isUnexplained(c) && in.hidesSymbols(c):
 			if name := variesWithin(in.records, in.sym, func(r *row) string { return "=" + r.cell(c) }); name != "" {
@@ -158,7 +158,7 @@ func (in *inference) checkSymbols(unused []*column) {
 			}
 		}
 	}
-	in.checkTerms(terms)
+	in.checkTerms(terms, in.records)
 	if name := variesWithin(in.records, in.sym, func(r *row) string { return unitOf(r.cell(in.px)) }); name != "" {
 		in.doubt(aboutInstruments, in.px.name, fmt.Sprintf("%.40q has prices in several currencies, which its "+
 			"positions would mix: give each currency a symbol of its own in the file", name))

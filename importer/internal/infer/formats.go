@@ -151,7 +151,7 @@ func recognizeCSV(f *source.File, given source.Settings) (string, *table, error)
 	if len(given.Columns) > 0 {
 		return "csv", newCSVTable(f, p, given.Columns), nil
 	}
-	var search headerSearch
+	search := headerSearch{only: given.Only}
 	_, err = f.CSVCells(p, search.consider)
 	if !errors.Is(err, source.ErrNoHeader) && search.header == nil {
 		return "", nil, err
@@ -179,12 +179,14 @@ func recognizeCSV(f *source.File, given source.Settings) (string, *table, error)
 
 // A headerSearch sees the first rows, as each delimiter splits them.
 type headerSearch struct {
+	only        []string // the user's flags, which may name a section
 	header      []string
 	score       int
 	firstRecord string // with commas between its cells
 }
 
-// consider prefers the row that names the most roles, and then the widest.
+// consider prefers the section that the user has named, then a header with the usual names of a trade's numbers, then
+// the row that names the most roles, and then the widest.
 func (s *headerSearch) consider(cells []string) textio.Match {
 	names := where(cells, func(cell string) bool { return cell != "" })
 	if len(names) < 2 {
@@ -204,7 +206,15 @@ func (s *headerSearch) consider(cells []string) textio.Match {
 			found++
 		}
 	}
-	score := found*textio.ColumnsMax + len(names)
+	const ofTrades, ofSection = 8, 16 // each outweighs all that is less
+	rank := found
+	if namesTrades(names) {
+		rank += ofTrades
+	}
+	if slices.Contains(s.only, cells[0]+"="+cells[0]) && found >= 2 {
+		rank += ofSection
+	}
+	score := rank*textio.ColumnsMax + len(names)
 	isBelowRecords := found < 2 && s.firstRecord != ""
 	if score > s.score && !isBelowRecords {
 		s.header, s.score = slices.Clone(cells), score

@@ -1,7 +1,6 @@
 package infer
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -53,6 +52,15 @@ func (in *inference) markChanges() {
 	}
 }
 
+// hasOnlyChanges reports whether --change names each row that has a quantity.
+func (in *inference) hasOnlyChanges() bool {
+	isOther := func(r *row) bool {
+		isChange := slices.ContainsFunc(in.changes, func(c statedChange) bool { return c.names(r) })
+		return !r.misfit && !isChange && !isNothing(r.cell(in.qty))
+	}
+	return len(in.changes) > 0 && in.qty != nil && !slices.ContainsFunc(in.rows, isOther)
+}
+
 // trades returns the records without the changes.
 func (in *inference) trades() []*row {
 	return where(in.records, func(r *row) bool { return r.change == "" })
@@ -69,7 +77,7 @@ func (g group) String() string { return g.column.name + "=" + g.value }
 // askAboutHoldings accounts for the rows that inference leaves out, and for those that a stated filter excludes.
 func (a audit) askAboutHoldings(leftOut []*row) {
 	const questionsMax = 12
-	a.askAboutTables(slices.Concat(leftOut, a.excluded))
+	a.findTables(slices.Concat(leftOut, a.excluded))
 	if a.qty == nil {
 		return
 	}
@@ -259,19 +267,4 @@ func (in *inference) offerChanges(q *importing.Question, g group, hasSides bool)
 	offer("they take from the holding, without a price", source.Out)
 	offer("they add, or take if the quantity is negative, without a price", source.Signed)
 	offer("they close a long or a short position, without a price", source.Close)
-}
-
-// askAboutTables finds the header of a further table with times and quantities, such as a section of transfers.
-func (a audit) askAboutTables(rows []*row) {
-	for _, r := range rows {
-		has := func(p *pattern) bool {
-			return slices.ContainsFunc(r.cells, func(cell string) bool { return p.matches(fold(cell)) })
-		}
-		if slices.ContainsFunc(r.cells, isFigure) || !has(plainQuantity) || !has(plainTime) {
-			continue
-		}
-		name := cmp.Or(textio.Comparable(r.cells[0]), "header")
-		a.doubt(aboutTable, name, fmt.Sprintf("line %d begins the table %.40q, which is not read but may change a "+
-			"holding: import it from a file of its own", r.line, name))
-	}
 }

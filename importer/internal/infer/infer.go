@@ -73,11 +73,13 @@ type inference struct {
 	table    *table
 	rows     []*row // the sample, without the rows that stated filters exclude
 	excluded []*row // examples of the rows that stated filters or the choice of a section exclude
+	parts    []part // that are not read
 	records  []*row // those that are to be stored
 	numbers  values.Numbers
 
 	side, px, qty, sym *column // each may be nil
 	pxIsAmount         bool    // the price is px divided by qty
+	lacksPrices        bool    // all records are changes, and no column has a price
 	sideWords          map[string]verdict
 	cash               *column // its sign gives the side; may be nil
 	amount             *column // it confirms price times quantity; may be nil
@@ -96,6 +98,7 @@ type inference struct {
 	questions      []*importing.Question
 	before, after  []string // the commands that their answers need besides the import
 	needsNewStream bool     // an answer would not fit the stored records
+	needsSplit     bool     // the file has tables that no flag can select
 }
 
 // Infer completes settings that have no preset.
@@ -168,6 +171,7 @@ func (in *inference) inferTable(ctx context.Context, t *table) error {
 	in.Settings.Values.Numbers = in.numbers
 	in.roundNoise()
 	in.checkLists()
+	in.askAboutParts()
 	in.IsNew = in.dest.History == nil || (!in.recalled && !in.matchesStream())
 	in.remember()
 	in.Table, in.Unused, in.Keep = new(in.choices()), in.describeUnused(), in.keepRows
@@ -183,14 +187,15 @@ func (in *inference) mapTrades(ctx context.Context) {
 		return
 	}
 	steps := []func(){in.selectTrades, in.mapTime, in.mapSymbol, in.mapSide, in.mapPriceAndQuantity, in.mapFee,
-		in.mapLabels, in.protectOtherFields, in.checkListOfRecords, in.judgeUnusedColumns}
+		in.mapLabels, in.protectOtherFields, in.checkListOfRecords, in.judgeUnusedColumns,
+		func() { in.checkRunningTotals(ctx) }}
 	for _, step := range steps {
 		if ctx.Err() != nil {
 			return
 		}
 		step()
 	}
-	in.HasPositions = in.side != nil || in.cash != nil || in.Settings.Values.SignedQty
+	in.HasPositions = in.side != nil || in.cash != nil || in.Settings.Values.SignedQty || in.lacksPrices
 }
 
 // holdsTrades errs towards trades. Their doubts become questions, whereas any other table is stored as it is.
@@ -208,7 +213,8 @@ func (in *inference) holdsTrades() bool {
 	}
 	lacksOnlyPrices := has(plainQuantity) && has(plainMoney) && has(kindName)
 	exchangesAssets := len(in.columnsNamed(exchangeOfAssets)) >= 2
-	if in.side != nil || lacking == nil || lacksOnlyPrices || exchangesAssets || in.addsUpLikeTrades() {
+	hasChanges := len(in.changes) > 0 && has(anyQuantity)
+	if in.side != nil || hasChanges || lacking == nil || lacksOnlyPrices || exchangesAssets || in.addsUpLikeTrades() {
 		return true
 	}
 	if !in.recalled && in.hasField(in.field(roles.Price)) {

@@ -175,6 +175,9 @@ func (in *inference) chooseList() {
 		_, spec, _ := strings.Cut(pair, "=")
 		named = append(named, columnOf(spec))
 	}
+	for _, change := range in.given.Change {
+		named = append(named, leftOf(change))
+	}
 	for _, path := range named {
 		if list := listOf(path); list != "" && slices.Contains(k.paths, path) && !strings.Contains(list, "[]") {
 			use(list)
@@ -248,14 +251,23 @@ func (in *inference) checkLists() {
 func (in *inference) doubtList(list string) {
 	k, rows := in.table.keys, in.table.keys.rowList()
 	time, quantity := k.keyOf(list, anyTime), k.keyOf(list, anyQuantity)
-	isPart := in.px != nil && (rows == "" || strings.HasPrefix(list, rows+"[]"))
+	hasTrades := in.px != nil || in.lacksPrices
+	isInner := hasTrades && (rows == "" || strings.HasPrefix(list, rows+"[]"))
 	hasObjects := slices.ContainsFunc(k.paths, func(path string) bool { return strings.HasPrefix(path, list+"[].") })
-	mayHaveRows := (time != "" && quantity != "") || (in.px == nil && rows != "" && hasObjects)
-	if isPart || !mayHaveRows || in.isAccepted(aboutList, list) {
+	mayChangeHolding := time != "" && quantity != ""
+	mayHaveRows := mayChangeHolding || (!hasTrades && rows != "" && hasObjects)
+	if isInner || !mayHaveRows {
 		return
 	}
-	if in.given.TimeColumn != "" { // the user has chosen among the lists
-		in.accept(aboutList, list)
+	isChosen := in.given.TimeColumn != "" || in.recalled
+	if mayChangeHolding && isChosen {
+		hasPrices := k.keyOf(list, anyPrice) != ""
+		in.addPart(part{topic: aboutList, name: list, flags: []string{"--time-column", time}, hasPrices: hasPrices,
+			mayBeCash: !hasPrices && k.keyOf(list, plainQuantity) == "",
+			found:     fmt.Sprintf("the list %q is not read, but", list)})
+		return
+	}
+	if isChosen || in.isAccepted(aboutList, list) || in.isAccepted(aboutPart, list) {
 		return
 	}
 	other := cmp.Or(time, list+"[].KEY")

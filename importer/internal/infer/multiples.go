@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -36,21 +37,82 @@ func (in *inference) findMultiples(unused []*column) {
 		for _, r := range rows {
 			in.multiples[textio.Comparable(cmp.Or(r.cell(in.sym), in.given.Symbol))] = factorOf(r, c)
 		}
+		in.checkContracts(unused)
 		isMixed := func(r *row) bool { return in.multiples[r.cell(in.sym)] > 1 && factorOf(r, c) == 1 }
-		i := slices.IndexFunc(in.records, isMixed)
-		if i >= 0 && in.sym != nil && !in.hasSplitSymbol {
+		if i := slices.IndexFunc(in.records, isMixed); i >= 0 {
 			in.askAboutMixedMultiples(in.records[i].cell(in.sym), c)
 		}
+		in.compareMultiples(c, factorOf)
 		return
+	}
+	in.compareMultiples(cmp.Or(in.amount, in.mismatch), factorOf)
+}
+
+// plainTerm is the term under which a stream remembers that a symbol's amounts were price times quantity.
+const plainTerm = "(multiple)"
+
+// compareMultiples finds a symbol that is a contract in these files and a share in earlier ones, or the reverse.
+func (in *inference) compareMultiples(amount *column, factorOf func(*row, *column) float64) {
+	if in.sym == nil || amount == nil {
+		return
+	}
+	known, wasContract := in.knownTerms(), map[string]bool{}
+	for _, entry := range in.dest.Memory {
+		if symbol, multiple, ok := importing.ParseMultiple(entry); ok && !strings.HasPrefix(multiple, "0") {
+			wasContract[symbol] = true
+		}
+	}
+	seen := map[string]bool{}
+	for _, r := range in.records {
+		symbol := textio.Comparable(r.cell(in.sym))
+		isPlain := !seen[symbol] && in.multiples[symbol] == 0 && (factorOf(r, amount) == 1 || factorOf(r, in.amount) == 1)
+		if seen[symbol] || (!isPlain && in.multiples[symbol] <= 1) {
+			continue
+		}
+		seen[symbol] = true
+		key := termKey(symbol, plainTerm)
+		wasPlain := known[key] != ""
+		if (isPlain && wasContract[symbol]) || (!isPlain && wasPlain) {
+			in.askAboutMixedMultiples(symbol, amount)
+		}
+		if isPlain && !wasPlain {
+			in.newTerms = append(in.newTerms, key+digest("1")[:8])
+		}
 	}
 }
 
+// A symbol such as ESZ6 or "ACME 260320 P10" has its terms, unlike the root NVDA or 6E.
+var symbolWithTerms = regexp.MustCompile(`\pL.*\d\d|\pL\d$|[ -]\d`)
+
+// checkContracts takes each unused text for a term of the contracts that have only a root as their symbol.
+func (in *inference) checkContracts(unused []*column) {
+	contracts := where(in.trades(), func(r *row) bool {
+		return in.multiples[textio.Comparable(r.cell(in.sym))] > 1 && !symbolWithTerms.MatchString(r.cell(in.sym))
+	})
+	if in.sym == nil || in.hasSplitSymbol {
+		return
+	}
+	isText := func(text string) bool { return unitOf(text) != "" && !in.isNumber(text) }
+	in.checkTerms(where(unused, func(c *column) bool {
+		isOfTrade := c.sorts || anyTime.names(c) || venueName.names(c) || orderTerm.names(c) || accountName.names(c)
+		isID := idName.names(c) || orderName.names(c) || tradeName.names(c)
+		return !isOfTrade && !isID && slices.ContainsFunc(c.valuesIn(contracts), isText)
+	}), contracts)
+}
+
 func (in *inference) askAboutMixedMultiples(symbol string, amount *column) {
-	q := in.doubt(aboutInstruments, amount.name, fmt.Sprintf("%.40q may stand for several instruments, because only "+
-		"some of its amounts in %q are a multiple of price times quantity: add their terms to the symbol", symbol,
-		amount.name))
-	if q != nil {
-		q.Template = []string{"--map", in.symbolWith("COLUMN")}
+	if in.sym == nil || in.hasSplitSymbol || in.isAccepted(aboutInstruments, amount.name) {
+		return
+	}
+	text := fmt.Sprintf("%.40q may stand for several instruments, because only some of its amounts in %q are a multiple "+
+		"of price times quantity: add their terms to the symbol", symbol, amount.name)
+	in.hasSplitSymbol, in.needsNewStream = true, in.dest.HasRecords
+	if in.needsNewStream {
+		text += ", and import all files into a new stream"
+	}
+	q := in.doubt(aboutInstruments, amount.name, text)
+	q.Template = []string{"--map", in.symbolWith("COLUMN")}
+	if !in.needsNewStream {
 		q.Answers = slices.Insert(q.Answers, 0, importing.Answer{Label: "further columns tell them apart"})
 		q.Choose(roles.Symbol)
 	}

@@ -44,6 +44,9 @@ func (in *inference) askDecimal(text string) {
 // which may be in vain: that of the encoding, and whether the rows are trades.
 func (in *inference) refusal() error {
 	settings, paths := in.given, in.paths
+	if in.needsSplit {
+		paths, in.after = []string{"FILE_WITH_ONE_TABLE"}, nil
+	}
 	if in.needsNewStream {
 		settings.Location, in.before = "NEW_STREAM", nil
 		paths = append([]string{"EARLIER_FILES"}, paths...)

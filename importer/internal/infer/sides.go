@@ -285,6 +285,8 @@ func (in *inference) mapSideWithoutWords() {
 	cash := in.provenCash()
 	switch {
 	case !in.hasField(in.field(roles.Side)):
+	case in.lacksPrices && len(in.records) == 0: // --change gives each side
+		in.Settings.Sets = append(in.Settings.Sets, in.field(roles.Side)+"=none")
 	case in.hasNegatives(in.records, in.qty), in.Settings.Values.SignedQty:
 		if in.recalled && !in.decisions.Values.SignedQty && len(in.unexplained()) == 0 { // as in the case for none below
 			in.doubt(aboutSales, in.qty.name, "this file has sales, but earlier ones were stored without sides, so "+

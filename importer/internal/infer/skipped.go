@@ -18,10 +18,12 @@ type audit struct {
 	symbol *column              // may be nil
 	prices map[string]float64   // the lowest of each symbol
 	values map[*column][]string // a cache of valuesOfTrades
+
+	bySymbol map[string][]*row // a cache of the rows with a quantity
 }
 
 func (in *inference) newAudit(j judge) audit {
-	a := audit{inference: in, j: j, values: map[*column][]string{}}
+	a := audit{inference: in, j: j, values: map[*column][]string{}, bySymbol: map[string][]*row{}}
 	a.kinds = where(in.table.columns, func(c *column) bool {
 		return c == in.side || c.sorts || slices.Contains(j.columns, c) || in.namesEvents(c)
 	})
@@ -90,7 +92,7 @@ func (a audit) isUnfilledOrder(r *row) bool {
 }
 
 // hidesQuantity judges a row without a quantity. That may be a trade whose cell is missing, or a split with its ratio
-// in a remark. A row that only pays money is neither.
+// in a remark. A row that only pays money is neither, unless it pays for the holding itself.
 func (a audit) hidesQuantity(r *row) bool {
 	quantity, pays := r.cell(a.qty), a.hasNumber(r, a.columnsNamed(plainMoney))
 	isUnfilled := a.hasWord(r, unfilledWord.hasWord) || a.hasWord(r, hasFailed)
@@ -104,7 +106,11 @@ func (a audit) hidesQuantity(r *row) bool {
 	case a.hasSide(r):
 		isFilled := quantity == "" && a.hasWord(r, isDone)
 		return !isUnfilled && !a.hasWord(r, otherWord.hasWord) && (pays || isFilled)
-	case a.symbol == nil, a.side == nil, a.hasWord(r, otherWord.hasWord):
+	case a.symbol == nil, a.hasWord(r, otherWord.hasWord):
+		return false
+	case pays:
+		return a.mayEndHolding(r)
+	case a.side == nil:
 		return false
 	}
 	amounts := where(a.table.columns, func(c *column) bool { return !idName.names(c) && !anyTime.names(c) })
@@ -124,8 +130,11 @@ func (a audit) movesCash(r *row) bool {
 		return tax.matches(fold(word)) || plainFee.hasWord(word) || strings.Contains(fold(word), "interest")
 	}
 	switch {
-	case !a.hasSymbol(r), isMoney:
+	case isMoney:
 		return a.hasWord(r, otherWord.hasWord)
+	case !a.hasSymbol(r):
+		isPayment := a.hasWord(r, isCharge) || a.hasWord(r, dividendWord.hasWord)
+		return a.hasWord(r, otherWord.hasWord) && !a.mayNameSecurity(r, isPayment)
 	case a.hasWord(r, doubtfulWord.hasWord), a.hasWord(r, paysInShares):
 		return false
 	case a.hasWord(r, isFunding):
@@ -136,30 +145,70 @@ func (a audit) movesCash(r *row) bool {
 	return a.hasWord(r, isCharge) && (isTraded || !a.hasFraction(r)) && a.paysPerShare(r)
 }
 
-// paysPerShare tells a dividend in cash, which is a small amount per share, from one that is reinvested. If the
-// symbol has no trades, a purchase has a price as high as that of another symbol, or buys a fraction of a share at a
-// price of 1 or above its quantity.
-func (a audit) paysPerShare(r *row) bool {
-	quantity, price, paid := math.Abs(a.approximate(r, a.qty)), a.unitPrice(r), 0.0
+// mayNameSecurity judges a row with a quantity and no symbol, whose remark may say what it has moved. A row that
+// moves only money has that quantity as its amount, or has the quantity 1, or pays for something.
+func (a audit) mayNameSecurity(r *row, isPayment bool) bool {
+	quantity, paid := math.Abs(a.approximate(r, a.qty)), a.paid(r)
+	if paid > 0 && (isPayment || quantity == 1 || math.Abs(paid/quantity-1) < withFees) {
+		return false
+	}
+	return slices.ContainsFunc(a.table.columns, func(c *column) bool {
+		text := r.cell(c)
+		hasRole := slices.Contains(a.kinds, c) || anyTime.names(c) || accountName.names(c) || idName.names(c)
+		isMoney := currency.names(c) || currencyCode.matches(fold(text)) || a.isNumber(text)
+		return !hasRole && !isMoney && unitOf(text) != "" && !isFigure(text) && !placeholder.matches(fold(text))
+	})
+}
+
+// mayEndHolding judges a payment for a symbol, without a quantity and under an unknown word. A merger pays what the
+// holding is worth, and a dividend a small part of that. The worth of a holding from earlier files is not known.
+func (a audit) mayEndHolding(r *row) bool {
+	const dividendMax = 0.1
+	symbol, held := r.cell(a.symbol), 0.0
+	isOwnWord := func(c *column) bool { return r.cell(c) != "" && !slices.Contains(a.valuesOfTrades(c), r.cell(c)) }
+	if !slices.ContainsFunc(a.kinds, isOwnWord) {
+		return false
+	}
+	if a.bySymbol[symbol] == nil {
+		a.bySymbol[symbol] = where(a.rows, func(other *row) bool {
+			return other.cell(a.symbol) == symbol && !isNothing(other.cell(a.qty))
+		})
+	}
+	for _, other := range a.bySymbol[symbol] {
+		isTrade := other.change == "" && (a.side == nil || a.hasSide(other))
+		if !isTrade && other.file == r.file && (other.line == r.line-1 || other.line == r.line+1) {
+			return false // that row has the quantity
+		}
+		if isTrade {
+			held += cmp.Or(a.bought(other), a.approximate(other, a.qty))
+		}
+	}
+	if held > 0 && a.prices[symbol] > 0 {
+		return a.paid(r) > dividendMax*held*a.prices[symbol]
+	}
+	stored, areKnown := a.dest.Names[a.field(roles.Symbol)]
+	return a.dest.HasRecords && (!areKnown || slices.Contains(stored, symbol))
+}
+
+// paid returns the amount of a row without its sign, or 0.
+func (a audit) paid(r *row) (paid float64) {
 	for _, c := range append([]*column{a.amount}, a.columnsNamed(plainMoney)...) {
 		if c != a.qty {
 			paid = cmp.Or(paid, math.Abs(a.approximate(r, c)))
 		}
 	}
+	return paid
+}
+
+// paysPerShare tells a dividend in cash, which is a small amount per share, from one that is reinvested. Only a price
+// of the symbol itself can show that.
+func (a audit) paysPerShare(r *row) bool {
+	quantity, price, paid := math.Abs(a.approximate(r, a.qty)), a.unitPrice(r), a.paid(r)
 	if paid > 0 && paid < quantity*price/2 { // the row only quotes the price of the day
 		return true
 	}
 	price = cmp.Or(price, paid/quantity)
-	if lowest, isTraded := a.prices[r.cell(a.symbol)]; isTraded || price == 0 {
-		return price > 0 && price <= lowest/2
-	}
-	for _, other := range a.prices {
-		if price > other/2 {
-			return false
-		}
-	}
-	mayBuy := price == 1 || price > quantity
-	return !mayBuy || !a.hasFraction(r)
+	return price > 0 && price <= a.prices[r.cell(a.symbol)]/2
 }
 
 // withoutOrderTotals leaves out the rows of orders, if the stored executions add up to them for each symbol.

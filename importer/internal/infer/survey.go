@@ -48,7 +48,7 @@ type sampler struct {
 
 // survey reads all rows of all files, and fills in.rows.
 func (in *inference) survey(ctx context.Context) error {
-	in.rows, in.excluded, in.questions = nil, nil, nil
+	in.rows, in.excluded, in.parts, in.questions = nil, nil, nil, nil
 	filters, err := in.statedFilters()
 	if err != nil {
 		return err
@@ -81,6 +81,7 @@ func (s *sampler) read(ctx context.Context, f *source.File, filters statedFilter
 	}
 	defer cells.Close()
 	s.in.table.semicolons = cells.Semicolons
+	s.in.findTablesAbove(cells)
 	var r row
 	for n := 0; ; n++ {
 		if n%1024 == 0 && ctx.Err() != nil {
@@ -175,6 +176,7 @@ func (s *sampler) start() {
 		}
 	}
 	s.symbols, s.currency = highest(in.table.columns, symbolRank), in.columnsNamed(currency, contractTerm)
+	s.currency = append(s.currency, where(in.table.columns, func(c *column) bool { return holdsCodes(c, in.rows) })...)
 	s.hasTerms = len(s.currency) > 0 || len(in.columnsNamed(plainMoney)) > 0
 	s.spellings = make([]int, len(in.table.columns))
 }

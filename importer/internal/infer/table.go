@@ -115,7 +115,7 @@ func (r *row) cell(c *column) string {
 	}
 	text := r.cells[c.index]
 	for _, term := range c.terms {
-		text = strings.TrimSpace(text + " " + r.cell(term))
+		text = source.JoinText(text, r.cell(term))
 	}
 	return text
 }

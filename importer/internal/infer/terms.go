@@ -18,27 +18,36 @@ const (
 	termKeySize  = 16 // of the digest of a symbol and a column, which that of the value follows
 )
 
-// checkTerms asks about the terms that differ within a symbol, in these files or from earlier ones. The stream
-// remembers the first value of each symbol's terms.
-func (in *inference) checkTerms(terms []*column) {
+// knownTerms returns the digests of the values that symbols have had, by termKey.
+func (in *inference) knownTerms() map[string]string {
 	known := map[string]string{}
-	for _, entry := range in.dest.Memory {
+	for _, entry := range slices.Concat(in.dest.Memory, in.termEntries()) {
 		if rest, ok := strings.CutPrefix(entry, termsMark); ok {
 			for _, term := range where(strings.Fields(rest), func(term string) bool { return len(term) > termKeySize }) {
 				known[term[:termKeySize]] = term[termKeySize:]
 			}
 		}
 	}
+	return known
+}
+
+func termKey(symbol, term string) string { return digest(symbol + "\n" + term) }
+
+// checkTerms asks about the terms that differ within a symbol, in some records or from earlier files. The stream
+// remembers the first value of each symbol's terms.
+func (in *inference) checkTerms(terms []*column, records []*row) {
+	known := in.knownTerms()
 	var splitting []*column
 	symbol := ""
 	for _, c := range where(terms, func(c *column) bool { return !in.isAccepted(aboutInstruments, c.name) }) {
-		for _, r := range in.records {
+		hasCurrencies := in.holdsCurrencies(c)
+		for _, r := range records {
 			name, value := r.cell(in.sym), r.cell(c)
-			lacksTerm := value == "" && (currency.names(c) || r.change != "")
+			lacksTerm := value == "" && (hasCurrencies || r.change != "")
 			if name == "" || lacksTerm {
 				continue
 			}
-			key, own := digest(name+"\n"+c.memoryName()), digest(value)[:8]
+			key, own := termKey(name, c.memoryName()), digest(value)[:8]
 			if known[key] == "" {
 				known[key], in.newTerms = own, append(in.newTerms, key+own)
 			} else if known[key] != own {
@@ -52,6 +61,23 @@ func (in *inference) checkTerms(terms []*column) {
 	}
 }
 
+// holdsCurrencies reports whether a column has the currency of the price, by its name or by its place.
+func (in *inference) holdsCurrencies(c *column) bool {
+	isBeside := in.px != nil && (c.index == in.px.index+1 || c.index == in.px.index-1)
+	return currency.names(c) || (isBeside && holdsCodes(c, in.records))
+}
+
+// holdsCodes reports whether a column without a known name has codes such as USD.
+func holdsCodes(c *column, rows []*row) bool {
+	if c.title != "" && (!c.isUnknown() || symbolRank(c) > 0 || feeCurrency.names(c)) {
+		return false
+	}
+	return most(c.valuesIn(rows), func(text string) bool {
+		isCode := len(text) == len("USD") && unitOf(text) == text
+		return currencyCode.matches(fold(text)) || (isCode && c.title == "")
+	})
+}
+
 func (in *inference) askAboutTerms(symbol string, terms []*column) {
 	in.hasSplitSymbol = true
 	var accept []string
@@ -59,7 +85,7 @@ func (in *inference) askAboutTerms(symbol string, terms []*column) {
 		accept = append(accept, "--accept", aboutInstruments+"="+c.name)
 	}
 	join, what := []string{"--map", in.symbolWith(namesOf(terms)...)}, "instruments"
-	if !slices.ContainsFunc(terms, func(c *column) bool { return !currency.names(c) }) {
+	if !slices.ContainsFunc(terms, func(c *column) bool { return !in.holdsCurrencies(c) }) {
 		what = "currencies"
 	}
 	remedy := source.ShellWords(join...) + " keeps them apart"

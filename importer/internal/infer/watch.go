@@ -70,7 +70,8 @@ func (in *inference) watchUnused() {
 func (in *inference) mayMatter(c *column, text string) bool {
 	isCharge := (fee.names(c) || tax.names(c)) && !notFee.names(c) && !in.isStated(feeField)
 	isFactor := c.wasConstant && in.isNumber(text) && c.isUnknown() && !idName.names(c) && !fee.names(c)
-	return in.px == nil || isCharge || isFactor || accountName.names(c)
+	hasTrades := in.px != nil || in.lacksPrices
+	return !hasTrades || isCharge || isFactor || accountName.names(c)
 }
 
 var newFeeField = fmt.Sprint(feeField, ":i64:", usualScale)

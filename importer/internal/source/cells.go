@@ -163,6 +163,23 @@ func (c *Cells) Next() (cells []string, misfit bool, err error) {
 	return nil, true, nil
 }
 
+// Titles visits the rows above the header of CSV or a sheet.
+func (c *Cells) Titles(visit func(cells []string, line int)) {
+	t, isCSV := c.r.table.(*csvTable)
+	if !isCSV {
+		return
+	}
+	for i := range t.Titles() {
+		cells, line := t.Title(i)
+		for j, cell := range cells {
+			if t.sheet {
+				cells[j] = string(slices.DeleteFunc([]byte(cell), isMark))
+			}
+		}
+		visit(cells, line)
+	}
+}
+
 // Line returns the number of the current row.
 func (c *Cells) Line() int { return c.r.table.row() }
 

@@ -135,6 +135,7 @@ func (b *binder) bindChanges(changes []Change) error {
 				return err
 			}
 			c.replace(side, direction)
+			c.bindings[side].rule.From = c.bindings[qty].rule.From // which an error names
 		}
 		b.r.changes = append(b.r.changes, c)
 	}

@@ -63,13 +63,20 @@ func textPart(isFirst, isLast bool) Conv {
 			if isFirst {
 				e.joined = ""
 			}
-			e.joined = strings.TrimSpace(e.joined + " " + strings.TrimSpace(text))
+			e.joined = JoinText(e.joined, text)
 			if !isLast {
 				return 0, nil
 			}
 			return whole(e.joined, "")
 		}, err
 	}}
+}
+
+var lineBreaks = strings.NewReplacer("\n", " ", "\t", " ")
+
+// JoinText adds a cell to a text, as plus= does. A description may have several lines, but a string has one.
+func JoinText(text, cell string) string {
+	return strings.TrimSpace(text + " " + lineBreaks.Replace(strings.TrimSpace(cell)))
 }
 
 // addTerm returns the sum of a field's value so far and that of a further column.

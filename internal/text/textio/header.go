@@ -88,6 +88,12 @@ type reading struct {
 // Titles returns the number of rows that ReadHeader skipped above the header.
 func (c *CSV) Titles() int { return len(c.titles) }
 
+// Title returns the cells and the line of one of those rows.
+func (c *CSV) Title(i int) (cells []string, line int) {
+	cells, _, _ = split(nil, c.titles[i].text, c.delimiters[0], false) // a title may have misplaced quotes
+	return cells, c.titles[i].line
+}
+
 // Detected returns the delimiter that ReadHeader has found, or "" if it was given.
 func (c *CSV) Detected() string {
 	if c.o.Delimiter != "" {

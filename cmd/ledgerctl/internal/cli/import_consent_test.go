@@ -19,20 +19,20 @@ func wantShown(t *testing.T, screen string, texts ...string) {
 }
 
 func TestImportShowsAndTogglesWhatIsLeftOut(t *testing.T) {
-	const plan = "Time,Symbol,Side,Qty,Price,Remark\n1791903600,OIL,Buy,10,70,\n1791903601,GAS,Dividend,10,1,\n" +
-		"1791903602,GAS,Dividend,10,2,\n1791903603,,Deposit,,,\n"
+	const plan = "Time,Symbol,Side,Qty,Price,Remark\n1791903600,OIL,Buy,10,70,\n1791903601,OIL,Dividend,10,1,\n" +
+		"1791903602,OIL,Dividend,10,2,\n1791903603,,Deposit,,,\n"
 	const orders = "Time,Symbol,Side,Qty,Price,Status\n1791903600,OIL,Buy,10,70,Filled\n" +
 		"1791903601,OIL,Buy,5,71,Pending\n1791903602,OIL,Buy,4,72,Rejected\n1791903603,OIL,Buy,0,73,Filled\n"
 	const fees = "Time,Symbol,Side,Qty,Price,Commission\n1791903600,OIL,Buy,10,70,-1.041234567\n"
 	const list = `{"tags": [{"name": "x"}], "trades": [{"time": 1791903600, "symbol": "OIL", "side": "buy", "qty": 1,
 		"price": 70}]}`
 	for name, c := range map[string]struct{ file, lines, flags, shown, columns, stored string }{
-		"groups":       {plan, "\n", "", `8) skip 2 with Side "Dividend" 1791903601 | GAS | Dividend`, "px", "70"},
+		"groups":       {plan, "\n", "", `8) skip 2 with Side "Dividend" 1791903601 | OIL | Dividend`, "px", "70"},
 		"split":        {plan + "1791903604,OIL,Split,10,,\n", "1\n\n", "", "they add to the holding", "qty", "10 10"},
 		"empty column": {plan, "\n", "", "Remark (empty)", "px", "70"},
-		"stored":       {plan, "8\n1\n\n", "", `9) store 2 with Side "Dividend"`, "side,px", "0,70 0,1 0,2"},
-		"and back":     {plan, "8\n1\n9\n\n", "", "", "px", "70"},
-		"and again":    {plan, "8\n1\n9\n8\n\n", "", "", "px", "70 1 2"},
+		"stored":       {plan, "8\n1\n1\n\n", "", `9) store 2 with Side "Dividend"`, "side,px", "0,70 0,1 0,2"},
+		"and back":     {plan, "8\n1\n1\n9\n\n", "", "", "px", "70"},
+		"and again":    {plan, "8\n1\n1\n9\n8\n\n", "", "", "px", "70 1 2"},
 		"status":       {orders, "5\n8\n\n", "", "", "px", "70 71"},
 		"two statuses": {orders, "5\n8\n8\n\n", "", "", "px", "70 71 72"},
 		"given":        {orders, "5\n8\n8\n\n", "--skip Status=Pending", "", "px", "70 71"},
