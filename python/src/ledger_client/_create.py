@@ -10,7 +10,7 @@ from . import _call, _notes
 from ._connection import Connection
 from ._dictionary import intern
 from ._encoder import Encoder
-from ._errors import AccessError, ConnectionLostError, ServerError, UnsupportedError
+from ._errors import AccessError, ConnectionLostError, ServerError
 from ._schema import Field, Schema, schema_from_json
 from ._session import Nodes
 from ._stream import Stream
@@ -111,7 +111,7 @@ def create(
     _check_type("name", name, str)
     _check_type("exist_ok", exist_ok, bool)
     try:
-        parsed = nodes.run(lambda c, deadline: _parse(c, text, deadline))
+        parsed = nodes.run(lambda c, deadline: _call.value(c, {"op": "schema", "schema": text}, deadline))
         schema = schema_from_json(parsed)
         learn = Encoder(nodes, Target(name, b"", schema, 0), learn).learn  # refuses a wrong name before the change
         created = _send(nodes, name, {"schema": parsed, **_config(given)}, exist_ok)
@@ -156,15 +156,6 @@ def _check_type(option: str, value: object, kind: type) -> None:
 
 def _nanoseconds(duration: timedelta) -> int:
     return duration // timedelta(microseconds=1) * 1000
-
-
-def _parse(c: Connection, text: dict[str, Any], deadline: float) -> Any:
-    try:
-        return _call.value(c, {"op": "schema", "schema": text}, deadline)
-    except ServerError as e:
-        if 'unknown field "schema"' in e.text:
-            raise UnsupportedError(f"{c.address} is too old for create(): upgrade it, or use ledgerctl create") from e
-        raise
 
 
 def _config(given: dict[str, Any]) -> dict[str, Any]:

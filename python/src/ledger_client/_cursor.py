@@ -23,7 +23,7 @@ def cursor_to_json(cursor: Cursor) -> list[dict[str, Any]]:
     spans: list[dict[str, Any]] = []
     for s in cursor:
         spans.append({"next": {"Stream": list(s.stream), "Lineage": s.lineage, "Seq": s.next}, "end": s.end})
-        if s.horizon:  # a server without compaction refuses the key
+        if s.horizon:
             spans[-1]["horizon"] = s.horizon
         if s.session:
             spans[-1]["next"]["Session"] = s.session

@@ -72,7 +72,7 @@ def words_in(metadata: Mapping[bytes, bytes]) -> dict[str, dict[str, str]]:
 
 
 class Meanings:
-    """Is immutable, and belongs to one version of the schema. summary is empty if the server is older."""
+    """Is immutable, and belongs to one version of the schema."""
 
     def __init__(self, schema: Schema, summary: Mapping[str, Any]) -> None:
         self._schema, self._roles = schema, summary.get("roles", {})

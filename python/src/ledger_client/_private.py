@@ -91,7 +91,8 @@ def _start(command: list[str], env: dict[str, str], log: IO[bytes]) -> "tuple[su
         if not line.startswith(b"{"):
             _stop(server)
             log.seek(0)
-            raise LedgerError(_reason(command[0], log.read().decode(errors="replace").strip()))
+            reason = log.read().decode(errors="replace").strip()
+            raise LedgerError(reason or f"{command[0]} did not start a server")
         announced = json.loads(line)
         return server, announced["address"], announced["token"]
     except BaseException:
@@ -119,12 +120,6 @@ def _release(server: "subprocess.Popen[bytes]", log: IO[bytes], address: str) ->
         with contextlib.suppress(OSError):
             os.unlink(socket)
             os.rmdir(os.path.dirname(socket))
-
-
-def _reason(program: str, log: str) -> str:
-    if "--private" in log:
-        return f"{program} is too old for open(): use the one that came with this package"
-    return log or f"{program} did not start a server"
 
 
 def _stop(server: "subprocess.Popen[bytes]") -> None:
