@@ -116,13 +116,12 @@ func (e *engine) move() {
 	n := e.n
 	m, ok := n.members().Find(n.id.Node)
 	leader := n.Leader()
-	// A node of an older release forgets FoldsCase, so each leader is told once, whatever this node's copy says.
+	// An old checkpoint may lack FoldsCase, so each leader is told once, whatever this node's copy says.
 	caseKnown := e.toldCase == leader.Node || !n.o.foldsCase && !m.FoldsCase
 	if !ok || m.Address == n.id.Address && m.Service == n.o.Service && m.Knows() == n.o.level && caseKnown {
 		return
 	}
 	m.FoldsCase = n.o.foldsCase
-	relocated := m.Address != n.id.Address
 	m.Address, m.Service, m.Level = n.id.Address, n.o.Service, n.o.level
 	ctx, cancel := context.WithTimeout(e.ctx, 10*n.o.ElectionTimeout)
 	defer cancel()
@@ -133,13 +132,6 @@ func (e *engine) move() {
 		err = n.moved(ctx, m)
 	case leader.Node != 0:
 		err = n.call(ctx, leader.Node, request, io.Discard)
-	case relocated:
-		// A leader of an older release sends to the old address until it is asked, so try everyone.
-		for _, other := range n.members().All {
-			if n.net.Link(other.ID).Connected && n.call(ctx, other.ID, request, io.Discard) == nil {
-				break
-			}
-		}
 	}
 	if err == nil {
 		e.toldCase = leader.Node

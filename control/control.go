@@ -93,7 +93,7 @@ func carryOut(s *stream.Stream, r request) (a answer, err error) {
 		a.Dropped, err = s.Retain(r.Policy, r.DryRun)
 	case r.Do == "compact":
 		a.Compacted, err = s.Compact(context.Background())
-	case r.Do == "alter", r.Do == "alter-schema":
+	case r.Do == "alter", r.Do == "alter-schema": // the ledgerctl of release 11 sends the second
 		var info stream.Info
 		info, err = s.Alter(r.Change)
 		a.Info = &info
