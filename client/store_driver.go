@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/partition"
@@ -150,7 +151,9 @@ type source struct {
 var _ report.KeyedSource = source{}
 
 // PartitionKey implements report.KeyedSource.
-func (s source) PartitionKey() string { return store.KeyIn(s.d.Layout(), s.d.history, s.d.schema) }
+func (s source) PartitionKey() string {
+	return store.Internal(access.Key{}).KeyIn(s.d.Layout(), s.d.history, s.d.schema)
+}
 
 // address names the source in a request.
 func (s source) address(r wirecall.Request, t wirecall.Traits) wirecall.Request {

@@ -49,9 +49,7 @@ func (api internalAPI) ParseScan(args report.Args, unit schema.Unit) (ScanReques
 }
 
 // ScanRequestOf builds a ScanRequest from a query's range arguments, which are named as in report.RangeParams.
-//
-// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
-func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
+func (internalAPI) ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
 	ranges := report.Args{"amendments": args["amendments"], "tz": args["tz"]} // omit "limit", which caps result rows
 	for _, p := range report.RangeParams() {
 		ranges[p.Name] = args[p.Name]

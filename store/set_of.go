@@ -13,6 +13,6 @@ type internalAPI struct{}
 // SetOf returns the layout of the set that s belongs to, and s's partition index. ok is false if s is not a partition.
 func (internalAPI) SetOf(s *Stream) (l partition.Layout, index int, ok bool) {
 	l = s.driver.Layout()
-	l.Key = KeyIn(l, s.Versions(), s.Schema())
+	l.Key = internalAPI{}.KeyIn(l, s.Versions(), s.Schema())
 	return l, s.member, s.member != whole
 }

@@ -26,8 +26,7 @@
 //
 //   - what a backend implements: [Backend], [Driver], [Log], [Pipeline], [Receipt], [OnDemandSource] and
 //     [Extension];
-//   - what a backend, server or tool calls: [New], the function [Scan], [ScanRequestOf], [FromRows], [ConfigOf],
-//     [CommonVersions], [KeyIn] and [Internal].
+//   - what a backend, server or tool calls: [New], the function [Scan], [FromRows], [ConfigOf] and [Internal].
 package store
 
 import (

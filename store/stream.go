@@ -143,7 +143,7 @@ func (s *Stream) Layout() partition.Layout {
 		return partition.Layout{ID: s.ID()}
 	}
 	l := s.driver.Layout()
-	l.Key = KeyIn(l, s.Versions(), s.Schema())
+	l.Key = internalAPI{}.KeyIn(l, s.Versions(), s.Schema())
 	return l
 }
 

@@ -74,9 +74,7 @@ func (s *Stream) errVersionUnnamed() error {
 
 // CommonVersions returns the schema versions that all partitions share, with the newest Meanings of any partition. The
 // partitions' histories differ only while a schema change is being applied.
-//
-// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
-func CommonVersions(histories ...*schema.History) *schema.History {
+func (internalAPI) CommonVersions(histories ...*schema.History) *schema.History {
 	shortest := histories[0]
 	var meanings *schema.Meanings
 	for _, h := range histories {
@@ -100,7 +98,7 @@ func (s *Stream) learnVersions(configs []Config) {
 		}
 	}
 	if len(histories) > 0 && s.member == whole {
-		s.known.learn(CommonVersions(histories...), nil)
+		s.known.learn(internalAPI{}.CommonVersions(histories...), nil)
 	}
 }
 
@@ -121,9 +119,7 @@ func (s *Stream) alterSet(ctx context.Context, c stream.Change) (Config, error) 
 }
 
 // KeyIn returns the name of a set's key field in the schema version s. l.Key may be any name that the field has in h.
-//
-// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
-func KeyIn(l partition.Layout, h *schema.History, s *schema.Schema) string {
+func (internalAPI) KeyIn(l partition.Layout, h *schema.History, s *schema.Schema) string {
 	if h == nil {
 		return l.Key
 	}

@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
@@ -26,7 +27,7 @@ func NewDriver(h Holder, t Tiering) *Driver {
 	for i := range max(1, h.Layout().Partitions) {
 		histories = append(histories, h.Settings(i).Versions())
 	}
-	history := store.CommonVersions(histories...)
+	history := store.Internal(access.Key{}).CommonVersions(histories...)
 	return newDriver(h, t, history, history.Newest().Schema)
 }
 

@@ -88,7 +88,9 @@ func (s Source) Wait(ctx context.Context, index int, next stream.Seq) error {
 }
 
 // PartitionKey implements report.KeyedSource.
-func (s Source) PartitionKey() string { return store.KeyIn(s.d.Layout(), s.d.history, s.d.schema) }
+func (s Source) PartitionKey() string {
+	return store.Internal(access.Key{}).KeyIn(s.d.Layout(), s.d.history, s.d.schema)
+}
 
 var inMemory = segment.Internal(access.Key{}).InMemory
 

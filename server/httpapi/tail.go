@@ -73,7 +73,7 @@ func (c *call) tail() error {
 func (c *call) newTail() (t *tail, err error) {
 	t = &tail{call: c}
 	r := &t.request
-	if *r, err = store.ScanRequestOf(c.args(report.RangeParams()), c.stream.Schema().Unit()); err != nil {
+	if *r, err = stores.ScanRequestOf(c.args(report.RangeParams()), c.stream.Schema().Unit()); err != nil {
 		return nil, err
 	}
 	r.Where = report.ResolveWhere(r.Where, c.stream.Schema().Unit()) // once for all scans

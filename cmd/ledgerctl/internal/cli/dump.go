@@ -90,7 +90,7 @@ const amendmentsHelp = `Busts and corrections are copied as stored, with a note.
 gives the net records: it leaves out busts and their trades, and gives corrected
 trades their final values.`
 
-// scanParams returns the parameters that store.ScanRequestOf reads.
+// scanParams returns the parameters that scanRequest reads.
 func scanParams() []report.Param {
 	all := latestDefinition().Params
 	amendments := slices.IndexFunc(all, func(p report.Param) bool { return p.Name == "amendments" })

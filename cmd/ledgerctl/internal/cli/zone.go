@@ -35,7 +35,7 @@ func (a *app) addZoneFlags(cmd *cobra.Command) {
 // scanRequest returns the scan that the flags of scanParams and --tz select.
 func (a *app) scanRequest(ranges report.Args, s *store.Stream) (store.ScanRequest, error) {
 	ranges["tz"] = a.zone.text
-	return store.ScanRequestOf(ranges, s.Schema().Unit())
+	return store.Internal(access.Key{}).ScanRequestOf(ranges, s.Schema().Unit())
 }
 
 var mistakenTime = regexp.MustCompile(`^([1-9]\d{0,6}s|20\d\d[01]\d[0-3]\d)$`)
