@@ -71,7 +71,8 @@ func TestFIXDoubtsConcernOrdersAndNetFills(t *testing.T) {
 				errs := map[string]error{"a read": nil}
 				_, errs["orders"] = st.Query(t.Context(), "orders", report.Args{"where": where})
 				_, errs["reconcile"] = st.Query(t.Context(), "reconcile", report.Args{"where": where, "right": "s"})
-				for _, err := range st.Scan(t.Context(), store.ScanRequest{Where: where, Amendments: store.AmendmentsApply}) {
+				request := store.ScanRequest{Where: where, Amendments: store.AmendmentsApply}
+				for _, err := range st.Scan(t.Context(), request) {
 					errs["a read"] = errors.Join(errs["a read"], err)
 				}
 				for name, err := range errs {
@@ -88,5 +89,23 @@ func TestFIXDoubtsConcernOrdersAndNetFills(t *testing.T) {
 		accept.Again = true
 		s.load(direct, accept, reports(other))
 		check("", false)
+	}
+}
+
+// Reading one message of a private type says nothing about another of that day.
+func TestFIXUnreadMessagesAreSettledOneByOne(t *testing.T) {
+	first, second := reports("35=UCC"), reports("35=UCC|17=X|52=20261012-15:00:00")
+	s := smallSite(t)
+	read := s.rules("read 35=UCC")
+	read.Again = true
+	s.load(direct, importer.Options{}, first)
+	s.load(direct, read, first)
+	s.load(direct, importer.Options{}, second)
+	if rows, _ := s.printedPositions(nil); rows != "ACME,," {
+		t.Errorf("with an unread message: %q", rows)
+	}
+	s.load(direct, read, second)
+	if rows, notes := s.printedPositions(nil); rows != "ACME,200,2000" {
+		t.Errorf("then %q with the notes %q", rows, notes)
 	}
 }

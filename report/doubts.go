@@ -56,7 +56,7 @@ func joinDoubts(doubts []doubt) string {
 	for i, d := range doubts {
 		texts[i] = string(d)
 	}
-	return strings.Join(texts, "; ")
+	return strings.Join(slices.Compact(texts), "; ")
 }
 
 // conclude ends a query that has written all its rows. It is the only place where a doubt becomes a failure.

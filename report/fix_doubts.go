@@ -200,8 +200,8 @@ func (d storedDoubt) reason() doubt {
 	case fixrecord.CauseDuplicates:
 		finding = "a fill may repeat another"
 	case fixrecord.CauseMissing:
-		return doubtf("a drop copy has missed messages; import the venue's log of them, with the FIX rule 'accept %s %s'",
-			d.cause, d.day)
+		return doubtf("a drop copy has missed messages; import the venue's log of them, "+
+			"with the FIX rule 'accept %s %s'", d.cause, d.day)
 	case fixrecord.CauseRejected:
 		finding = "a message that went to --rejects may be a trade"
 	default:
@@ -277,7 +277,8 @@ func (x *execution) fixTradeDoubts(ctx context.Context) ([]tradeDoubt, error) {
 	if x.args.has("select") && !mentions(x.args["select"]+" "+x.args["having"], x.px) {
 		harmless = append(harmless, fixrecord.CausePrices)
 	}
-	return x.storedTradeDoubts(ctx, x.readFIXMemory(names), func() query.Pred { return x.guarded(ctx).records }, harmless)
+	memos := func() query.Pred { return x.guarded(ctx).records }
+	return x.storedTradeDoubts(ctx, x.readFIXMemory(names), memos, harmless)
 }
 
 // storedTradeDoubts is fixTradeDoubts without the causes that do not matter to the result. memos selects the memos that
@@ -285,7 +286,9 @@ func (x *execution) fixTradeDoubts(ctx context.Context) ([]tradeDoubt, error) {
 func (x *execution) storedTradeDoubts(ctx context.Context, m *fixMemory, memos func() query.Pred,
 	harmless []string) (doubts []tradeDoubt, _ error) {
 	for _, d := range x.markedDoubts(ctx, m) {
-		if d.cells == moneyCells && slices.Contains(harmless, fixrecord.CausePrices) {
+		isHarmlessPrice := d.cells == moneyCells && slices.Contains(harmless, fixrecord.CausePrices)
+		isHarmlessSpread := d.hasLegs && slices.Contains(harmless, fixrecord.CauseLegs)
+		if isHarmlessPrice || isHarmlessSpread {
 			continue
 		}
 		found, err := x.doubtsOfMarks(ctx, d, memos)

@@ -58,7 +58,7 @@ func fieldNamesOf(s *schema.Schema) (names []string) {
 }
 
 // storedOrderDoubts returns the stored doubts that concern what orders have filled. An order without a sure price has
-// no average in any case.
+// no average in any case, and the order of a spread needs no legs.
 func (x *execution) storedOrderDoubts(ctx context.Context, until *int64) ([]tradeDoubt, error) {
 	if !x.holdsExecutions() {
 		return nil, nil

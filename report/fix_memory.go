@@ -38,12 +38,12 @@ func (x *execution) readFIXMemory(names *dictionary.Dictionary) *fixMemory {
 		}
 	}
 	m.doubts = slices.DeleteFunc(m.doubts, func(d storedDoubt) bool {
-		isReadAgain := d.cause == fixrecord.CauseRejected && m.accepts(d.cause, d.other)
+		isReadAgain := fixrecord.HasKey(d.cause) && m.accepts(d.cause, d.other)
 		return isReadAgain || m.accepts(d.cause, d.symbol) || m.accepts(d.cause, d.day)
 	})
 	seen := map[storedDoubt]bool{}
 	m.doubts = slices.DeleteFunc(m.doubts, func(d storedDoubt) bool {
-		if d.cause == fixrecord.CauseRejected { // one message is enough for its symbol and day
+		if fixrecord.HasKey(d.cause) { // one message is enough for its symbol and day
 			d.other = ""
 		}
 		isRepeated := seen[d]

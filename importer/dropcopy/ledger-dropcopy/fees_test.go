@@ -61,7 +61,8 @@ func TestRejectedAndMissingMessagesAreDoubts(t *testing.T) {
 	p.write("8", 9, report+"17=B|31=5")
 	r.awaitStored(1)
 	got := ledgerctl(t, "positions", r.location, "--day", "2026-10-12", "--partial")
-	if !strings.Contains(got, "X,,") || !strings.Contains(got, "accept rejected") || !strings.Contains(got, "accept missing") {
+	hasCauses := strings.Contains(got, "accept rejected") && strings.Contains(got, "accept missing")
+	if !strings.Contains(got, "X,,") || !hasCauses {
 		t.Errorf("want no quantity, for both causes: %s", got)
 	}
 }

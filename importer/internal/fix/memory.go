@@ -55,8 +55,8 @@ type Memory struct {
 	hasRules     bool
 	sendsFills   map[string]bool
 	names        map[string]names             // by the kind of entry
-	doubted      map[[2]string]bool           // the causes and days of doubts
-	rejected     map[string]bool              // the keys of messages that were set aside
+	keyed        map[[2]string]bool           // the causes and keys of doubts about one message
+	doubted      map[[2]string]bool           // the causes and days of other doubts
 	roots        map[string]bool              // the first words of longer symbols
 	contracts    map[string]*contracts        // by Symbol
 	origins      map[string]map[string]uint16 // by sender
@@ -70,7 +70,7 @@ func NewMemory(texts []string, hasRecords bool, store func(entry string) error) 
 	m := &Memory{store: store, held: map[string]bool{}, senders: map[string][]string{}, sendsFills: map[string]bool{},
 		names: map[string]names{symbolEntry: {}, accountEntry: {}}, doubted: map[[2]string]bool{},
 		roots: map[string]bool{}, contracts: map[string]*contracts{}, origins: map[string]map[string]uint16{},
-		rejected: map[string]bool{}, reading: currentReading}
+		keyed: map[[2]string]bool{}, reading: currentReading}
 	for _, text := range texts {
 		parts := fixrecord.EntryParts(text)
 		if parts == nil {
@@ -120,9 +120,10 @@ func (m *Memory) learn(parts []string) bool {
 		m.senders[parts[1]] = parts[2:]
 		m.hasRules = m.hasRules || len(parts) > 2
 	case kind == fixrecord.DoubtEntry && len(parts) == 5:
-		m.doubted[[2]string{parts[1], parts[3]}] = true
-		if parts[1] == fixrecord.CauseRejected && parts[4] != "" {
-			m.rejected[parts[4]] = true
+		if fixrecord.HasKey(parts[1]) && parts[4] != "" {
+			m.keyed[[2]string{parts[1], parts[4]}] = true
+		} else {
+			m.doubted[[2]string{parts[1], parts[3]}] = true
 		}
 	case m.names[kind] != nil && len(parts) == 4:
 		if kind == symbolEntry {

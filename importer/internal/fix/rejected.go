@@ -2,32 +2,14 @@ package fix
 
 import (
 	"bytes"
-	"fmt"
-	"hash/fnv"
 	"slices"
 	"strings"
 
 	"example.com/ledger/internal/format/fixrecord"
 )
 
-// A message that is set aside as bad may be a trade. Its doubt has a key, which is a hash of the message's header, so
-// the doubt ends when an import reads that message without an error: corrected, complete, resent or with other rules.
-
-// rejectedKeysMax bounds the entries of a log that is bad throughout. Further doubts end only by the rule accept.
-const rejectedKeysMax = 4096
-
-// keyOf returns "" for a message whose header does not identify it.
-func keyOf(m *Message) string {
-	sent := m.first(origSendingTime, sendingTime)
-	if !m.has(msgSeqNum) || sent == noSlot {
-		return ""
-	}
-	hash := fnv.New64a()
-	for _, s := range []slot{senderCompID, targetCompID, msgSeqNum, sent} {
-		fmt.Fprintf(hash, "%s\x00", m.value(s))
-	}
-	return fmt.Sprintf("#%016x", hash.Sum64())
-}
+// A message that is set aside as bad may be a trade. Its doubt ends when an import reads that message without an error:
+// corrected, complete, resent or with other rules.
 
 // mayBeTrade reports whether a bad message may change a position. isWhole means that no tag is cut off.
 func mayBeTrade(m *Message, isWhole bool) bool {
@@ -48,11 +30,7 @@ func (p *Mapper) DoubtRejected(whole, report *Message) error {
 	if !mayBeTrade(report, true) {
 		return nil
 	}
-	symbol := appendSymbol(nil, report, 0, originalReading)
-	if plainWord(symbol) != string(symbol) { // no entry could hold it
-		symbol = nil
-	}
-	return p.memory.doubtRejected(string(symbol), dateOf(report), keyOf(whole))
+	return p.memory.doubtKeyed(fixrecord.CauseRejected, plainSymbolOf(report), dateOf(report), keyOf(whole))
 }
 
 // DoubtDamaged remembers that a text is set aside which a Scanner has refused. The damage may be in the symbol.
@@ -62,12 +40,12 @@ func (p *Mapper) DoubtDamaged(text []byte) error {
 		m, isWhole = scanLeniently(withTrailer(text)), false
 	}
 	if m == nil {
-		return p.memory.doubtRejected("", "", "")
+		return p.memory.doubtKeyed(fixrecord.CauseRejected, "", "", "")
 	}
 	if !mayBeTrade(m, isWhole) {
 		return nil
 	}
-	return p.memory.doubtRejected("", dateOf(m), keyOf(m))
+	return p.memory.doubtKeyed(fixrecord.CauseRejected, "", dateOf(m), keyOf(m))
 }
 
 // scanLeniently returns the first message of a text without its checks, or nil.
@@ -90,23 +68,9 @@ func withTrailer(text []byte) []byte {
 	return slices.Concat(text[:bytes.LastIndex(text, delimiter)], delimiter, []byte("10=000"), delimiter)
 }
 
-func (m *Memory) doubtRejected(symbol, day, key string) error {
-	if len(m.rejected) >= rejectedKeysMax && !m.rejected[key] {
-		key = ""
-	}
-	return m.doubt(fixrecord.CauseRejected, symbol, day, key)
-}
-
 // SettleRejected ends the doubt about a message that an import has set aside. All its reports are read now.
 func (p *Mapper) SettleRejected(m *Message) error {
-	if len(p.memory.rejected) == 0 {
-		return nil
-	}
-	key := keyOf(m)
-	if !p.memory.rejected[key] {
-		return nil
-	}
-	return p.memory.add(fixrecord.AcceptEntry, fixrecord.CauseRejected, key)
+	return p.memory.settleMessage(fixrecord.CauseRejected, m)
 }
 
 // DoubtRejected remembers that a record is set aside although its report is well formed.

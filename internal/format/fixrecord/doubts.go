@@ -31,9 +31,13 @@ const (
 	CauseFees        = "fees"
 	CauseUnmapped    = "unmapped"
 	CauseUnreadable  = "unreadable"
-	CauseRejected    = "rejected" // its entry has the message's key in place of another symbol, and so may an AcceptEntry
-	CauseMissing     = "missing"  // its day is the last that it concerns
+	CauseRejected    = "rejected"
+	CauseMissing     = "missing" // its day is the last that it concerns
 )
+
+// HasKey reports whether a DoubtEntry of a cause may have the key of a message in place of another symbol. An
+// AcceptEntry with that key settles it.
+func HasKey(cause string) bool { return cause == CauseRejected || strings.HasPrefix(cause, "35=") }
 
 // The kinds of entry that queries read among the strings of the field session. docs/spec/format.md has all.
 const (
