@@ -211,7 +211,7 @@ func (im *importer) ensure(ctx context.Context) (created bool, err error) {
 		Meanings: im.meanings}
 	refused := im.db.Create(ctx, im.name, c)
 	onlyConfirms := c.Meanings != nil && !c.Meanings.Required
-	if onlyConfirms && errors.Is(refused, errors.ErrUnsupported) { // the server or the cluster's level is older
+	if onlyConfirms && errors.Is(refused, errors.ErrUnsupported) { // a cluster at a low level
 		c.Meanings = nil
 		refused = im.db.Create(ctx, im.name, c)
 	}

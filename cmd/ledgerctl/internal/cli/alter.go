@@ -51,8 +51,9 @@ An added field is absent in the earlier records if its default is its null.
 An ID field has no default and cannot be widened. Field names cannot be reused.
 For any other change, use migrate.
 
-` + meaningsHelp + ` Each replaces only what it names: 'side:{}', price= and
---holds auto withdraw a statement.
+` + meaningsHelp + `
+Each flag replaces only what it names: 'side:{}', price= and --holds auto
+withdraw a statement.
 
 --partitions adds partitions to a partition set. Some keys then map to the new
 partitions. Existing records are not moved, so only ts orders the old and the
