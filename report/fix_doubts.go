@@ -79,8 +79,8 @@ func (x *execution) markedDoubts(ctx context.Context, m *fixMemory) (doubts []ma
 	}
 	for _, d := range []markedDoubt{
 		{records: query.And(x.hasMark(fixrecord.Duplicate), x.unaccepted(m, fixrecord.CauseDuplicates)),
-			cells: allCells, reason: doubt("record %d may repeat another fill; import its log --again with the " +
-				"rule that the import prints, or " + remedy(fixrecord.CauseDuplicates))},
+			cells: allCells, reason: doubt("record %d may repeat another fill; run ledgerctl import --again " +
+				"with the rule that the import prints, or " + remedy(fixrecord.CauseDuplicates))},
 		{records: query.And(x.hasMark(fixrecord.Unpriced), x.unaccepted(m, fixrecord.CausePrices)), cells: moneyCells,
 			reason: doubt("record %d has no sure price per unit; import a correction, or " +
 				remedy(fixrecord.CausePrices))},
@@ -196,14 +196,14 @@ func (d storedDoubt) reason() doubt {
 	case fixrecord.CausePrices:
 		finding = "a fill has no sure price per unit"
 	case fixrecord.CauseUnmapped:
-		return "the import has not stored some fees; import their log with --again and --map"
+		return "the import has not stored some fees; run ledgerctl import --again on their log with --map"
 	case fixrecord.CauseDuplicates:
 		finding = "a fill may repeat another"
 	case fixrecord.CauseMissing:
 		return doubtf("a drop copy has missed messages; import the venue's log of them, "+
 			"with the FIX rule 'accept %s %s'", d.cause, d.day)
 	case fixrecord.CauseRejected:
-		finding = "a message that went to --rejects may be a trade"
+		finding = "a rejected message may be a trade"
 	default:
 		finding = "a message that does not count may be a trade"
 	}
@@ -211,11 +211,11 @@ func (d storedDoubt) reason() doubt {
 		finding += " (" + place + ")"
 	}
 	if strings.HasPrefix(d.cause, "35=") {
-		return doubt(fmt.Sprintf("%s; import its log --again with the rule 'read %s' or 'skip %[2]s', "+
+		return doubt(fmt.Sprintf("%s; run ledgerctl import --again with the rule 'read %s' or 'skip %[2]s', "+
 			"or give 'accept %[2]s'", finding, d.cause))
 	}
 	if d.cause == fixrecord.CauseRejected {
-		return doubt(finding + "; correct it and import it --again, or " + remedy(d.cause))
+		return doubt(finding + "; correct it and run ledgerctl import --again, or " + remedy(d.cause))
 	}
 	return doubt(finding + "; " + remedy(d.cause))
 }
