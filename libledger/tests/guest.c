@@ -71,7 +71,7 @@ static void warning_to_broken_pipe(void) {
     CHECK(pipe(ends) == 0 && close(ends[0]) == 0 && dup2(ends[1], STDERR_FILENO) >= 0);
     ledger_handle s = open_orders(OK(ledger_open("data", NULL, &e)));
     signal(SIGPIPE, SIG_DFL);
-    CHECK(drain(OK(ledger_scan(s, LEDGER_OPTIONS("where=px == ?", "int_param=1"), &e))) == 0);
+    CHECK(drain(OK(ledger_scan(s, LEDGER_OPTIONS("where=sym == ?", "param=UNKNOWN"), &e))) == 0);
 }
 
 static void null_pointer_in_host(void) {

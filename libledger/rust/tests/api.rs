@@ -154,8 +154,7 @@ fn members_as_parameters() -> Result<()> {
     }
     assert_eq!(select("self == ?", &"-10")?, select("self == ?", &-10.0)?);
     assert!(db.notes()?.iter().all(|note| note.contains("has no string")));
-    assert_eq!(select("self == ?", &-10)?.len(), 1);
-    assert_eq!(db.notes()?.len(), 1);
+    assert_eq!(select("self == ?", &-10).unwrap_err().code, Code::ARGUMENT);
 
     let unix = stream.symbol("unix", "700")?;
     stream.append(&[AwkwardRow { unix, ..Default::default() }])?;
