@@ -130,7 +130,7 @@ demo: ## an exchange's day: journal, match, kill -9, recover, report, verify
 	@echo "== The same streams from the command line."
 	bin/ledgerctl tail $(DEMO)/fills --lines 3 --format table
 	bin/ledgerctl query $(DEMO)/fills --select 'count(), sum(qty), vwap(px,qty)' --by sym --format table
-	@$(if $(INPUT),,echo "== The order book. The generator cancels a few unknown orders on purpose; book warns of them.")
+	@$(if $(INPUT),,echo "== The order book.")
 	bin/ledgerctl book $(DEMO)/orders --levels 1 --format table
 	@echo "== The first five of the orders that are still open."
 	bin/ledgerctl orders $(DEMO)/orders $(DEMO)/fills --open --limit 5 --format table

@@ -176,8 +176,7 @@ static void members_as_parameters() {
         CHECK(selects("self == ?", Scaled{row.self, 3}));
     }
     CHECK(db.notes().empty());
-    stream.scan(ScanOptions().where("self == ?", rows[0].self));
-    CHECK(db.notes().size() == 1);
+    THROWS(LEDGER_ARGUMENT, stream.scan(ScanOptions().where("self == ?", rows[0].self)));
 
     stream.set(rows[0], "unix", "700");
     stream.append(rows[0]);
