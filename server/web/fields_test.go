@@ -60,7 +60,7 @@ func TestWarningsOfBookAndTape(t *testing.T) {
 	b.goTo("#/events", tapeReady)
 	b.mentions(".warnings", "the bust of trade 7 in record 0 finds no trade")
 	b.goTo("#/orders/book", `document.querySelector('.link')`)
-	b.mentions(".warnings", "unknown orders")
+	b.mentions(".warnings", "the book lacks orders")
 	b.check("book-warnings")
 	b.eval(`const at = document.querySelector('#at'); at.value = 1; at.dispatchEvent(new Event('change'))`)
 	b.shows(".warn", "")
