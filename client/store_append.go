@@ -73,7 +73,8 @@ func (p *part) openWriter(ctx context.Context) (err error) {
 func (s *wireStream) appendBatch(ctx context.Context, rows []byte, at *stream.Seq) (done store.Appended, err error) {
 	want := uint64(protocol.AnySeq)
 	if at != nil {
-		if want = uint64(*at); want == protocol.AnySeq {
+		want = uint64(*at)
+		if want == protocol.AnySeq {
 			return done, fmt.Errorf("%w: %d", stream.ErrSeqMismatch, want)
 		}
 	}

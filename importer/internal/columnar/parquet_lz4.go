@@ -23,8 +23,10 @@ func (c sparkLZ4) Decode(dst, src []byte) ([]byte, error) {
 func hadoopLZ4(dst, src []byte) bool {
 	for left := uint64(0); len(src) >= 4; { // of the block
 		size := uint64(binary.BigEndian.Uint32(src))
-		if src = src[4:]; left == 0 {
-			if left = size; left > uint64(len(dst)) {
+		src = src[4:]
+		if left == 0 {
+			left = size
+			if left > uint64(len(dst)) {
 				return false
 			}
 			continue

@@ -100,7 +100,8 @@ func (s *sampler) read(ctx context.Context, f *source.File, filters statedFilter
 		if err := s.in.table.watchKeys(cells); err != nil {
 			return err
 		}
-		if r.filter = filters.excluding(&r, s.in.changes); r.filter != nil {
+		r.filter = filters.excluding(&r, s.in.changes)
+		if r.filter != nil {
 			s.keepExcluded(r, cells.Line())
 			continue
 		}

@@ -134,7 +134,13 @@ func (d *fixDecoder) decode(rec []byte) error {
 		d.split(m)
 	}
 	if len(d.pending) == 0 {
-		return cmp.Or(d.mapper.Failure(), d.mapper.SettleRejected(d.message), errNoRecord)
+		if err := d.mapper.Failure(); err != nil {
+			return err
+		}
+		if err := d.mapper.SettleRejected(d.message); err != nil {
+			return err
+		}
+		return errNoRecord
 	}
 	m := d.pending[0]
 	d.pending = d.pending[1:]
