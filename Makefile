@@ -77,15 +77,16 @@ ALL = $(or $(PKG),./...)
 SOURCES = $(filter-out bin/,$(wildcard *.go */))
 CORE = $(shell GO=$(GO) .ci/core-packages)
 # The code outside the core that decodes lengths, for which the word size also matters.
-ENCODINGS = ./internal/remote/protocol ./replay ./internal/digits ./internal/text/units ./internal/remote/framing \
+ENCODINGS = ./internal/remote/protocol ./replay ./internal/base/digits ./internal/text/units ./internal/remote/framing \
 	./internal/remote/wirecall ./cluster/internal/command ./cluster/internal/raftlog ./cluster/internal/transport
 # The libraries whose code or tests start goroutines. internal/testkit/tidy checks the list.
-CONCURRENT = . ./arrow ./client/... ./cluster/... ./control ./dictionary ./evidence ./importer ./importer/internal/fix \
-	./importer/internal/importer ./importer/internal/source ./internal/disk ./internal/format/journal ./internal/host/... \
-	./internal/keytable ./internal/parallel ./internal/reading/follow ./internal/remote/address ./internal/remote/framing \
-	./internal/text/ctxio ./internal/text/records ./internal/unique ./internal/wait ./partition ./query ./replay \
-	./internal/logqueue ./report ./segment \
-	./server/... ./store/... ./stream/... ./tier ./tier/bucket ./internal/export/... ./verify ./libledger/internal/abi
+CONCURRENT = . ./arrow ./client/... ./cluster/... ./control ./dictionary ./evidence ./importer \
+	./importer/internal/fix ./importer/internal/importer ./importer/internal/source ./internal/base/disk \
+	./internal/format/journal ./internal/host/... ./internal/base/keytable ./internal/base/parallel \
+	./internal/engine/follow ./internal/remote/address ./internal/remote/framing ./internal/text/ctxio \
+	./internal/text/records ./internal/engine/unique ./internal/base/wait ./partition ./query ./replay \
+	./internal/base/logqueue ./report ./segment ./server/... ./store/... ./stream/... ./tier ./tier/bucket \
+	./internal/export/... ./verify ./libledger/internal/abi
 # Under the race detector, all of them would take too long for .ci/run. It leaves these to .ci/full.
 RACED_LATER = ./arrow ./evidence ./importer/... ./internal/export/... ./query ./replay ./report ./server/... \
 	./store/internal/... ./tier/... ./verify
@@ -316,7 +317,7 @@ test-arm64: ## the core's tests as arm64 programs; needs Linux and qemu-user
 	$(EMULATED) -timeout 60m $(or $(PKG),$(CORE))
 
 test-arm64-quick: ## the same for the short tier of the assembly and of the code that calls it
-	$(EMULATED) -short -timeout 20m $(or $(PKG),./internal/kernel ./internal/packed ./segment ./query)
+	$(EMULATED) -short -timeout 20m $(or $(PKG),./internal/base/kernel ./internal/base/packed ./segment ./query)
 
 ##@ Tests of clients and other parts
 .PHONY: test-python test-java test-java-maven test-kafka test-libledger test-web test-s3 test-spark test-iceberg

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"example.com/ledger"
-	"example.com/ledger/internal/lease"
+	"example.com/ledger/internal/base/lease"
 	"example.com/ledger/partition"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"

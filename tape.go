@@ -3,7 +3,7 @@ package ledger
 import (
 	"iter"
 
-	"example.com/ledger/internal/reading/tape"
+	"example.com/ledger/internal/engine/tape"
 	"example.com/ledger/stream"
 )
 

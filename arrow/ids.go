@@ -7,7 +7,7 @@ import (
 	apache "github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
 
-	"example.com/ledger/internal/reading/columns"
+	"example.com/ledger/internal/engine/columns"
 	"example.com/ledger/segment"
 )
 

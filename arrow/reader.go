@@ -10,9 +10,9 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/parallel"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/parallel"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

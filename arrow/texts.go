@@ -8,7 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
-	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/engine/codetext"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

@@ -3,8 +3,8 @@ package arrow
 import (
 	apache "github.com/apache/arrow-go/v18/arrow"
 
-	"example.com/ledger/internal/reading/columns"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/engine/columns"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 )
 

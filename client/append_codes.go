@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 )

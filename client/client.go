@@ -27,7 +27,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"

@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"example.com/ledger/client/internal/streamcopy"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 )

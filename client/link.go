@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/descriptors/sockets"
+	"example.com/ledger/internal/base/descriptors/sockets"
 	"example.com/ledger/internal/remote/framing"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/wire"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/stream"
 )

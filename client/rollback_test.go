@@ -3,7 +3,7 @@ package client
 import (
 	"testing"
 
-	"example.com/ledger/internal/disk/volumetest"
+	"example.com/ledger/internal/testkit/volumetest"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

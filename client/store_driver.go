@@ -13,9 +13,9 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/wirecall"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"

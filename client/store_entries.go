@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/wire"

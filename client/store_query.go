@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/wirecall"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/wire"

@@ -6,8 +6,8 @@ import (
 	"iter"
 	"slices"
 
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/wirecall"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

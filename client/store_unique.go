@@ -5,9 +5,9 @@ import (
 	"errors"
 	"slices"
 
+	"example.com/ledger/internal/engine/unique"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
-	"example.com/ledger/internal/unique"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/disk/volumetest"
+	"example.com/ledger/internal/testkit/volumetest"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
 	"example.com/ledger/shapes"

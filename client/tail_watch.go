@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/wire"
 )
 

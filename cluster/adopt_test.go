@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )

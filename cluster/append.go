@@ -12,11 +12,11 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/base/packed"
 	"example.com/ledger/internal/format/compaction"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
-	"example.com/ledger/internal/packed"
-	fieldroles "example.com/ledger/internal/roles"
+	fieldroles "example.com/ledger/internal/format/roles"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

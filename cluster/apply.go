@@ -16,7 +16,7 @@ import (
 	"example.com/ledger/cluster/internal/raftlog"
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/stream"
 )
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/wait"
 )
 
 // A backup asks a running node for a current checkpoint by creating an empty file with this prefix

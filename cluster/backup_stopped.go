@@ -13,8 +13,8 @@ import (
 
 	"example.com/ledger/cluster/internal/raftlog"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/descriptors"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/descriptors"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/partition"
 	"example.com/ledger/segment"
 )

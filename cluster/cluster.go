@@ -35,7 +35,7 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/cluster/internal/transport"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/raftfiles"
+	"example.com/ledger/internal/base/raftfiles"
 	"example.com/ledger/stream"
 )
 

@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/disk/volumetest"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/sim"
+	"example.com/ledger/internal/testkit/volumetest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

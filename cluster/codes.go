@@ -8,10 +8,10 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/builtin"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/builtin"
+	"example.com/ledger/internal/engine/codes"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/reading/codes"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 )

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/evidencelog"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )

@@ -10,7 +10,7 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/stream"
 )
 

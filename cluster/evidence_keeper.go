@@ -9,7 +9,7 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/stream"
 )
 

@@ -6,7 +6,7 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"

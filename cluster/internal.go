@@ -5,8 +5,8 @@ import (
 
 	"example.com/ledger/cluster/internal/raftlog"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/stream"
 )
 

@@ -18,9 +18,9 @@ import (
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/cluster/internal/transport"
-	"example.com/ledger/internal/descriptors"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/errno"
+	"example.com/ledger/internal/base/descriptors"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/errno"
 )
 
 // transport is what the node does with what other nodes send.

@@ -15,9 +15,9 @@ import (
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/cluster/internal/transport"
-	"example.com/ledger/internal/descriptors"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/descriptors"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/wait"
 )
 
 // A Node is one of a cluster's machines, and its copy of the streams. Its methods may be called

@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/restoring"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

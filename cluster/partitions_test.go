@@ -13,9 +13,9 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/migrate"
 	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"

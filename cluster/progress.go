@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/core"
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/wait"
 )
 
 // progress is an index that grows, and those who wait for it.

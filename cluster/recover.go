@@ -11,8 +11,8 @@ import (
 	"example.com/ledger/cluster/internal/raftlog"
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/raftfiles"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/raftfiles"
 	"example.com/ledger/stream"
 )
 

@@ -6,7 +6,7 @@ import (
 	"runtime"
 	"testing"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 func TestJoinNeedsTheSecret(t *testing.T) {

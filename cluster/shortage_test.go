@@ -11,10 +11,10 @@ import (
 	"syscall"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // A follower cannot open its evidence while the leader signs. It waits, and neither raises an alarm nor replaces

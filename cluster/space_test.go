@@ -10,8 +10,8 @@ import (
 	"example.com/ledger/cluster/internal/core"
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/stream"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/stream"
 )
 

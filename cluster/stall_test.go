@@ -9,9 +9,9 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/testkit/longtest"
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // appliedOf returns how far the leader knows a node to have applied the log, or 0.

@@ -14,8 +14,8 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/stream"
 )
 

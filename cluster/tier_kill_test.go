@@ -15,9 +15,9 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
-	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"

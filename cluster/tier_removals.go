@@ -6,7 +6,7 @@ import (
 	"errors"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/remote/tierapi"
 )
 
 // recordRemovals tells the buckets of the removed streams that pick chooses, so that a restore leaves those out. The

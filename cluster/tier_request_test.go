@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/remote/tierapi"
 )
 
 // A silentLeader never answers a call.

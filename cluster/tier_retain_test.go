@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/retention"
 )
 

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/tierapi"
-	"example.com/ledger/internal/timemath"
+	"example.com/ledger/internal/base/timemath"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/stream"
 )
 

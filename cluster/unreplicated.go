@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"

@@ -5,8 +5,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"example.com/ledger/internal/descriptors"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/descriptors"
+	"example.com/ledger/internal/base/disk"
 )
 
 // addressMax is how long a socket's path may be, in bytes, on the system that takes the

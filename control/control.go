@@ -18,7 +18,7 @@ import (
 	"errors"
 	"time"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/retention"

@@ -13,8 +13,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/descriptors/sockets"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/descriptors/sockets"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )

@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/descriptors/sockets"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/descriptors/sockets"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 )

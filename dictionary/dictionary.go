@@ -21,11 +21,11 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/engine/codes"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/reading/codes"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"example.com/ledger/internal/engine/codes"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/jsonfile"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/reading/codes"
 	"example.com/ledger/stream"
 )
 

@@ -10,11 +10,11 @@ import (
 	"reflect"
 	"testing"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/stream"
 )
 

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/format/journal"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/stream"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/wait"
 )
 
 // An Anchor keeps checkpoints where the operator of a stream cannot change or delete them. One anchor serves

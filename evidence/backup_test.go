@@ -10,8 +10,8 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/volumetest"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/volumetest"
 	"example.com/ledger/stream"
 )
 

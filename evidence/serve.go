@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/stream"
 )
 

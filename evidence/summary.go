@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/mod/sumdb/note"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"

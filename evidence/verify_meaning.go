@@ -7,7 +7,7 @@ import (
 	"sort"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"

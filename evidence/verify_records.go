@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

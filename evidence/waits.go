@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/stream"
 )
 

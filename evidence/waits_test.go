@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/stream"
 )
 

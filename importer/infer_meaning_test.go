@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"example.com/ledger/importer"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"example.com/ledger/importer/internal/source"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/store"
 )

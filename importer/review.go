@@ -9,7 +9,7 @@ import (
 
 	engine "example.com/ledger/importer/internal/importer"
 	"example.com/ledger/importer/internal/infer"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/store"
 )

@@ -1,7 +1,7 @@
 package metrics
 
 import (
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 )
 
 // Internal returns operations for Ledger's own packages. It is not part of the supported API.

@@ -3,7 +3,7 @@ package partition
 import (
 	"fmt"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/stream"
 )
 

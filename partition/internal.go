@@ -1,6 +1,6 @@
 package partition
 
-import "example.com/ledger/internal/access"
+import "example.com/ledger/internal/base/access"
 
 // Internal returns operations for Ledger's own packages. It is not part of the supported API.
 func Internal(access.Key) internalAPI { return internalAPI{} }

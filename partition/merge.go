@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/lease"
+	"example.com/ledger/internal/base/lease"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/migrate"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/migrate"
+	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/stream"
 )
 

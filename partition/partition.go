@@ -24,8 +24,8 @@ import (
 	"strings"
 	"sync"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"iter"
 
-	"example.com/ledger/internal/reading/tape"
+	"example.com/ledger/internal/engine/tape"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/migrate"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/internal/testkit/schematest/evolved"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"

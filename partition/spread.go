@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/migrate"
 	"example.com/ledger/stream"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/migrate"
+	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -6,7 +6,7 @@ import (
 	"iter"
 	"time"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

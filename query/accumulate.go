@@ -1,7 +1,7 @@
 package query
 
 import (
-	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/base/kernel"
 )
 
 const (

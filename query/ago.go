@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/timemath"
+	"example.com/ledger/internal/base/timemath"
 	"example.com/ledger/schema"
 )
 

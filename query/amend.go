@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strconv"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/shapes"

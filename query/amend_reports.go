@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/stream"
 )
 

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/keytable"
-	"example.com/ledger/internal/timemath"
+	"example.com/ledger/internal/base/keytable"
+	"example.com/ledger/internal/base/timemath"
 	"example.com/ledger/stream"
 )
 

@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/stream"
 )
 

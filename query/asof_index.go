@@ -8,8 +8,8 @@ import (
 	"slices"
 	"sort"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/keytable"
 )
 
 // A joinIndex holds the right records of a join by key, and within a key by time.

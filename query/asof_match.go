@@ -6,8 +6,8 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/keytable"
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/keytable"
+	"example.com/ledger/internal/base/parallel"
 )
 
 // matches holds the joined fields for every record of a window.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"unsafe"
 
-	"example.com/ledger/internal/keytable"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/base/keytable"
+	"example.com/ledger/internal/format/roles"
 )
 
 // BarOptions configures Bars. Exactly one of Ticks and Volume is above 0.

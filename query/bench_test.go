@@ -13,7 +13,7 @@ import (
 	"time"
 	"unsafe"
 
-	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/base/kernel"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/shapes"

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 )
 
 // A binder turns expressions into terms.

@@ -4,7 +4,7 @@ import (
 	"math"
 	"unsafe"
 
-	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/base/packed"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

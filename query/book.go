@@ -9,8 +9,8 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )

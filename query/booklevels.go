@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"math"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/shapes"
 )
 

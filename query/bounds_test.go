@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -7,7 +7,7 @@ import (
 	"math"
 	"unsafe"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 )
 
 // oneBudget returns a copy of q whose steps all count against one run's budget.

@@ -9,7 +9,7 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/stream"
 )
 

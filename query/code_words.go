@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 )
 
 // A condition may name sides, kinds and statuses by their words, as in side == buy. This file replaces a word with

@@ -8,9 +8,9 @@ import (
 	"sort"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/kernel"
 	"example.com/ledger/internal/format/index"
-	"example.com/ledger/internal/kernel"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

@@ -4,7 +4,7 @@ import (
 	"math"
 	"unsafe"
 
-	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/base/kernel"
 	"example.com/ledger/schema"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 )
 
 // Workers divide a scan in one of two ways. A few queries with intervals have a third: see divide_time.go.

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"sort"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/keytable"
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/keytable"
+	"example.com/ledger/internal/base/parallel"
 )
 
 // A query with many groups is shuffled by their keys. Each shard runs all of it, up to a sorted result, and the rows of

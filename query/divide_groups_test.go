@@ -3,8 +3,8 @@ package query
 import (
 	"testing"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/keytable"
 )
 
 func TestGroupsOfIntervalsAreJudgedByTheirRate(t *testing.T) {

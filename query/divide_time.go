@@ -10,10 +10,10 @@ import (
 	"sort"
 	"sync/atomic"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/keytable"
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/keytable"
+	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/schema"
 )
 

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 )
 
 var (

@@ -3,7 +3,7 @@ package query
 import (
 	"math/bits"
 
-	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/base/kernel"
 )
 
 // maskAt returns the mask of a depth, made when it is first wanted.

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/stream"
 )
 

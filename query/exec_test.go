@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )

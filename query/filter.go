@@ -5,8 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/keytable"
 )
 
 // Resets is a rule for recognising that a venue has restarted its sequence numbers.

@@ -5,7 +5,7 @@ import (
 	"sort"
 	"unsafe"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/stream"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/keytable"
 )
 
 // groups keeps the accumulators of every group in the rows of a key table. A key is the interval's

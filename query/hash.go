@@ -3,8 +3,8 @@ package query
 import (
 	"slices"
 
-	"example.com/ledger/internal/kernel"
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/kernel"
+	"example.com/ledger/internal/base/keytable"
 )
 
 // A hashAggregation adds records to groups whatever the keys are, through a hash

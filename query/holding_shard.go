@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 )
 
 // shardHoldings is small enough that a shard with its lots fits in a core's cache.

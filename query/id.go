@@ -6,8 +6,8 @@ import (
 	"math/bits"
 	"slices"
 
+	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/format/fieldname"
-	"example.com/ledger/internal/keytable"
 	"example.com/ledger/schema"
 )
 

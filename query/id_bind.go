@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/format/fixrecord"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 )
 

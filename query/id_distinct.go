@@ -3,9 +3,9 @@ package query
 import (
 	"slices"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/keytable"
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/keytable"
+	"example.com/ledger/internal/base/parallel"
 )
 
 // distinctIDs counts each group's different IDs, in tables of all pairs of an ID and a group.

@@ -4,7 +4,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 )
 
 // idMultiplier spreads ids over the high bits of a product.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )

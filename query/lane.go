@@ -3,7 +3,7 @@ package query
 import (
 	"math/bits"
 
-	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/base/kernel"
 )
 
 // extreme keeps order numbers, which are the values xor flip.

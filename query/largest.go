@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/stream"
 )
 

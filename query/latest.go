@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/stream"
 )
 

@@ -9,10 +9,10 @@ import (
 	"math/bits"
 	"slices"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/keytable"
-	"example.com/ledger/internal/reading/columns"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/keytable"
+	"example.com/ledger/internal/engine/columns"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

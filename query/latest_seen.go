@@ -1,6 +1,6 @@
 package query
 
-import "example.com/ledger/internal/kernel"
+import "example.com/ledger/internal/base/kernel"
 
 // seenSpan is the number of values that seenKeys covers.
 const seenSpan = 1 << 22

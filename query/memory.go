@@ -5,7 +5,7 @@ import (
 	"math"
 	"math/bits"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 )
 
 // MemoryDefault is the default of MaxMemory: 4 GiB, or 1 GiB on 32-bit systems.

@@ -5,7 +5,7 @@ import (
 	"iter"
 	"slices"
 
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )

@@ -8,7 +8,7 @@ import (
 	"iter"
 	"math"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/stream"
 )
 

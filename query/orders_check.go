@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/format/fixrecord"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )

@@ -3,7 +3,7 @@ package query
 import (
 	"context"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/shapes"
 )
 

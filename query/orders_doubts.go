@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/stream"
 )
 

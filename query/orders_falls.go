@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"math"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 )
 
 // In a stream of order states, a later report may have a lower filled total. Either the report is stale (delayed or

@@ -3,7 +3,7 @@ package query
 import (
 	"slices"
 
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/keytable"
 )
 
 // ofIDs and ofClients are the indexes of the two ID tables: one for OrderIDs and one for ClOrdIDs.

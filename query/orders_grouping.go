@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"errors"
 
+	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/format/fixrecord"
-	"example.com/ledger/internal/keytable"
 	"example.com/ledger/shapes"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 )
 
 // Open orders are listed in two passes, so that closed orders need not stay in memory. The first pass evicts orders as

@@ -8,7 +8,7 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/stream"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"example.com/ledger/internal/format/fixrecord"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/shapes"
 )
 

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"slices"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/format/fixrecord"
-	"example.com/ledger/internal/keytable"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/shapes"
 )
 

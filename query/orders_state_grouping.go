@@ -3,7 +3,7 @@ package query
 import (
 	"slices"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 )
 
 // This file decides which order a record belongs to, when each record holds its order's whole state.

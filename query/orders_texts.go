@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/schema"
 )
 

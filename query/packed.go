@@ -4,8 +4,8 @@ import (
 	"math"
 	"unsafe"
 
-	"example.com/ledger/internal/kernel"
-	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/base/kernel"
+	"example.com/ledger/internal/base/packed"
 )
 
 // Packed columns have blocks of 1,024 values. The smallest and the largest of each are

@@ -5,7 +5,7 @@ import (
 	"math"
 	"sync/atomic"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/index"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

@@ -3,7 +3,7 @@ package query
 import (
 	"unsafe"
 
-	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/base/kernel"
 	"example.com/ledger/schema"
 )
 

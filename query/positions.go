@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/keytable"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/keytable"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/shapes"
 )
 

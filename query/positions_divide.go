@@ -7,8 +7,8 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/stream"
 )
 

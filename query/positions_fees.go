@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 )
 
 // Fees are those of a Position, in the units of their field. They have its decimals, and at least 8.

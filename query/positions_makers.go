@@ -3,7 +3,7 @@ package query
 import (
 	"fmt"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 )
 
 // MakerAccounts plus a code of the maker's field is the Position.Account of a name that the taker's

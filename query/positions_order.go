@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/stream"
 )
 

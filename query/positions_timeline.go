@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sort"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/stream"
 )
 

@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/parallel"
 )
 
 // A walk passes its records on in order, so it has one goroutine. But if its condition selects few records, most of its

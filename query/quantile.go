@@ -6,8 +6,8 @@ import (
 	"math/bits"
 	"slices"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/kernel"
 )
 
 // A quantile is found by narrowing a range of values with one histogram per pass, until few enough

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/keytable"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/base/keytable"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -5,9 +5,9 @@ import (
 	"math/bits"
 	"slices"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/kernel"
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/kernel"
+	"example.com/ledger/internal/base/keytable"
 )
 
 // A ranking finds the keys of the groups in which a term has its largest values. Its memory depends on the number

@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/parallel"
 )
 
 // alignedRun is the number of equal records in a row that shows two streams to be aligned.

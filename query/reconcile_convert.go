@@ -6,8 +6,8 @@ import (
 	"math/bits"
 	"slices"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

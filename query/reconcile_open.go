@@ -3,7 +3,7 @@ package query
 import (
 	"slices"
 
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/keytable"
 )
 
 // openTuples counts the tuples of the first pass, on several goroutines if the streams are long.

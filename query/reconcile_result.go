@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/stream"
 )
 

@@ -1,8 +1,8 @@
 package query
 
 import (
-	"example.com/ledger/internal/kernel"
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/kernel"
+	"example.com/ledger/internal/base/keytable"
 )
 
 // Streams that are worth reconciling have few differences, so the second pass finds few of the records that it

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/parallel"
 )
 
 // Beside synced appends, queries get the memory that other queries have filled.

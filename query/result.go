@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/schema"
 )
 

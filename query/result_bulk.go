@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/schema"
 )
 

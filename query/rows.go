@@ -7,7 +7,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"example.com/ledger/internal/reading/columns"
+	"example.com/ledger/internal/engine/columns"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

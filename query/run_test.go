@@ -12,9 +12,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/kernel"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

@@ -5,7 +5,7 @@ import (
 	"math"
 	"sort"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // scan adds the records of a part to the groups. It reports whether it had to read

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/keytable"
-	"example.com/ledger/internal/parallel"
-	"example.com/ledger/internal/timemath"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/keytable"
+	"example.com/ledger/internal/base/parallel"
+	"example.com/ledger/internal/base/timemath"
 	"example.com/ledger/stream"
 )
 

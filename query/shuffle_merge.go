@@ -5,8 +5,8 @@ import (
 	"math/bits"
 	"slices"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/kernel"
 )
 
 // A runMerger merges runs of ascending times. It packs each time with its position into one word, so that a step of

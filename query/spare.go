@@ -3,7 +3,7 @@ package query
 import (
 	"context"
 
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/parallel"
 )
 
 // sparing returns the context for the workers of q. Unless their number was chosen, they leave a processor to appends.

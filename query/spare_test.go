@@ -4,7 +4,7 @@ import (
 	"runtime"
 	"testing"
 
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/parallel"
 )
 
 func TestChosenWorkersAreObeyedBesideAppends(t *testing.T) {

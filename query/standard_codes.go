@@ -3,7 +3,7 @@ package query
 import (
 	"fmt"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/shapes"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 )
 
 // errUnordered ends a pass that needs ascending timestamps. The caller then sorts.

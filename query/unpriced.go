@@ -1,7 +1,7 @@
 package query
 
 import (
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 )
 

@@ -5,7 +5,7 @@ import (
 	"math"
 	"math/bits"
 
-	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/base/kernel"
 	"example.com/ledger/schema"
 )
 

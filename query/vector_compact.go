@@ -4,7 +4,7 @@ import (
 	"math"
 	"unsafe"
 
-	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/base/kernel"
 )
 
 // Sums, differences and bit operations are exact modulo any power of two. If a test's fields have the

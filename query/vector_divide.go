@@ -3,7 +3,7 @@ package query
 import (
 	"math"
 
-	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/base/kernel"
 )
 
 // A quotient is bound as (a × sign(b)) / abs(b), which is null for b = 0. Divisors are nearly always positive, and

@@ -3,7 +3,7 @@ package query
 import (
 	"math"
 
-	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/base/kernel"
 )
 
 // operate applies an operator to x and y, which is empty for an operator with one operand. The

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/parallel"
 )
 
 // A worker scans parts, one after another, into groups of its own. Its memory is

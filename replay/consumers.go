@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/format/snapshotlog"
-	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )

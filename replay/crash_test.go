@@ -12,9 +12,9 @@ import (
 	"syscall"
 	"testing"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/internal/format/snapshotlog"
-	"example.com/ledger/internal/migrate"
 	"example.com/ledger/retention"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"

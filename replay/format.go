@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/stream"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/snapshotlog"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

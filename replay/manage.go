@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/stream"
 )
 

@@ -9,8 +9,8 @@ import (
 	"log/slog"
 	"time"
 
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

@@ -13,7 +13,7 @@ import (
 	"log/slog"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )

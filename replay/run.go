@@ -12,9 +12,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/codeguard"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/engine/codeguard"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/stream"
 )
 

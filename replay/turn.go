@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/base/wait"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/remote/protocol"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )

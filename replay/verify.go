@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/codeguard"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/query"

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"math"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 )
 
 // check examines a request and its stream before the query reads its records. Each check refuses, or passes.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

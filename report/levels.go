@@ -6,7 +6,7 @@ import (
 	"iter"
 	"slices"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/internal/text/values"

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/parallel"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
 )
 

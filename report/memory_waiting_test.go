@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/query"
 )
 

@@ -1,7 +1,7 @@
 package report
 
 import (
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 )
 

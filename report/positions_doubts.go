@@ -9,7 +9,7 @@ import (
 	"math/big"
 	"slices"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/format/fixrecord"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/shapes"

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )

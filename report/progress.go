@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/engine/follow"
 )
 
 const progressPeriod = 100 * time.Millisecond

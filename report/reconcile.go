@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"

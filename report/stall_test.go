@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/query"
 )
 

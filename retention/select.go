@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/timemath"
+	"example.com/ledger/internal/base/timemath"
 	"example.com/ledger/schema"
 )
 

@@ -5,7 +5,7 @@ import (
 	"math/bits"
 	"strings"
 
-	"example.com/ledger/internal/digits"
+	"example.com/ledger/internal/base/digits"
 )
 
 var pow10 = [ScaleMax + 1]uint64{

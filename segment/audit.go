@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/schema"
 	"github.com/klauspost/crc32"
 )

@@ -3,7 +3,7 @@ package segment_test
 import (
 	"testing"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/segment"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/fieldname"
 	"github.com/klauspost/crc32"
 )

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"unsafe"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/lease"
 	"example.com/ledger/internal/format/fieldname"
-	"example.com/ledger/internal/lease"
 	"example.com/ledger/schema"
 )
 

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/segment"
 )

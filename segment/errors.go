@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/lease"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/lease"
 )
 
 var (

@@ -8,7 +8,7 @@ import (
 	"time"
 	"weak"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // A file can change on disk while it is mmapped, so a successful checksum check expires. A timer expires it in two

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // fetched calls check, which reads bytes [off, off+n) of the file. Where they come from

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/packed"
 	"example.com/ledger/schema"
 )
 

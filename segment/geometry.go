@@ -1,7 +1,7 @@
 package segment
 
 import (
-	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/base/packed"
 	"example.com/ledger/schema"
 )
 

@@ -1,8 +1,8 @@
 package segment
 
 import (
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/schema"
 )
 

@@ -1,7 +1,7 @@
 package segment
 
 import (
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/schema"
 )
 

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"unsafe"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/lease"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/lease"
 )
 
 // eager makes the last Release unmap, and At check its lease, so that stale use shows at once.

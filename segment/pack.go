@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"math/bits"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/packed"
 	"example.com/ledger/schema"
 	"github.com/klauspost/crc32"
 )

@@ -5,11 +5,11 @@ import (
 	"math/bits"
 	"unsafe"
 
-	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/base/packed"
 	"example.com/ledger/schema"
 )
 
-// A packed column has its values in blocks of 1,024, packed as package internal/packed
+// A packed column has its values in blocks of 1,024, packed as package internal/base/packed
 // says; the last block is filled up with its least value. First comes a directory, with
 // an entry for each block, and zeros up to a multiple of 64:
 //

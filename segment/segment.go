@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"example.com/ledger/internal/lease"
+	"example.com/ledger/internal/base/lease"
 	"example.com/ledger/schema"
 )
 

@@ -3,8 +3,8 @@ package segment
 import (
 	"unsafe"
 
-	"example.com/ledger/internal/lease"
-	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/base/lease"
+	"example.com/ledger/internal/base/packed"
 	"example.com/ledger/schema"
 )
 

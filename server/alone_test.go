@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/shapes"

@@ -10,7 +10,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/testkit/faults"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"

@@ -6,7 +6,7 @@ import (
 	"iter"
 	"sync"
 
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/stream"
 )
 

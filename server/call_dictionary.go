@@ -9,7 +9,7 @@ import (
 	"weak"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/store"
 )

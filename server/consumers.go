@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"syscall"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/errno"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/errno"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )

@@ -6,8 +6,8 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/evidencecall"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )

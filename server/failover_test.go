@@ -9,7 +9,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/unique"
+	"example.com/ledger/internal/engine/unique"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 )

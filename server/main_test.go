@@ -3,7 +3,7 @@ package server
 import (
 	"testing"
 
-	"example.com/ledger/internal/raftfiles"
+	"example.com/ledger/internal/base/raftfiles"
 	"example.com/ledger/internal/testkit/storetest"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/store"

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/schema"

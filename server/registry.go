@@ -20,8 +20,8 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"

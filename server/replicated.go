@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/schema"
 	"example.com/ledger/wire"
 )

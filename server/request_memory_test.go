@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"example.com/ledger/client"
-	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/testkit/wiretest"
 	"example.com/ledger/store"
 )

@@ -10,7 +10,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/schema"
 )

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/wire"

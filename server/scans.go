@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/parallel"
 )
 
 // Limits of scans, so that readers leave processors to the writer and to each

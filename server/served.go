@@ -10,8 +10,8 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wireconsumer"

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"example.com/ledger/internal/descriptors"
-	"example.com/ledger/internal/descriptors/sockets"
+	"example.com/ledger/internal/base/descriptors"
+	"example.com/ledger/internal/base/descriptors/sockets"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/wire"
 )

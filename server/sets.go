@@ -10,7 +10,7 @@ import (
 	"slices"
 	"sync"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"math"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/protocol"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )

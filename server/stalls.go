@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/host"
-	"example.com/ledger/internal/wait"
 )
 
 // stallTime is how long a request may wait for a bucket or an anchor before others get what it holds, and before

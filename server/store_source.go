@@ -7,9 +7,9 @@ import (
 	"iter"
 	"time"
 
+	"example.com/ledger/internal/base/wait"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/host"
-	"example.com/ledger/internal/reading/follow"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"example.com/ledger/internal/engine/unique"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/remote/protocol"
-	"example.com/ledger/internal/unique"
 	"example.com/ledger/stream"
 )
 

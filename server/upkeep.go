@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/format/evidencelog"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )

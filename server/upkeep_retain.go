@@ -4,8 +4,8 @@ import (
 	"errors"
 	"time"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/builtin"
+	"example.com/ledger/internal/engine/builtin"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )

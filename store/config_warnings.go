@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/format/compaction"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/store/internal/structs"
 	"example.com/ledger/stream"
 )

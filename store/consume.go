@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
 )

@@ -9,9 +9,9 @@ import (
 	"syscall"
 	"time"
 
-	"example.com/ledger/internal/errno"
-	"example.com/ledger/internal/reading/follow"
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/errno"
+	"example.com/ledger/internal/base/wait"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"

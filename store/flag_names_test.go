@@ -39,7 +39,7 @@ func TestEveryFlagHasAGoName(t *testing.T) {
 	for pattern, names := range map[string]goNames{
 		"store/[a-pr-z]*.go": scanNames, "store/query*.go": queryNames, "store/*/*.go": nil,
 		"store/internal/structs/*.go": nil, "client/*.go": scanNames, "server/*.go": configNames,
-		"report/*.go": queryNames, "query/*.go": queryNames, "internal/host/*.go": nil, "internal/unique/*.go": nil,
+		"report/*.go": queryNames, "query/*.go": queryNames, "internal/host/*.go": nil, "internal/engine/unique/*.go": nil,
 		"stream/*.go": nil, "partition/*.go": nil, "dictionary/*.go": nil, "schema/*.go": nil, "retention/*.go": nil,
 		"internal/format/*/*.go": nil, "cluster/evidence*.go": nil, "replay/*.go": nil,
 	} {

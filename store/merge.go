@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

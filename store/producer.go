@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/stream"
 )

@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/codeguard"
-	"example.com/ledger/internal/unique"
+	"example.com/ledger/internal/engine/codeguard"
+	"example.com/ledger/internal/engine/unique"
 	"example.com/ledger/stream"
 )
 

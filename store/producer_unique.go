@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/codeguard"
-	"example.com/ledger/internal/unique"
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/wait"
+	"example.com/ledger/internal/engine/codeguard"
+	"example.com/ledger/internal/engine/unique"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

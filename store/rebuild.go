@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/stream"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
 )

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/query"
 	"example.com/ledger/report"

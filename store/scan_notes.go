@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/shapes"

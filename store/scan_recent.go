@@ -4,7 +4,7 @@ import (
 	"context"
 	"iter"
 
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/stream"
 )
 

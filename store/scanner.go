@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/base/parallel"
+	"example.com/ledger/internal/base/wait"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/parallel"
-	"example.com/ledger/internal/reading/follow"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/report"

@@ -1,7 +1,7 @@
 package store
 
 import (
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/partition"
 )
 

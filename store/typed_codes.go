@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/report"
 	"example.com/ledger/store/internal/structs"
 	"example.com/ledger/stream"

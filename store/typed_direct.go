@@ -5,7 +5,7 @@ import (
 	"errors"
 	"unsafe"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/partition"
 	"example.com/ledger/store/internal/structs"
 	"example.com/ledger/stream"

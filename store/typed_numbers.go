@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/engine/codeguard"
 )
 
 // Once a field has dictionary strings, an integer that a struct appends to it is read as a dictionary code. Such an

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 )
 

@@ -6,10 +6,10 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/schema"
 )
 

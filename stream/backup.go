@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/backuplog"
 	backupcontents "example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/journal"

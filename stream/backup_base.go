@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/basefile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/segment"

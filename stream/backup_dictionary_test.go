@@ -6,9 +6,9 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // TestBackupDictionaryInterrupted: after a power cut at any operation, a backup has its old

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/evidencelog"
 )
 

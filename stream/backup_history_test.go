@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	backupcontents "example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk/volumetest"
+	"example.com/ledger/internal/base/access"
 	backupcontents "example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/testkit/volumetest"
 )
 
 // TestBackupOntoItself: a stream is no place for its own copy, whatever names it,

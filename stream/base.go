@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/basefile"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"

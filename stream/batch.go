@@ -5,8 +5,8 @@ import (
 	"iter"
 	"sort"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/lease"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/lease"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

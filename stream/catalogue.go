@@ -10,8 +10,8 @@ import (
 	"sort"
 	"sync"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/catalogue"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/retention"

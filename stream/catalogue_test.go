@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/catalogue"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/compaction"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/retention"

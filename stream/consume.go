@@ -10,8 +10,8 @@ import (
 	"math"
 	"path/filepath"
 
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/wait"
 )
 
 // A Start is where a consumer begins that has no position yet. The zero value is

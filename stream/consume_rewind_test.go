@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 func loseUnsynced(d *sim.Disk) *sim.Disk { return d.Cut(func(int) int { return 0 }) }

@@ -6,8 +6,8 @@ import (
 	"io/fs"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // TestCrashEveryImage: a short life, in which every image that a power cut may

@@ -13,10 +13,10 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/packed"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/packed"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

@@ -3,7 +3,7 @@ package stream
 import (
 	"bytes"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 )
 

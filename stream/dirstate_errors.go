@@ -5,8 +5,8 @@ import (
 	"slices"
 	"syscall"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/errno"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/errno"
 )
 
 // isFatal reports whether err must end a directory scan. For a writer, every error is fatal. A reader skips the file

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/lease"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/lease"
 	"example.com/ledger/schema"
 )
 

@@ -12,10 +12,10 @@ import (
 	"syscall"
 	"testing"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 )
 

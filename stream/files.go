@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/parallel"
 	"example.com/ledger/segment"
 )
 

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // A listed disk counts how often a directory is listed through it.

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"example.com/ledger/internal/disk/volumetest"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/testkit/volumetest"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 )

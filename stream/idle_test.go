@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 )
 

@@ -3,7 +3,7 @@ package stream
 import (
 	"fmt"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // ReadInfo returns the stored settings of the stream in dir, without opening its records.

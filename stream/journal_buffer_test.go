@@ -5,10 +5,10 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/segment"
 )
 

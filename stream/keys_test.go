@@ -10,11 +10,11 @@ import (
 	"syscall"
 	"testing"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 )

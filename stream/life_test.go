@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/volumetest"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/testkit/volumetest"
 	"example.com/ledger/retention"
 )
 

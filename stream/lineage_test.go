@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // TestRewound: after a power loss the numbers of records that weren't on disk are given

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/disk/volumetest"
+	"example.com/ledger/internal/testkit/volumetest"
 )
 
 func init() { childRoles["race"] = raceChild }

@@ -3,7 +3,7 @@ package stream
 import (
 	"fmt"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 )
 

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 )

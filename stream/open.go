@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	backupcontents "example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"

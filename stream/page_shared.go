@@ -10,7 +10,7 @@ import (
 	"time"
 	"unsafe"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 )
 

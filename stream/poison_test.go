@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 )
 

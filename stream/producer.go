@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/errno"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/errno"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // TestAppendOncePowerLoss: after a power loss that may take any part of what wasn't synced,

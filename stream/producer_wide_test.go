@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // Whatever window a producer was told, each batch inside it gets its first answer after a power cut, and from the file

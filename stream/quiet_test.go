@@ -7,10 +7,10 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // quietRecords is the most that leaves a stream with the smallest such capacity quiet.

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 )
 

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"example.com/ledger/internal/lease"
+	"example.com/ledger/internal/base/lease"
 	"example.com/ledger/schema"
 )
 

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/catalogue"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"

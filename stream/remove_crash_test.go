@@ -5,9 +5,9 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // TestRemoveInterrupted: whatever a power cut leaves of a removal is a stream or can be

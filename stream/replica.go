@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"

@@ -3,7 +3,7 @@ package stream
 import (
 	"context"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 )

@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/segment"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // A power cut right after recovery in place loses neither unsynced sealed files nor full

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

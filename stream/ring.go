@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/producer"
-	"example.com/ledger/internal/parallel"
 )
 
 // A ring is the stream's journals. Each is backing a segment in memory, or

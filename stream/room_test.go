@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // blockSeals makes a disk on which no segment can be sealed until the returned

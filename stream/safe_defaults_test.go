@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 )

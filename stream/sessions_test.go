@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
-	"example.com/ledger/internal/disk/volumetest"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/testkit/sim"
+	"example.com/ledger/internal/testkit/volumetest"
 )
 
 func positionIn(t *testing.T, s *Stream, seq Seq) Position {

@@ -11,10 +11,10 @@ import (
 	"sort"
 	"sync/atomic"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/lease"
 	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/lease"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

@@ -10,9 +10,9 @@ import (
 	"time"
 	"unsafe"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 )

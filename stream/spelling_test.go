@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"example.com/ledger/internal/disk/volumetest"
+	"example.com/ledger/internal/testkit/volumetest"
 )
 
 func TestConsumerNamesThatDifferInCase(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // An append that waits for a journal must learn of a failed seal, even if a sync was running then.

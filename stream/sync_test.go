@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/segment"
 )
 

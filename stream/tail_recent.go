@@ -5,8 +5,8 @@ import (
 	"runtime"
 	"sync/atomic"
 
-	"example.com/ledger/internal/lease"
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/lease"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/segment"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // TestSyncOvertakesSeal: on an Os stream a segment is being sealed, without a

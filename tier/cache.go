@@ -13,7 +13,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // What a cache keeps to unless it is told otherwise.

@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/format/journal"
-	"example.com/ledger/internal/wait"
 )
 
 // fetchPiece is the largest range of one request: larger ones are fetched in pieces at once.

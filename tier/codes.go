@@ -6,7 +6,7 @@ import (
 	"io"
 	"time"
 
-	"example.com/ledger/internal/reading/codes"
+	"example.com/ledger/internal/engine/codes"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )

@@ -9,8 +9,8 @@ import (
 	"io"
 	"os"
 
-	"example.com/ledger/internal/descriptors"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/descriptors"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/tier/bucket"

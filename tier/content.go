@@ -7,7 +7,7 @@ import (
 	"iter"
 	"strings"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/tier/internal/compressed"
 )

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/stream"
 )
 

@@ -8,7 +8,7 @@ import (
 	"math"
 	"time"
 
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/timemath"
+	"example.com/ledger/internal/base/timemath"
 )
 
 // heldBack says what keeps records in the bucket that the directory's setting excludes, or returns "". An expiry only

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/stream"
 )
 

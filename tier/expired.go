@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/base/timemath"
 	"example.com/ledger/internal/format/journal"
-	"example.com/ledger/internal/timemath"
 	"example.com/ledger/segment"
 )
 

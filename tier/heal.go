@@ -7,7 +7,7 @@ import (
 	"math"
 	"path/filepath"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

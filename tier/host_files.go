@@ -7,11 +7,11 @@ import (
 	"path/filepath"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/remote/tierapi"
 )
 
 // stampFiles returns the stamp of the stream's small files for a tierapi.FileMark, and keeps it for filesDue.

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"example.com/ledger/internal/tierapi"
-	"example.com/ledger/internal/timemath"
+	"example.com/ledger/internal/base/timemath"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/stream"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/disk/volumetest"
+	"example.com/ledger/internal/testkit/volumetest"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )

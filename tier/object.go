@@ -4,7 +4,7 @@ import (
 	"errors"
 	"io"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // An object is a segment in the bucket as the file system that package segment opens it on.

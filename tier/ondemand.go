@@ -7,9 +7,9 @@ import (
 	"math"
 	"sync"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )

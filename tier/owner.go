@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/format/contents"
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/stream"
 )
 

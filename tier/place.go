@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"

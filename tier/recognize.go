@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"strings"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/tier/bucket"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
 )

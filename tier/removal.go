@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/partition"
 	"example.com/ledger/tier/bucket"
 )

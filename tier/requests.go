@@ -11,10 +11,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/descriptors"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/reading/follow"
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/descriptors"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/wait"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/tier/bucket"
 )
 

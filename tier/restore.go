@@ -16,8 +16,8 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 
 	"golang.org/x/sync/errgroup"

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/tier/bucket"
 )
 

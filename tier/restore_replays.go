@@ -8,10 +8,10 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/replays"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/snapshotlog"
-	"example.com/ledger/internal/reading/replays"
 	"example.com/ledger/stream"
 )
 

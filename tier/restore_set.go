@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/engine/codes"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/reading/codes"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/reading/follow"
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/wait"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )

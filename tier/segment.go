@@ -9,7 +9,7 @@ import (
 	"io"
 	"os"
 
-	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/base/descriptors"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/tier/bucket"

@@ -9,7 +9,7 @@ import (
 	"math"
 	"time"
 
-	"example.com/ledger/internal/timemath"
+	"example.com/ledger/internal/base/timemath"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"

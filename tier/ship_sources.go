@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/base/timemath"
+	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/engine/replays"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/reading/follow"
-	"example.com/ledger/internal/reading/replays"
-	"example.com/ledger/internal/timemath"
 )
 
 // A replay cannot start from outputs whose inputs are lost, and a restore cannot take them back: they may have been

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"example.com/ledger/arrow"
-	"example.com/ledger/internal/migrate"
+	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/query"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"

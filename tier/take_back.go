@@ -13,7 +13,7 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/stream"
 )
 

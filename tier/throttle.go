@@ -5,7 +5,7 @@ import (
 	"context"
 	"math"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/tier/bucket"
 	"golang.org/x/time/rate"
 )

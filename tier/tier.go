@@ -24,10 +24,10 @@ import (
 	"golang.org/x/time/rate"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"

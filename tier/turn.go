@@ -5,7 +5,7 @@ import (
 	"errors"
 	"sync"
 
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/tier/bucket"
 )
 

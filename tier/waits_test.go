@@ -9,9 +9,9 @@ import (
 	"syscall"
 	"testing"
 
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"

@@ -6,7 +6,7 @@ import (
 	"encoding/binary"
 	"path/filepath"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

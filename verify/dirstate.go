@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/parallel"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"

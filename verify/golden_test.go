@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/verify"

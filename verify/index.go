@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/index"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

@@ -3,8 +3,8 @@ package verify
 import (
 	"context"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 )
 
 // Internal returns operations for Ledger's own packages. It is not part of the supported API.

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/basefile"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/journal"

@@ -3,7 +3,7 @@ package verify_test
 import (
 	"path/filepath"
 
-	"example.com/ledger/internal/disk/readonlyfs"
+	"example.com/ledger/internal/testkit/readonlyfs"
 )
 
 // A memory is a stream's directory that tests change the bytes of.

@@ -14,9 +14,9 @@ import (
 	"syscall"
 	"testing"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/volumetest"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/testkit/volumetest"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"

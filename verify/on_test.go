@@ -1,7 +1,7 @@
 package verify_test
 
 import (
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/stream"
 )
 

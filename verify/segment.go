@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"github.com/klauspost/crc32"

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"

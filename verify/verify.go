@@ -8,8 +8,8 @@ import (
 	"io/fs"
 	"slices"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/segment"
 )

@@ -25,7 +25,7 @@ import (
 	"github.com/prometheus/prometheus/util/annotations"
 	"go.yaml.in/yaml/v3"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/metrics"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"

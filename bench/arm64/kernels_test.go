@@ -7,8 +7,8 @@ import (
 	"testing"
 	"unsafe"
 
-	"example.com/ledger/internal/kernel"
-	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/base/kernel"
+	"example.com/ledger/internal/base/packed"
 )
 
 // values is the length of each input. The script divides by it.

@@ -69,7 +69,7 @@ def profiled_ms(profiles: list[Path], focus: str, ignore: str) -> float:
 
 
 def serial_share(driver: str, args: list[str], repeats: int, scratch: Path) -> float:
-    """Return the share of the CPU time that the main goroutine spends outside the tasks of internal/parallel.
+    """Return the share of the CPU time that the main goroutine spends outside the tasks of internal/base/parallel.
 
     The final write does not count. Nor do coroutines, whose stacks do not show which goroutine resumes them.
     """

@@ -17,7 +17,7 @@ import (
 
 	"example.com/ledger/bench/internal/source"
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/shapes"
 	"example.com/ledger/tier"
 )

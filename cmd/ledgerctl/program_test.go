@@ -9,7 +9,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"example.com/ledger/internal/raftfiles"
+	"example.com/ledger/internal/base/raftfiles"
 	"example.com/ledger/internal/testkit/longtest"
 )
 

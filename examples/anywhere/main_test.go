@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/raftfiles"
+	"example.com/ledger/internal/base/raftfiles"
 	"example.com/ledger/server"
 )
 

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/raftfiles"
+	"example.com/ledger/internal/base/raftfiles"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"

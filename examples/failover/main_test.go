@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/raftfiles"
+	"example.com/ledger/internal/base/raftfiles"
 )
 
 // TestMain lets the test's own binary play the machines.

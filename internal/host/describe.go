@@ -12,9 +12,9 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/format/catalogue"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"

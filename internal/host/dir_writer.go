@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/control"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"

@@ -14,8 +14,8 @@ import (
 
 	"example.com/ledger/control"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/partition"

@@ -3,7 +3,7 @@ package host
 import (
 	"context"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/unique"
+	"example.com/ledger/internal/engine/unique"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/store"

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/engine/unique"
 	"example.com/ledger/internal/format/savedkeys"
-	"example.com/ledger/internal/unique"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

@@ -13,7 +13,7 @@ import (
 
 	"example.com/ledger/control"
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/control"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

@@ -15,7 +15,7 @@ import (
 	"log/slog"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/report"

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"sync"
 
+	"example.com/ledger/internal/engine/unique"
 	"example.com/ledger/internal/format/producer"
-	"example.com/ledger/internal/unique"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )

@@ -7,8 +7,8 @@ import (
 	"reflect"
 
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/remote/evidencecall"
-	"example.com/ledger/internal/roles"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/engine/codes"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/reading/codes"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 )

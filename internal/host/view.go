@@ -4,7 +4,7 @@ import (
 	"context"
 	"iter"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/remote/retry"
 	"example.com/ledger/internal/text/records"
-	"example.com/ledger/internal/text/retry"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"

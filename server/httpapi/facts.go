@@ -11,9 +11,9 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/host"
-	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/status"
 	"example.com/ledger/internal/text/units"

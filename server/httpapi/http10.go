@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/base/descriptors"
 )
 
 // HTTP/1.0, which nginx speaks to its upstreams by default, has neither chunks nor trailers: a body

@@ -24,8 +24,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/protocol"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/server"
 	"example.com/ledger/wire"
 )

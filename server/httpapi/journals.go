@@ -5,7 +5,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/text/listing"

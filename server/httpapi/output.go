@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/listing"

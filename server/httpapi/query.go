@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/wording"
 	"example.com/ledger/report"

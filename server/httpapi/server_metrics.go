@@ -10,10 +10,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"example.com/ledger"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/logqueue"
 	"example.com/ledger/internal/format/backuplog"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/logqueue"
 	"example.com/ledger/server"
 )
 

@@ -9,8 +9,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 
 	"example.com/ledger/arrow"
-	"example.com/ledger/internal/roles"
-	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/engine/codetext"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/formula"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/printing"

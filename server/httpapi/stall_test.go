@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/testkit/longtest"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/retention"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"

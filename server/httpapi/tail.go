@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"time"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/report"
 	"example.com/ledger/store"

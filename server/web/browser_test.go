@@ -22,7 +22,7 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
-	"example.com/ledger/internal/raftfiles"
+	"example.com/ledger/internal/base/raftfiles"
 	"example.com/ledger/server"
 	"example.com/ledger/server/httpapi"
 )

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"

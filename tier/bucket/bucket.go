@@ -14,7 +14,7 @@ import (
 	"iter"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // What can go wrong, for errors.Is. An *Error says with which object.

@@ -15,10 +15,10 @@ import (
 	"strings"
 	"syscall"
 
-	"example.com/ledger/internal/descriptors"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/errno"
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/descriptors"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/errno"
+	"example.com/ledger/internal/base/wait"
 )
 
 // dirBucket is a directory as a Bucket: an object is a file, its key the file's path in it. A file

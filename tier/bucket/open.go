@@ -11,7 +11,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/encrypt"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/wait"
 )
 
 // Options are what a bucket's URL doesn't say. The zero value is Amazon's S3 with the

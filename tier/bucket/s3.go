@@ -20,7 +20,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/encrypt"
 
-	"example.com/ledger/internal/descriptors/sockets"
+	"example.com/ledger/internal/base/descriptors/sockets"
 )
 
 // Times after which a request is given up. What goes on moving is never cut.

@@ -6,7 +6,7 @@ import (
 	"github.com/apache/iceberg-go"
 
 	"example.com/ledger/internal/export/parquet"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/tier"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/base/descriptors"
 	"example.com/ledger/internal/format/basefile"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"

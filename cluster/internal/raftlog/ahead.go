@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // An ahead is the file that is being made while the log goes on: zeros take as long to write as the

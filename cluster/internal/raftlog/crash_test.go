@@ -9,7 +9,7 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // A model is a log as the naive would keep it: slices, copied at each step.

@@ -9,8 +9,8 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // written makes a log of a few files whose every write was synced.

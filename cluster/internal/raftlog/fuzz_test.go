@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // FuzzOpen: whatever a file holds, opening the log ends without a panic, and a log that opens

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // A file is one of the log's.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/basefile"
 	"example.com/ledger/internal/format/compaction"
 	"example.com/ledger/internal/format/metafile"

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 const (

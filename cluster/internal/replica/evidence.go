@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/internal/format/streamdir"
 )

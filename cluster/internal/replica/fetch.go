@@ -12,8 +12,8 @@ import (
 	"slices"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/basefile"
 	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/internal/format/journal"

@@ -7,8 +7,8 @@ import (
 	"io"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/stream"
 )

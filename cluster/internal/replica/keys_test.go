@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

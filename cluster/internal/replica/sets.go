@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"

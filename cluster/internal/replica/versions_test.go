@@ -11,9 +11,9 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/schematest"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -12,8 +12,8 @@ import (
 	"example.com/ledger/cluster/internal/core"
 	"example.com/ledger/cluster/internal/raftlog"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // A node is one process with its disk, as the program around a core drives it.

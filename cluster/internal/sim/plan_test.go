@@ -14,8 +14,8 @@ import (
 	"example.com/ledger/cluster/internal/core"
 	"example.com/ledger/cluster/internal/raftlog"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // A plan is what goes wrong in a history.

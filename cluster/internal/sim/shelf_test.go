@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // A shelf is a stream's files as far as their shape goes: where its records end, and where the

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"example.com/ledger/cluster/internal/command"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/compaction"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"

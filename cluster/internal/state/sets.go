@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"example.com/ledger/cluster/internal/command"
+	"example.com/ledger/internal/base/packed"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/packed"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/command"
+	"example.com/ledger/internal/base/packed"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/internal/packed"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"example.com/ledger/cluster/internal/command"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/stream"
 )
 

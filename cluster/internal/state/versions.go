@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/cluster/internal/command"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"

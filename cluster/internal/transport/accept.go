@@ -11,8 +11,8 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/ledger/internal/descriptors"
-	"example.com/ledger/internal/descriptors/sockets"
+	"example.com/ledger/internal/base/descriptors"
+	"example.com/ledger/internal/base/descriptors/sockets"
 )
 
 // accept takes connections until Close.

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/errno"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/errno"
 )
 
 // What waits for a connection to one node, at most.

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // An answer is frames: data, each with the byte 0 in front, then one with 1 and the text of an

@@ -30,8 +30,8 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/ledger/internal/descriptors/sockets"
-	"example.com/ledger/internal/errno"
+	"example.com/ledger/internal/base/descriptors/sockets"
+	"example.com/ledger/internal/base/errno"
 )
 
 // Why a connection was refused.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/quickfixgo/quickfix"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // The files of a sessionDir.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/logqueue"
+	"example.com/ledger/internal/base/logqueue"
 )
 
 // serveHealth serves /healthz and /metrics until the process ends.

@@ -19,7 +19,7 @@ import (
 
 	"example.com/ledger/importer/internal/importer"
 	"example.com/ledger/importer/internal/source"
-	"example.com/ledger/internal/logqueue"
+	"example.com/ledger/internal/base/logqueue"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 )

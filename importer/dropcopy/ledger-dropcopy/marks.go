@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"example.com/ledger/importer/internal/importer"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // A session's sequence number says that the reports below it are stored, but not where. So each session also keeps a

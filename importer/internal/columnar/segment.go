@@ -5,8 +5,8 @@ import (
 	"io"
 	"os"
 
-	"example.com/ledger/internal/descriptors"
-	"example.com/ledger/internal/reading/columns"
+	"example.com/ledger/internal/base/descriptors"
+	"example.com/ledger/internal/engine/columns"
 	"example.com/ledger/segment"
 )
 

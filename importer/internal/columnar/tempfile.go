@@ -3,7 +3,7 @@ package columnar
 import (
 	"os"
 
-	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/base/descriptors"
 )
 
 // A TempFile is a temporary file that disappears when it is closed. Where the system allows it, the

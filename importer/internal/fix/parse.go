@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"math/bits"
 
-	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/base/kernel"
 )
 
 const (

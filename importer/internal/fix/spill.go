@@ -8,7 +8,7 @@ import (
 	"os"
 	"unsafe"
 
-	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/base/descriptors"
 )
 
 // A spill keeps the executions of evicted days, with what their reports have said beyond the stream. An import appends

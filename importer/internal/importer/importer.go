@@ -23,7 +23,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/importer/internal/source"
-	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/importing"
 	textinput "example.com/ledger/internal/text/records"

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"example.com/ledger/importer/internal/source"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/jsonfile"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"

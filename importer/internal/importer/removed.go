@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"math"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"

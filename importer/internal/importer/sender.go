@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/host"
-	"example.com/ledger/internal/text/retry"
+	"example.com/ledger/internal/remote/retry"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"

@@ -9,7 +9,7 @@ import (
 	"unicode"
 
 	"example.com/ledger/importer/internal/source"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 )
 
 // These checks find tables whose columns have the usual names, but another meaning.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 )
 
 // These rules find the terms that split one symbol into contracts, by the values of unused columns.

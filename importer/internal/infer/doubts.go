@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"example.com/ledger/importer/internal/source"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 )
 
 // These doubts come from the values of a table. Each must have evidence that a right file seldom has.

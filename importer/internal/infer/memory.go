@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"example.com/ledger/importer/internal/source"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/schema"

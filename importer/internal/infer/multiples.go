@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/format/fixrecord"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/textio"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"example.com/ledger/importer/internal/source"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/textio"
 )
 

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 )
 
 // These rules find the roles of columns by quantity × price = amount, whatever their names.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 )
 
 // An audit decides whether a row that is not stored provably changes no holding. holdings.go asks about the others.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"example.com/ledger/importer/internal/source"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 )
 
 // The limits of the sample.

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"example.com/ledger/importer/internal/source"
-	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/engine/codetext"
 	"example.com/ledger/internal/text/textio"
 )
 

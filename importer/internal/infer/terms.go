@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"example.com/ledger/importer/internal/source"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 )
 
 // A term, such as a currency, an expiry or the leg of a hedge, divides the fills of one symbol into positions.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"example.com/ledger/importer/internal/source"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 )
 
 // An execution report has the quantity of its fill, and the running total of its order. The totals show a report that

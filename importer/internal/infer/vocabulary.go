@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/format/sideword"
-	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/textio"
 )
 

@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"slices"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/textio"
 )

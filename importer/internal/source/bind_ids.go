@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"example.com/ledger/importer/internal/columnar"
+	"example.com/ledger/internal/engine/codetext"
 	"example.com/ledger/internal/format/fieldname"
-	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 )

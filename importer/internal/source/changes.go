@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"

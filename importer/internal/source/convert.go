@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/builtin"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/builtin"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/internal/text/walltime"

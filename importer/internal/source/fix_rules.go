@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"example.com/ledger/importer/internal/fix"
-	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/base/descriptors"
 	"example.com/ledger/internal/text/textio"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/ulikunitz/xz"
 
 	"example.com/ledger/importer/internal/workbook"
-	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/base/descriptors"
 	"example.com/ledger/internal/text/ctxio"
 )
 

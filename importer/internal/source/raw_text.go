@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/engine/codetext"
 )
 
 const rawTextAdvice = "it looks like the output of --raw-values, which has prices without their point and codes " +

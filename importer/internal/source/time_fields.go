@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"example.com/ledger/importer/internal/columnar"
-	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/engine/codetext"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/internal/text/walltime"

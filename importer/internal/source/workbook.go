@@ -13,7 +13,7 @@ import (
 	"sync"
 
 	"example.com/ledger/importer/internal/workbook"
-	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/engine/codetext"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"

@@ -10,8 +10,8 @@ import (
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 	"github.com/parquet-go/parquet-go/format"
 
-	"example.com/ledger/internal/reading/columns"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/engine/columns"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"unsafe"
 
-	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/keytable"
 )
 
 // unsortedMax is the size up to which a dictionary is in the order of first occurrence. Frequent

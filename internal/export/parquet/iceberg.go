@@ -5,7 +5,7 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 
-	"example.com/ledger/internal/reading/columns"
+	"example.com/ledger/internal/engine/columns"
 	"example.com/ledger/schema"
 )
 

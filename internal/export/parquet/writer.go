@@ -10,9 +10,9 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/parquet-go/parquet-go"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/parallel"
-	"example.com/ledger/internal/reading/columns"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/parallel"
+	"example.com/ledger/internal/engine/columns"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

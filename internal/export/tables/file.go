@@ -7,8 +7,8 @@ import (
 	"io"
 	"os"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/descriptors"
 	"example.com/ledger/internal/export/parquet"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

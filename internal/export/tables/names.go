@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

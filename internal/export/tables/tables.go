@@ -12,7 +12,7 @@ import (
 	"maps"
 
 	"example.com/ledger/internal/export/parquet"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )

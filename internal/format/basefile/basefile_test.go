@@ -7,7 +7,7 @@ import (
 	"math"
 	"testing"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/schema"
 )
 

@@ -5,7 +5,7 @@ import (
 	"math"
 	"sync"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // A File is a base file that is mapped at first use. It is safe for concurrent use.

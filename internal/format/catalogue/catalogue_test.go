@@ -10,7 +10,7 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/segment"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 )
 

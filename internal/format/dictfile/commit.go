@@ -9,7 +9,7 @@ import (
 
 	"github.com/klauspost/crc32"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 const (

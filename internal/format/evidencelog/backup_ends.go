@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // A backupEnd says that a backup has the records below end. It is an empty file in Folder, so that a backup needs

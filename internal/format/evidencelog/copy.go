@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/streamdir"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 func TestFingerprintChangesOnlyWithOldFrames(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/klauspost/crc32"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/streamdir"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/testkit/sim"
 )
 
 // Putting the frames again, from any one on and over a torn log, gives the same log.

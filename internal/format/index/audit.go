@@ -9,8 +9,8 @@ import (
 	"slices"
 	"sync"
 
+	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/internal/format/runfile"
-	"example.com/ledger/internal/parallel"
 	"example.com/ledger/segment"
 )
 

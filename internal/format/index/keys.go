@@ -6,9 +6,9 @@ import (
 	"slices"
 	"unsafe"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )

@@ -6,7 +6,7 @@ import (
 	"io"
 	"path/filepath"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/runfile"
 	"github.com/klauspost/crc32"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/base/packed"
 )
 
 // BenchmarkPack packs a batch of fills as a Commit stream's journal has them.

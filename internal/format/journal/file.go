@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"unsafe"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/packed"
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/packed"
+	"example.com/ledger/internal/base/parallel"
 )
 
 // Name is the file name of journal n of the ring.

@@ -12,9 +12,9 @@ import (
 	"sync/atomic"
 	"unsafe"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/kernel/prefetch"
-	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/kernel/prefetch"
+	"example.com/ledger/internal/base/packed"
 )
 
 // A Follower reads a journal on from where a scan of it ended, while its writer

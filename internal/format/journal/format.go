@@ -12,7 +12,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // Journal file, version 1. Little-endian. Offsets count from the file's start.

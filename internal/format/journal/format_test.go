@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/quick"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 var sample = Header{Width: 40, Generation: 5, First: 65536, Salt: 0x1122334455667788, Base: 65540,

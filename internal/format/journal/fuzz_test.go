@@ -8,8 +8,8 @@ import (
 	"runtime"
 	"testing"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/readonlyfs"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/testkit/readonlyfs"
 )
 
 // allocated is how much f allocates, bytes.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/base/packed"
 	"example.com/ledger/internal/testkit/longtest"
 )
 

@@ -6,8 +6,8 @@ import (
 	"hash/crc32"
 	"math"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/packed"
 )
 
 // A Frame is one good frame of records.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // A seen is what a test says of a Scan.

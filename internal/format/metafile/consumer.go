@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // Consumers is the folder of the named consumers' positions, a file each.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // The cursors page. Little-endian.

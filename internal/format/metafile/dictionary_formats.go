@@ -3,7 +3,7 @@ package metafile
 import (
 	"fmt"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/dictfile"
 )
 

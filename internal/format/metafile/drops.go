@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // A Drop is a range of sequence numbers [From, To) that is gone, and why.

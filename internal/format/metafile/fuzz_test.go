@@ -6,7 +6,7 @@ import (
 	"runtime"
 	"testing"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // within fails the test if f allocates more than a small multiple of n bytes.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 const prefixChecksumDictionary = `{

@@ -8,7 +8,7 @@ import (
 	"maps"
 	"slices"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // The file `producers`, version 1. Little-endian.

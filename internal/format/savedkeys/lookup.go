@@ -5,7 +5,7 @@ import (
 	"io"
 	"slices"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/runfile"
 	"github.com/klauspost/crc32"
 )

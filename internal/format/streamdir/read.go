@@ -6,7 +6,7 @@ import (
 	"io"
 	"math"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/dictfile"
 )
 

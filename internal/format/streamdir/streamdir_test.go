@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/volumetest"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/testkit/volumetest"
 )
 
 // TestOwns: the names of docs/spec/format.md are a stream's, finished or not, and no others.

@@ -17,13 +17,13 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/engine/replays"
 	"example.com/ledger/internal/format/backuplog"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
-	"example.com/ledger/internal/reading/replays"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )

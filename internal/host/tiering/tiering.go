@@ -5,7 +5,7 @@ import (
 	"context"
 	"log/slog"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"

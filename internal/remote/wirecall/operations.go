@@ -3,9 +3,9 @@ package wirecall
 import (
 	"context"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/roles"
-	"example.com/ledger/internal/unique"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/unique"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/remote/evidencecall"
-	"example.com/ledger/internal/roles"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"

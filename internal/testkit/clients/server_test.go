@@ -15,9 +15,9 @@ import (
 	"strings"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/raftfiles"
 	"example.com/ledger/internal/format/contents"
-	"example.com/ledger/internal/raftfiles"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/server"

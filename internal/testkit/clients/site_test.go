@@ -13,10 +13,10 @@ import (
 	"strings"
 
 	"example.com/ledger/client"
-	"example.com/ledger/internal/disk/volumetest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/ports"
 	"example.com/ledger/internal/testkit/restoring"
+	"example.com/ledger/internal/testkit/volumetest"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"

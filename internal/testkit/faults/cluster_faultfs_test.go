@@ -27,7 +27,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.com/ledger/client"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/store"
 )

@@ -14,8 +14,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"example.com/ledger/internal/disk/readonlyfs"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/readonlyfs"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/disk/readonlyfs"
+	"example.com/ledger/internal/testkit/readonlyfs"
 	"example.com/ledger/segment"
 )
 

@@ -3,7 +3,7 @@ package faults
 import (
 	"io"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // Hooked returns fsys with a hook that is called before and after every

@@ -1,7 +1,7 @@
 package faults
 
 import (
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 )

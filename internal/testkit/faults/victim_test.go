@@ -7,7 +7,7 @@ import (
 	"os"
 	"sync/atomic"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"example.com/ledger/client"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

@@ -5,8 +5,8 @@ import (
 	"context"
 	"os"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/host/dirbackup"
 	"example.com/ledger/stream"
 )

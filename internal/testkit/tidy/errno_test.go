@@ -13,7 +13,7 @@ func TestErrorNumbersArePortable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	exempt := regexp.MustCompile(`_(test|unix|linux|darwin|windows)\.go$|^internal/(testkit|disk/sim|disk/volumetest)/`)
+	exempt := regexp.MustCompile(`_(test|unix|linux|darwin|windows)\.go$|^internal/testkit/`)
 	use := regexp.MustCompile(`(errno\.Is\([^,]*, )?(syscall\.E[A-Z]+)\b`)
 	sources(t, func(path string, content []byte) {
 		if exempt.MatchString(path) || !strings.Contains(string(content), "syscall.E") {

@@ -18,7 +18,7 @@ func TestFiltersAreBoundInOnePlace(t *testing.T) {
 			"query/amend_targets.go", "query/lifecycle_start.go"},
 		// The last three select all records, or select by ts.
 		`\bNewFilter\(`: {"query/filter.go", "query/internal.go", "report/condition.go",
-			"arrow/reader.go", "internal/reading/tape/tape.go", "server/span.go"},
+			"arrow/reader.go", "internal/engine/tape/tape.go", "server/span.go"},
 	} {
 		binds, found := regexp.MustCompile(pattern), false
 		sources(t, func(path string, content []byte) {

@@ -12,7 +12,7 @@ func TestDependencies(t *testing.T) {
 	const module = "example.com/ledger"
 	core := []string{module, "github.com/edsrzf/mmap-go", "github.com/klauspost/crc32", "golang.org/x/sys"}
 	for packages, allowed := range map[string][]string{
-		". ./schema ./segment ./stream ./retention ./query ./verify ./partition ./internal/migrate ./shapes": core,
+		". ./schema ./segment ./stream ./retention ./query ./verify ./partition ./internal/engine/migrate ./shapes": core,
 		"./dictionary ./store ./report": append(slices.Clone(core), "golang.org/x/text"),
 	} {
 		args := []string{"list", "-deps", "-f", "{{.ImportPath}} {{with .Module}}{{.Path}}{{end}}"}

@@ -16,27 +16,24 @@ const modulePath = "example.com/ledger"
 // layers lists the packages from the bottom to the top. Code other than tests imports only its own layer and
 // lower ones. "dir/..." is dir and all packages below it. The longest entry that matches a package decides.
 var layers = []struct{ name, packages string }{
-	{"base", `internal/access internal/budget internal/descriptors/... internal/digits internal/disk internal/errno
-		internal/kernel/... internal/keytable internal/lease internal/packed internal/parallel
-		internal/logqueue internal/raftfiles internal/timemath internal/wait`},
-	{"formats", `schema shapes segment retention verify internal/format/... internal/roles`},
-	{"engine", `. stream/... partition query internal/migrate dictionary internal/reading/... internal/text/codetext
-		internal/builtin internal/codeguard internal/unique`},
-	{"features", `evidence tier/... internal/tierapi report internal/text/... arrow wire control
-		internal/export/... internal/remote/protocol`},
-	{"store", `store store/audit store/internal/... replay metrics internal/remote/... internal/text/retry`},
+	{"base", `internal/base/...`},
+	{"formats", `schema shapes segment retention verify internal/format/...`},
+	{"engine", `. stream/... partition query dictionary internal/engine/...`},
+	{"features", `evidence tier/... report arrow wire control internal/text/... internal/export/...
+		internal/remote/protocol internal/remote/tierapi`},
+	{"store", `store store/audit store/internal/... replay metrics internal/remote/...`},
 	{"host", `internal/host/...`},
 	{"locations", `cluster/... server client/... store/connect store/local internal/remote/address`},
 	{"front ends", `cmd/... server/httpapi server/web importer/... examples/... python libledger/...`},
-	{"test helpers", `internal/testkit/... internal/disk/readonlyfs internal/disk/sim internal/disk/volumetest
-		cluster/internal/sim cmd/ledgerctl/internal/compat cmd/ledgerctl/internal/conformance
-		store/internal/everywhere store/internal/restart stream/internal/schemachange`},
+	{"test helpers", `internal/testkit/... cluster/internal/sim cmd/ledgerctl/internal/compat
+		cmd/ledgerctl/internal/conformance store/internal/everywhere store/internal/restart
+		stream/internal/schemachange`},
 }
 
 // singleUser says why a package stays in internal/ although only one other package uses it.
 var singleUser = map[string]string{
-	"internal/raftfiles":     "the tests of packages outside cluster set it",
-	"internal/export/tables": "tier/iceberg, which is another module, uses it too",
+	"internal/base/raftfiles": "the tests of packages outside cluster set it",
+	"internal/export/tables":  "tier/iceberg, which is another module, uses it too",
 }
 
 // within reports whether a package is dir or below it.

@@ -8,7 +8,7 @@ import (
 	"os"
 	"syscall"
 
-	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/base/descriptors"
 )
 
 // waiter returns a function that waits until a file can be read without waiting, or ctx

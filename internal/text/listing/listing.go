@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/digits"
+	"example.com/ledger/internal/base/digits"
 	"example.com/ledger/internal/text/formula"
 )
 

@@ -6,7 +6,7 @@ import (
 	"io"
 	"sync"
 
-	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/base/parallel"
 )
 
 // A RowWriter receives rows, which are valid during the call.

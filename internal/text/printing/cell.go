@@ -2,9 +2,9 @@ package printing
 
 import (
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/digits"
-	"example.com/ledger/internal/reading/columns"
-	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/base/digits"
+	"example.com/ledger/internal/engine/codetext"
+	"example.com/ledger/internal/engine/columns"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
 )

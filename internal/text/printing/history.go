@@ -1,7 +1,7 @@
 package printing
 
 import (
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"

@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"

@@ -1,7 +1,7 @@
 package records
 
 import (
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 )

@@ -5,9 +5,9 @@ package status
 import (
 	"time"
 
+	"example.com/ledger/internal/base/timemath"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
-	"example.com/ledger/internal/timemath"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/timemath"
+	"example.com/ledger/internal/base/timemath"
 )
 
 // Units of a duration, largest first. A day has 24 hours here.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/digits"
+	"example.com/ledger/internal/base/digits"
 	"example.com/ledger/schema"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/timemath"
+	"example.com/ledger/internal/base/timemath"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 )

@@ -10,8 +10,8 @@ import (
 	"unsafe"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/roles"
-	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/engine/codetext"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

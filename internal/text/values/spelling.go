@@ -10,7 +10,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/engine/codetext"
 )
 
 // Numbers describe how the input writes numbers. The zero value is 1234.5.

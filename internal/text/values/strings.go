@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
+	"example.com/ledger/internal/engine/codetext"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/roles"
-	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/engine/codetext"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/engine/codetext"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 )

@@ -1,7 +1,7 @@
 package values
 
 import (
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

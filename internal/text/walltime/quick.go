@@ -1,6 +1,6 @@
 package walltime
 
-import "example.com/ledger/internal/digits"
+import "example.com/ledger/internal/base/digits"
 
 // The two forms that nearly all large files use are read here in one pass. Any other text, and any
 // error, is left to the general code.

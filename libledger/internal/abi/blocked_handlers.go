@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/base/descriptors"
 )
 
 // formerlyTaken has the signals that Go's threads took up to release 7, by their numbers on Linux.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/stream"
 )
 

@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/codeguard"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/codeguard"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/codeguard"
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/engine/codeguard"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/schema"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/timemath"
+	"example.com/ledger/internal/base/timemath"
 )
 
 // options has a function for each name that a call takes, which sets the value.

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/codetext"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 )

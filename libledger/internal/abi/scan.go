@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"example.com/ledger/internal/wait"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

@@ -3,7 +3,7 @@ package abi
 import (
 	"fmt"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 )

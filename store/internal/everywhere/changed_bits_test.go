@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/internal/export/tables"
 	"example.com/ledger/internal/format/savedkeys"
-	"example.com/ledger/internal/migrate"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"

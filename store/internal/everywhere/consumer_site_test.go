@@ -14,10 +14,10 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/base/wait"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/wiretest"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"

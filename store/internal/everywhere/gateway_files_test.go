@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/engine/unique"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
-	"example.com/ledger/internal/unique"
 	"example.com/ledger/retention"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"

@@ -9,7 +9,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/schematest"

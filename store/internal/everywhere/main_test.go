@@ -3,7 +3,7 @@ package everywhere
 import (
 	"testing"
 
-	"example.com/ledger/internal/raftfiles"
+	"example.com/ledger/internal/base/raftfiles"
 )
 
 func TestMain(m *testing.M) {

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"

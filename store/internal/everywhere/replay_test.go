@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/client"
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/replay"
 	"example.com/ledger/retention"

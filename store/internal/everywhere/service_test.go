@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
-	"example.com/ledger/internal/wait"
 	"example.com/ledger/replay"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/migrate"
+	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/retention"

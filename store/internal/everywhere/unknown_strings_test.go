@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"

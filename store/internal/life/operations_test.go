@@ -9,10 +9,10 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk/volumetest"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/restoring"
+	"example.com/ledger/internal/testkit/volumetest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/stream"
 )

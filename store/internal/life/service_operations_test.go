@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/replay"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/replay"

@@ -12,7 +12,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/raftfiles"
+	"example.com/ledger/internal/base/raftfiles"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/ports"
 	"example.com/ledger/server"

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/catalogue"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/poll"

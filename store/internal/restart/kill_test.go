@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"example.com/ledger/client"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/internal/format/contents"
-	"example.com/ledger/internal/migrate"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 )
 
 // This file suggests struct tags for a type that may describe the state of an order. Queries need to know the order's

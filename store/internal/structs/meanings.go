@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

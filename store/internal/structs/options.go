@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 )
 

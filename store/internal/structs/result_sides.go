@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"

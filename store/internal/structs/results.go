@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/roles"
-	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/engine/codetext"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

@@ -9,8 +9,8 @@ import (
 	"sync"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"

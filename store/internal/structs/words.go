@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/format/sideword"
-	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

@@ -10,11 +10,11 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/internal/testkit/schematest"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
-	"example.com/ledger/internal/logqueue"
+	"example.com/ledger/internal/base/logqueue"
 	"example.com/ledger/store"
 	"example.com/ledger/tier"
 )

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/text/ctxio"
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/internal/text/textio"

@@ -8,7 +8,7 @@ import (
 	"io"
 	"time"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"

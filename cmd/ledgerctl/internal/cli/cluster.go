@@ -16,7 +16,7 @@ import (
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/text/listing"

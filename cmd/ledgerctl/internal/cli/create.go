@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"

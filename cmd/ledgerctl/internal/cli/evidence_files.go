@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 )
 
 // readEvidenceFile parses a file with a key, checkpoints or a proof.

@@ -12,7 +12,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/textio"

@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
-	"example.com/ledger/internal/errno"
+	"example.com/ledger/internal/base/errno"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/query"
 	"example.com/ledger/report"

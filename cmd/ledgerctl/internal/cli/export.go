@@ -14,8 +14,8 @@ import (
 
 	"example.com/ledger/arrow"
 	"example.com/ledger/cmd/ledgerctl/internal/exporter"
-	"example.com/ledger/internal/roles"
-	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/internal/engine/codetext"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/report"

@@ -12,10 +12,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
+	"example.com/ledger/internal/base/timemath"
 	"example.com/ledger/internal/text/formula"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
-	"example.com/ledger/internal/timemath"
 )
 
 // A flagValue is a flag whose text is read by a function of package units.

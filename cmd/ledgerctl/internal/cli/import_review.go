@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/walltime"

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"example.com/ledger/importer"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/status"

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/internal/format/contents"
-	"example.com/ledger/internal/migrate"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"example.com/ledger/cmd/ledgerctl/internal/exporter"
-	"example.com/ledger/internal/errno"
+	"example.com/ledger/internal/base/errno"
 	"example.com/ledger/internal/text/listing"
 )
 

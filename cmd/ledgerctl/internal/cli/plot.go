@@ -10,7 +10,7 @@ import (
 
 	"example.com/ledger/cmd/ledgerctl/internal/chart"
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
-	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/report"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/retention"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"example.com/ledger/control"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"

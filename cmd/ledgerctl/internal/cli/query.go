@@ -17,7 +17,7 @@ import (
 
 	"example.com/ledger/cmd/ledgerctl/internal/exporter"
 	"example.com/ledger/importer"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/units"

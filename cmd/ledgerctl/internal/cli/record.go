@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/report"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
-	"example.com/ledger/internal/logqueue"
+	"example.com/ledger/internal/base/logqueue"
 	"example.com/ledger/tier"
 )
 

@@ -17,8 +17,8 @@ import (
 	"syscall"
 	"time"
 
-	"example.com/ledger/internal/descriptors"
-	"example.com/ledger/internal/errno"
+	"example.com/ledger/internal/base/descriptors"
+	"example.com/ledger/internal/base/errno"
 	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/server"

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/migrate"
 	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"

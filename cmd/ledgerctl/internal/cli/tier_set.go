@@ -9,7 +9,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/control"
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"

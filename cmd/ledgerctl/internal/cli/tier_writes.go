@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"

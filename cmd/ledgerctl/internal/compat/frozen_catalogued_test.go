@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/testkit/longtest"
 )
 

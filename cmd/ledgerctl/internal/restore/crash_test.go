@@ -11,10 +11,10 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/format/journal"
-	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/partition"
 )
 

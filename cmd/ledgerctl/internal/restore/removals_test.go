@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/store/local"
 	"example.com/ledger/stream"

@@ -13,8 +13,8 @@ import (
 	"maps"
 	"path/filepath"
 
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/internal/format/backuplog"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/migrate"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"

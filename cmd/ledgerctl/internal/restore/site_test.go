@@ -10,8 +10,8 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/control"
-	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/raftfiles"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/raftfiles"
 	"example.com/ledger/partition"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
