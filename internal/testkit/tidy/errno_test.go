@@ -9,7 +9,7 @@ import (
 
 // TestErrorNumbersArePortable: Windows returns none of the POSIX numbers, and interrupts no call.
 func TestErrorNumbersArePortable(t *testing.T) {
-	table, err := os.ReadFile("../../errno/native_windows.go")
+	table, err := os.ReadFile("../../base/errno/native_windows.go")
 	if err != nil {
 		t.Fatal(err)
 	}
