@@ -14,10 +14,10 @@ import (
 
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/backup"
+	"example.com/ledger/internal/backup/backuplog"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/backuplog"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
@@ -74,7 +74,7 @@ const backupWaitDefault = 15 * time.Second
 func BackupWith(ctx context.Context, root, dest string, o BackupOptions) (BackupReport, error) {
 	folder := filepath.Join(root, nodeDir)
 	if !o.StartOver {
-		if err := contents.CheckMounted(dest, []string{folder}, stream.ErrNotFound); err != nil {
+		if err := backup.CheckMounted(dest, []string{folder}, stream.ErrNotFound); err != nil {
 			return BackupReport{}, err
 		}
 	}
@@ -143,7 +143,7 @@ var errWaited = errors.New("the backup has waited for its turn")
 
 func (from backupSource) copyInTurn(ctx context.Context, fsys disk.FS, dest string, id identity) (BackupReport, error) {
 	waited := false
-	endTurn, err := contents.BeginWriting(ctx, dest, func(string) { waited = true })
+	endTurn, err := backup.BeginWriting(ctx, dest, func(string) { waited = true })
 	if err != nil {
 		return BackupReport{}, err
 	}
@@ -174,7 +174,7 @@ func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, 
 	r := BackupReport{Index: s.Index, At: time.Unix(0, s.Clock).UTC(), Streams: make(map[string]stream.BackupReport),
 		Complete: from.complete, Unconfirmed: from.unconfirmed}
 	for _, old := range replaced {
-		kept, err := contents.Keep(fsys, dest, old)
+		kept, err := backup.Keep(fsys, dest, old)
 		failed.add(old.Name, err)
 		if err == nil {
 			r.Older = append(r.Older, kept)
@@ -263,7 +263,7 @@ func beginBackup(fsys disk.FS, dest string, s *state.State) (end func() error, e
 
 // checkFinished returns ErrExists for a directory with a backup that hasn't ended.
 func checkFinished(fsys disk.FS, root string) error {
-	if err := contents.CheckRestored(root); err != nil {
+	if err := backup.CheckRestored(root); err != nil {
 		return fmt.Errorf("%w: %w", ErrExists, err)
 	}
 	for _, name := range []string{unfinishedFile, replayDir} {

@@ -9,16 +9,16 @@ import (
 
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
 
 // listing returns the streams and sets of the source, and those that the cluster has removed.
-func (from backupSource) listing(cluster string) contents.Listing {
-	l := contents.Listing{Root: from.node, At: from.began, Cluster: cluster, Removed: map[string]time.Time{}}
-	for _, r := range contents.Removals(from.node) { // from before the cluster was created, or from the operator
+func (from backupSource) listing(cluster string) backup.Listing {
+	l := backup.Listing{Root: from.node, At: from.began, Cluster: cluster, Removed: map[string]time.Time{}}
+	for _, r := range backup.Removals(from.node) { // from before the cluster was created, or from the operator
 		l.Removed[r.ID] = r.At
 	}
 	if !from.complete {
@@ -29,7 +29,7 @@ func (from backupSource) listing(cluster string) contents.Listing {
 		if index > 0 {
 			continue
 		}
-		e := contents.Entry{Name: name, ID: st.ID, First: st.ID}
+		e := backup.Entry{Name: name, ID: st.ID, First: st.ID}
 		if x := st.Set(); x != nil {
 			e.ID = x.ID
 		}
@@ -70,12 +70,12 @@ func (f failures) list() (errs []error) {
 // checkCopies adds the streams that cannot be copied to failed, and changes nothing in dest. It returns the copies that
 // must make way. A conflict may also mean a wrong destination or a node that is behind. Unless both are ruled out, it
 // refuses the whole backup.
-func (from backupSource) checkCopies(fsys disk.FS, dest string, id identity, l *contents.Listing,
-	failed failures) ([]contents.Entry, error) {
-	last, _ := contents.Read(dest) // without them the destination is unknown
+func (from backupSource) checkCopies(fsys disk.FS, dest string, id identity, l *backup.Listing,
+	failed failures) ([]backup.Entry, error) {
+	last, _ := backup.Read(dest) // without them the destination is unknown
 	if !from.adopt {
 		if last.Cluster != "" && last.Cluster != id.Cluster {
-			return nil, contents.NotOwner(dest, stream.ErrExists)
+			return nil, backup.NotOwner(dest, stream.ErrExists)
 		}
 		if err := l.CheckOwner(dest, stream.ErrExists); err != nil {
 			return nil, err
@@ -91,7 +91,7 @@ func (from backupSource) checkCopies(fsys disk.FS, dest string, id identity, l *
 		if len(st.WrongOf(id.Node)) > 0 {
 			failed.add(name, fmt.Errorf("%w: %s; back up another node", ErrDiverged, st.Name))
 		}
-		if slices.ContainsFunc(replaced, func(e contents.Entry) bool { return e.Name == name }) {
+		if slices.ContainsFunc(replaced, func(e backup.Entry) bool { return e.Name == name }) {
 			continue
 		}
 		err := checkCopy(fsys, dest, st)

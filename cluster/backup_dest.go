@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
@@ -31,10 +31,10 @@ func checkNoBackup(fsys disk.FS, root string) error {
 	entries, _ := fsys.ReadDir(root) // a new directory has none
 	for _, e := range entries {
 		dir := filepath.Join(root, e.Name)
-		if contents.IsStream(partition.Dir(dir, 0)) {
+		if backup.IsStream(partition.Dir(dir, 0)) {
 			dir = partition.Dir(dir, 0)
 		}
-		if err := contents.CheckWritable(fsys, dir); err != nil {
+		if err := backup.CheckWritable(fsys, dir); err != nil {
 			return err
 		}
 	}

@@ -5,10 +5,10 @@ import (
 	"path/filepath"
 	"testing"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/engine/migrate"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/host/dirbackup"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
@@ -67,7 +67,7 @@ func TestBackupBelongsToOneCluster(t *testing.T) {
 	b.ok(dirbackup.Restore(b.ctx, dest, filepath.Join(drill.root, "node0")))
 	drill.join()
 	_, err = backUp(b.ctx, drill.dirs[0], dest)
-	b.is(err, contents.ErrNotOwner)
+	b.is(err, backup.ErrNotOwner)
 	_, err = backUp(b.ctx, b.dirs[0], dest)
 	b.ok(err)
 
@@ -76,14 +76,14 @@ func TestBackupBelongsToOneCluster(t *testing.T) {
 		b.ok(err)
 	}
 	_, err = backUp(b.ctx, b.dirs[0], dest)
-	b.is(err, contents.ErrNotOwner)
+	b.is(err, backup.ErrNotOwner)
 }
 
 func TestWaitingBackupHasTheNewStream(t *testing.T) {
 	t.Parallel()
 	b := newOrdersBench(t, 1, func(*Options) {})
 	dest := t.TempDir()
-	endRestore, err := contents.BeginWriting(b.ctx, dest, nil)
+	endRestore, err := backup.BeginWriting(b.ctx, dest, nil)
 	b.ok(err)
 	b.ok(os.Mkdir(filepath.Join(dest, replayDir), 0o700))
 	var r BackupReport

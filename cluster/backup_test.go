@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/stream"
@@ -157,7 +157,7 @@ func TestBackupListsStreamsBeforeCopying(t *testing.T) {
 	if _, err := BackupWith(interrupted, b.dirs[0], dest, BackupOptions{Stale: true}); !errors.Is(err, context.Canceled) {
 		t.Fatalf("the backup: %v", err)
 	}
-	if c, err := contents.Read(dest); err != nil || c.Streams["fills"] == "" {
+	if c, err := backup.Read(dest); err != nil || c.Streams["fills"] == "" {
 		t.Errorf("the backup lists %v: %v", c.Streams, err)
 	}
 }

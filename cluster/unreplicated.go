@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
@@ -41,10 +41,10 @@ func checkAllReplicated(fsys disk.FS, root, dest string) error {
 		switch {
 		case e.Regular, strings.HasPrefix(e.Name, "."), e.Name == "lost+found", dir == filepath.Clean(dest):
 		case slices.Contains(local, e.Name):
-			err = errors.Join(err, contents.Refuse(dir+" is not replicated, so the backup lacks it; move it out of the "+
+			err = errors.Join(err, backup.Refuse(dir+" is not replicated, so the backup lacks it; move it out of the "+
 				"node's directory, and use ledgerctl backup"))
-		case !contents.IsStream(dir) && !contents.IsStream(partition.Dir(dir, 0)):
-			err = errors.Join(err, contents.CheckNotNested(dir))
+		case !backup.IsStream(dir) && !backup.IsStream(partition.Dir(dir, 0)):
+			err = errors.Join(err, backup.CheckNotNested(dir))
 		}
 	}
 	return err

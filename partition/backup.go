@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"example.com/ledger/internal/backup"
+	"example.com/ledger/internal/backup/backuplog"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/backuplog"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
@@ -40,11 +40,11 @@ func BackupWith(ctx context.Context, dir, dest string, o stream.BackupOptions) (
 		return nil, fmt.Errorf("ledger: backup to %s: %w", dest, err)
 	}
 	if info, err := stream.ReadInfo(Dir(dir, 0)); err == nil && info.Durability == stream.Replicated {
-		return nil, fmt.Errorf("ledger: backup: %w", contents.NodeStream(dir, stream.ErrOption))
+		return nil, fmt.Errorf("ledger: backup: %w", backup.NodeStream(dir, stream.ErrOption))
 	}
 	folder := filepath.Join(Dir(dir, 0), metafile.Consumers)
 	if !o.StartOver {
-		if err := contents.CheckMounted(dest, []string{folder}, stream.ErrNotFound); err != nil {
+		if err := backup.CheckMounted(dest, []string{folder}, stream.ErrNotFound); err != nil {
 			return nil, fmt.Errorf("ledger: backup of %s: %w", dir, err)
 		}
 	}
@@ -53,7 +53,7 @@ func BackupWith(ctx context.Context, dir, dest string, o stream.BackupOptions) (
 	if err := stream.Internal(access.Key{}).MakeDirs(disk.OS(), filepath.Clean(dest)); err != nil {
 		return nil, fmt.Errorf("ledger: backup to %s: %w", dest, err)
 	}
-	lock, err := contents.Lock(disk.OS(), dest)
+	lock, err := backup.Lock(disk.OS(), dest)
 	if err != nil {
 		return nil, fmt.Errorf("ledger: backup to %s: %w", dest, err)
 	}

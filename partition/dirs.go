@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/stream"
 )
 
@@ -39,7 +39,7 @@ func Remove(dir string) error {
 	if err := disk.CheckRemovable(disk.OS(), dir); err != nil {
 		return errors.Join(fmt.Errorf("ledger: remove %s: %w", dir, err), lock.Close())
 	}
-	finish := contents.Removing(dir)
+	finish := backup.Removing(dir)
 	defer finish()
 	dirs, err := Dirs(dir)
 	for _, d := range dirs {

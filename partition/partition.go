@@ -24,9 +24,9 @@ import (
 	"strings"
 	"sync"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -131,7 +131,7 @@ func createClosed(dir string, o Options) error {
 		return err
 	}
 	// Each partition checks this too, but only once the set has its settings.
-	if err := contents.CheckWritable(disk.OS(), dir); err != nil {
+	if err := backup.CheckWritable(disk.OS(), dir); err != nil {
 		return fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
 	if err := makeDir(dir); err != nil {
@@ -187,7 +187,7 @@ func createOne(dir string, o stream.Options) error {
 			return err
 		}
 		// No backup has had the partition, and the record of its removal would keep the set's folder for ever.
-		if err := contents.Unremove(disk.OS(), filepath.Dir(dir), metafile.FormatID(old.Info().ID)); err != nil {
+		if err := backup.Unremove(disk.OS(), filepath.Dir(dir), metafile.FormatID(old.Info().ID)); err != nil {
 			return err
 		}
 		s, err = stream.Create(dir, o)

@@ -20,9 +20,9 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/partition"
@@ -136,10 +136,10 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	if !info.IsDir() {
 		return nil, fmt.Errorf("ledger: %s is not a directory", root)
 	}
-	if err := contents.CheckRestored(root); err != nil {
+	if err := backup.CheckRestored(root); err != nil {
 		return nil, fmt.Errorf("ledger: %w", err)
 	}
-	if err := contents.CheckNoBackup(root); err != nil && !o.ReadOnly {
+	if err := backup.CheckNoBackup(root); err != nil && !o.ReadOnly {
 		return nil, fmt.Errorf("ledger: %w; to read the backup, run ledgerctl serve --read-only", err)
 	}
 	// As streams of their own, partitions would get separate schemas and dictionaries, and records of any key.

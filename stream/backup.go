@@ -10,10 +10,10 @@ import (
 	"path/filepath"
 	"time"
 
+	backupcontents "example.com/ledger/internal/backup"
+	"example.com/ledger/internal/backup/backuplog"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/backuplog"
-	backupcontents "example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"

@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	backupcontents "example.com/ledger/internal/format/contents"
+	backupcontents "example.com/ledger/internal/backup"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/segment"

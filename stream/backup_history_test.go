@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	backupcontents "example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
-	backupcontents "example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"

@@ -3,7 +3,7 @@ package stream
 import (
 	"errors"
 
-	backupcontents "example.com/ledger/internal/format/contents"
+	backupcontents "example.com/ledger/internal/backup"
 )
 
 // followSchema gives the backup the snapshot's schema versions, including any added since the backup started. It writes

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	backupcontents "example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
-	backupcontents "example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/testkit/volumetest"
 )

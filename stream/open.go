@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"sync"
 
+	backupcontents "example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
-	backupcontents "example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"

@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 
+	backupcontents "example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/catalogue"
-	backupcontents "example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/stream"
 )
@@ -18,7 +18,7 @@ import (
 // must call it before it can shorten KeepDays. If a copy has uploaded other records without an adoption, the original
 // takes the archive back: the bucket no longer lists those records.
 func (t *Tier) Adopt(ctx context.Context) error {
-	if err := contents.CheckWritable(t.fsys, t.dir); err != nil {
+	if err := backup.CheckWritable(t.fsys, t.dir); err != nil {
 		return t.failed("adopt", err)
 	}
 	err := t.withTurn(ctx, func() error {

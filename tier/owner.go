@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/stream"
 )
@@ -63,7 +63,7 @@ func (t *Tier) claim(base *manifest) error {
 	case s.Owner != "" && (base == nil || t.owns(s, base)):
 		return nil
 	case s.Owner == "" && base == nil:
-		if err := contents.CheckWritable(t.fsys, t.dir); err != nil { // a backup would fence its own stream
+		if err := backup.CheckWritable(t.fsys, t.dir); err != nil { // a backup would fence its own stream
 			return err
 		}
 		s = tierState{Stream: t.id(), Owner: cmp.Or(t.o.Owner, newOwner()), Epoch: 1}

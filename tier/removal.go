@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/partition"
@@ -71,7 +71,7 @@ func ownersIn(dir string) (owners []*Tier, others error) {
 	}
 	for _, part := range dirs {
 		t, settings, err := OpenStream(part, Options{Patience: removalPatience})
-		if err != nil && settings.URL != "" && contents.Uploaded(part) {
+		if err != nil && settings.URL != "" && backup.Uploaded(part) {
 			others = unrecorded(settings.URL, err)
 		}
 		if err != nil || t.replicated() {
@@ -97,8 +97,8 @@ func (t *Tier) recordPredecessors(ctx context.Context) error {
 	if isSet(filepath.Dir(dir)) {
 		dir = filepath.Dir(dir)
 	}
-	own, _ := contents.Identify(t.fsys, dir) // the upload reports the error
-	for _, r := range contents.Removals(filepath.Dir(dir)) {
+	own, _ := backup.Identify(t.fsys, dir) // the upload reports the error
+	for _, r := range backup.Removals(filepath.Dir(dir)) {
 		if r.Name != filepath.Base(dir) || r.ID == own.ID { // a stream that has returned is not its own predecessor
 			continue
 		}

@@ -22,7 +22,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -68,7 +68,7 @@ func restoreStream(ctx context.Context, b bucket.Bucket, id, dest string, o Opti
 	r := &restore{store: newStore(b, id, o), fsys: disk.OS(), dest: dest, o: o, salvage: salvage}
 	report, err := r.whole(ctx, b)
 	if err == nil {
-		_ = contents.ReserveFirstLog(r.fsys, dest) // the stream can be read, and its writer tries again
+		_ = backup.ReserveFirstLog(r.fsys, dest) // the stream can be read, and its writer tries again
 	}
 	return report, err
 }

@@ -14,9 +14,9 @@ import (
 
 	"example.com/ledger/control"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
@@ -240,7 +240,7 @@ func Remove(dir string) error {
 	link, lerr := os.Lstat(dir)
 	isLink := lerr == nil && link.Mode()&fs.ModeSymlink != 0
 	if isLink { // a backup looks for the record beside the link
-		finish := contents.Removing(dir)
+		finish := backup.Removing(dir)
 		defer finish()
 	}
 	if err == nil {

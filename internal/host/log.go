@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
@@ -184,7 +184,7 @@ func (l log) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([]ret
 		if err != nil {
 			return nil, err
 		}
-		if contents.IsCopy(disk.OS(), dir) {
+		if backup.IsCopy(disk.OS(), dir) {
 			return l.pruneBackup(ctx, dir, p, dryRun)
 		}
 	}
@@ -209,13 +209,13 @@ func (l log) pruneBackup(ctx context.Context, dir string, p retention.Policy,
 		if h, ok := l.d.Holder.(*held); ok {
 			note = h.backend.Warn
 		}
-		end, err := contents.BeginPruning(ctx, dir, note)
+		end, err := backup.BeginPruning(ctx, dir, note)
 		if err != nil {
 			return nil, err
 		}
 		defer end()
 	}
-	return contents.Prune(disk.OS(), dir, dryRun, func() ([]retention.Dropped, error) {
+	return backup.Prune(disk.OS(), dir, dryRun, func() ([]retention.Dropped, error) {
 		return read(ctx, l, func(v View) ([]retention.Dropped, error) {
 			if err := errors.Join(p.Validate(), v.Info().Compaction.CheckSettings(p, "")); err != nil {
 				return nil, err

@@ -10,9 +10,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"example.com/ledger"
+	"example.com/ledger/internal/backup/backuplog"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/base/logqueue"
-	"example.com/ledger/internal/format/backuplog"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/server"
 )

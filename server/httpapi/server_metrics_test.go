@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/format/backuplog"
+	"example.com/ledger/internal/backup/backuplog"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )

@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"path/filepath"
 
-	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/host/dirbackup"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
@@ -39,7 +39,7 @@ func Backup(ctx context.Context, dir, dest string, o BackupOptions) error {
 		}
 		for _, r := range reports {
 			if r.Older != "" {
-				o.OnNote(contents.OlderNote(r.Older))
+				o.OnNote(backup.OlderNote(r.Older))
 			}
 		}
 		return err

@@ -8,9 +8,9 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/engine/codeguard"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/importing"
@@ -235,7 +235,7 @@ func (im *importer) ensure(ctx context.Context) (created bool, err error) {
 // remove deletes the empty stream that ensure has created.
 func (im *importer) remove(ctx context.Context) error {
 	if im.direct {
-		finish := contents.Withdrawing(im.o.Dir)
+		finish := backup.Withdrawing(im.o.Dir)
 		defer finish()
 	}
 	err := im.dest.Close()

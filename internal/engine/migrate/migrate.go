@@ -22,9 +22,9 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
@@ -134,7 +134,7 @@ func runOn(ctx context.Context, fsys disk.FS, dir, dest string, o Options) (Repo
 	}
 	m.old = r.Info()
 	if m.old.Durability == stream.Replicated {
-		return m.report, contents.Refuse("the stream belongs to a cluster, and a copy of it would lack the producers: "+
+		return m.report, backup.Refuse("the stream belongs to a cluster, and a copy of it would lack the producers: "+
 			"run ledgerctl cluster backup and ledgerctl restore, and migrate the restored stream", stream.ErrOption)
 	}
 	if err := o.checkEvidence(m.old); err != nil {
@@ -198,7 +198,7 @@ func tiered(d metafile.Drop) bool { return strings.HasPrefix(d.Reason, metafile.
 
 // makeDir makes the destination; its parent must be there.
 func makeDir(fsys disk.FS, dir string) error {
-	if err := contents.CheckWritable(fsys, dir); err != nil {
+	if err := backup.CheckWritable(fsys, dir); err != nil {
 		return err
 	}
 	if err := fsys.Mkdir(dir); err != nil && !errors.Is(err, fs.ErrExist) {

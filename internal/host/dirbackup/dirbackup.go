@@ -17,11 +17,11 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/backup"
+	"example.com/ledger/internal/backup/backuplog"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/engine/replays"
-	"example.com/ledger/internal/format/backuplog"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/store"
@@ -58,7 +58,7 @@ func (b Backup) list(ctx context.Context) (names, others []string, _ error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(names) == 0 && len(contents.Removals(b.Dir)) == 0 { // the last removal must reach the backup too
+	if len(names) == 0 && len(backup.Removals(b.Dir)) == 0 { // the last removal must reach the backup too
 		return nil, nil, fmt.Errorf("%w: %s has no streams", stream.ErrNotFound, b.Dir)
 	}
 	entries, err := os.ReadDir(b.Dir)
@@ -92,13 +92,13 @@ func (b Backup) Run(ctx context.Context) error {
 	if err := b.check(ctx); err != nil {
 		return err
 	}
-	if _, err := os.Stat(filepath.Join(b.Dir, contents.Older)); err == nil {
-		b.Note(filepath.Join(b.Dir, contents.Older) + " has other copies, which the backup leaves out")
+	if _, err := os.Stat(filepath.Join(b.Dir, backup.Older)); err == nil {
+		b.Note(filepath.Join(b.Dir, backup.Older) + " has other copies, which the backup leaves out")
 	}
 	if err := stream.Internal(access.Key{}).MakeDirs(disk.OS(), b.Dest); err != nil {
 		return err
 	}
-	end, err := contents.BeginWriting(ctx, b.Dest, b.Note)
+	end, err := backup.BeginWriting(ctx, b.Dest, b.Note)
 	if err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func (b Backup) check(ctx context.Context) error {
 	for _, l := range live {
 		folders = append(folders, filepath.Join(l.dir, metafile.Consumers))
 	}
-	return contents.CheckMounted(b.Dest, folders, stream.ErrNotFound)
+	return backup.CheckMounted(b.Dest, folders, stream.ErrNotFound)
 }
 
 // copyInRounds lists the streams in each round, because the backup bears the time of its last one.
@@ -138,7 +138,7 @@ func (b Backup) copyInRounds(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		listing, unread := contents.List(b.Dir, names)
+		listing, unread := backup.List(b.Dir, names)
 		if err := b.copyAll(order, &listing, failures); err != nil {
 			return err
 		}
@@ -146,7 +146,7 @@ func (b Backup) copyInRounds(ctx context.Context) error {
 			return err
 		}
 		copied := survey(ctx, b.Dest, slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-			return errors.Is(failures[name], contents.ErrNotOwner)
+			return errors.Is(failures[name], backup.ErrNotOwner)
 		}))
 		if err := copied.lowerHolds(live); err != nil {
 			return err
@@ -168,7 +168,7 @@ func (b Backup) copyInRounds(ctx context.Context) error {
 }
 
 // copyAll is one round. failures has an entry for each stream that this run has tried: its first error, or nil.
-func (b Backup) copyAll(order []string, listing *contents.Listing, failures map[string]error) error {
+func (b Backup) copyAll(order []string, listing *backup.Listing, failures map[string]error) error {
 	if !b.Options.Adopt {
 		if err := listing.CheckOwner(b.Dest, stream.ErrExists); err != nil {
 			return err
@@ -196,7 +196,7 @@ func (b Backup) copyAll(order []string, listing *contents.Listing, failures map[
 // checkLeftOut fails if one of the subdirectories holds a stream, and warns of the others.
 func (b Backup) checkLeftOut(dirs []string) (all error) {
 	for _, dir := range dirs {
-		err := contents.CheckNotNested(dir)
+		err := backup.CheckNotNested(dir)
 		if err == nil {
 			b.Note(dir + " is not a stream, so the backup has nothing of it")
 		}
@@ -207,16 +207,16 @@ func (b Backup) checkLeftOut(dirs []string) (all error) {
 
 // claimNames moves the copies aside whose names other streams now have. It returns the errors of the streams that must
 // not be copied, by name.
-func (b Backup) claimNames(l *contents.Listing) map[string]error {
+func (b Backup) claimNames(l *backup.Listing) map[string]error {
 	replaced, refused := l.Claim(b.Dest)
 	for name, err := range refused {
 		refused[name] = fmt.Errorf("%w: %w", stream.ErrExists, err)
 	}
 	for _, old := range replaced {
-		kept, err := contents.Keep(disk.OS(), b.Dest, old)
+		kept, err := backup.Keep(disk.OS(), b.Dest, old)
 		refused[old.Name] = err
 		if err == nil {
-			b.Note(contents.OlderNote(kept))
+			b.Note(backup.OlderNote(kept))
 		}
 	}
 	return refused
@@ -254,7 +254,7 @@ func (all logs) order(names, first []string, known []replays.Replay) ([]string, 
 	}
 	for _, l := range all {
 		if l.replica {
-			return nil, contents.NodeStream(l.dir, stream.ErrOption)
+			return nil, backup.NodeStream(l.dir, stream.ErrOption)
 		}
 	}
 	for _, r := range known {

@@ -10,35 +10,35 @@ import (
 	"path/filepath"
 	"slices"
 
+	"example.com/ledger/internal/backup"
+	"example.com/ledger/internal/backup/backuplog"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/backuplog"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
 
-// Restore copies the streams of a backup into dir. It stops at the first error, and leaves
+// Restore copies the streams of the backup in root into dir. It stops at the first error, and leaves
 // dir marked as unfinished.
-func Restore(ctx context.Context, backup, dir string) error {
-	end, err := contents.BeginReading(ctx, backup, func(string) {})
+func Restore(ctx context.Context, root, dir string) error {
+	end, err := backup.BeginReading(ctx, root, func(string) {})
 	if err != nil {
 		return err
 	}
 	defer end()
-	listed, err := contents.Read(backup)
+	listed, err := backup.Read(root)
 	if err != nil {
 		return err
 	}
-	names, err := wanted(ctx, listed, backup)
+	names, err := wanted(ctx, listed, root)
 	if err != nil {
 		return err
 	}
 	if err := checkVacant(dir); err != nil {
 		return err
 	}
-	fsys, mark := disk.OS(), filepath.Join(dir, contents.Restoring)
+	fsys, mark := disk.OS(), filepath.Join(dir, backup.Restoring)
 	if err := stream.Internal(access.Key{}).MakeDirs(fsys, mark); err != nil {
 		return err
 	}
@@ -48,14 +48,14 @@ func Restore(ctx context.Context, backup, dir string) error {
 	}
 	defer func() { _ = lock.Close() }() // nothing was written through it
 	for _, name := range names {
-		if err := restoreOne(ctx, listed, backup, dir, name); err != nil {
+		if err := restoreOne(ctx, listed, root, dir, name); err != nil {
 			return err
 		}
 	}
 	for _, name := range names { // last, because the records need the space more
-		_ = contents.ReserveFirstLog(fsys, filepath.Join(dir, name)) // the stream can be read, and its writer tries again
+		_ = backup.ReserveFirstLog(fsys, filepath.Join(dir, name)) // the stream can be read, and its writer tries again
 	}
-	backuplog.Begin(fsys, dir, []string{backup})
+	backuplog.Begin(fsys, dir, []string{root})
 	if err := disk.RemoveAll(fsys, mark); err != nil {
 		return err
 	}
@@ -63,14 +63,14 @@ func Restore(ctx context.Context, backup, dir string) error {
 }
 
 // wanted returns the streams that a backup lists, and its other copies, unless their stream was removed or renamed.
-func wanted(ctx context.Context, listed contents.Contents, backup string) ([]string, error) {
-	copies, err := Names(ctx, backup)
+func wanted(ctx context.Context, listed backup.Contents, root string) ([]string, error) {
+	copies, err := Names(ctx, root)
 	if err != nil {
 		return nil, err
 	}
 	names, ids := slices.Sorted(maps.Keys(listed.Streams)), slices.Collect(maps.Values(listed.Streams))
 	for _, name := range copies {
-		e, err := contents.Identify(disk.OS(), filepath.Join(backup, name))
+		e, err := backup.Identify(disk.OS(), filepath.Join(root, name))
 		if err != nil {
 			return nil, err
 		}
@@ -80,11 +80,11 @@ func wanted(ctx context.Context, listed contents.Contents, backup string) ([]str
 		}
 	}
 	if len(names) == 0 && listed.At.IsZero() {
-		return nil, fmt.Errorf("%w: %s has no streams; check that its share is mounted", stream.ErrNotFound, backup)
+		return nil, fmt.Errorf("%w: %s has no streams; check that its share is mounted", stream.ErrNotFound, root)
 	}
 	for _, name := range names {
 		if err := metafile.CheckName(name); err != nil {
-			return nil, fmt.Errorf("%s: %w; use ledgerctl restore", backup, err)
+			return nil, fmt.Errorf("%s: %w; use ledgerctl restore", root, err)
 		}
 	}
 	return names, nil
@@ -98,7 +98,7 @@ func checkVacant(dir string) error {
 		return err
 	}
 	isEmpty := !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" })
-	isUnfinished := contents.CheckRestored(dir) != nil && !contents.Opened(disk.OS(), dir)
+	isUnfinished := backup.CheckRestored(dir) != nil && !backup.Opened(disk.OS(), dir)
 	if isEmpty || isUnfinished {
 		return nil
 	}
@@ -106,8 +106,8 @@ func checkVacant(dir string) error {
 }
 
 // restoreOne restores a stream or a set.
-func restoreOne(ctx context.Context, listed contents.Contents, backup, dir, name string) error {
-	fsys, from := disk.OS(), filepath.Join(backup, name)
+func restoreOne(ctx context.Context, listed backup.Contents, root, dir, name string) error {
+	fsys, from := disk.OS(), filepath.Join(root, name)
 	layout, err := os.ReadFile(filepath.Join(from, partition.SettingsFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return restorePart(ctx, from, filepath.Join(dir, name), listed.Ends[name])

@@ -15,9 +15,9 @@ import (
 	"strings"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/base/raftfiles"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/server"
@@ -63,8 +63,8 @@ func runServer(argument string) {
 
 // restoreCopy restores a backup in its place. Release 11's suite only copies one there, and no writer opens that.
 func restoreCopy(dir string) {
-	drops, _ := contents.ReadDrops(disk.OS(), dir) // most servers start without the stream
-	if drops.Source == nil || contents.Opened(disk.OS(), dir) {
+	drops, _ := backup.ReadDrops(disk.OS(), dir) // most servers start without the stream
+	if drops.Source == nil || backup.Opened(disk.OS(), dir) {
 		return
 	}
 	backup := filepath.Join(filepath.Dir(dir), ".copy")

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/engine/migrate"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"
@@ -222,7 +222,7 @@ func TestNoWriterStartsOnHalfARestore(t *testing.T) {
 	set := store.Config{Partitions: 2, Key: "sym"}
 	plain := must(store.Ensure[order](ctx, db, "plain", store.Config{}))
 	must(store.Ensure[order](ctx, db, "set", set))
-	work := filepath.Join(root, contents.Restoring)
+	work := filepath.Join(root, backup.Restoring)
 	check(t, os.Mkdir(work, 0o750))
 
 	options := stream.Options{Schema: plain.Stream().Schema()}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/host/dirbackup"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
@@ -98,7 +98,7 @@ func holdsStreams(ctx context.Context, dir string) bool {
 	if slices.Contains(names, partition.Dir("", 0)) { // partitions without their settings are a damaged set
 		return false
 	}
-	return len(names) > 0 || len(contents.Removals(dir)) > 0
+	return len(names) > 0 || len(backup.Removals(dir)) > 0
 }
 
 // backUpAll reports on each stream once, in the round that does most of the work.
@@ -133,7 +133,7 @@ func (a *app) copyWithBucket(ctx context.Context, dir, dest string,
 // note receives what a healthy run has to say.
 func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOptions,
 	note func(format string, args ...any)) error {
-	wasTiered := contents.DependsOnBucket(dest)
+	wasTiered := backup.DependsOnBucket(dest)
 	r, holds, err := a.copyWithBucket(ctx, dir, dest, o)
 	if err != nil {
 		return err
@@ -151,7 +151,7 @@ func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOp
 
 func (a *app) warnOlder(kept string) {
 	if kept != "" {
-		a.warnTier("%s", contents.OlderNote(kept))
+		a.warnTier("%s", backup.OlderNote(kept))
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 )
@@ -201,7 +201,7 @@ backup belongs to one cluster.`,
 		if o.Wait = wait.v; wait.set() && o.Wait <= 0 {
 			return usagef("--wait must be longer than 0")
 		}
-		wasTiered := contents.DependsOnBucket(args[1])
+		wasTiered := backup.DependsOnBucket(args[1])
 		stop := a.waiting("the node to confirm with a quorum that it is up to date, and for the copy")
 		r, err := cluster.BackupWith(ctx, args[0], args[1], o)
 		stop()
@@ -209,7 +209,7 @@ backup belongs to one cluster.`,
 		if errors.Is(err, cluster.ErrStale) && !o.Stale {
 			return &hintedError{err, "--stale copies the node's last checkpoint, which may lack acknowledged records"}
 		}
-		if errors.Is(err, stream.ErrExists) && !errors.Is(err, contents.ErrRefused) { // the error has its own remedy
+		if errors.Is(err, stream.ErrExists) && !errors.Is(err, backup.ErrRefused) { // the error has its own remedy
 			return &hintedError{err, "the conflict is in " + args[1]}
 		}
 		if err != nil {
@@ -235,7 +235,7 @@ backup belongs to one cluster.`,
 // noteDestination says what a backup has found and left in dest, even if it has failed.
 func (a *app) noteDestination(dest string, r cluster.BackupReport, failed bool) {
 	for _, kept := range r.Older {
-		a.warnTier("%s", contents.OlderNote(kept))
+		a.warnTier("%s", backup.OlderNote(kept))
 	}
 	if failed && len(r.Streams) > 0 {
 		a.note("%s copied to %s, but the backup is unfinished", plural(uint64(len(r.Streams)), "stream"), dest)

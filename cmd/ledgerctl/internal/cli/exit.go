@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/errno"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store/connect"
@@ -178,7 +178,7 @@ func (a *app) hint(err error) string {
 		return ""
 	case errors.Is(err, stream.ErrCorrupt), errors.Is(err, stream.ErrFault):
 		return "ledgerctl verify " + dir + " lists all problems"
-	case errors.Is(err, contents.ErrRefused): // it has its own remedy
+	case errors.Is(err, backup.ErrRefused): // it has its own remedy
 		return ""
 	case errors.Is(err, stream.ErrLocked):
 		return lockedHint(err)

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/engine/migrate"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -184,7 +184,7 @@ func (a *app) copyRecords(ctx context.Context, dir, dest string, o migrate.Optio
 // migrationHint adds the way forward to an error.
 func migrationHint(err error, dir string) error {
 	switch {
-	case errors.Is(err, contents.ErrRefused): // it has its own remedy
+	case errors.Is(err, backup.ErrRefused): // it has its own remedy
 		return err
 	case errors.Is(err, partition.ErrKey):
 		return &hintedError{err, "choose another partition key with --key FIELD"}

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/partition"
@@ -172,10 +172,10 @@ func (s *streamSearch) visitEntries(ctx context.Context, dir string, entries []f
 		case e.Name() == metafile.UnfinishedBackup:
 			unfinished := fmt.Errorf("the backup to %s is unfinished, and its streams are inconsistent", dir)
 			s.add(dir, &hintedError{unfinished, "run ledgerctl cluster backup again"})
-		case e.Name() == contents.Restoring:
-			s.add(dir, contents.CheckRestored(dir))
+		case e.Name() == backup.Restoring:
+			s.add(dir, backup.CheckRestored(dir))
 		case e.Type().IsRegular(), e.Type() == fs.ModeSocket: // a running writer may remove it meanwhile
-		case e.Name() == contents.Turn: // only a lock
+		case e.Name() == backup.Turn: // only a lock
 		case hidden:
 			s.note(path, "this directory is not checked")
 		default:

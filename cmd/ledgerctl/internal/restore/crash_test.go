@@ -11,8 +11,8 @@ import (
 	"sync"
 	"testing"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/partition"
@@ -70,7 +70,7 @@ func TestPowerCutInARestore(t *testing.T) {
 		defer func() { check(os.RemoveAll(image)) }()
 		check(sim.Copy(disk.OS(), image, d.FS(), modelDest))
 		placed := must(filepath.Glob(filepath.Join(image, "[a-z]*")))
-		_, err := os.Stat(filepath.Join(image, contents.Restoring))
+		_, err := os.Stat(filepath.Join(image, backup.Restoring))
 		return timesIn(placed), err != nil && len(placed) > 0
 	}
 

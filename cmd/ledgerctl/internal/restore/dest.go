@@ -8,8 +8,8 @@ import (
 	"io/fs"
 	"path/filepath"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/stream"
@@ -64,12 +64,12 @@ func (d *destination) check(it *item) (done bool, _ error) {
 	if errors.Is(err, fs.ErrNotExist) || (err == nil && len(entries) == 0) {
 		return false, nil
 	}
-	found, err := contents.Identify(d.fsys, dir)
+	found, err := backup.Identify(d.fsys, dir)
 	earlier := d.record.Streams[it.name]
 	switch {
 	case err != nil || found.ID != it.id || earlier.ID != it.id:
 		return false, fmt.Errorf("%w: %s is in the way", stream.ErrExists, dir)
-	case contents.Opened(d.fsys, dir):
+	case backup.Opened(d.fsys, dir):
 		return false, fmt.Errorf("%w: %s has been in use since it was restored", stream.ErrExists, dir)
 	}
 	return earlier.Sources == it.sum(), nil
@@ -77,7 +77,7 @@ func (d *destination) check(it *item) (done bool, _ error) {
 
 // begin locks the directory, and marks it as unfinished.
 func (d *destination) begin() (io.Closer, error) {
-	if err := engine.MakeDirs(d.fsys, filepath.Join(d.dir, contents.Restoring)); err != nil {
+	if err := engine.MakeDirs(d.fsys, filepath.Join(d.dir, backup.Restoring)); err != nil {
 		return nil, err
 	}
 	return d.fsys.Lock(d.dir)
@@ -85,11 +85,11 @@ func (d *destination) begin() (io.Closer, error) {
 
 func (d *destination) unfinished() error {
 	return fmt.Errorf("the restore to %s is unfinished: run ledgerctl restore again, or remove %s to do without the "+
-		"remaining streams", d.dir, filepath.Join(d.dir, contents.Restoring))
+		"remaining streams", d.dir, filepath.Join(d.dir, backup.Restoring))
 }
 
 func (d *destination) end() error {
-	if err := disk.RemoveAll(d.fsys, filepath.Join(d.dir, contents.Restoring)); err != nil {
+	if err := disk.RemoveAll(d.fsys, filepath.Join(d.dir, backup.Restoring)); err != nil {
 		return err
 	}
 	return d.fsys.SyncDir(d.dir)
@@ -98,7 +98,7 @@ func (d *destination) end() error {
 // work returns the path at which something is built, the same in every run.
 func (d *destination) work(what string) string {
 	sum := sha256.Sum256([]byte(what))
-	return filepath.Join(d.dir, contents.Restoring, fmt.Sprintf("%x", sum[:16]))
+	return filepath.Join(d.dir, backup.Restoring, fmt.Sprintf("%x", sum[:16]))
 }
 
 // emptyWork is work without the remains of an earlier run.
@@ -132,7 +132,7 @@ func (d *destination) place(it *item, built string, whole bool) error {
 	if err != nil {
 		return err
 	}
-	if err := contents.Unremove(d.fsys, d.dir, it.id); err != nil {
+	if err := backup.Unremove(d.fsys, d.dir, it.id); err != nil {
 		return err
 	}
 	if err := writeFile(d.fsys, d.dir, recordFile, b); err != nil {

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/host/tiering"
@@ -212,7 +212,7 @@ func (o *operator) killRemoval() {
 	o.backUp()
 	dir, bucket := o.dir(j), o.t.TempDir()
 	begin := func() error {
-		contents.Removing(dir)
+		backup.Removing(dir)
 		check(os.Rename(filepath.Join(dir, metafile.StreamFile), filepath.Join(dir, metafile.Removed)))
 		return sim.Copy(disk.OS(), bucket, disk.OS(), o.bucketDir)
 	}

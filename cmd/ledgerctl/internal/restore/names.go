@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
@@ -134,7 +134,7 @@ func (p *Plan) succession(it, other *item) string {
 	}
 	migrated := func(c *saved) bool {
 		return slices.ContainsFunc(other.copies(), func(to *saved) bool {
-			end, ok := contents.MigratedAt(to.settings, to.drops, c.settings.ID)
+			end, ok := backup.MigratedAt(to.settings, to.drops, c.settings.ID)
 			return ok && c.end <= end
 		})
 	}
@@ -223,7 +223,7 @@ func (p *Plan) noteDoubts() {
 	if len(p.o.Streams) > 0 {
 		return
 	}
-	var last backup
+	var last backupDir
 	if len(p.backups) > 0 {
 		last = p.backups[0]
 	}
@@ -238,7 +238,7 @@ func (p *Plan) noteDoubts() {
 		case it.reason != "":
 			p.warn("%s is restored: %s", it.name, it.reason)
 		case it.latest().Before(last.At):
-			p.warn("%s was not in the store at the last backup, but no removal is recorded, so it is restored", it.name)
+			p.warn("%s was not in the store at the last backupDir, but no removal is recorded, so it is restored", it.name)
 		case it.unrecorded && it.seen.IsZero():
 			unrecorded = append(unrecorded, it.name)
 		}

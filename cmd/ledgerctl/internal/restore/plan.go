@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -22,7 +22,7 @@ import (
 type Plan struct {
 	o        Options
 	dest     *destination
-	backups  []backup // newest first
+	backups  []backupDir // newest first
 	archives []*archive
 	items    []*item
 	removed  []*item // the destination records these, so that its backups free their names
@@ -90,7 +90,7 @@ func (p *Plan) readSources(ctx context.Context) error {
 		}
 		p.backups = append(p.backups, b)
 	}
-	slices.SortStableFunc(p.backups, func(a, b backup) int { return b.At.Compare(a.At) })
+	slices.SortStableFunc(p.backups, func(a, b backupDir) int { return b.At.Compare(a.At) })
 	for _, b := range p.backups {
 		if err := p.addBackup(b); err != nil {
 			return err
@@ -176,7 +176,7 @@ func (p *Plan) warnOfRefusals() {
 		for _, name := range slices.Sorted(maps.Keys(b.Refused)) {
 			isWanted := slices.ContainsFunc(p.items, func(it *item) bool { return it.name == name })
 			if isWanted || len(p.o.Streams) == 0 {
-				p.warn("the last backup to %s has not copied %s, so its copy may be outdated, or of another stream: %s",
+				p.warn("the last backupDir to %s has not copied %s, so its copy may be outdated, or of another stream: %s",
 					b.dir, name, b.Refused[name])
 			}
 		}
@@ -188,14 +188,14 @@ func (p *Plan) warnOfHistories() {
 	for _, dir := range p.histories {
 		name := filepath.Base(dir)
 		set := strings.TrimSuffix(name, filepath.Ext(name)) // if it is a partition's
-		kept, _ := contents.Identify(p.o.fsys, dir)         // the stream may have another name by now
+		kept, _ := backup.Identify(p.o.fsys, dir)           // the stream may have another name by now
 		isOwner := func(it *item) bool {
 			hasID := slices.ContainsFunc(it.parts, func(x *part) bool { return x.has(kept.First) })
 			return hasID || it.name == name || it.name == set
 		}
 		if slices.ContainsFunc(p.items, isOwner) {
 			p.warn("%s has two histories: %s; the second is left out, and ledgerctl restore %s NEWDIR restores it", name,
-				contents.Histories(dir), filepath.Dir(dir))
+				backup.Histories(dir), filepath.Dir(dir))
 		}
 	}
 }

@@ -8,10 +8,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"example.com/ledger/internal/backup"
+	"example.com/ledger/internal/backup/backuplog"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/backuplog"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
@@ -168,7 +168,7 @@ func onlyRecords(err error) bool {
 // from the newest copy only. It returns the records that are still missing.
 func (j *job) fill(ctx context.Context, x *part, base *saved, dir string,
 	reachable journal.Ranges) (journal.Ranges, error) {
-	drops, err := contents.ReadDrops(j.fsys, dir)
+	drops, err := backup.ReadDrops(j.fsys, dir)
 	if err != nil {
 		return nil, err
 	}
@@ -216,12 +216,12 @@ func (j *job) takeSegments(from, to string, drops metafile.Drops, wanted journal
 		if !isSegment {
 			continue
 		}
-		end, err := contents.SegmentEnd(j.fsys, filepath.Join(from, e.Name))
+		end, err := backup.SegmentEnd(j.fsys, filepath.Join(from, e.Name))
 		if err != nil {
 			return drops, err
 		}
 		gap := first
-		if own, err := contents.SegmentEnd(j.fsys, filepath.Join(to, e.Name)); err == nil {
+		if own, err := backup.SegmentEnd(j.fsys, filepath.Join(to, e.Name)); err == nil {
 			gap = own // a backup may have only its start
 		}
 		anyWanted := slices.ContainsFunc(wanted, func(r journal.Range) bool { return r.From < end && gap < r.To })

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/store/local"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -27,7 +27,7 @@ func TestNoClockLeavesOutALiveStream(t *testing.T) {
 		s.saveAll()
 		check(stream.Remove(dir))
 		tomorrow := time.Now().Add(24 * time.Hour)
-		check(os.Chtimes(contents.RemovalPath(s.root, id), tomorrow, tomorrow))
+		check(os.Chtimes(backup.RemovalPath(s.root, id), tomorrow, tomorrow))
 		s.saveAll()
 		second := t.TempDir()
 		check(local.Backup(t.Context(), s.backup, second, local.BackupOptions{}))

@@ -5,19 +5,19 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/partition"
 )
 
 // findLastNames returns, by ID, the name under which a backup has last copied each stream that the store has renamed,
-// and no longer had at the last backup. The contents list only the names of the other streams. dirs are the copies.
-func (p *Plan) findLastNames(b backup, dirs []string) map[string]string {
+// and no longer had at the last backupDir. The contents list only the names of the other streams. dirs are the copies.
+func (p *Plan) findLastNames(b backupDir, dirs []string) map[string]string {
 	if b.At.IsZero() { // backups of single streams may have any names
 		return nil
 	}
 	byID := map[string][]string{}
 	for _, dir := range dirs {
-		if e, err := contents.Identify(p.o.fsys, dir); err == nil { // addCopy reports the error
+		if e, err := backup.Identify(p.o.fsys, dir); err == nil { // addCopy reports the error
 			byID[e.ID] = append(byID[e.ID], dir)
 		}
 	}
@@ -35,7 +35,7 @@ func (p *Plan) findLastNames(b backup, dirs []string) map[string]string {
 }
 
 // compareCopies orders two copies of a stream or set, the older one first. Only some partitions may have grown.
-func (p *Plan) compareCopies(b backup, x, y string) int {
+func (p *Plan) compareCopies(b backupDir, x, y string) int {
 	older, newer := p.readParts(b, x), p.readParts(b, y)
 	if len(older) != len(newer) || len(older) == 0 {
 		return len(older) - len(newer)
@@ -49,7 +49,7 @@ func (p *Plan) compareCopies(b backup, x, y string) int {
 }
 
 // readParts returns the stream in dir, or its partitions, as far as they can be read.
-func (p *Plan) readParts(b backup, dir string) (parts []*saved) {
+func (p *Plan) readParts(b backupDir, dir string) (parts []*saved) {
 	dirs, err := partition.Dirs(dir)
 	if err != nil {
 		dirs = []string{dir}

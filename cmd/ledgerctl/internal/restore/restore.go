@@ -13,9 +13,9 @@ import (
 	"maps"
 	"path/filepath"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -102,12 +102,12 @@ func (p *Plan) Run(ctx context.Context, progress Progress) (Result, error) {
 		r.Problems = append(r.Problems, j.problems...)
 	}
 	for _, dir := range r.Restored { // last, because the records need the space more
-		if err := contents.ReserveFirstLog(p.o.fsys, dir); err != nil {
+		if err := backup.ReserveFirstLog(p.o.fsys, dir); err != nil {
 			p.warn("%s can be read, but its writer needs space for a write-ahead log: %v", dir, err)
 		}
 	}
 	for _, it := range p.removed {
-		if err := disk.Replace(p.o.fsys, contents.RemovalPath(p.o.Dest, it.id), disk.Content(nil)); err != nil {
+		if err := disk.Replace(p.o.fsys, backup.RemovalPath(p.o.Dest, it.id), disk.Content(nil)); err != nil {
 			return r, err
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/backup/backuplog"
 	"example.com/ledger/internal/engine/migrate"
-	"example.com/ledger/internal/format/backuplog"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"

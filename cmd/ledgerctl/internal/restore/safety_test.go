@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/partition"
@@ -62,25 +62,25 @@ func TestNoWriterOpensABackup(t *testing.T) {
 	must(stream.Backup(t.Context(), filepath.Join(s.root, "fills"), filepath.Join(singles, "fills")))
 	must(partition.BackupWith(t.Context(), filepath.Join(s.root, "orders"), filepath.Join(singles, "orders"),
 		stream.BackupOptions{}))
-	for _, backup := range []string{s.backup, second, singles} {
-		before := filesIn(backup)
-		_, errStream := stream.Open(filepath.Join(backup, "fills"), stream.OpenOptions{})
-		_, errSet := partition.Open(filepath.Join(backup, "orders"), partition.OpenOptions{})
-		_, errCluster := cluster.Create(backup, cluster.Options{Listen: "127.0.0.1:0"})
+	for _, dir := range []string{s.backup, second, singles} {
+		before := filesIn(dir)
+		_, errStream := stream.Open(filepath.Join(dir, "fills"), stream.OpenOptions{})
+		_, errSet := partition.Open(filepath.Join(dir, "orders"), partition.OpenOptions{})
+		_, errCluster := cluster.Create(dir, cluster.Options{Listen: "127.0.0.1:0"})
 		refusals := []error{errStream, errSet, errCluster}
-		if backup != singles {
-			_, errServer := server.OpenRegistry(backup, server.RegistryOptions{})
-			_, errCreate := stream.Create(filepath.Join(backup, "new"), stream.Options{Schema: timeOnly})
+		if dir != singles {
+			_, errServer := server.OpenRegistry(dir, server.RegistryOptions{})
+			_, errCreate := stream.Create(filepath.Join(dir, "new"), stream.Options{Schema: timeOnly})
 			refusals = append(refusals, errServer, errCreate)
 		}
 		for i, err := range refusals {
-			if !errors.Is(err, contents.ErrRefused) || !strings.Contains(err.Error(), "ledgerctl restore "+backup) {
-				t.Errorf("writer %d in %s gives %v", i, backup, err)
+			if !errors.Is(err, backup.ErrRefused) || !strings.Contains(err.Error(), "ledgerctl restore "+dir) {
+				t.Errorf("writer %d in %s gives %v", i, dir, err)
 			}
 		}
-		check(must(server.OpenRegistry(backup, server.RegistryOptions{ReadOnly: true})).Close())
-		if !maps.Equal(filesIn(backup), before) {
-			t.Errorf("%s has changed", backup)
+		check(must(server.OpenRegistry(dir, server.RegistryOptions{ReadOnly: true})).Close())
+		if !maps.Equal(filesIn(dir), before) {
+			t.Errorf("%s has changed", dir)
 		}
 	}
 	dest := t.TempDir()
@@ -102,7 +102,7 @@ func TestRepairedCopyStaysABackup(t *testing.T) {
 	must(stream.Backup(t.Context(), dir, copied))
 	check(os.Remove(filepath.Join(copied, segment.Name(4))))
 	must(verify.Repair(t.Context(), copied, verify.RepairOptions{Apply: true}))
-	if _, err := stream.Open(copied, stream.OpenOptions{}); !errors.Is(err, contents.ErrRefused) {
+	if _, err := stream.Open(copied, stream.OpenOptions{}); !errors.Is(err, backup.ErrRefused) {
 		t.Errorf("a writer gives %v", err)
 	}
 }
@@ -116,11 +116,11 @@ func TestBackupNeverOwnsTheBucket(t *testing.T) {
 	s.appendTo(dir, 4)
 	must(stream.Alter(dir, stream.Change{Tier: new(s.bucket.String())}, stream.OpenOptions{}))
 	s.saveAll()
-	if err := s.uploadFrom(copied); !errors.Is(err, contents.ErrRefused) {
+	if err := s.uploadFrom(copied); !errors.Is(err, backup.ErrRefused) {
 		t.Errorf("the first upload gives %v", err)
 	}
 	check(s.uploadFrom(dir))
-	if err := s.tierOf(copied).Adopt(t.Context()); !errors.Is(err, contents.ErrRefused) {
+	if err := s.tierOf(copied).Adopt(t.Context()); !errors.Is(err, backup.ErrRefused) {
 		t.Errorf("the adoption gives %v", err)
 	}
 }
@@ -164,7 +164,7 @@ func TestDrillCannotDisplaceProduction(t *testing.T) {
 				for range 2 { // the drill first continues the copy, and then differs from it
 					before := filesIn(s.backup)
 					err := s.backUpFrom(drill, local.BackupOptions{})
-					if !errors.Is(err, contents.ErrNotOwner) || !maps.Equal(filesIn(s.backup), before) {
+					if !errors.Is(err, backup.ErrNotOwner) || !maps.Equal(filesIn(s.backup), before) {
 						t.Fatalf("the drill's backup gives %v", err)
 					}
 					times = append(times, s.appendTo(dir, 2)...)
@@ -204,7 +204,7 @@ func TestUnopenedCopyCannotRemoveAStreamFromTheBackup(t *testing.T) {
 	s.createIn(drill, "fills")
 	before := filesIn(s.backup)
 	err := s.backUpFrom(drill, local.BackupOptions{})
-	if !errors.Is(err, contents.ErrNotOwner) || !maps.Equal(filesIn(s.backup), before) {
+	if !errors.Is(err, backup.ErrNotOwner) || !maps.Equal(filesIn(s.backup), before) {
 		t.Errorf("the drill's backup gives %v", err)
 	}
 }
@@ -220,7 +220,7 @@ func TestFormerBackupKeepsItsQuietStreams(t *testing.T) {
 	s.saveAll()
 	check(os.RemoveAll(filepath.Join(s.backup, "busy")))
 	check(os.Rename(filepath.Join(s.root, "busy"), filepath.Join(s.backup, "busy")))
-	if err := contents.CheckWritable(disk.OS(), filepath.Join(s.backup, "quiet")); err != nil {
+	if err := backup.CheckWritable(disk.OS(), filepath.Join(s.backup, "quiet")); err != nil {
 		t.Error(err)
 	}
 }
@@ -233,7 +233,7 @@ func TestOneAdoptionAfterTheRestoreOfOneStream(t *testing.T) {
 	check(os.RemoveAll(filepath.Join(s.root, "fills")))
 	s.restore(Options{Backups: []string{s.backup}, Dest: s.root, Streams: []string{"fills"}})
 	later := s.appendTo(filepath.Join(s.root, "orders"), 2)
-	if err := s.backUpFrom(s.root, local.BackupOptions{}); !errors.Is(err, contents.ErrNotOwner) {
+	if err := s.backUpFrom(s.root, local.BackupOptions{}); !errors.Is(err, backup.ErrNotOwner) {
 		t.Errorf("before the adoption, the backup gives %v", err)
 	}
 	if got := s.restore(Options{Backups: []string{s.backup}}); !slices.Equal(got.times[orders], later) {
@@ -376,7 +376,7 @@ func TestRemovedStreamReturnsAsItWasLast(t *testing.T) {
 			s.saveAll()
 			dest := t.TempDir()
 			got := s.restore(Options{Backups: []string{s.backup}, Streams: []string{id}, Dest: dest})
-			if !slices.Equal(got.times[id], times) || !contents.IsStream(filepath.Join(dest, last)) {
+			if !slices.Equal(got.times[id], times) || !backup.IsStream(filepath.Join(dest, last)) {
 				t.Errorf("renamed to %s, reused is %v: the restore gives %+v", last, reused, got)
 			}
 		}
@@ -404,7 +404,7 @@ func TestRestoreInGo(t *testing.T) {
 	}
 	check(local.Restore(t.Context(), s.backup, dest))
 	got := timesIn([]string{filepath.Join(dest, "fills"), filepath.Join(dest, "orders")})
-	if !slices.Equal(got[id], times) || len(got) != 3 || contents.IsStream(filepath.Join(dest, "scratch")) {
+	if !slices.Equal(got[id], times) || len(got) != 3 || backup.IsStream(filepath.Join(dest, "scratch")) {
 		t.Errorf("the restore has %v", got)
 	}
 	s.appendTo(filepath.Join(dest, "fills"), 1)
@@ -413,7 +413,7 @@ func TestRestoreInGo(t *testing.T) {
 	check(os.Remove(segments[len(segments)-1]))
 	dest = t.TempDir()
 	if err := local.Restore(t.Context(), s.backup, dest); !errors.Is(err, stream.ErrCorrupt) ||
-		contents.CheckRestored(dest) == nil {
+		backup.CheckRestored(dest) == nil {
 		t.Errorf("without the last segment, the restore gives %v", err)
 	}
 }

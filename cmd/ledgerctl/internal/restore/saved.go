@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
@@ -46,9 +46,9 @@ type saved struct {
 	evidence   tierapi.EvidenceEnd // in a bucket
 }
 
-// readCopy reads the stream in dir, which belongs to a backup. listed is the time of the backup, if that is known.
-func readCopy(fsys disk.FS, backup, dir string, listed time.Time) (*saved, error) {
-	c := &saved{source: backup, dir: dir, older: within(dir, filepath.Join(backup, contents.Older))}
+// readCopy reads the stream in dir, of the backup in root. listed is the time of the backup, if that is known.
+func readCopy(fsys disk.FS, root, dir string, listed time.Time) (*saved, error) {
+	c := &saved{source: root, dir: dir, older: within(dir, filepath.Join(root, backup.Older))}
 	r, err := engine.OpenReader(fsys, dir)
 	if err != nil {
 		return nil, err
@@ -149,7 +149,7 @@ func (c *saved) forkFrom(newer *saved) uint64 {
 	if c.settings.ID != newer.settings.ID { // an earlier restore has created the partition again
 		return 0
 	}
-	return min(c.end, contents.Fork(c.drops.Lineages, newer.drops.Lineages))
+	return min(c.end, backup.Fork(c.drops.Lineages, newer.drops.Lineages))
 }
 
 // before returns the copy without the records from end on.
@@ -170,7 +170,7 @@ func (c *saved) writtenAfter(other *saved) bool {
 
 // wholeDir returns the directory of an older copy's stream or set.
 func (c *saved) wholeDir() string {
-	if parent := filepath.Dir(c.dir); filepath.Base(filepath.Dir(parent)) != contents.Older {
+	if parent := filepath.Dir(c.dir); filepath.Base(filepath.Dir(parent)) != backup.Older {
 		return parent
 	}
 	return c.dir

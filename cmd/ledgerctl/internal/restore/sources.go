@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/remote/tierapi"
@@ -25,10 +25,10 @@ import (
 	"example.com/ledger/tier/bucket"
 )
 
-// A backup is a directory that ledgerctl backup or cluster backup has written.
-type backup struct {
+// A backupDir is a directory that ledgerctl backup or cluster backup has written.
+type backupDir struct {
 	dir string
-	contents.Contents
+	backup.Contents
 
 	single    bool              // dir is the copy of one stream or set
 	lastNames map[string]string // by ID, of the streams that the store no longer had: see findLastNames
@@ -44,7 +44,7 @@ func AwaitBackups(ctx context.Context, o Options) (end func(), _ error) {
 		}
 	}
 	for _, dir := range o.Backups {
-		f, err := contents.BeginReading(ctx, dir, o.Warn)
+		f, err := backup.BeginReading(ctx, dir, o.Warn)
 		if err != nil {
 			end()
 			return nil, err
@@ -55,7 +55,7 @@ func AwaitBackups(ctx context.Context, o Options) (end func(), _ error) {
 }
 
 // openBackup refuses what is no backup.
-func (p *Plan) openBackup(dir string) (backup, error) {
+func (p *Plan) openBackup(dir string) (backupDir, error) {
 	has := func(name string) bool {
 		_, err := p.o.fsys.Stat(filepath.Join(dir, name))
 		return err == nil
@@ -63,27 +63,27 @@ func (p *Plan) openBackup(dir string) (backup, error) {
 	switch {
 	case has(metafile.StreamFile), has(metafile.PartitionsFile):
 		if has(filepath.Join("..", metafile.PartitionsFile)) {
-			return backup{}, fmt.Errorf("%w: %s is one partition: give its set", stream.ErrOption, dir)
+			return backupDir{}, fmt.Errorf("%w: %s is one partition: give its set", stream.ErrOption, dir)
 		}
-		return backup{dir: dir, single: true}, nil
+		return backupDir{dir: dir, single: true}, nil
 	case has(metafile.NodeDir):
-		return backup{}, fmt.Errorf("%w: %s is a cluster's node: run ledgerctl cluster backup on it first",
+		return backupDir{}, fmt.Errorf("%w: %s is a cluster's node: run ledgerctl cluster backup on it first",
 			stream.ErrOption, dir)
 	case has(metafile.UnfinishedBackup):
-		p.warn("the last backup to %s is unfinished, so its streams end at different moments, and some may be "+
+		p.warn("the last backupDir to %s is unfinished, so its streams end at different moments, and some may be "+
 			"missing", dir)
 	}
-	c, err := contents.Read(dir)
+	c, err := backup.Read(dir)
 	if errors.Is(err, stream.ErrCorrupt) {
 		p.unread = append(p.unread, unread{err: fmt.Errorf("%w; streams may be missing, and removed ones return", err)})
 	} else if err != nil {
-		return backup{}, err
+		return backupDir{}, err
 	}
-	return backup{dir: dir, Contents: c}, nil
+	return backupDir{dir: dir, Contents: c}, nil
 }
 
 // addBackup takes the streams that a backup lists, and all copies in it. Newer backups come first.
-func (p *Plan) addBackup(b backup) error {
+func (p *Plan) addBackup(b backupDir) error {
 	if b.single {
 		dir, err := filepath.Abs(b.dir) // the stream gets the directory's name
 		if err != nil {
@@ -102,7 +102,7 @@ func (p *Plan) addBackup(b backup) error {
 	if len(dirs) == 0 && b.At.IsZero() {
 		return fmt.Errorf("%w: %s has no streams; check that its share is mounted", stream.ErrNotFound, b.dir)
 	}
-	older, err := p.folders(filepath.Join(b.dir, contents.Older))
+	older, err := p.folders(filepath.Join(b.dir, backup.Older))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -111,7 +111,7 @@ func (p *Plan) addBackup(b backup) error {
 		if err != nil {
 			return err
 		}
-		if contents.IsHistory(folder) {
+		if backup.IsHistory(folder) {
 			p.histories = append(p.histories, kept...)
 		} else {
 			dirs = append(dirs, kept...)
@@ -139,7 +139,7 @@ func (p *Plan) folders(dir string) (paths []string, _ error) {
 }
 
 // addCopy takes the stream or set in dir.
-func (p *Plan) addCopy(b backup, dir string) error {
+func (p *Plan) addCopy(b backupDir, dir string) error {
 	layout, err := partition.ReadLayout(dir)
 	if err == nil {
 		return p.addSet(b, dir, layout)
@@ -163,7 +163,7 @@ func (p *Plan) addCopy(b backup, dir string) error {
 
 // passOver warns of a directory that is no stream, and fails if it holds some.
 func (p *Plan) passOver(dir string) error {
-	nested, err := contents.Nested(dir)
+	nested, err := backup.Nested(dir)
 	if err != nil {
 		return err
 	}
@@ -182,7 +182,7 @@ func (p *Plan) passOver(dir string) error {
 }
 
 // expect counts the records that the backup has recorded among those of a copy, so that their loss is named.
-func (b backup) expect(it *item, c *saved) {
+func (b backupDir) expect(it *item, c *saved) {
 	path, _ := filepath.Rel(b.dir, c.dir) // it was joined to b.dir
 	path = filepath.ToSlash(path)
 	if name, _, _ := strings.Cut(path, "/"); b.Streams[name] == it.id {
@@ -198,7 +198,7 @@ func (p *Plan) holdsNoStream(dir string) bool {
 	})
 }
 
-func (p *Plan) addSet(b backup, dir string, layout partition.Layout) error {
+func (p *Plan) addSet(b backupDir, dir string, layout partition.Layout) error {
 	it, renamed := p.itemOfCopy(b, metafile.FormatID(layout.ID), dir)
 	it.grow(layout)
 	for i := range partition.Max { // an interrupted backup may have more partitions than its layout
@@ -219,7 +219,7 @@ func (p *Plan) addSet(b backup, dir string, layout partition.Layout) error {
 }
 
 // itemOfCopy returns the item of a copy in a backup, and whether the stream was renamed after that copy.
-func (p *Plan) itemOfCopy(b backup, id, dir string) (it *item, renamed bool) {
+func (p *Plan) itemOfCopy(b backupDir, id, dir string) (it *item, renamed bool) {
 	name := filepath.Base(dir)
 	for _, other := range slices.Sorted(maps.Keys(b.Streams)) {
 		if b.Streams[other] == id && b.Streams[name] != id {
@@ -231,7 +231,7 @@ func (p *Plan) itemOfCopy(b backup, id, dir string) (it *item, renamed bool) {
 	}
 	it = p.itemFor(id, name, b.dir)
 	it.unrecorded = it.unrecorded || (b.At.IsZero() && !b.single)
-	if !within(dir, filepath.Join(b.dir, contents.Older)) {
+	if !within(dir, filepath.Join(b.dir, backup.Older)) {
 		it.currentIn = append(it.currentIn, b.dir)
 	}
 	return it, false

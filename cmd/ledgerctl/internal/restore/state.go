@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/retention"
@@ -102,7 +102,7 @@ func (j *job) writeState(x *part, base *saved, dir string, wanted settings, dict
 }
 
 func (j *job) writeSettings(x *part, base *saved, dir string, wanted settings) error {
-	m, err := contents.ReadSettings(j.fsys, dir)
+	m, err := backup.ReadSettings(j.fsys, dir)
 	if err != nil {
 		return err
 	}

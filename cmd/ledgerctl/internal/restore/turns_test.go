@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/store/local"
 )
 
@@ -33,7 +33,7 @@ func TestJobsOnOneBackupTakeTurns(t *testing.T) {
 		t.Error("the backup has not waited for the restore")
 	}
 
-	endBackup := must(contents.BeginWriting(t.Context(), s.backup, nil))
+	endBackup := must(backup.BeginWriting(t.Context(), s.backup, nil))
 	defer endBackup()
 	ctx, giveUp := context.WithCancel(t.Context())
 	defer giveUp()
@@ -58,10 +58,10 @@ func TestReplacedMachineLeavesTheContents(t *testing.T) {
 	check(s.removeFrom(s.root, "scratch"))
 	added := s.createIn(s.root, "new")
 	s.adopt()
-	if err := local.Backup(t.Context(), first, s.backup, local.BackupOptions{}); !errors.Is(err, contents.ErrNotOwner) {
+	if err := local.Backup(t.Context(), first, s.backup, local.BackupOptions{}); !errors.Is(err, backup.ErrNotOwner) {
 		t.Fatalf("the replaced machine's backup gives %v", err)
 	}
-	c := must(contents.Read(s.backup))
+	c := must(backup.Read(s.backup))
 	if c.Removed[removed].IsZero() || c.Streams["new"] != added {
 		t.Errorf("the contents are %+v", c)
 	}

@@ -1,4 +1,4 @@
-package contents
+package backup
 
 import (
 	"errors"
@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/backup/backuplog"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/backuplog"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 )

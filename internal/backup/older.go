@@ -1,4 +1,4 @@
-package contents
+package backup
 
 // This file keeps the copies that a backup would otherwise overwrite.
 

@@ -1,4 +1,4 @@
-package contents
+package backup
 
 // This file applies retention to the copy of a stream. A writer would leave a write-ahead log there, after which no
 // backup continues, and would need disk space for that log.
@@ -11,8 +11,8 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/backup/backuplog"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/backuplog"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/retention"

@@ -1,4 +1,4 @@
-package contents
+package backup
 
 // This file has what stands in the way of a backup: another job, or a copy that it must not change.
 

@@ -1,4 +1,4 @@
-package contents
+package backup
 
 import (
 	"errors"
@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"example.com/ledger/internal/backup/backuplog"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/backuplog"
 	"example.com/ledger/internal/format/streamdir"
 )
 

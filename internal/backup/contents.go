@@ -1,6 +1,6 @@
-// Package contents records which streams a store had at a backup, and which it has removed. A restore needs both to
+// Package backup records which streams a store had at a backup, and which it has removed. A restore needs both to
 // tell a removed stream from a lost one. docs/spec/format.md describes the files.
-package contents
+package backup
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package contents
+package backup
 
 // This file keeps writers out of backups and unfinished restores.
 

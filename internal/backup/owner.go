@@ -1,4 +1,4 @@
-package contents
+package backup
 
 // This file decides which directory may update a backup. A restored stream, a drill and a copy by cp all have the ID
 // of the original. But each begins a lineage that has a cause, and a backup has the lineages of its owner.
