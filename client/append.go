@@ -53,8 +53,8 @@ var emptyFields [protocol.HeaderSize + protocol.AppendFields]byte
 
 // submit queues a copy of a batch, and waits only while too much is unanswered. Batches are appended in the order of
 // the calls. If the connection breaks, the batch is sent again, and appended once.
-func (s *wireStream) submit(ctx context.Context, want uint64, recs []byte) (*promise, error) {
-	r, err := s.submitGuarded(ctx, &submission{rows: recs, want: want, guard: codeguard.From(ctx, s.schema)})
+func (s *wireStream) submit(ctx context.Context, want uint64, rows codeguard.Rows) (*promise, error) {
+	r, err := s.submitGuarded(ctx, &submission{rows: rows.Bytes, want: want, guard: rows.Guard})
 	return r.pending, err
 }
 

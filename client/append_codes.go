@@ -93,7 +93,7 @@ func (s *wireStream) settleCodes(verified *batch, l *link, outcome error) error 
 }
 
 // verifyCodes verifies the rows of a call, before each attempt to send it.
-func (p *part) verifyCodes(ctx context.Context, l *link, rows []byte) error {
+func (p *part) verifyCodes(ctx context.Context, l *link, rows codeguard.Rows) error {
 	intern := func(ctx context.Context, field string, texts ...string) (codes []uint64, err error) {
 		r := p.address(wirecall.Request{Op: wirecall.OpIntern.Name, Field: field}, 0)
 		for _, text := range texts {
@@ -102,5 +102,5 @@ func (p *part) verifyCodes(ctx context.Context, l *link, rows []byte) error {
 		err = l.invoke(ctx, r, into(&codes))
 		return codes, err
 	}
-	return codeguard.From(ctx, p.d.schema).Verify(ctx, l.epoch, rows, intern)
+	return rows.Guard.Verify(ctx, l.epoch, rows.Bytes, intern)
 }

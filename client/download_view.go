@@ -102,7 +102,7 @@ func (d download) copyPart(ctx context.Context, p source) (*streamcopy.Copy, err
 		if err != nil {
 			return nil, err
 		}
-		stored := source{d: d.d.inVersion(h, h.Newest().Stored), name: p.name, id: p.id}
+		stored := source{d: d.d.inVersion(h, h.Newest().Stored), name: p.name, id: p.id, fresh: d.fresh}
 		if err := stored.fetch(ctx, store.ScanRequest{From: &d.from, To: d.to}, c.Add); err != nil {
 			return c, err
 		}
@@ -129,7 +129,9 @@ func (s source) queryHere(ctx context.Context, r report.Request, w report.Writer
 			return nil, err
 		}
 		others = append(others, other)
-		return other.Source(), nil
+		read := other.Source().(source)
+		read.fresh = s.fresh
+		return read, nil
 	}
 	err = report.Run(ctx, d, r, w, report.Options{Open: open})
 	for _, other := range others {

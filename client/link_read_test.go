@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/remote/framing"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/poll"
@@ -109,7 +110,7 @@ func (c *loneCaller) append() {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
 	defer cancel()
-	done, err := c.s.appendBatch(ctx, rows(c.s.schema, int(c.next), 1), nil)
+	done, err := c.s.appendBatch(ctx, codeguard.Rows{Bytes: rows(c.s.schema, int(c.next), 1)}, nil)
 	if err != nil || done.First != c.next {
 		c.t.Fatalf("got record %d, %v; want %d", done.First, err, c.next)
 	}
@@ -174,7 +175,7 @@ func TestEveryKindOfRequestIsRead(t *testing.T) {
 			return nil
 		},
 		"receipt": func() error {
-			p, err := c.s.submit(ctx, protocol.AnySeq, rows(c.s.schema, int(c.next), 1))
+			p, err := c.s.submit(ctx, protocol.AnySeq, codeguard.Rows{Bytes: rows(c.s.schema, int(c.next), 1)})
 			if err != nil {
 				return err
 			}
@@ -207,7 +208,7 @@ func cancelWhileReading(t *testing.T, c *loneCaller) {
 		l := c.untilCallersRead()
 		ctx, cancel := context.WithCancel(t.Context())
 		c.valve.limit.Store(limit)
-		p, err := c.s.submit(ctx, protocol.AnySeq, rows(c.s.schema, int(c.next), 1))
+		p, err := c.s.submit(ctx, protocol.AnySeq, codeguard.Rows{Bytes: rows(c.s.schema, int(c.next), 1)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -261,7 +262,7 @@ func TestIdleLinkNoticesDisconnect(t *testing.T) {
 func TestResponseIsReadWithoutWait(t *testing.T) {
 	c := newLoneCaller(t)
 	l := c.untilCallersRead()
-	p, err := c.s.submit(t.Context(), protocol.AnySeq, rows(c.s.schema, 0, 1))
+	p, err := c.s.submit(t.Context(), protocol.AnySeq, codeguard.Rows{Bytes: rows(c.s.schema, 0, 1)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/testkit/wiretest"
 	"example.com/ledger/stream"
@@ -40,7 +41,8 @@ func TestUnknownOutcome(t *testing.T) {
 			pending := make([]*promise, len(c.unknown))
 			for i := range pending {
 				var err error
-				if pending[i], err = s.submit(ctx, protocol.AnySeq, rows(s.schema, i, 1)); err != nil {
+				batch := codeguard.Rows{Bytes: rows(s.schema, i, 1)}
+				if pending[i], err = s.submit(ctx, protocol.AnySeq, batch); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/remote/protocol"
@@ -25,7 +26,7 @@ func TestForgottenRandomProducerIsReplaced(t *testing.T) {
 	c := h.dial(Options{})
 	random, s := openWriter(t, c, "a"), open(t, c, "a")
 	named := must(s.OpenProducer(t.Context(), "gateway", store.ProducerOptions{}))
-	must(random.appendBatch(t.Context(), rows(s.Schema(), 0, 1), nil))
+	must(random.appendBatch(t.Context(), codeguard.Rows{Bytes: rows(s.Schema(), 0, 1)}, nil))
 	must(named.Append(t.Context(), rows(s.Schema(), 0, 1)))
 	h.stop(context.Background())
 	var table producer.Table
@@ -45,7 +46,7 @@ func TestForgottenRandomProducerIsReplaced(t *testing.T) {
 	random.appends.mu.Unlock()
 	var sent []*promise
 	for i := range 3 {
-		p, err := random.submit(t.Context(), protocol.AnySeq, rows(s.Schema(), i, 1))
+		p, err := random.submit(t.Context(), protocol.AnySeq, codeguard.Rows{Bytes: rows(s.Schema(), i, 1)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -71,8 +72,8 @@ func TestStopOnError(t *testing.T) {
 	ctx, c := t.Context(), newHost(t, newRoot(t, stream.Commit, "a"), server.Options{}).dial(Options{})
 	stored := open(t, c, "a")
 	s := must(c.open(ctx, "a", streamOptions{ID: stored.ID(), Producer: stream.ProducerID{1}, StopOnError: true}, false))
-	refused := must(s.submit(ctx, 7, rows(s.schema, 0, 1)))
-	_, next := s.appendBatch(ctx, rows(s.schema, 1, 1), nil)
+	refused := must(s.submit(ctx, 7, codeguard.Rows{Bytes: rows(s.schema, 0, 1)}))
+	_, next := s.appendBatch(ctx, codeguard.Rows{Bytes: rows(s.schema, 1, 1)}, nil)
 	_, _, err := refused.Wait(ctx)
 	if !errors.Is(err, stream.ErrSeqMismatch) || !errors.Is(next, stream.ErrSeqMismatch) {
 		t.Errorf("got %v and %v, want ErrSeqMismatch for both", err, next)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -114,7 +115,7 @@ func (b *backend) Open(ctx context.Context, name string, o store.OpenOptions) (s
 	if err := metafile.CheckName(name); err != nil {
 		return nil, fmt.Errorf("%w: %w", stream.ErrName, err)
 	}
-	d := &driver{backend: b, name: name}
+	d := &driver{backend: b, name: name, numbers: strings.Join(o.Numbers, ",")}
 	d.To = d
 	if o.MaxStaleness != nil {
 		d.stale = new(*o.MaxStaleness)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/partition"
@@ -29,10 +30,10 @@ func (p *part) Durability() stream.Durability { return p.durability }
 
 // Append implements store.Log. It waits for durability even with Async, because a later Sync could
 // reach a restarted server that has lost the batch.
-func (p *part) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error) {
-	if len(rows) > rowsMax {
+func (p *part) Append(ctx context.Context, rows codeguard.Rows, o stream.AppendOptions) (store.Appended, error) {
+	if len(rows.Bytes) > rowsMax {
 		return store.Appended{}, fmt.Errorf("%w: %d records, and the server accepts %d",
-			stream.ErrBatchTooLarge, len(rows)/p.d.schema.Width(), p.BatchMax())
+			stream.ErrBatchTooLarge, len(rows.Bytes)/p.d.schema.Width(), p.BatchMax())
 	}
 	if o.Number > 0 {
 		return p.appendNumbered(ctx, rows, o)
@@ -61,7 +62,7 @@ func (p *part) openWriter(ctx context.Context) (err error) {
 	if p.writer != nil {
 		p.writer.release()
 	}
-	o := streamOptions{ID: p.id, Schema: p.d.schema, watch: p.d.watch.Load()}
+	o := streamOptions{ID: p.id, Schema: p.d.schema, watch: p.d.watch.Load(), numbers: p.d.root.numbers}
 	p.writer, err = p.d.client.open(ctx, p.name, o, true)
 	if err == nil {
 		// Roles and capacity can change while the handle is open, so the server checks each batch.
@@ -70,7 +71,8 @@ func (p *part) openWriter(ctx context.Context) (err error) {
 	return err
 }
 
-func (s *wireStream) appendBatch(ctx context.Context, rows []byte, at *stream.Seq) (done store.Appended, err error) {
+func (s *wireStream) appendBatch(ctx context.Context, rows codeguard.Rows,
+	at *stream.Seq) (done store.Appended, err error) {
 	want := uint64(protocol.AnySeq)
 	if at != nil {
 		want = uint64(*at)
@@ -87,10 +89,10 @@ func (s *wireStream) appendBatch(ctx context.Context, rows []byte, at *stream.Se
 }
 
 // appendNumbered sends a batch of the caller's producer. Its number makes a retry safe.
-func (p *part) appendNumbered(ctx context.Context, rows []byte,
+func (p *part) appendNumbered(ctx context.Context, rows codeguard.Rows,
 	o stream.AppendOptions) (done store.Appended, err error) {
 	r := p.address(wirecall.Request{Op: wirecall.OpAppend.Name}, 0)
-	r.Producer, r.Number, r.New, r.At, r.Rows = o.Producer, o.Number, o.NewProducer, o.At, rows
+	r.Producer, r.Number, r.New, r.At, r.Rows = o.Producer, o.Number, o.NewProducer, o.At, rows.Bytes
 	unknown, err := p.d.mutate(ctx, r, &done, func(l *link) error { return p.verifyCodes(ctx, l, rows) })
 	decided := err == nil || refusedAfterLookup(err) || errors.Is(err, stream.ErrProducerWindow)
 	if unknown && !decided && !errors.Is(err, ErrFateUnknown) {

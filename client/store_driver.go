@@ -14,7 +14,6 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"example.com/ledger/internal/base/access"
-	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
@@ -32,6 +31,7 @@ type driver struct {
 	history *schema.History
 	root    *driver // that Open returned
 	stale   *time.Duration
+	numbers string // of the root: store.OpenOptions.Numbers, as in protocol.Numbers
 	codes   dictionaryCache
 	watch   atomic.Pointer[codeWatch]
 	ctx     context.Context // ends when the driver or the client is closed
@@ -142,10 +142,11 @@ func (d *driver) Close() error {
 
 // A source is a driver's stream, or one of its partitions. It implements the executor of package store.
 type source struct {
-	d    *driver
-	name string
-	id   [16]byte
-	set  bool
+	d     *driver
+	name  string
+	id    [16]byte
+	set   bool
+	fresh bool // see Fresh
 }
 
 var _ report.KeyedSource = source{}
@@ -153,6 +154,20 @@ var _ report.KeyedSource = source{}
 // PartitionKey implements report.KeyedSource.
 func (s source) PartitionKey() string {
 	return store.Internal(access.Key{}).KeyIn(s.d.Layout(), s.d.history, s.d.schema)
+}
+
+// Fresh implements the executor of package store.
+func (s source) Fresh() report.Source {
+	s.fresh = true
+	return s
+}
+
+// staleness returns the bound of the source's scans and queries, or nil.
+func (s source) staleness() *time.Duration {
+	if s.fresh {
+		return new(time.Duration)
+	}
+	return s.d.stale
 }
 
 // address names the source in a request.
@@ -176,7 +191,7 @@ func (s source) Send(ctx context.Context, r wirecall.Request, t wirecall.Traits,
 
 // openHandle opens a plain stream or one partition for reading. The caller releases it.
 func (s source) openHandle(ctx context.Context) (*wireStream, error) {
-	bound := cmp.Or(wait.Staleness(ctx, s.d.stale), new(store.AnyStaleness))
+	bound := cmp.Or(s.staleness(), new(store.AnyStaleness))
 	o := streamOptions{ID: s.id, MaxStaleness: bound, Schema: s.d.schema}
 	return s.d.client.open(ctx, s.name, o, false)
 }

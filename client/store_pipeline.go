@@ -102,7 +102,7 @@ func (p *part) AppendAhead(ctx context.Context, o stream.AppendOptions) (store.P
 
 func (p *part) openPipeline(ctx context.Context, o streamOptions) (*pipeline, error) {
 	o.StopOnError, o.ID, o.Schema = true, p.id, p.d.schema
-	o.watch = p.d.watch.Load()
+	o.watch, o.numbers = p.d.watch.Load(), p.d.root.numbers
 	anonymous := o.Producer == stream.ProducerID{}
 	var s *wireStream
 	err := p.d.whileOpen(ctx, func(ctx context.Context) (err error) {
@@ -128,11 +128,6 @@ func (p *part) openPipeline(ctx context.Context, o streamOptions) (*pipeline, er
 	return &pipeline{wireStream: s, want: protocol.AnySeq, backend: p.d.backend}, nil
 }
 
-// Send implements store.Pipeline.
-func (p *pipeline) Send(ctx context.Context, rows []byte) (store.Receipt, error) {
-	return p.SendGuarded(ctx, rows, codeguard.From(ctx, p.schema))
-}
-
 // Window returns how many batches may be with the server.
 func (p *pipeline) Window() int {
 	p.appends.mu.Lock()
@@ -140,9 +135,9 @@ func (p *pipeline) Window() int {
 	return p.appends.window()
 }
 
-// SendGuarded is Send with a guard that the context does not have.
-func (p *pipeline) SendGuarded(ctx context.Context, rows []byte, g *codeguard.Guard) (store.Receipt, error) {
-	r, err := p.submitGuarded(ctx, &submission{rows: rows, want: p.want, guard: g})
+// Send implements store.Pipeline.
+func (p *pipeline) Send(ctx context.Context, rows codeguard.Rows) (store.Receipt, error) {
+	r, err := p.submitGuarded(ctx, &submission{rows: rows.Bytes, want: p.want, guard: rows.Guard})
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
@@ -28,7 +27,7 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 		err := s.retryRead(ctx, q.follows, func(l *link) (bool, error) {
 			call, before := s.read(wirecall.OpQuery), q.delivered
 			call.Query, q.held = q.request, nil
-			call.MaxStaleness = wait.Staleness(ctx, call.MaxStaleness)
+			call.MaxStaleness = s.staleness()
 			err := l.invoke(ctx, call, q.receive)
 			if errors.Is(err, report.ErrUndecided) { // all rows have arrived
 				err = finalError{err}

@@ -6,7 +6,6 @@ import (
 	"iter"
 	"slices"
 
-	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -52,7 +51,7 @@ func (s source) scanOnServer(ctx context.Context, r *store.ScanRequest, emit ste
 	limited := r.Limit > 0
 	return s.retryRead(ctx, r.Follow, func(l *link) (progress bool, err error) {
 		call := s.read(wirecall.OpScan)
-		call.MaxStaleness = wait.Staleness(ctx, call.MaxStaleness)
+		call.MaxStaleness = s.staleness()
 		call.Scan = *r
 		var sessions wirecall.Sessions
 		err = l.invoke(ctx, call, func(item wirecall.Item) (err error) {

@@ -5,13 +5,11 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/semaphore"
 
-	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
@@ -82,8 +80,9 @@ type streamOptions struct {
 	// ID is the ID that the stream must have. Otherwise the error is stream.ErrStreamChanged.
 	ID [16]byte
 
-	shared bool
-	watch  *codeWatch
+	shared  bool
+	watch   *codeWatch
+	numbers string // the fields of protocol.Numbers, which replace those of watch
 }
 
 // open opens a stream as o.Producer, which may be none. A fresh producer ID has never been used, and is
@@ -94,7 +93,7 @@ func (c *Client) open(ctx context.Context, name string, o streamOptions, fresh b
 		room: semaphore.NewWeighted(unansweredBytes), wake: make(chan struct{}, 1),
 		stale: o.MaxStaleness, id: o.ID, producer: o.Producer, takeover: o.Takeover, fresh: fresh,
 		declared: o.NewProducer, ordered: o.StopOnError, wanted: o.Schema, shared: o.shared,
-		numbers: strings.Join(codeguard.Numbers(ctx), ","),
+		numbers: o.numbers,
 	}
 	if o.MaxStaleness != nil && *o.MaxStaleness == store.AnyStaleness {
 		s.stale = nil

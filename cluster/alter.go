@@ -16,9 +16,11 @@ import (
 // Alter changes how many records a stream's segments have, from here on: the active segment ends at
 // the same record on all nodes. Errors: ErrNotLeader, ErrBusy, ErrUnknown, stream.ErrOption,
 // stream.ErrNotFound.
-func (n *Node) Alter(ctx context.Context, name string, capacity int) error {
+//
+// The audit log attributes the change to principal, or if that is "", to the leader's Options.Evidence.Principal.
+func (n *Node) Alter(ctx context.Context, name string, capacity int, principal string) error {
 	err := n.each(ctx, name, func(e *engine, l *listed) error {
-		return e.keepers.alter(ctx, l.name, stream.Change{Capacity: &capacity},
+		return e.keepers.alter(ctx, l.name, principal, stream.Change{Capacity: &capacity},
 			command.Command{Kind: command.Alter, Stream: l.number}, state.Alteration{Capacity: capacity})
 	})
 	if errors.Is(err, command.ErrMalformed) {

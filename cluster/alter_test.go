@@ -27,7 +27,7 @@ func TestAlter(t *testing.T) {
 	next := b.fill("orders", 0, &number, 9)
 	for i, capacity := range []int{100, 32, 48} {
 		b.stop(i)
-		if err := b.leader().Alter(b.ctx, "orders", capacity); err != nil {
+		if err := b.leader().Alter(b.ctx, "orders", capacity, ""); err != nil {
 			t.Fatal(err)
 		}
 		next = b.fill("orders", next, &number, 10)
@@ -35,7 +35,7 @@ func TestAlter(t *testing.T) {
 		next = b.fill("orders", next, &number, 10)
 		b.check("orders", next)
 	}
-	if err := b.leader().Alter(b.ctx, "orders", 0); !errors.Is(err, stream.ErrOption) {
+	if err := b.leader().Alter(b.ctx, "orders", 0, ""); !errors.Is(err, stream.ErrOption) {
 		t.Errorf("a capacity of 0: %v", err)
 	}
 }

@@ -189,11 +189,11 @@ func TestClusterCompactionRefusals(t *testing.T) {
 	t.Parallel()
 	c := newChurn(t, byValue)
 	n, o := c.leader(), StreamOptions{Schema: orders, Compaction: byValue}
-	c.is(n.SetRetention(c.ctx, "state", retention.Policy{KeepRecords: 1}), stream.ErrOption)
+	c.is(n.SetRetention(c.ctx, "state", retention.Policy{KeepRecords: 1}, ""), stream.ErrOption)
 	c.is(tierAPI.SetTier(c.ctx, n, "state", c.dirBucket().String()), stream.ErrOption)
 	c.is(n.CreatePartitions(c.ctx, "set", o, 2, ""), stream.ErrOption)
 	c.ok(n.CreatePartitions(c.ctx, "set", o, 2, "n"))
-	c.is(n.Grow(c.ctx, "set", 3), stream.ErrOption)
+	c.is(n.Grow(c.ctx, "set", 3, ""), stream.ErrOption)
 	c.ok(n.Create(c.ctx, "plain", StreamOptions{Schema: orders}))
 	_, err := n.Compact(c.ctx, "plain")
 	c.is(err, stream.ErrNotCompacted)

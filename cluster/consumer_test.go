@@ -50,7 +50,7 @@ func TestConsumer(t *testing.T) {
 	if err := b.leader().Seal(b.ctx, "orders"); err != nil {
 		t.Fatal(err)
 	}
-	dropped, err := b.leader().Retain(b.ctx, "orders", retention.Policy{KeepRecords: 1}, false)
+	dropped, err := b.leader().Retain(b.ctx, "orders", retention.Policy{KeepRecords: 1}, false, "")
 	if err != nil || len(dropped) != 1 || dropped[0].End > 100 {
 		t.Errorf("dropped %v of [0, %d), %v", dropped, next, err)
 	}
@@ -122,14 +122,14 @@ func TestHeldWithoutFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	keep := retention.Policy{KeepRecords: 1}
-	chosen, err := n.Retain(b.ctx, "orders", keep, true)
+	chosen, err := n.Retain(b.ctx, "orders", keep, true, "")
 	if err != nil || len(chosen) == 0 {
 		t.Fatalf("nothing would be dropped: %v", err)
 	}
 	if err := n.Consumer("orders", "desk").Hold(b.ctx, 1e6); err != nil {
 		t.Fatal(err)
 	}
-	if dropped, err := n.Retain(b.ctx, "orders", keep, false); err != nil || len(dropped) > 0 {
+	if dropped, err := n.Retain(b.ctx, "orders", keep, false, ""); err != nil || len(dropped) > 0 {
 		t.Errorf("%d segments are dropped that a consumer holds, %v", len(dropped), err)
 	}
 	e, l, err := n.find(b.ctx, "orders")

@@ -40,19 +40,6 @@ type evidenceNode interface {
 	callJSON(ctx context.Context, to uint64, r question, answer any) error
 }
 
-type principalKey struct{}
-
-// WithPrincipal returns a context whose administrative actions the audit log attributes to principal.
-// Without one, the leader's Options.Evidence.Principal is recorded.
-func WithPrincipal(ctx context.Context, principal string) context.Context {
-	return context.WithValue(ctx, principalKey{}, principal)
-}
-
-func principalOf(ctx context.Context) string {
-	principal, _ := ctx.Value(principalKey{}).(string)
-	return principal
-}
-
 // EnableEvidence starts tamper evidence for a stream, or for all partitions of a set, and signs and anchors the
 // records that it has. It cannot be undone. Calling it again only signs, so it is safe to retry.
 //
@@ -81,7 +68,6 @@ func (t *tamperEvidence) enable(ctx context.Context, name string, s evidence.Sta
 		return err
 	}
 	defer unlock()
-	s.Principal = cmp.Or(s.Principal, principalOf(ctx))
 	return e.keepers.signAll(ctx, name, s)
 }
 

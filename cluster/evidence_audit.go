@@ -20,8 +20,9 @@ var infoWith = stream.Internal(access.Key{}).InfoWith
 // An audit is an administrative action whose intents are signed. The zero value is that of a stream without
 // evidence. The state refuses such an action unless propose has marked its command.
 type audit struct {
-	signer *signer // of any affected stream, for its term
-	done   []func(error)
+	principal string  // who asks for the action; "" is the leader's Options.Evidence.Principal
+	signer    *signer // of any affected stream, for its term
+	done      []func(error)
 }
 
 // begin signs the intent for one stream. If describe returns no kind, nothing changes and nothing is signed.
@@ -41,7 +42,7 @@ func (a *audit) begin(ctx context.Context, e *engine, l *listed,
 	if err != nil || action.Kind == "" {
 		return err
 	}
-	action.Principal = principalOf(ctx)
+	action.Principal = a.principal
 	done, err := s.log.Begin(ctx, action)
 	if err != nil {
 		return fmt.Errorf("the audit log cannot record this, so it is refused: %w", err)
@@ -76,8 +77,9 @@ func (a *audit) end(result error) error {
 }
 
 // alter logs a command that changes the settings of the stream or set name in the way that change describes.
-func (ks *keepers) alter(ctx context.Context, name string, change stream.Change, c command.Command, body any) error {
-	var a audit
+func (ks *keepers) alter(ctx context.Context, name, principal string, change stream.Change, c command.Command,
+	body any) error {
+	a := audit{principal: principal}
 	if l := ks.e.catalog.lookup(name); l != nil && l.evidence.Enabled {
 		unlock, err := ks.altering.lock(ctx)
 		if err != nil {
@@ -102,13 +104,13 @@ func (ks *keepers) alter(ctx context.Context, name string, change stream.Change,
 }
 
 // drop logs command.Drop.
-func (ks *keepers) drop(ctx context.Context, l *listed, d state.Dropped) error {
+func (ks *keepers) drop(ctx context.Context, l *listed, d state.Dropped, principal string) error {
 	action := stream.Action{Kind: stream.ActionDelete, Reason: d.Reason,
 		Ranges: []stream.Range{{From: stream.Seq(d.From), To: stream.Seq(d.To)}}}
 	if d.Tier != 0 {
 		action.Kind = stream.ActionTier
 	}
-	var a audit
+	a := audit{principal: principal}
 	if err := a.begin(ctx, ks.e, l, func(*keeper) (stream.Action, error) { return action, nil }); err != nil {
 		return err
 	}
@@ -139,7 +141,7 @@ func (k *keeper) expiry(ctx context.Context, floor uint64) (stream.Action, error
 }
 
 // grow logs command.GrowSet. In a set with evidence, every partition then signs the new count.
-func (ks *keepers) grow(ctx context.Context, name string, first *listed, g state.Growth) error {
+func (ks *keepers) grow(ctx context.Context, name string, first *listed, g state.Growth, principal string) error {
 	if !first.evidence.Enabled {
 		return ks.e.logGrowth(ctx, name, first, g)
 	}
@@ -148,7 +150,7 @@ func (ks *keepers) grow(ctx context.Context, name string, first *listed, g state
 		return err
 	}
 	defer unlock()
-	start := evidence.Start{Principal: principalOf(ctx)}
+	start := evidence.Start{Principal: principal}
 	if err := ks.signAll(ctx, first.name, start); err != nil {
 		return fmt.Errorf("the leader cannot sign, so the set does not grow: %w", err)
 	}

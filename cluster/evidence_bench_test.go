@@ -87,7 +87,7 @@ func (b *signedBench) signedOrders() {
 	b.t.Helper()
 	b.ok(b.leader().Create(b.ctx, "orders", smallOrders))
 	b.write(100)
-	b.ok(b.leader().EnableEvidence(WithPrincipal(b.ctx, "alice"), "orders", evidence.Start{}))
+	b.ok(b.leader().EnableEvidence(b.ctx, "orders", evidence.Start{Principal: "alice"}))
 	b.write(100)
 }
 

@@ -90,18 +90,18 @@ func TestEvidenceAuditsAndReachesNewNodes(t *testing.T) {
 	t.Parallel()
 	b := newSignedBench(t, 1, nil)
 	b.signedOrders()
-	n, bob := b.leader(), WithPrincipal(b.ctx, "bob")
+	n := b.leader()
 	old := b.sign("orders")
-	b.ok(n.Alter(bob, "orders", 100))
-	b.ok(n.AlterSchema(bob, "orders", addNote))
-	b.ok(n.AlterSchema(bob, "orders", addNote)) // changes nothing
-	b.ok(n.SetRetention(bob, "orders", retention.Policy{KeepRecords: 1 << 20}))
-	b.is(n.Alter(bob, "orders", -1), stream.ErrOption)
+	b.ok(n.Alter(b.ctx, "orders", 100, "bob"))
+	b.ok(n.Pin("orders", [16]byte{}).AlterSchemaWith(b.ctx, addNote, AlterOptions{Principal: "bob"}))
+	b.ok(n.Pin("orders", [16]byte{}).AlterSchemaWith(b.ctx, addNote, AlterOptions{Principal: "bob"})) // changes nothing
+	b.ok(n.SetRetention(b.ctx, "orders", retention.Policy{KeepRecords: 1 << 20}, "bob"))
+	b.is(n.Alter(b.ctx, "orders", -1, "bob"), stream.ErrOption)
 	for range 20 { // the log is cut
 		b.write(25)
 	}
 	b.seal("orders")
-	dropped, err := n.Retain(bob, "orders", retention.Policy{KeepRecords: 550}, false)
+	dropped, err := n.Retain(b.ctx, "orders", retention.Policy{KeepRecords: 550}, false, "bob")
 	b.ok(err)
 	b.equal(len(dropped), 2)
 	b.equal(b.audited("orders", evidence.KindStart, evidence.KindAlter, evidence.KindDelete, evidence.KindCancelled),
@@ -204,8 +204,8 @@ func TestEvidenceTamperedLeaderSignsNothing(t *testing.T) {
 	b.await("the leader reports it", func() bool { return n.EvidenceStats("orders").Tampered && len(events) > 0 })
 	b.is((<-events).Err, evidence.ErrTampered)
 	b.equal(n.EvidenceStats("orders").SignedSeq, stream.Seq(0))
-	b.is(n.Alter(b.ctx, "orders", 100), evidence.ErrTampered)
-	_, err = n.Retain(b.ctx, "orders", keepOne, false)
+	b.is(n.Alter(b.ctx, "orders", 100, ""), evidence.ErrTampered)
+	_, err = n.Retain(b.ctx, "orders", keepOne, false, "")
 	b.is(err, evidence.ErrTampered)
 	b.write(100)
 
@@ -249,7 +249,7 @@ func TestEvidenceKeys(t *testing.T) {
 	b.restart(0)
 	b.equal(b.verifyAll("orders").Unsigned, uint64(0)) // Close has signed them
 	b.write(10)
-	b.is(b.leader().SetRetention(b.ctx, "orders", keepOne), evidence.ErrKey)
+	b.is(b.leader().SetRetention(b.ctx, "orders", keepOne, ""), evidence.ErrKey)
 	b.is(b.leader().AlterSchema(b.ctx, "orders", addNote), evidence.ErrKey)
 	b.await("the leader reports it", func() bool { return b.leader().EvidenceStats("orders").Error != "" })
 }
@@ -281,10 +281,10 @@ func TestEvidenceOfSets(t *testing.T) {
 	b.ok(n.EnableEvidence(b.ctx, "set", evidence.Start{}))
 	_, err := n.learn(b.ctx, "set", "n", "AAPL")
 	b.ok(err)
-	b.ok(n.Grow(WithPrincipal(b.ctx, "bob"), "set", 3))
-	b.ok(n.Grow(b.ctx, "set", 3)) // as after an interruption
-	b.is(n.Grow(b.ctx, "set", 2), stream.ErrOption)
-	b.ok(n.AlterSchema(WithPrincipal(b.ctx, "carol"), "set", addNote))
+	b.ok(n.Grow(b.ctx, "set", 3, "bob"))
+	b.ok(n.Grow(b.ctx, "set", 3, "")) // as after an interruption
+	b.is(n.Grow(b.ctx, "set", 2, ""), stream.ErrOption)
+	b.ok(n.Pin("set", [16]byte{}).AlterSchemaWith(b.ctx, addNote, AlterOptions{Principal: "carol"}))
 	b.equal(b.audited("set@2", evidence.KindStart), []string{"start:bob"})
 	for i := range 3 {
 		name := partition.Name("set", i)
@@ -341,7 +341,7 @@ func TestEvidenceOfAFollowersOvertakenBackup(t *testing.T) {
 	b.ok(err)
 	b.write(100)
 	b.seal("orders")
-	_, err = b.leader().Retain(b.ctx, "orders", retention.Policy{BeforeSeq: 256}, false)
+	_, err = b.leader().Retain(b.ctx, "orders", retention.Policy{BeforeSeq: 256}, false, "")
 	b.ok(err)
 	c := b.sign("orders")
 	_, err = backUp(b.ctx, b.dirs[1], dest)
@@ -401,7 +401,7 @@ func TestEvidenceLostOnEveryNode(t *testing.T) {
 		b.write(10)
 		n := b.leader()
 		b.await("the loss is reported", func() bool { return n.EvidenceStats("orders").Tampered })
-		b.is(n.SetRetention(b.ctx, "orders", keepOne), evidence.ErrTampered)
+		b.is(n.SetRetention(b.ctx, "orders", keepOne, ""), evidence.ErrTampered)
 		c, err := b.log(n, "orders").NewGeneration(b.ctx, evidence.Start{Reason: "lost"})
 		b.ok(err)
 		b.equal(c.Generation, generation)
@@ -417,8 +417,8 @@ func TestEvidenceWithBucket(t *testing.T) {
 	old := b.sign("orders")
 	s := b.dirBucket()
 	b.ok(b.nodes[1].Barrier(b.ctx))
-	_, err := RequestTier(WithPrincipal(b.ctx, "bob"), filepath.Join(b.dirs[1], "orders"),
-		TierRequest{Action: SetTier, Settings: s.String()})
+	_, err := RequestTier(b.ctx, filepath.Join(b.dirs[1], "orders"),
+		TierRequest{Action: SetTier, Settings: s.String(), Principal: "bob"})
 	b.ok(err)
 	b.keep("orders", keepOne)
 	b.awaitDropped("orders", 128)
@@ -434,7 +434,7 @@ func TestEvidenceWithBucket(t *testing.T) {
 	b.equal(b.verify(b.dirLog(restored, evidence.Options{})).Verified, uint64(192))
 
 	for range 2 {
-		_, err = tierAPI.ExpireTier(WithPrincipal(b.ctx, "carol"), b.leader(), "orders", 1)
+		_, err = b.leader().tiers.expire(b.ctx, "orders", TierRequest{KeepDays: 1, Principal: "carol"})
 		b.ok(err)
 	}
 	b.equal(b.audited("orders", evidence.KindDelete), []string{"delete:carol"})
@@ -494,8 +494,8 @@ func TestEvidenceLeaderKilled(t *testing.T) {
 		working.Go(func() {
 			for ; n.ctx.Err() == nil; time.Sleep(time.Millisecond) { // each may fail when the leader changes
 				_, _, _ = n.Append(b.ctx, "orders", records(0, 50))
-				_, _ = n.Retain(b.ctx, "orders", retention.Policy{KeepRecords: 100}, false)
-				_ = n.Alter(b.ctx, "orders", 60+int(rounds.Add(1)%5))
+				_, _ = n.Retain(b.ctx, "orders", retention.Policy{KeepRecords: 100}, false, "")
+				_ = n.Alter(b.ctx, "orders", 60+int(rounds.Add(1)%5), "")
 			}
 		})
 		b.await("some work is done", func() bool { return rounds.Load() > int64(4+round) })

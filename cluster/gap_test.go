@@ -49,7 +49,7 @@ func gapBench(t *testing.T) *bench {
 	}
 	b.seal("orders")
 	b.onLeader(func(n *Node) error {
-		_, err := n.Retain(b.ctx, "orders", retention.Policy{BeforeTime: new(int64(1000_000))}, false)
+		_, err := n.Retain(b.ctx, "orders", retention.Policy{BeforeTime: new(int64(1000_000))}, false, "")
 		return err
 	})
 	next, number, last := 0, uint64(0), b.leader().Status().Last

@@ -94,7 +94,7 @@ func (m *mix) some(things int) {
 		case k < 6:
 			what, err = "create", n.Create(ctx, name, StreamOptions{Schema: orders, Capacity: 8 + m.rng.IntN(60)})
 		case k < 9:
-			what, err = "alter", n.Alter(ctx, name, 8+m.rng.IntN(60))
+			what, err = "alter", n.Alter(ctx, name, 8+m.rng.IntN(60), "")
 		case k < 12:
 			what, err = "seal", n.Seal(ctx, name)
 		case k < 14:
@@ -103,7 +103,7 @@ func (m *mix) some(things int) {
 			what, err = "hold", consumer.Hold(ctx, uint64(m.rng.IntN(100)))
 		case k < 17:
 			what = "retain"
-			_, err = n.Retain(ctx, name, retention.Policy{KeepRecords: 1 + uint64(m.rng.IntN(300))}, false)
+			_, err = n.Retain(ctx, name, retention.Policy{KeepRecords: 1 + uint64(m.rng.IntN(300))}, false, "")
 		default:
 			what, err = "append", m.add(ctx, n, name)
 		}

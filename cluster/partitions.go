@@ -37,8 +37,8 @@ func (n *Node) CreatePartitions(ctx context.Context, name string, o StreamOption
 // Grow atomically raises a set's partition count. New partitions inherit the settings, dictionary
 // and consumer holds of the first one; see partition.GrowWith. Repeating it is safe, and signs what an interrupted
 // call left unsigned. Errors: ErrNotLeader, ErrBusy, ErrUnknown, stream.ErrNotFound, and stream.ErrOption if
-// name is not a set or the count does not increase.
-func (n *Node) Grow(ctx context.Context, name string, partitions int) error {
+// name is not a set or the count does not increase. principal is as in Alter.
+func (n *Node) Grow(ctx context.Context, name string, partitions int, principal string) error {
 	e, l, err := n.lookup(ctx, name)
 	if err = errors.Join(err, n.room()); err != nil {
 		return err
@@ -46,7 +46,7 @@ func (n *Node) Grow(ctx context.Context, name string, partitions int) error {
 	if l.name == name {
 		return fmt.Errorf("%w: %s is not a partition set", stream.ErrOption, name)
 	}
-	return e.keepers.grow(ctx, name, l, state.Growth{Partitions: partitions, Seed: randomID()})
+	return e.keepers.grow(ctx, name, l, state.Growth{Partitions: partitions, Seed: randomID()}, principal)
 }
 
 // logGrowth logs command.GrowSet. The state refuses a count that the set has already grown to, as every release

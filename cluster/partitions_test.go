@@ -94,8 +94,8 @@ func TestSetRouting(t *testing.T) {
 	b.is(n.Create(b.ctx, "fills", smallOrders), stream.ErrExists)
 	b.is(n.Create(b.ctx, "fills@2", smallOrders), stream.ErrOption)
 	b.is(n.Remove(b.ctx, "fills@0"), stream.ErrOption)
-	b.is(n.Grow(b.ctx, "fills", 2), stream.ErrOption)
-	b.is(n.Grow(b.ctx, "fills@0", 3), stream.ErrOption)
+	b.is(n.Grow(b.ctx, "fills", 2, ""), stream.ErrOption)
+	b.is(n.Grow(b.ctx, "fills@0", 3, ""), stream.ErrOption)
 	recs, values := routed(1, 2)
 	try := func(name string, recs []byte) error {
 		_, _, err := n.Append(b.ctx, name, recs)
@@ -104,7 +104,7 @@ func TestSetRouting(t *testing.T) {
 	b.is(try("fills", recs), stream.ErrOption)
 	b.is(try("fills@0", recs[:orders.Width()]), partition.ErrKey)
 	b.append("fills@1", 1, recs)
-	b.ok(n.Grow(b.ctx, "fills", 3))
+	b.ok(n.Grow(b.ctx, "fills", 3, ""))
 	b.append("fills@1", 1, recs) // a retry succeeds although some keys have moved
 	b.is(try("fills@1", recs), partition.ErrKey)
 	b.stop(0)
@@ -133,7 +133,7 @@ func TestSetReplicates(t *testing.T) {
 	b.ok(n.CreatePartitions(b.ctx, "fills", smallOrders, 2, "n"))
 	recs, values := routed(1, 2)
 	b.append("fills@1", 1, recs)
-	b.ok(errors.Join(n.SetRetention(b.ctx, "fills", policy), n.Seal(b.ctx, "fills"),
+	b.ok(errors.Join(n.SetRetention(b.ctx, "fills", policy, ""), n.Seal(b.ctx, "fills"),
 		n.Consumer("fills@0", "desk").Hold(b.ctx, 7)))
 	intern := func(name string, e dictionary.Entry) error {
 		_, err := n.Pin(name, [16]byte{}).Intern(b.ctx, "n", []dictionary.Entry{e})
@@ -142,7 +142,7 @@ func TestSetReplicates(t *testing.T) {
 	b.ok(intern("fills@1", dictionary.Entry{Text: "BTC", PxScale: 2, Tick: "0.25"}))
 	b.ok(intern("fills", dictionary.Entry{Text: "BTC", PxScale: 1, QtyScale: 3}))
 	b.is(intern("fills", dictionary.Entry{Text: "BTC", PxScale: 4, Tick: "0.5"}), stream.ErrOption)
-	b.ok(n.Grow(b.ctx, "fills", 3))
+	b.ok(n.Grow(b.ctx, "fills", 3, ""))
 	b.learner() // installs a checkpoint
 	want, err := n.Layout(b.ctx, "fills")
 	b.ok(err)

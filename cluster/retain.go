@@ -31,8 +31,8 @@ func CheckRetention(p retention.Policy) error {
 
 // SetRetention sets a stream's standing policy on all nodes. The leader applies it now and then.
 // MaxWriteAge is refused. Errors: ErrNotLeader, ErrBusy, ErrUnknown,
-// stream.ErrOption, stream.ErrNotFound.
-func (n *Node) SetRetention(ctx context.Context, name string, p retention.Policy) error {
+// stream.ErrOption, stream.ErrNotFound. principal is as in Alter.
+func (n *Node) SetRetention(ctx context.Context, name string, p retention.Policy, principal string) error {
 	if err := CheckRetention(p); err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func (n *Node) SetRetention(ctx context.Context, name string, p retention.Policy
 			return err
 		}
 		defer unlock()
-		return e.keepers.alter(ctx, l.name, stream.Change{Retention: &p},
+		return e.keepers.alter(ctx, l.name, principal, stream.Change{Retention: &p},
 			command.Command{Kind: command.Policy, Stream: l.number}, p)
 	})
 }
@@ -69,14 +69,15 @@ func (n *Node) Retention(name string) (retention.Policy, error) {
 // Retain drops the sealed segments that a policy chooses, whole, on all nodes, and returns them:
 // see stream.Retain. The leader chooses, by its clock. Of a tiered stream it drops only what the bucket
 // has. Errors: those of SetRetention; some
-// segments may be dropped then.
-func (n *Node) Retain(ctx context.Context, name string, p retention.Policy, dryRun bool) ([]retention.Dropped, error) {
+// segments may be dropped then. principal is as in Alter.
+func (n *Node) Retain(ctx context.Context, name string, p retention.Policy, dryRun bool,
+	principal string) ([]retention.Dropped, error) {
 	if err := CheckRetention(p); err != nil {
 		return nil, err
 	}
 	var all []retention.Dropped
 	err := n.each(ctx, name, func(e *engine, l *listed) error {
-		dropped, err := e.retainOne(ctx, l, retainRequest{policy: p, dryRun: dryRun})
+		dropped, err := e.retainOne(ctx, l, retainRequest{policy: p, dryRun: dryRun, principal: principal})
 		all = append(all, dropped...)
 		return err
 	})
@@ -85,9 +86,10 @@ func (n *Node) Retain(ctx context.Context, name string, p retention.Policy, dryR
 
 // A retainRequest is one run of retention on a plain stream or a partition.
 type retainRequest struct {
-	policy   retention.Policy
-	dryRun   bool
-	standing bool // the policy is the stream's own, and counts only while it still is
+	policy    retention.Policy
+	dryRun    bool
+	principal string
+	standing  bool // the policy is the stream's own, and counts only while it still is
 }
 
 // applyPolicy applies the standing policy of l. A new leader may have listed l before it had applied its whole log.
@@ -140,7 +142,7 @@ func (e *engine) logDrops(ctx context.Context, l *listed, st *stream.Stream, r r
 			k++
 		}
 		err := e.keepers.drop(ctx, l, state.Dropped{From: chosen[i].First, To: chosen[k-1].End,
-			Reason: chosen[i].Reason, Tier: l.tier.Active()})
+			Reason: chosen[i].Reason, Tier: l.tier.Active()}, r.principal)
 		if err != nil {
 			return chosen[:i], err
 		}

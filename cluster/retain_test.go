@@ -26,11 +26,11 @@ func TestRetain(t *testing.T) {
 		t.Fatal(err)
 	}
 	keep := retention.Policy{KeepRecords: 200}
-	dry, err := l.Retain(b.ctx, "orders", keep, true)
+	dry, err := l.Retain(b.ctx, "orders", keep, true, "")
 	if err != nil || len(dry) == 0 {
 		t.Fatalf("%d segments, %v", len(dry), err)
 	}
-	dropped, err := l.Retain(b.ctx, "orders", keep, false)
+	dropped, err := l.Retain(b.ctx, "orders", keep, false, "")
 	if err != nil || len(dropped) != len(dry) {
 		t.Fatalf("%d segments, %v; want %d", len(dropped), err, len(dry))
 	}
@@ -50,10 +50,10 @@ func TestRetain(t *testing.T) {
 		}
 		_ = snap.Close()
 	}
-	if err := b.leader().SetRetention(b.ctx, "orders", keep); err != nil {
+	if err := b.leader().SetRetention(b.ctx, "orders", keep, ""); err != nil {
 		t.Error(err)
 	}
-	if err := b.leader().SetRetention(b.ctx, "orders", retention.Policy{MaxWriteAge: time.Hour}); !errors.Is(err, stream.ErrOption) {
+	if err := b.leader().SetRetention(b.ctx, "orders", retention.Policy{MaxWriteAge: time.Hour}, ""); !errors.Is(err, stream.ErrOption) {
 		t.Errorf("a policy by the time of writing: %v", err)
 	}
 }
@@ -71,7 +71,7 @@ func TestRetainTakenOver(t *testing.T) {
 	}
 	b.check("orders", b.fill("orders", 0, number["orders"], 40))
 	b.stop(2)
-	dropped, err := b.leader().Retain(b.ctx, "orders", retention.Policy{KeepRecords: 200}, false)
+	dropped, err := b.leader().Retain(b.ctx, "orders", retention.Policy{KeepRecords: 200}, false, "")
 	if err != nil || len(dropped) == 0 {
 		t.Fatalf("%d segments, %v", len(dropped), err)
 	}

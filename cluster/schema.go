@@ -34,6 +34,7 @@ type AlterOptions struct {
 	Capacity  *int              // see Node.Alter
 	Retention *retention.Policy // see Node.SetRetention
 	Meanings  *schema.Meanings  // see stream.Change; they need format level 15
+	Principal string            // see Node.Alter
 }
 
 // AlterSchemaWith is AlterSchema with settings in the same log entry, so that all of it happens or nothing.
@@ -68,7 +69,8 @@ func (p Pinned) AlterSchemaWith(ctx context.Context, c schema.Change, o AlterOpt
 		}
 	}
 	change := stream.Change{Schema: &c, Capacity: o.Capacity, Retention: o.Retention, Meanings: o.Meanings}
-	err = e.keepers.alter(ctx, p.name, change, command.Command{Kind: command.AlterSchema, Stream: l.number},
+	err = e.keepers.alter(ctx, p.name, o.Principal, change,
+		command.Command{Kind: command.AlterSchema, Stream: l.number},
 		state.NewSchema{Change: c, Capacity: o.Capacity, Retention: o.Retention, Meanings: o.Meanings})
 	if err != nil {
 		return err

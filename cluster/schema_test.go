@@ -202,7 +202,7 @@ func TestSchemaChangeOfSet(t *testing.T) {
 	b.ok(err)
 	b.alterSchema("set", addFee)
 	h := b.alterSchema("set", nToID)
-	b.ok(n.Grow(b.ctx, "set", 3))
+	b.ok(n.Grow(b.ctx, "set", 3, ""))
 	m, err := h.Mapping(orders, h.Newest().Schema)
 	b.ok(err)
 	for p := range 3 {

@@ -65,7 +65,7 @@ func TestSetGrowsWithoutDescriptors(t *testing.T) {
 		refused.Add(1)
 		return &fs.PathError{Op: "open", Path: op.Path, Err: syscall.EMFILE}
 	})
-	b.await("the set grows", func() bool { return b.leader().Grow(b.ctx, "trades", 3) == nil })
+	b.await("the set grows", func() bool { return b.leader().Grow(b.ctx, "trades", 3, "") == nil })
 	b.await("the follower has tried again", func() bool { return refused.Load() > 8 || b.nodes[i].Err() != nil })
 	b.disks[i].SetHook(nil)
 	b.ok(b.nodes[i].Barrier(b.ctx))
@@ -80,7 +80,7 @@ func TestChangesWaitForDescriptors(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	changes := map[string]func(b *bench, name string) error{
-		"capacity": func(b *bench, name string) error { return b.leader().Alter(b.ctx, name, 96) },
+		"capacity": func(b *bench, name string) error { return b.leader().Alter(b.ctx, name, 96, "") },
 		"schema":   func(b *bench, name string) error { return b.leader().AlterSchema(b.ctx, name, addNote) },
 		"removal":  func(b *bench, name string) error { return b.leader().Remove(b.ctx, name) },
 	}

@@ -62,11 +62,12 @@ type tierNode interface {
 // needs access, too. Errors: ErrNotLeader, ErrBusy, ErrUnknown, ErrLevel, stream.ErrOption,
 // stream.ErrNotFound, tier.ErrUnavailable for an empty bucket that the cluster has used, and those of the bucket.
 func (internalAPI) SetTier(ctx context.Context, n *Node, name, settings string) error {
-	return n.tiers.set(ctx, name, settings, false)
+	return n.tiers.set(ctx, name, TierRequest{Settings: settings})
 }
 
-// set is SetTier. With afresh it accepts a bucket that has lost what the cluster stored there.
-func (t *tiering) set(ctx context.Context, name, settings string, afresh bool) error {
+// set is SetTier. With r.Afresh it accepts a bucket that has lost what the cluster stored there.
+func (t *tiering) set(ctx context.Context, name string, r TierRequest) error {
+	settings, afresh := r.Settings, r.Afresh
 	e, l, err := t.node.lookup(ctx, name)
 	if err != nil {
 		return err
@@ -105,7 +106,7 @@ func (t *tiering) set(ctx context.Context, name, settings string, afresh bool) e
 		}
 		x.Same = !afresh && locationOf(x.Settings) == locationOf(l.tier.Settings)
 	}
-	err = e.keepers.alter(ctx, name, stream.Change{Tier: &x.Settings},
+	err = e.keepers.alter(ctx, name, r.Principal, stream.Change{Tier: &x.Settings},
 		command.Command{Kind: command.SetTier, Stream: l.number}, x)
 	if err == nil {
 		t.recordRemovals(ctx, e, func(gone *state.Stream) bool { return setOf(gone) == name })
@@ -154,11 +155,12 @@ func locationOf(settings string) (at struct{ URL, Endpoint string }) {
 // seconds. It then brings back the expired records that the settings keep. Errors: those of SetTier,
 // tier.ErrFenced, tier.ErrForked.
 func (internalAPI) UploadTier(ctx context.Context, n *Node, name string) (TierReport, error) {
-	return n.tiers.upload(ctx, name)
+	return n.tiers.upload(ctx, name, "")
 }
 
-func (t *tiering) upload(ctx context.Context, name string) (TierReport, error) {
+func (t *tiering) upload(ctx context.Context, name, principal string) (TierReport, error) {
 	return t.each(ctx, name, func(j *tierJob) (TierReport, error) {
+		j.principal = principal
 		r, err := j.uploadSealed(ctx)
 		if err == nil {
 			r.Reinstated, err = j.reinstate(ctx)
@@ -233,6 +235,8 @@ type tierJob struct {
 	l      *listed
 	bucket *tiered
 	term   uint64
+
+	principal string // who has asked for an expiry or an upload; "" for the leader's own work
 }
 
 func (t *tiering) job(e *engine, l *listed) (*tierJob, error) {

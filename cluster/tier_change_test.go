@@ -49,7 +49,7 @@ func TestTierResumesAfterAGap(t *testing.T) {
 	s := b.shippedOrders()
 	b.ok(tierAPI.SetTier(b.ctx, b.leader(), "orders", ""))
 	b.append("orders", 3, records(200, 100))
-	_, err := b.leader().Retain(b.ctx, "orders", keepOne, false)
+	_, err := b.leader().Retain(b.ctx, "orders", keepOne, false, "")
 	b.ok(err)
 	b.stop(0)
 	b.start(0)
@@ -95,7 +95,7 @@ func TestTierKeepsWhatOnlyTheLeaderReaches(t *testing.T) {
 	retain := func(n *Node) error {
 		_, err := tierAPI.UploadTier(b.ctx, n, "orders")
 		if err == nil {
-			_, err = n.Retain(b.ctx, "orders", keepOne, false)
+			_, err = n.Retain(b.ctx, "orders", keepOne, false, "")
 		}
 		return err
 	}

@@ -29,7 +29,10 @@ func (t *tiering) expire(ctx context.Context, name string, r TierRequest) (TierR
 	} else if days <= 0 {
 		return TierReport{}, fmt.Errorf("%w: %d days to keep", stream.ErrOption, days)
 	}
-	return t.each(ctx, name, func(j *tierJob) (TierReport, error) { return j.expire(ctx, days) })
+	return t.each(ctx, name, func(j *tierJob) (TierReport, error) {
+		j.principal = r.Principal
+		return j.expire(ctx, days)
+	})
 }
 
 // expire erases the records that are older than so many days, or applies the settings.
@@ -59,7 +62,7 @@ func (j *tierJob) expire(ctx context.Context, days int) (none TierReport, _ erro
 	if back.From < back.To {
 		floor = 0
 	}
-	var a audit
+	a := audit{principal: j.principal}
 	if floor > 0 {
 		describe := func(k *keeper) (stream.Action, error) { return k.expiry(ctx, floor) }
 		if err := j.moveFloor(ctx, &a, describe, state.Progress{Below: floor}); err != nil {
@@ -107,7 +110,7 @@ func (j *tierJob) reinstateLocked(ctx context.Context) (none stream.Range, _ err
 		return none, fmt.Errorf("the expired records [%d, %d) of %s wait in the bucket: %w", kept.From, kept.To,
 			j.l.name, err)
 	}
-	var a audit
+	a := audit{principal: j.principal}
 	describe := func(*keeper) (stream.Action, error) { return tierapi.Reinstatement(kept), nil }
 	if err := j.moveFloor(ctx, &a, describe, state.Progress{Below: uint64(kept.From), Back: true}); err != nil {
 		return none, a.end(err)

@@ -101,7 +101,7 @@ func TestTierExpiryWaitsForItsLevelToBeTakenBack(t *testing.T) {
 	b.awaitBucket(192)
 	b.keepDays(s, 0)
 	b.is(b.upload(), ErrLevel)
-	dropped, err := b.leader().Retain(b.ctx, "orders", keepOne, false)
+	dropped, err := b.leader().Retain(b.ctx, "orders", keepOne, false, "")
 	b.ok(err)
 	b.equal(len(dropped), 0)
 }

@@ -44,6 +44,8 @@ type TierRequest struct {
 	BySettings bool `json:"by_settings,omitempty"`
 	// Afresh makes SetTier accept a bucket that has lost what the cluster stored there, and start a new archive.
 	Afresh bool `json:"afresh,omitempty"`
+	// Principal is as in Node.Alter.
+	Principal string `json:"principal,omitempty"`
 }
 
 // A request is a file next to the checkpoint, as for a backup: choosing a bucket decides where a
@@ -60,8 +62,7 @@ const (
 
 type tierQuestion struct {
 	TierRequest
-	Stream    string `json:"stream"`
-	Principal string `json:"principal,omitempty"`
+	Stream string `json:"stream"`
 }
 
 type tierResponse struct {
@@ -123,8 +124,7 @@ func RequestTier(ctx context.Context, dir string, r TierRequest) (TierReport, er
 	if !ok {
 		return TierReport{}, fmt.Errorf("%w: %s is not in a node's directory", ErrNoCluster, dir)
 	}
-	b, err := json.Marshal(tierQuestion{r, replica.New(fsys, root, stream.OpenOptions{}).NameOf(dir),
-		principalOf(ctx)})
+	b, err := json.Marshal(tierQuestion{r, replica.New(fsys, root, stream.OpenOptions{}).NameOf(dir)})
 	if err != nil {
 		return TierReport{}, err
 	}
@@ -262,13 +262,13 @@ func (t *tiering) do(ctx context.Context, q tierQuestion) (r TierReport, err err
 	if !now.Here {
 		return r, t.node.leaderError()
 	}
-	ctx, cancel := t.roles.whileLeading(WithPrincipal(ctx, q.Principal), now.Term)
+	ctx, cancel := t.roles.whileLeading(ctx, now.Term)
 	defer cancel()
 	switch q.Action {
 	case SetTier:
-		err = t.set(ctx, q.Stream, q.Settings, q.Afresh)
+		err = t.set(ctx, q.Stream, q.TierRequest)
 	case UploadTier:
-		r, err = t.upload(ctx, q.Stream)
+		r, err = t.upload(ctx, q.Stream, q.Principal)
 	case AdoptTier:
 		err = t.adopt(ctx, q.Stream)
 	case ExpireTier:

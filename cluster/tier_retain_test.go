@@ -46,11 +46,11 @@ func TestRetentionThatIsOvertakenDropsTheRest(t *testing.T) {
 	b.tieredOrders(b.dirBucket())
 	b.ok(b.upload())
 	before <- func() {
-		_, err := b.leader().Retain(b.ctx, "orders", retention.Policy{BeforeSeq: 64}, false)
+		_, err := b.leader().Retain(b.ctx, "orders", retention.Policy{BeforeSeq: 64}, false, "")
 		b.ok(err)
 		b.awaitDropped("orders", 0)
 	}
-	dropped, err := b.leader().Retain(b.ctx, "orders", keepOne, false)
+	dropped, err := b.leader().Retain(b.ctx, "orders", keepOne, false, "")
 	b.ok(err)
 	b.equal(len(dropped), 2)
 	b.equal(dropped[0].First, uint64(64))
@@ -85,7 +85,7 @@ func TestConcurrentRetentionsReportEachSegmentOnce(t *testing.T) {
 	dropped, failures := make([][]retention.Dropped, runs), make([]error, runs)
 	var running sync.WaitGroup
 	for i := range runs {
-		running.Go(func() { dropped[i], failures[i] = n.Retain(b.ctx, "orders", keepOne, false) })
+		running.Go(func() { dropped[i], failures[i] = n.Retain(b.ctx, "orders", keepOne, false, "") })
 	}
 	running.Wait()
 	b.ok(errors.Join(failures...))

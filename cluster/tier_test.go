@@ -55,7 +55,7 @@ func (b *bench) tieredOrders(s tier.Settings) {
 
 func (b *bench) keep(name string, p retention.Policy) {
 	b.t.Helper()
-	b.ok(b.atLeader(func(n *Node) error { return n.SetRetention(b.ctx, name, p) }))
+	b.ok(b.atLeader(func(n *Node) error { return n.SetRetention(b.ctx, name, p, "") }))
 }
 
 func (b *bench) hasFile(node int, name string, first uint64) bool {
@@ -150,7 +150,7 @@ func TestTierOutageKeepsRecords(t *testing.T) {
 		})
 		b.equal(b.hasFile(i, "orders", 192), true)
 	}
-	dropped, err := b.leader().Retain(b.ctx, "orders", keepOne, false)
+	dropped, err := b.leader().Retain(b.ctx, "orders", keepOne, false, "")
 	b.ok(err)
 	b.equal(len(dropped), 0)
 
@@ -210,7 +210,7 @@ func TestTierRestoreToNewCluster(t *testing.T) {
 	b.equal(r.End, uint64(210))
 
 	old.awaitStats(old.leader(), "the old cluster is fenced", func(s stream.TierStats) bool { return s.Fenced })
-	_, err = old.leader().Retain(old.ctx, "orders", keepOne, false)
+	_, err = old.leader().Retain(old.ctx, "orders", keepOne, false, "")
 	old.is(err, tier.ErrFenced)
 	old.equal(old.hasFile(0, "orders", 0), true)
 }
@@ -287,7 +287,7 @@ func TestTierOfASet(t *testing.T) {
 		TierRequest{Action: SetTier, Settings: s.String()})
 	b.ok(err)
 	b.keep("set", keepOne)
-	b.ok(n.Grow(b.ctx, "set", 3))
+	b.ok(n.Grow(b.ctx, "set", 3, ""))
 	for p := range 3 {
 		recs, _ := routed(p, 3)
 		b.append(partition.Name("set", p), 1, recs)
@@ -379,7 +379,7 @@ func TestTierDropsKeepTheirReason(t *testing.T) {
 	b.ok(b.nodes[away].Barrier(b.ctx))
 	b.stop(away)
 	retain := func(records uint64) {
-		dropped, err := n.Retain(b.ctx, "orders", retention.Policy{KeepRecords: records}, false)
+		dropped, err := n.Retain(b.ctx, "orders", retention.Policy{KeepRecords: records}, false, "")
 		b.ok(err)
 		b.equal(len(dropped), 1)
 	}
@@ -452,7 +452,7 @@ func TestTierRefusals(t *testing.T) {
 	b.is(tierAPI.SetTier(b.ctx, b.leader(), "orders", s), stream.ErrOption)
 	b.awaitStats(b.leader(), "it reports that it cannot upload", func(s stream.TierStats) bool { return s.Failures > 0 })
 	b.append("orders", 2, records(100, 100))
-	_, err = b.leader().Retain(b.ctx, "orders", keepOne, false)
+	_, err = b.leader().Retain(b.ctx, "orders", keepOne, false, "")
 	b.is(err, stream.ErrOption)
 }
 

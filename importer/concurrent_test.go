@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"example.com/ledger/importer"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
@@ -52,7 +53,8 @@ func (l hookedLog) Producer(ctx context.Context, id stream.ProducerID) (uint64, 
 	return l.Log.Producer(ctx, id)
 }
 
-func (l hookedLog) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error) {
+func (l hookedLog) Append(ctx context.Context, rows codeguard.Rows,
+	o stream.AppendOptions) (store.Appended, error) {
 	defer l.after()
 	return l.Log.Append(ctx, rows, o)
 }

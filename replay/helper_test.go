@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -249,7 +250,8 @@ func (d spiedDriver) WithSchema(h *schema.History, s *schema.Schema) store.Drive
 
 func (d spiedDriver) Log(index int) store.Log { return spiedLog{d.Driver.Log(index), d.spy} }
 
-func (l spiedLog) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (a store.Appended, err error) {
+func (l spiedLog) Append(ctx context.Context, rows codeguard.Rows,
+	o stream.AppendOptions) (a store.Appended, err error) {
 	err = l.spy("append", func() (err error) {
 		a, err = l.Log.Append(ctx, rows, o)
 		return err

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"time"
 
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
@@ -96,14 +97,14 @@ func (o *output) position(ctx context.Context, end stream.Seq) (stream.Position,
 }
 
 // write takes the next outputs, in row format.
-func (o *output) write(ctx context.Context, rows []byte) error {
-	width := o.Schema().Width()
+func (o *output) write(ctx context.Context, all codeguard.Rows) error {
+	rows, width := all.Bytes, o.Schema().Width()
 	for len(rows) > 0 {
 		n, do := min(len(rows)/width, o.BatchMax()), o.append
 		if o.next < o.end {
 			n, do = int(min(stream.Seq(len(rows)/width), o.end-o.next)), o.compare
 		}
-		err := do(ctx, rows[:n*width])
+		err := do(ctx, codeguard.Rows{Bytes: rows[:n*width], Guard: all.Guard})
 		if o.overtaken != nil && errors.Is(err, stream.ErrSeqMismatch) {
 			if err = o.acceptStored(ctx, stream.Seq(n), err); err == nil {
 				continue
@@ -134,9 +135,9 @@ func (o *output) acceptStored(ctx context.Context, n stream.Seq, mismatch error)
 }
 
 // append stores one batch. Its expected number makes it safe to send again when the answer is lost.
-func (o *output) append(ctx context.Context, rows []byte) error {
+func (o *output) append(ctx context.Context, rows codeguard.Rows) error {
 	for uncertain := false; ; uncertain = true {
-		_, err := o.AppendWith(ctx, rows, stream.AppendOptions{At: new(o.next)})
+		_, err := o.AppendGuarded(ctx, rows, stream.AppendOptions{At: new(o.next)})
 		switch {
 		case err == nil:
 			o.appended = true
@@ -155,8 +156,8 @@ func (o *output) append(ctx context.Context, rows []byte) error {
 }
 
 // compare checks outputs against the stored ones, except those that retention or compaction has removed.
-func (o *output) compare(ctx context.Context, rows []byte) error {
-	width := o.Schema().Width()
+func (o *output) compare(ctx context.Context, made codeguard.Rows) error {
+	rows, width := made.Bytes, o.Schema().Width()
 	end := o.next + stream.Seq(len(rows)/width)
 	if _, err := o.position(ctx, end); err != nil { // a scan would silently stop at the end of a node that is behind
 		return err

@@ -202,7 +202,7 @@ func (r *runner[In, Out]) step(ctx context.Context, inputs []In) error {
 		err = r.checkBeforeAppend()
 	}
 	if err == nil && len(r.rows) > 0 {
-		err = r.output.write(r.codes.Take().Attach(ctx), r.rows)
+		err = r.output.write(ctx, codeguard.Rows{Bytes: r.rows, Guard: r.codes.Take()})
 	}
 	if err != nil {
 		return fmt.Errorf("%w (from records %d to %d of %s)", err, first, r.next.Seq-1, r.in.Stream().Name())
@@ -242,7 +242,7 @@ func (r *runner[In, Out]) apply(inputs []In) (err error) {
 }
 
 // encode adds the outputs of the last apply to the rows of the step.
-func (r *runner[In, Out]) encode(ctx context.Context) (err error) {
+func (r *runner[In, Out]) encode(ctx context.Context) error {
 	if len(r.made) == 0 {
 		return nil
 	}
@@ -252,9 +252,12 @@ func (r *runner[In, Out]) encode(ctx context.Context) (err error) {
 	if r.verifying {
 		return r.encodeStored(ctx)
 	}
-	if r.rows, err = r.out.Encode(r.codes.Collect(ctx), r.rows, r.made); err != nil {
+	rows, err := r.out.EncodeGuarded(ctx, r.rows, r.made, codeguard.Add)
+	if err != nil {
 		return fmt.Errorf("replay: encode for %s: %w", r.output.Name(), err)
 	}
+	r.rows = rows.Bytes
+	r.codes.Add(rows.Guard)
 	return nil
 }
 

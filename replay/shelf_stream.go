@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/format/snapshotlog"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
@@ -170,7 +171,8 @@ func (s *streamShelf) passOthers(ctx context.Context, keep []*entry, mismatch er
 
 func (s *streamShelf) discard(ctx context.Context, e *entry) error {
 	// The expected sequence number fails if the list on which the caller has decided is out of date.
-	if err := s.output.write(ctx, snapshotlog.AppendDiscard(nil, time.Now().UnixNano(), e.commit.ID())); err != nil {
+	record := snapshotlog.AppendDiscard(nil, time.Now().UnixNano(), e.commit.ID())
+	if err := s.output.write(ctx, codeguard.Rows{Bytes: record}); err != nil {
 		return err
 	}
 	return s.Sync(ctx)
@@ -232,13 +234,13 @@ func (s *streamShelf) store(ctx context.Context, c snapshotlog.Commit, data []by
 	now := time.Now().UnixNano()
 	var rows []byte
 	for some := range slices.Chunk(data, s.BatchMax()*snapshotlog.ChunkSize) {
-		if err := s.output.write(ctx, rows); err != nil {
+		if err := s.output.write(ctx, codeguard.Rows{Bytes: rows}); err != nil {
 			return nil, err
 		}
 		rows = snapshotlog.AppendChunks(rows[:0], now, some)
 	}
 	// The commit record shares the last batch, and so its sync.
-	if err := s.output.write(ctx, c.Append(rows, now)); err != nil {
+	if err := s.output.write(ctx, codeguard.Rows{Bytes: c.Append(rows, now)}); err != nil {
 		return nil, err
 	}
 	return s.entry(c), s.Sync(ctx)

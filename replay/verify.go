@@ -198,13 +198,13 @@ func (r *runner[In, Out]) encodeStored(ctx context.Context) error {
 	next := r.output.next + stream.Seq(len(r.rows)/r.output.Schema().Width())
 	stored := r.made[:min(stream.Seq(len(r.made)), r.output.end-next)]
 	r.unstored += stream.Seq(len(r.made) - len(stored))
-	rows, err := r.out.Encode(codeguard.OnlyKnown(ctx), r.rows, stored)
+	rows, err := r.out.EncodeGuarded(ctx, r.rows, stored, codeguard.Refuse)
 	if errors.Is(err, codeguard.ErrUnknown) && len(r.output.added) > 0 { // no record may have that field yet
-		rows, err = r.out.Encode(codeguard.OrNoCode(ctx), r.rows, stored)
+		rows, err = r.out.EncodeGuarded(ctx, r.rows, stored, codeguard.Placeholder)
 	}
 	if errors.Is(err, codeguard.ErrUnknown) {
 		return fmt.Errorf("%w: %w", ErrDiverged, err)
 	}
-	r.rows = rows
+	r.rows = rows.Bytes
 	return err
 }

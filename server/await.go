@@ -6,7 +6,6 @@ import (
 	"iter"
 	"sync"
 
-	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/stream"
 )
 
@@ -50,9 +49,6 @@ func (h *Handle) await(ctx context.Context, next stream.Seq) error {
 		w.mu.Unlock()
 		close(news) // one of the others is the first now, if it has to wait again
 	}()
-	if h.registry.o.Spin {
-		ctx = wait.Spinning(ctx)
-	}
 	return h.registry.mode.await(ctx, h, published)
 }
 

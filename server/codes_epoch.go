@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/wire"
 )
@@ -61,6 +62,14 @@ func (r *Registry) noteOpened(e *entry) {
 // CodesEpoch implements host.Holder.
 func (s *served) CodesEpoch() (epoch uint64, locked bool) {
 	return s.r.family(s.name).epoch.number.Load(), false
+}
+
+// CheckCodes implements host.Holder.
+func (s *served) CheckCodes(g *codeguard.Guard) error {
+	if epoch, _ := s.CodesEpoch(); !g.Holds(epoch) {
+		return fmt.Errorf("%w: %s", codeguard.ErrChanged, s.name)
+	}
+	return nil
 }
 
 // shareCodes notes that the client is about to get codes of an open stream.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/evidencecall"
@@ -83,7 +82,7 @@ func (n clustered) enableEvidence(ctx context.Context, p *servedPart, wholeSet b
 	if wholeSet {
 		name = p.s.name
 	}
-	if err := n.node.EnableEvidence(p.s.attributed(ctx), name, evidence.Start{}); err != nil {
+	if err := n.node.EnableEvidence(ctx, name, evidence.Start{Principal: p.s.who.Name()}); err != nil {
 		return evidencecall.Response{}, err
 	}
 	return p.runEvidence(ctx, evidencecall.Request{Do: evidencecall.Checkpoint})
@@ -103,11 +102,6 @@ func (a standalone) evidenceLog(_ context.Context, h *Handle) (*evidence.Log, er
 
 func (n clustered) evidenceLog(ctx context.Context, h *Handle) (*evidence.Log, error) {
 	return n.pinned(h).Evidence(ctx)
-}
-
-// attributed returns a context whose actions a cluster's audit log attributes to the principal.
-func (b *backend) attributed(ctx context.Context) context.Context {
-	return cluster.WithPrincipal(ctx, b.who.Name())
 }
 
 // evidence runs wirecall.OpEvidence.

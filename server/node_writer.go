@@ -193,9 +193,9 @@ func (s *nodeSession) Newest(ctx context.Context) (uint64, error) {
 }
 
 func (w nodeWriter) Maintain(ctx context.Context, principal string, f func(host.Maintainer) error) error {
-	ctx, cancel := context.WithTimeout(cluster.WithPrincipal(ctx, principal), replicateTimeout)
+	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
 	defer cancel()
-	return fromCluster(f(replicatedStream{ctx, w.node, w.h}))
+	return fromCluster(f(replicatedStream{ctx, w.node, w.h, principal}))
 }
 
 const (

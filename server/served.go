@@ -11,7 +11,6 @@ import (
 	"example.com/ledger/cluster"
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/base/access"
-	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wireconsumer"
@@ -152,9 +151,6 @@ func (s *served) Acquire(ctx context.Context, index int, version *schema.Schema,
 	switch {
 	case need == host.NeedAppend:
 		err = h.writable()
-		if epoch, _ := s.CodesEpoch(); !codeguard.From(ctx, version).Holds(epoch) {
-			err = fmt.Errorf("%w: %s", codeguard.ErrChanged, s.name)
-		}
 	case need != host.NeedVerify:
 	case s.r.verifying.TryLock():
 		p.endVerifying = sync.OnceFunc(s.r.verifying.Unlock)
@@ -263,7 +259,9 @@ func (p *servedPart) Name() string { return p.h.Name() }
 
 func (p *servedPart) View(ctx context.Context) (host.View, error) { return p.h.during(ctx), nil }
 
-func (p *servedPart) Await(ctx context.Context, next stream.Seq) error { return p.h.await(ctx, next) }
+func (p *servedPart) Await(ctx context.Context, next stream.Seq, _ bool) error {
+	return p.h.await(ctx, next)
+}
 
 func (p *servedPart) Writer() host.Writer { return requestWriter{p.h.writer, p.h} }
 

@@ -83,7 +83,8 @@ func (r *Registry) openWriter(e *entry, o stream.OpenOptions) (s *stream.Stream,
 func (r *Registry) openReader(e *entry) (View, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	bucket := tier.NewRemote(ctx, r.dir(e.name), tier.Options{Logger: r.log})
-	v, err := stream.OpenReaderWith(r.dir(e.name), stream.ReadOptions{Remote: bucket, UpTo: stream.Confirmed})
+	v, err := stream.OpenReaderWith(r.dir(e.name),
+		stream.ReadOptions{Remote: bucket, UpTo: stream.Confirmed, Spin: r.o.Spin})
 	if err != nil {
 		cancel()
 		return nil, err

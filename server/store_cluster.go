@@ -56,7 +56,7 @@ func (n clustered) create(ctx context.Context, name string, c store.Config) erro
 		if c.Partitions > 0 {
 			member = partition.Name(name, i)
 		}
-		err = node.SetRetention(ctx, member, c.Retention)
+		err = node.SetRetention(ctx, member, c.Retention, "")
 	}
 	return fromCluster(err)
 }
@@ -74,7 +74,7 @@ func (n clustered) intern(ctx context.Context, s *served, field string, entries 
 }
 
 func (n clustered) grow(ctx context.Context, s *served, _ *host.Driver, partitions int) error {
-	return fromCluster(n.node.Grow(s.attributed(ctx), s.name, partitions))
+	return fromCluster(n.node.Grow(ctx, s.name, partitions, s.who.Name()))
 }
 
 func (n clustered) alterSchema(ctx context.Context, s *served, d *host.Driver, c stream.Change) error {
@@ -87,22 +87,23 @@ func (n clustered) alterSchema(ctx context.Context, s *served, d *host.Driver, c
 	if err := checkReplicatedChange(s.Settings(0), c); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(s.attributed(ctx), replicateTimeout)
+	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
 	defer cancel()
-	return fromCluster(alterReplicatedSchema(ctx, n.node.Pin(s.name, s.Layout().ID), c))
+	return fromCluster(alterReplicatedSchema(ctx, n.node.Pin(s.name, s.Layout().ID), c, s.who.Name()))
 }
 
 // alterReplicatedSchema changes the schema, the meanings and the settings with one log entry.
-func alterReplicatedSchema(ctx context.Context, p cluster.Pinned, c stream.Change) error {
+func alterReplicatedSchema(ctx context.Context, p cluster.Pinned, c stream.Change, principal string) error {
 	return p.AlterSchemaWith(ctx, valueOr(c.Schema, schema.Change{}),
-		cluster.AlterOptions{Capacity: c.Capacity, Retention: c.Retention, Meanings: c.Meanings})
+		cluster.AlterOptions{Capacity: c.Capacity, Retention: c.Retention, Meanings: c.Meanings, Principal: principal})
 }
 
 // A replicatedStream is the host.Maintainer of a cluster's stream, for one request.
 type replicatedStream struct {
-	ctx  context.Context
-	node *cluster.Node
-	h    *Handle
+	ctx       context.Context
+	node      *cluster.Node
+	h         *Handle
+	principal string
 }
 
 // Seal implements host.Maintainer. Records that are appended during the call may be sealed, too.
@@ -124,7 +125,7 @@ func (s replicatedStream) Seal() (from, to stream.Seq, err error) {
 
 // Retain implements host.Maintainer.
 func (s replicatedStream) Retain(p retention.Policy, dryRun bool) ([]retention.Dropped, error) {
-	return s.node.Retain(s.ctx, s.h.Name(), p, dryRun)
+	return s.node.Retain(s.ctx, s.h.Name(), p, dryRun, s.principal)
 }
 
 // Compact implements host.Maintainer. A pass may take longer than other changes, so only ctx limits it.
@@ -164,16 +165,16 @@ func (s replicatedStream) Alter(c stream.Change) (stream.Info, error) {
 	info.Capacity, info.Retention = valueOr(c.Capacity, info.Capacity), valueOr(c.Retention, info.Retention)
 	err := checkReplicatedChange(info, c)
 	if err == nil && (c.Schema != nil || c.Meanings != nil) {
-		err = alterReplicatedSchema(s.ctx, s.node.Pin(s.h.Name(), s.h.entry.id), c)
+		err = alterReplicatedSchema(s.ctx, s.node.Pin(s.h.Name(), s.h.entry.id), c, s.principal)
 		now := s.h.Settings()
 		info.Schema, info.History, info.Meanings = now.Schema, now.History, now.Meanings
 		return info, err
 	}
 	if err == nil && c.Capacity != nil {
-		err = s.node.Alter(s.ctx, s.h.Name(), *c.Capacity)
+		err = s.node.Alter(s.ctx, s.h.Name(), *c.Capacity, s.principal)
 	}
 	if err == nil && c.Retention != nil {
-		err = s.node.SetRetention(s.ctx, s.h.Name(), *c.Retention)
+		err = s.node.SetRetention(s.ctx, s.h.Name(), *c.Retention, s.principal)
 	}
 	return info, err
 }

@@ -7,7 +7,6 @@ import (
 	"iter"
 	"time"
 
-	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/query"
@@ -19,10 +18,25 @@ import (
 // A source puts the server's limits around the scans and queries of a host.Source.
 type source struct {
 	host.Source
-	d *served
+	d     *served
+	fresh bool // see Fresh
 }
 
-func (s *served) Limit(unlimited host.Source) report.Source { return source{unlimited, s} }
+func (s *served) Limit(unlimited host.Source) report.Source { return source{Source: unlimited, d: s} }
+
+// Fresh implements the executor of package store. Only a caller in this process uses it: a client sends a bound.
+func (s source) Fresh() report.Source {
+	s.fresh = true
+	return s
+}
+
+// awaitFresh returns when a read may begin.
+func (s source) awaitFresh(ctx context.Context) error {
+	if !s.fresh {
+		return nil
+	}
+	return s.d.r.mode.fresh(ctx, 0)
+}
 
 // Wait implements report.Source.
 func (s source) Wait(ctx context.Context, index int, next stream.Seq) error {
@@ -42,12 +56,14 @@ func (s source) Scan(ctx context.Context, r store.ScanRequest) iter.Seq2[store.R
 			yield(store.Records{}, err)
 			return
 		}
-		lane := s.d.r.laneOf(s.d.who, s.d.name, s.Schema(), r, wait.Staleness(ctx, s.d.stale))
-		if bound := wait.Staleness(ctx, nil); bound != nil { // of a caller in this process
-			if err := s.d.r.mode.fresh(ctx, *bound); err != nil {
-				yield(store.Records{}, err)
-				return
-			}
+		staleness := s.d.stale
+		if s.fresh {
+			staleness = new(time.Duration)
+		}
+		lane := s.d.r.laneOf(s.d.who, s.d.name, s.Schema(), r, staleness)
+		if err := s.awaitFresh(ctx); err != nil {
+			yield(store.Records{}, err)
+			return
 		}
 		err := s.d.r.mode.whileFresh(ctx, s.bound(r.Follow), func(ctx context.Context) error {
 			for records, err := range s.scanIn(ctx, lane, r) {
@@ -97,10 +113,8 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 	if err = cmp.Or(context.Cause(ctx), err); err != nil {
 		return err
 	}
-	if bound := wait.Staleness(ctx, nil); bound != nil { // of a caller in this process
-		if err := s.d.r.mode.fresh(ctx, *bound); err != nil {
-			return err
-		}
+	if err := s.awaitFresh(ctx); err != nil {
+		return err
 	}
 	others := &otherStreams{Writer: w, d: s.d}
 	o := report.Options{Open: others.open, Books: &s.d.r.books,

@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/engine/builtin"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
@@ -35,15 +36,23 @@ func (s *Stream) Append(ctx context.Context, rows []byte) ([]Appended, error) {
 // Batch numbers start at 1. A batch with Number 0 is unnumbered, even if Producer is set, so a retry appends it twice;
 // connect.Options.OnNote receives one warning about this. OpenProducer numbers batches itself.
 func (s *Stream) AppendWith(ctx context.Context, rows []byte, o stream.AppendOptions) ([]Appended, error) {
-	if err := s.checkWidth(rows); err != nil && !s.assumed {
+	return s.AppendGuarded(ctx, codeguard.Rows{Bytes: rows}, o)
+}
+
+// AppendGuarded is like AppendWith, but refuses rows whose dictionary codes have changed their meaning. Their guard
+// must be for the handle's schema version.
+//
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+func (s *Stream) AppendGuarded(ctx context.Context, rows codeguard.Rows, o stream.AppendOptions) ([]Appended, error) {
+	if err := s.checkWidth(rows.Bytes); err != nil && !s.assumed {
 		return nil, err
 	}
 	return s.appendRows(ctx, rows, &o, nil)
 }
 
-// appendRows implements AppendWith. rows must hold whole records. Unless s is a partition set, appendRows appends the
-// outcome to the slice passed as result, and returns that slice.
-func (s *Stream) appendRows(ctx context.Context, rows []byte, o *stream.AppendOptions,
+// appendRows implements AppendGuarded. rows must hold whole records. Unless s is a partition set, appendRows appends
+// the outcome to the slice passed as result, and returns that slice.
+func (s *Stream) appendRows(ctx context.Context, rows codeguard.Rows, o *stream.AppendOptions,
 	result []Appended) ([]Appended, error) {
 	if s.assumed {
 		return nil, s.errVersionUnnamed()
@@ -51,10 +60,10 @@ func (s *Stream) appendRows(ctx context.Context, rows []byte, o *stream.AppendOp
 	if o.Number == 0 && o.Producer != (stream.ProducerID{}) {
 		s.warnUnnumbered(o.Producer)
 	}
-	if err := s.usable(ctx); err != nil || len(rows) == 0 {
+	if err := s.usable(ctx); err != nil || len(rows.Bytes) == 0 {
 		return nil, err
 	}
-	if err := s.checkAppend(rows); err != nil {
+	if err := s.checkAppend(rows.Bytes); err != nil {
 		return nil, err
 	}
 	if s.Partitions() > 0 {
@@ -67,7 +76,7 @@ func (s *Stream) appendRows(ctx context.Context, rows []byte, o *stream.AppendOp
 	return append(result, done), nil
 }
 
-func (s *Stream) appendToSet(ctx context.Context, rows []byte, o stream.AppendOptions) ([]Appended, error) {
+func (s *Stream) appendToSet(ctx context.Context, rows codeguard.Rows, o stream.AppendOptions) ([]Appended, error) {
 	if o.Number != 0 || o.At != nil {
 		_, err := s.Log(ctx, "a batch number or an expected sequence number")
 		return nil, err
@@ -80,7 +89,8 @@ func (s *Stream) appendToSet(ctx context.Context, rows []byte, o stream.AppendOp
 }
 
 // appendTo appends to one partition, or to a plain stream at index 0.
-func (s *Stream) appendTo(ctx context.Context, index int, rows []byte, o stream.AppendOptions) (Appended, error) {
+func (s *Stream) appendTo(ctx context.Context, index int, rows codeguard.Rows,
+	o stream.AppendOptions) (Appended, error) {
 	// A batch number or an expected sequence number is the caller's own protection against other instances.
 	if f := s.fence.Load(); f != nil && o.Number == 0 && o.At == nil {
 		return f.append(ctx, s, index, rows)
@@ -115,19 +125,19 @@ func (s *Stream) Router() (func(record []byte) int, error) {
 }
 
 // split groups the records in rows by partition.
-func (s *Stream) split(rows []byte) ([][]byte, error) {
+func (s *Stream) split(rows codeguard.Rows) ([]codeguard.Rows, error) {
 	layout, width := s.driver.Layout(), s.Schema().Width()
 	route, err := s.Router()
 	if err != nil {
 		return nil, err
 	}
-	batches := make([][]byte, layout.Partitions)
-	for record := range slices.Chunk(rows, width) {
+	batches := slices.Repeat([]codeguard.Rows{{Guard: rows.Guard}}, layout.Partitions)
+	for record := range slices.Chunk(rows.Bytes, width) {
 		i := route(record)
-		batches[i] = append(batches[i], record...)
+		batches[i].Bytes = append(batches[i].Bytes, record...)
 	}
 	for i, batch := range batches {
-		if n := len(batch) / width; n > 0 && n > s.driver.Log(i).BatchMax() {
+		if n := len(batch.Bytes) / width; n > 0 && n > s.driver.Log(i).BatchMax() {
 			return nil, fmt.Errorf("%w: %d records for partition %d", stream.ErrBatchTooLarge, n, i)
 		}
 	}
@@ -136,7 +146,7 @@ func (s *Stream) split(rows []byte) ([][]byte, error) {
 
 // appendRouted appends each record to the partition of its key. It writes to the partitions concurrently, so that their
 // syncs overlap. Records that are refused because partitions were added meanwhile are routed again.
-func (s *Stream) appendRouted(ctx context.Context, rows []byte, o stream.AppendOptions) ([]Appended, error) {
+func (s *Stream) appendRouted(ctx context.Context, rows codeguard.Rows, o stream.AppendOptions) ([]Appended, error) {
 	batches, err := s.split(rows)
 	if err != nil {
 		return nil, err
@@ -144,7 +154,7 @@ func (s *Stream) appendRouted(ctx context.Context, rows []byte, o stream.AppendO
 	results, errs := make([]Appended, len(batches)), make([]error, len(batches))
 	var appending sync.WaitGroup
 	for i, batch := range batches {
-		if len(batch) > 0 {
+		if len(batch.Bytes) > 0 {
 			appending.Go(func() { results[i], errs[i] = s.appendTo(ctx, i, batch, o) })
 		}
 	}
@@ -154,7 +164,7 @@ func (s *Stream) appendRouted(ctx context.Context, rows []byte, o stream.AppendO
 		if errors.Is(err, partition.ErrKey) && s.driver.Refresh(ctx) == nil && s.Partitions() > len(batches) {
 			more, err := s.appendRouted(ctx, batches[i], o)
 			done, errs[i] = append(done, more...), err
-		} else if errs[i] = s.inPartition(i, err); err == nil && len(batches[i]) > 0 {
+		} else if errs[i] = s.inPartition(i, err); err == nil && len(batches[i].Bytes) > 0 {
 			results[i].Partition = i
 			done = append(done, results[i])
 		}

@@ -5,6 +5,7 @@ import (
 	"iter"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
@@ -73,6 +74,9 @@ type executor interface {
 	// Scan behaves like the package-level function Scan.
 	Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, error]
 	Query(ctx context.Context, r report.Request, w report.Writer) error
+	// Fresh returns an executor whose reads see all that was acknowledged before they began, whatever staleness the
+	// handle allows.
+	Fresh() report.Source
 }
 
 // A Pipeline appends a Producer's batches to one Log, in order. Once a batch is refused, no later batch is appended.
@@ -82,7 +86,7 @@ type Pipeline interface {
 	extension
 	Newest() uint64
 	// Send queues a batch of 1 to BatchMax records. After an error the batch is not queued. Calls must not overlap.
-	Send(ctx context.Context, rows []byte) (Receipt, error)
+	Send(ctx context.Context, rows codeguard.Rows) (Receipt, error)
 	// Close releases the producer's name and unblocks all waiting calls. It may be called at any time, but only once.
 	Close()
 }
@@ -106,7 +110,7 @@ type Log interface {
 	Describe(ctx context.Context) (Description, error)
 	Segments(ctx context.Context) ([]stream.SegmentInfo, error)
 	// Append may overwrite seq and ts in rows. It leaves Partition unset in the result.
-	Append(ctx context.Context, rows []byte, o stream.AppendOptions) (Appended, error)
+	Append(ctx context.Context, rows codeguard.Rows, o stream.AppendOptions) (Appended, error)
 	// BatchMax returns the most records that Append accepts.
 	BatchMax() int
 	Sync(ctx context.Context) error

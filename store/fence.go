@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/stream"
 )
 
@@ -50,7 +51,7 @@ func (f *fence) close() {
 	}
 }
 
-func (f *fence) append(ctx context.Context, s *Stream, index int, rows []byte) (Appended, error) {
+func (f *fence) append(ctx context.Context, s *Stream, index int, rows codeguard.Rows) (Appended, error) {
 	p, err := f.sender(ctx, s, index)
 	if err == nil {
 		err = p.takeTurn(ctx)
@@ -58,7 +59,7 @@ func (f *fence) append(ctx context.Context, s *Stream, index int, rows []byte) (
 	if err != nil {
 		return Appended{}, err
 	}
-	pending, err := p.send(ctx, rows, nil)
+	pending, err := p.send(ctx, rows)
 	p.endTurn()
 	if err != nil {
 		return Appended{}, err

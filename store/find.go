@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
@@ -34,7 +33,8 @@ func (t Typed[T]) Find(ctx context.Context, field string, ids ...string) ([]T, e
 	}
 	var found []T
 	var gaps error
-	for values, err := range t.Scan(wait.Linearizable(ctx), r) {
+	t.s = t.s.fresh() // also for the checks of the decoding
+	for values, err := range t.Scan(ctx, r) {
 		if err != nil && !errors.Is(err, stream.ErrDropped) {
 			return nil, err
 		}
@@ -53,5 +53,5 @@ func (s *Stream) findRequest(field string, ids []string) (r ScanRequest, _ error
 	}
 	// Skip the search for busts, whose only result is a warning.
 	return ScanRequest{Where: field + " in ?", Params: []any{ids}, Amendments: AmendmentsIgnore,
-		OnEvent: s.noteOnly(report.NoteUnknownString)}, nil
+		OnEvent: s.noteOnly(report.NoteUnknownString), fresh: true}, nil
 }

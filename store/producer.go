@@ -59,9 +59,8 @@ type ProducerOptions struct {
 // that survived.
 type Producer[T any] struct {
 	sender *sender
-	// encode converts values to rows, and may reuse or replace buffer. The returned Guard lets the append detect
-	// dictionary codes that a restore has made invalid.
-	encode func(ctx context.Context, buffer *[]byte, values []T) ([]byte, *codeguard.Guard, error)
+	// encode converts values to rows, and may reuse or replace buffer.
+	encode func(ctx context.Context, buffer *[]byte, values []T) (codeguard.Rows, error)
 	decode func(context.Context, Records) ([]T, error)
 }
 
@@ -81,8 +80,8 @@ func (s *Stream) OpenProducer(ctx context.Context, name string, o ProducerOption
 	if err != nil {
 		return nil, err
 	}
-	asRows := func(_ context.Context, _ *[]byte, rows []byte) ([]byte, *codeguard.Guard, error) {
-		return rows, nil, nil
+	asRows := func(_ context.Context, _ *[]byte, rows []byte) (codeguard.Rows, error) {
+		return codeguard.Rows{Bytes: rows}, nil
 	}
 	toRows := func(_ context.Context, r Records) ([]byte, error) { return r.AppendRows(nil) }
 	return &Producer[byte]{sender, asRows, toRows}, nil
@@ -98,14 +97,14 @@ func (t Typed[T]) OpenProducer(ctx context.Context, name string, o ProducerOptio
 	return &Producer[T]{sender, t.producerRows, t.DecodeContext}, nil
 }
 
-func (t *Typed[T]) producerRows(ctx context.Context, buffer *[]byte, values []T) ([]byte, *codeguard.Guard, error) {
+func (t *Typed[T]) producerRows(ctx context.Context, buffer *[]byte, values []T) (codeguard.Rows, error) {
 	t.integers.check(ctx, false)
 	if t.codec == nil {
-		return t.bytes(values), nil, nil
+		return codeguard.Rows{Bytes: t.bytes(values)}, nil
 	}
-	rows, guard, err := t.encode(ctx, (*buffer)[:0], values, true)
-	*buffer = rows
-	return rows, guard, err
+	rows, err := t.encode(ctx, (*buffer)[:0], values, true)
+	*buffer = rows.Bytes
+	return rows, err
 }
 
 // urlNamespace is the UUID 6ba7b811-9dad-11d1-80b4-00c04fd430c8 of RFC 9562.
@@ -141,16 +140,16 @@ func (p *Producer[T]) Send(ctx context.Context, values []T) (*Pending, error) {
 		return nil, err
 	}
 	defer p.sender.endTurn()
-	rows, guard, err := p.encode(ctx, &p.sender.buffer, values)
+	rows, err := p.encode(ctx, &p.sender.buffer, values)
 	if err != nil {
 		return nil, err
 	}
-	if len(rows) >= p.sender.width {
-		if err := p.sender.s.checkAppend(rows); err != nil {
+	if len(rows.Bytes) >= p.sender.width {
+		if err := p.sender.s.checkAppend(rows.Bytes); err != nil {
 			return nil, err
 		}
 	}
-	return p.sender.send(ctx, rows, guard)
+	return p.sender.send(ctx, rows)
 }
 
 // Append sends a batch and waits for its outcome, like Send followed by Pending.Wait.

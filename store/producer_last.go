@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/stream"
 )
 
@@ -45,7 +44,7 @@ func (p *sender) last(ctx context.Context, visit func(Records) error) error {
 	}
 	seq := batch.End - 1
 	request := ScanRequest{From: &seq, To: &batch.End, OnNote: noNotes}
-	for records, err := range p.s.Scan(wait.Linearizable(ctx), request) {
+	for records, err := range p.s.fresh().Scan(ctx, request) {
 		if errors.Is(err, stream.ErrCompacted) {
 			break
 		}

@@ -65,7 +65,6 @@ type sender struct {
 
 // A remotePipeline is the Pipeline of package client.
 type remotePipeline interface {
-	SendGuarded(ctx context.Context, rows []byte, g *codeguard.Guard) (Receipt, error)
 	Window() int
 }
 
@@ -232,9 +231,9 @@ func (p *sender) refusal(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// send queues a batch. g detects stale dictionary codes in rows; if g is nil, the guard in ctx is used. The caller
-// holds p.turn.
-func (p *sender) send(ctx context.Context, rows []byte, g *codeguard.Guard) (*Pending, error) {
+// send queues a batch. The caller holds p.turn.
+func (p *sender) send(ctx context.Context, batch codeguard.Rows) (*Pending, error) {
+	rows := batch.Bytes
 	count := 1
 	if len(rows) != p.width {
 		if err := p.s.checkWidth(rows); err != nil {
@@ -259,13 +258,11 @@ func (p *sender) send(ctx context.Context, rows []byte, g *codeguard.Guard) (*Pe
 		err = fmt.Errorf("%w: an empty batch cannot be counted", stream.ErrBatchSize)
 	case count == 0:
 	case p.s.Partitions() > 0:
-		pending.receipt, err = p.sendRouted(g.Attach(ctx), rows)
+		pending.receipt, err = p.sendRouted(ctx, batch)
 	case count > 1 && count > p.s.BatchMax(): // one record always fits, so avoid the lock that BatchMax takes
 		err = fmt.Errorf("%w: %d records, and the limit is %d", stream.ErrBatchTooLarge, count, p.s.BatchMax())
-	case g != nil && p.remote != nil:
-		pending.receipt, err = p.remote.SendGuarded(ctx, rows, g)
 	default:
-		pending.receipt, err = p.pipelines[0].Send(g.Attach(ctx), rows)
+		pending.receipt, err = p.pipelines[0].Send(ctx, batch)
 	}
 	if err != nil && p.keys != nil {
 		p.keys.withdraw(rows)
@@ -293,7 +290,7 @@ func (p *sender) send(ctx context.Context, rows []byte, g *codeguard.Guard) (*Pe
 
 // sendRouted splits a batch among the partitions, and queues each share. Once one share is queued, the batch counts as
 // sent, so an error from a later partition is reported through the Receipt instead of being returned.
-func (p *sender) sendRouted(ctx context.Context, rows []byte) (Receipt, error) {
+func (p *sender) sendRouted(ctx context.Context, rows codeguard.Rows) (Receipt, error) {
 	batches, err := p.s.split(rows)
 	if err == nil && len(batches) > len(p.pipelines) {
 		err = p.openPipelines(ctx)
@@ -303,7 +300,7 @@ func (p *sender) sendRouted(ctx context.Context, rows []byte) (Receipt, error) {
 	}
 	receipts, begun := make([]Receipt, len(batches)), false
 	for i, batch := range batches {
-		if len(batch) == 0 {
+		if len(batch.Bytes) == 0 {
 			continue
 		}
 		receipts[i], err = p.pipelines[i].Send(ctx, batch)

@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/engine/unique"
 	"example.com/ledger/schema"
@@ -121,7 +120,7 @@ func newUniqueKeys(p *sender) (*uniqueKeys, error) {
 // open starts the duplicate check, and loads the keys of existing records. The producer checks each batch against those
 // keys. The stream's writer checks each batch against the records that are appended after this call.
 func (u *uniqueKeys) open(ctx context.Context, pipeline Pipeline) error {
-	ctx, s := wait.Linearizable(ctx), u.sender.s
+	s := u.sender.s.fresh()
 	d, err := s.DictionaryOnDemand(ctx)
 	if err != nil {
 		return err
@@ -197,7 +196,7 @@ func (u *uniqueKeys) refuse(why string) error {
 
 // findParts sets u.parts to the producer's partition and the partitions that held its keys before the set grew.
 func (u *uniqueKeys) findParts(ctx context.Context) error {
-	s := u.sender.s
+	s := u.sender.s.fresh() // each search must see every acknowledged record
 	u.parts = []*Stream{s}
 	if s.member == whole {
 		return nil
@@ -293,7 +292,6 @@ func (u *uniqueKeys) Settle(ctx context.Context) error { return u.sender.drain(c
 // Find searches the stream for the given IDs, and sees every acknowledged record. It implements unique.Stored.
 func (u *uniqueKeys) Find(ctx context.Context, after int64, ids string,
 	visit func(unique.Key, []byte)) (missing uint64, _ error) {
-	ctx = wait.Linearizable(ctx)
 	found := func(rows []byte) error {
 		visit(u.key, rows)
 		return nil
@@ -321,7 +319,6 @@ func (u *uniqueKeys) Find(ctx context.Context, after int64, ids string,
 
 // Has reports whether the stream has a record whose ts is in [after, latest]. It implements unique.Stored.
 func (u *uniqueKeys) Has(ctx context.Context, after, latest int64) (bool, error) {
-	ctx = wait.Linearizable(ctx)
 	for _, s := range u.parts {
 		from, err := u.afterBucket(ctx, s, after)
 		if err != nil {
@@ -348,7 +345,7 @@ func (u *uniqueKeys) GoneUntil(ctx context.Context, after int64) (int64, error) 
 	}
 	latest := int64(unique.Never)
 	for _, s := range u.parts {
-		survey, err := internalAPI{}.SurveyKeys(wait.Linearizable(ctx), s, fields, after)
+		survey, err := internalAPI{}.SurveyKeys(ctx, s, fields, after)
 		if err != nil {
 			return 0, err
 		}

@@ -99,7 +99,7 @@ func (s *Stream) QueryWith(ctx context.Context, r report.Request, w report.Write
 }
 
 func (s *Stream) query(ctx context.Context, r report.Request, w report.Writer, o QueryOptions) error {
-	ctx = s.readContext(ctx, r.Follows())
+	sourceOf := func(read *Stream) report.Source { return s.readSource(read.Source(), r.Follows()) }
 	r, err := r.Resolve(s.Schema().Unit())
 	if err = cmp.Or(s.usable(ctx), err); err != nil {
 		return err
@@ -107,7 +107,7 @@ func (s *Stream) query(ctx context.Context, r report.Request, w report.Writer, o
 	if !s.store.keepsFlags {
 		r.Args[report.AllowUnknown] = cmp.Or(r.Args[report.AllowUnknown], "true")
 	}
-	backend, remote := s.Source().(executor)
+	backend, remote := sourceOf(s).(executor)
 	given := map[string]*Stream{}
 	definition, _ := r.Definition() // Resolve has checked it
 	for param, other := range o.Streams {
@@ -124,16 +124,16 @@ func (s *Stream) query(ctx context.Context, r report.Request, w report.Writer, o
 	var opened []*Stream
 	open := func(ctx context.Context, name string) (report.Source, error) {
 		if other := given[name]; other != nil {
-			return other.Source(), other.usable(ctx)
+			return sourceOf(other), other.usable(ctx)
 		}
 		other, err := s.store.Open(ctx, name, OpenOptions{})
 		if err != nil {
 			return nil, err
 		}
 		opened = append(opened, other)
-		return other.Source(), nil
+		return sourceOf(other), nil
 	}
-	err = report.Run(ctx, s.Source(), r, w, report.Options{Open: open, Progress: o.Progress})
+	err = report.Run(ctx, sourceOf(s), r, w, report.Options{Open: open, Progress: o.Progress})
 	for _, other := range opened {
 		err = cmp.Or(err, other.Close())
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
@@ -23,7 +22,7 @@ func (t Typed[T]) Rebuild(ctx context.Context, apply func(T)) error {
 	if err := t.s.becomeWriter(ctx); err != nil {
 		return err
 	}
-	ctx = wait.Linearizable(ctx)
+	t.s = t.s.fresh()
 	all, err := t.s.firstCursor(ctx, ScanRequest{Amendments: AmendmentsIgnore})
 	if err != nil {
 		return err

@@ -46,7 +46,7 @@ func (internalAPI) Rewound(ctx context.Context, s *Stream, cursor Cursor) bool {
 	return s.rewound(ctx, cursor)
 }
 
-// FindRequest returns the scan request that Typed.Find uses. Run the scan with a context from wait.Linearizable.
+// FindRequest returns the scan request that Typed.Find uses.
 func (internalAPI) FindRequest(s *Stream, field string, ids []string) (ScanRequest, error) {
 	return s.findRequest(field, ids)
 }
@@ -58,8 +58,8 @@ func (internalAPI) ParseNumber(text string, f schema.Field) (int64, error) {
 
 // Send is like Producer.Send, but also takes g, which detects stale dictionary codes in rows. It also returns the limit
 // on unacknowledged batches, which is a power of two.
-func (internalAPI) Send(ctx context.Context, p *Producer[byte], rows []byte,
-	g *codeguard.Guard) (_ *Pending, window int, _ error) {
+func (internalAPI) Send(ctx context.Context, p *Producer[byte],
+	rows codeguard.Rows) (_ *Pending, window int, _ error) {
 	if err := p.sender.takeTurn(ctx); err != nil {
 		return nil, 0, err
 	}
@@ -67,6 +67,6 @@ func (internalAPI) Send(ctx context.Context, p *Producer[byte], rows []byte,
 	if err := p.sender.s.unsafeAppends; err != nil {
 		return nil, 0, err
 	}
-	pending, err := p.sender.send(ctx, rows, g)
+	pending, err := p.sender.send(ctx, rows)
 	return pending, len(p.sender.window), err
 }

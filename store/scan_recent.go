@@ -5,6 +5,7 @@ import (
 	"iter"
 
 	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/report"
 	"example.com/ledger/stream"
 )
 
@@ -16,6 +17,8 @@ import (
 type recentSource interface {
 	// Recent yields the batches after the given position while they are in memory. It returns nil if it cannot do so.
 	Recent(ctx context.Context, from stream.Position) iter.Seq2[stream.Batch, error]
+	// Spinning returns a source whose Recent and Wait wait in a busy loop: see stream.ReadOptions.Spin.
+	Spinning() report.Source
 }
 
 // followRecent yields new records directly from the writer's memory. It returns when a snapshot is needed, or once the

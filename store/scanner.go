@@ -57,7 +57,7 @@ type scanner struct {
 
 	examined, total int64
 	workers         int // how many goroutines may read in parallel now
-	wanted          int // how many records per iteration a server has asked for, or 0: see WithFormatter
+	wanted          int // how many records per iteration a server has asked for, or 0: see ScanRequest.PageRecords
 
 	amended      []*query.Filter   // with AmendmentsApply, each partition's filter that applies busts and corrections
 	pinned       []stream.Position // for each partition, where the search for busts and corrections ended
@@ -78,8 +78,8 @@ func (s *scanner) run(ctx context.Context) error {
 	case len(r.Resume) > 0 && (r.From != nil || r.To != nil):
 		return &report.ArgumentError{Message: "a cursor has its own range: leave out --from and --to"}
 	}
-	if s.request.Spin {
-		ctx = wait.Spinning(ctx)
+	if source, ok := s.source.(recentSource); ok && s.request.Spin {
+		s.source = source.Spinning()
 	}
 	err := s.resolveWithinBudget(ctx)
 	for began := time.Now(); errors.Is(err, errLagging) && time.Since(began) < lagTimeout; {
@@ -150,7 +150,9 @@ func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.
 		}
 		defer done()
 		ctx, s.workers = slot, workers
-		s.wanted = wantedRecords(ctx, workers)
+		if s.request.PageRecords != nil {
+			s.wanted = s.request.PageRecords(workers)
+		}
 	}
 	v, err := s.source.View(ctx)
 	if err != nil {

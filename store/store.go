@@ -80,6 +80,11 @@ type OpenOptions struct {
 	// KeyFunc chooses each appended record's partition, for a set that was created with a key function. The records
 	// have the schema version that OpenOptions.Schema selects, so set that option too if there are several versions.
 	KeyFunc partition.KeyFunc
+	// Numbers names the fields in which the handle appends plain numbers. A server refuses a number that has become the
+	// code of a string there. In a directory the caller holds the writer's lock, and makes that check itself.
+	//
+	// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+	Numbers []string
 }
 
 // AnyStaleness is the OpenOptions.MaxStaleness of a reader that accepts a lagging node, or one without a quorum.

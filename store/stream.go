@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
@@ -37,7 +36,7 @@ type Stream struct {
 	assumed bool // the stream had several schema versions at Open, and the caller chose none
 	chosen  bool // the caller chose the schema version
 
-	linearizable bool // the caller chose no OpenOptions.MaxStaleness: see readContext
+	linearizable bool // the caller chose no OpenOptions.MaxStaleness, or the handle is from fresh
 
 	fields *structs.Struct // the struct type given to Ensure, BindByName or BindPartial, or nil
 	times  numberTimes     // checks the unit of the times that the caller's struct holds as numbers
@@ -46,12 +45,23 @@ type Stream struct {
 	fence         *atomic.Pointer[fence] // set by Rebuild on a server
 }
 
-// readContext returns the context of a scan or query. By default, a read that ends sees all that was acknowledged.
-func (s *Stream) readContext(ctx context.Context, follows bool) context.Context {
-	if s.linearizable && !follows {
-		return wait.Linearizable(ctx)
+// fresh returns a handle whose scans and queries see all that was acknowledged, whatever the MaxStaleness of s.
+func (s *Stream) fresh() *Stream {
+	if s.linearizable {
+		return s
 	}
-	return ctx
+	handle := *s
+	handle.linearizable, handle.owner = true, false
+	return &handle
+}
+
+// readSource returns how a scan or query through s reads a source. By default, a read that ends sees all that was
+// acknowledged. Only an executor can lag.
+func (s *Stream) readSource(source report.Source, follows bool) report.Source {
+	if e, ok := source.(executor); ok && s.linearizable && !follows {
+		return e.Fresh()
+	}
+	return source
 }
 
 // Name returns the stream's name in its store.

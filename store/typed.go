@@ -93,17 +93,17 @@ func (t *Typed[T]) appendValues(ctx context.Context, values []T, o *stream.Appen
 func (t *Typed[T]) encodeAndAppend(ctx context.Context, values []T, o *stream.AppendOptions,
 	result []Appended) ([]Appended, error) {
 	if t.codec == nil {
-		return t.s.appendRows(ctx, t.bytes(values), o, result)
+		return t.s.appendRows(ctx, codeguard.Rows{Bytes: t.bytes(values)}, o, result)
 	}
 	buffer := rowBuffers.Get().(*[]byte)
 	defer rowBuffers.Put(buffer)
 	for try := 1; ; try++ {
-		rows, guard, err := t.encode(ctx, (*buffer)[:0], values, false)
+		rows, err := t.encode(ctx, (*buffer)[:0], values, false)
 		if err != nil {
 			return nil, err
 		}
-		*buffer = rows
-		done, err := t.s.appendRows(guard.Attach(ctx), rows, o, result)
+		*buffer = rows.Bytes
+		done, err := t.s.appendRows(ctx, rows, o, result)
 		if err == nil || try == encodeTries || !mayEncodeAgain(err) {
 			return done, err
 		}
@@ -120,48 +120,47 @@ var rowBuffers = sync.Pool{New: func() any { return new([]byte) }}
 // unchanged. Do not keep the rows, because an append does not check that their codes are still valid: see
 // Stream.Intern.
 func (t Typed[T]) Encode(ctx context.Context, dst []byte, values []T) ([]byte, error) {
+	rows, err := t.EncodeGuarded(ctx, dst, values, codeguard.Add)
+	return rows.Bytes, err
+}
+
+// EncodeGuarded is like Encode, but also returns the guard of the new rows, for Stream.AppendGuarded.
+//
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+func (t Typed[T]) EncodeGuarded(ctx context.Context, dst []byte, values []T,
+	unknown codeguard.Unknown) (rows codeguard.Rows, err error) {
 	if t.codec == nil {
-		rows := append(dst, t.bytes(values)...)
-		t.s.Schema().ClearPadding(rows[len(dst):])
+		rows.Bytes = append(dst, t.bytes(values)...)
+		t.s.Schema().ClearPadding(rows.Bytes[len(dst):])
 		return rows, nil
 	}
-	// If ctx asks for it, unknown strings are encoded as codeguard.NoCode. Use a temporary codec, so that this
-	// placeholder is not cached as a real code.
-	if t.codes != nil && codeguard.IsOrNoCode(ctx) {
-		return t.codes.newCodec(&readCache{Stream: t.codes.s}).Encode(ctx, dst, structs.ValuesOf(values))
+	if t.codes == nil || unknown == codeguard.Add {
+		return t.encode(ctx, dst, values, false)
 	}
-	if t.codes != nil && codeguard.IsOnlyKnown(ctx) {
-		return t.codes.forReading(nil).codec.Encode(ctx, dst, structs.ValuesOf(values))
-	}
-	rows, guard, err := t.encode(ctx, dst, values, false)
-	guard.Deliver(ctx)
+	rows.Bytes, err = t.codes.forComparing(unknown).Encode(ctx, dst, structs.ValuesOf(values))
 	return rows, err
 }
 
-// encode converts values to rows, for a Typed that has a codec. Pass the returned Guard to the append, which then
-// detects stale dictionary codes. The argument queued is true if a Producer will send the rows.
-func (t Typed[T]) encode(ctx context.Context, dst []byte, values []T,
-	queued bool) (rows []byte, g *codeguard.Guard, err error) {
+// encode converts values to rows, for a Typed that has a codec. On error the rows are dst. The argument queued is true
+// if a Producer will send the rows.
+func (t Typed[T]) encode(ctx context.Context, dst []byte, values []T, queued bool) (rows codeguard.Rows, err error) {
 	codec := t.codec
 	if t.codes != nil {
 		w := t.codes.forWriting()
-		codec, g = w.codec, w.guard
+		codec, rows.Guard = w.codec, w.guard
 	}
-	rows, err = codec.Encode(ctx, dst, structs.ValuesOf(values))
-	if err != nil && g != nil {
-		again := func(ctx context.Context, provisional *codeguard.Guard) (err error) {
-			w := t.codes.forWriting()
-			if provisional != nil {
-				w = t.codes.newWriteCache(w.epoch, provisional)
-			}
-			g = w.guard
-			rows, err = w.codec.Encode(ctx, dst, structs.ValuesOf(values))
+	rows.Bytes, err = codec.Encode(ctx, dst, structs.ValuesOf(values))
+	if err != nil && rows.Guard != nil {
+		again := func(attempt codeguard.Attempt) (err error) {
+			w := t.codes.forAttempt(attempt)
+			rows.Guard = w.guard
+			rows.Bytes, err = w.codec.Encode(ctx, dst, structs.ValuesOf(values))
 			return err
 		}
-		err = t.codes.memory.Retry(ctx, err, t.s.Schema(), queued, again)
+		err = t.codes.memory.Retry(err, t.s.Schema(), queued, again)
 	}
 	if err != nil {
-		return dst, nil, fmt.Errorf("%s: %w", t.s.Name(), err)
+		return codeguard.Rows{Bytes: dst}, fmt.Errorf("%s: %w", t.s.Name(), err)
 	}
-	return rows, g, nil
+	return rows, nil
 }

@@ -47,11 +47,12 @@ type writeCache struct {
 	epoch  uint64
 	guard  *codeguard.Guard
 	memory *codeguard.Memory
+	asks   bool // see codeguard.Attempt
 }
 
 // Intern implements structs.Stream.
 func (w *writeCache) Intern(ctx context.Context, field string, values ...string) ([]uint64, error) {
-	return w.memory.Intern(ctx, w.guard, field, values, w.internForStruct)
+	return w.memory.Intern(ctx, w.guard, w.asks, field, values, w.internForStruct)
 }
 
 func (c *codeCaches) newWriteCache(epoch uint64, g *codeguard.Guard) *writeCache {
@@ -71,17 +72,32 @@ func (c *codeCaches) forWriting() *writeCache {
 	return w
 }
 
+// forAttempt returns the cache with which to make one attempt at encoding.
+func (c *codeCaches) forAttempt(attempt codeguard.Attempt) *writeCache {
+	w := c.forWriting()
+	switch {
+	case attempt.Provisional != nil:
+		return c.newWriteCache(w.epoch, attempt.Provisional)
+	case attempt.Asks:
+		asking := *w
+		asking.asks = true
+		asking.codec = w.codec.WithStream(&asking)
+		return &asking
+	}
+	return w
+}
+
 // Declare assigns codes to strings of a field in advance, with one request and one sync. Otherwise the first append of
 // each string through this handle waits for its code. The error is stream.ErrOption unless the field has the tag dict.
 func (t Typed[T]) Declare(ctx context.Context, field string, strings ...string) error {
 	if !slices.Contains(t.codec.StringFields(), field) {
 		return fmt.Errorf("%w: %s: the struct has no field %q with the tag dict", stream.ErrOption, t.s.Name(), field)
 	}
-	declare := func(ctx context.Context, _ *codeguard.Guard) error {
-		return t.codes.forWriting().codec.Declare(ctx, field, strings)
+	declare := func(attempt codeguard.Attempt) error {
+		return t.codes.forAttempt(attempt).codec.Declare(ctx, field, strings)
 	}
-	err := declare(ctx, nil)
-	if err = t.codes.memory.Retry(ctx, err, t.s.Schema(), false, declare); err != nil {
+	err := declare(codeguard.Attempt{})
+	if err = t.codes.memory.Retry(err, t.s.Schema(), false, declare); err != nil {
 		return fmt.Errorf("%s: %w", t.s.Name(), err)
 	}
 	return nil
@@ -107,6 +123,7 @@ type readCache struct {
 	epoch    uint64
 	openings map[[16]byte]opening
 	loads    atomic.Uint64
+	unknown  codeguard.Unknown // Intern refuses an unknown string, unless this is codeguard.Placeholder
 }
 
 // DictionaryOnDemand implements structs.Stream.
@@ -133,7 +150,7 @@ func (r *readCache) Intern(ctx context.Context, field string, values ...string) 
 		if codes[i], known = d.Number(field, text); known {
 			continue
 		}
-		if d.Err() != nil || !codeguard.IsOrNoCode(ctx) {
+		if d.Err() != nil || r.unknown != codeguard.Placeholder {
 			return nil, cmp.Or(d.Err(), fmt.Errorf("%w %.80q", codeguard.ErrUnknown, text))
 		}
 		codes[i] = codeguard.NoCode
@@ -163,6 +180,14 @@ func (c *codeCaches) forReading(cursor Cursor) *readCache {
 	}
 	c.reading.Store(r)
 	return r
+}
+
+// forComparing returns a codec whose encoding adds no string to the dictionary.
+func (c *codeCaches) forComparing(unknown codeguard.Unknown) *structs.Codec {
+	if unknown == codeguard.Placeholder { // a temporary codec, so that the placeholder is not cached as a real code
+		return c.newCodec(&readCache{Stream: c.s, unknown: unknown})
+	}
+	return c.forReading(nil).codec
 }
 
 // forDecoding returns the codec for the records read up to cursor. Unlike c.load, it fetches no missing strings.

@@ -10,7 +10,6 @@ import (
 	"math"
 	"path/filepath"
 
-	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/format/metafile"
 )
 
@@ -163,7 +162,7 @@ func Consume(ctx context.Context, dir, name string, o ConsumeOptions) iter.Seq2[
 // Consume is the function Consume over a reader that is open, up to where its options say.
 func (r *Reader) Consume(ctx context.Context, name string, o ConsumeOptions) iter.Seq2[Batch, error] {
 	if o.Read.Spin {
-		ctx = wait.Spinning(ctx)
+		r = r.Spinning()
 	}
 	return func(yield func(Batch, error) bool) {
 		if o.Read.Schema == nil {

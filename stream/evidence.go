@@ -71,7 +71,7 @@ type EvidenceStats struct {
 
 // As returns another handle of the same open stream. The audit log attributes the handle's actions to principal.
 func (s *Stream) As(principal string) *Stream {
-	return &Stream{engine: s.engine, view: s.view, principal: principal, ctx: s.ctx}
+	return &Stream{engine: s.engine, view: s.view, spin: s.spin, principal: principal, ctx: s.ctx}
 }
 
 // CheckEvidence returns an ErrOption if a stream with these settings cannot have tamper evidence.

@@ -33,6 +33,7 @@ import (
 type Reader struct {
 	*readerState
 	view view
+	spin bool            // see Spinning
 	ctx  context.Context // of the request that has this handle, or nil
 }
 

@@ -26,6 +26,7 @@ type Stream struct {
 	view      view
 	principal string          // see As
 	ctx       context.Context // of the request that has this handle, or nil
+	spin      bool            // see Spinning
 	loan      uint64          // 0 unless the handle is from Lend
 }
 

@@ -68,7 +68,7 @@ func (s *Stream) tail(ctx context.Context, from Position, o ReadOptions, yield f
 		end = &s.durableNow
 	}
 	t := &tailState{ctx: ctx, yield: yield, at: from}
-	spin := beginSpin(ctx, o)
+	spin := beginSpin(o.Spin || s.spin)
 	if spin {
 		defer endSpin()
 	}

@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/internal/base/lease"
-	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/segment"
 )
 
@@ -27,9 +26,23 @@ type tailState struct {
 
 var spinners atomic.Int32
 
-// beginSpin reports whether a tail may busy-wait. If so, the tail must call endSpin when it ends.
-func beginSpin(ctx context.Context, o ReadOptions) bool {
-	if !o.Spin && !wait.Spins(ctx) {
+// Spinning returns a handle of the same stream whose tails wait as with ReadOptions.Spin.
+func (s *Stream) Spinning() *Stream {
+	handle := *s
+	handle.spin = true
+	return &handle
+}
+
+// Spinning is Stream.Spinning for a reader.
+func (r *Reader) Spinning() *Reader {
+	handle := *r
+	handle.spin = true
+	return &handle
+}
+
+// beginSpin reports whether a tail that wants to busy-wait may do so. If so, the tail must call endSpin when it ends.
+func beginSpin(wanted bool) bool {
+	if !wanted {
 		return false
 	}
 	// Leave one processor free, or the program's other goroutines would wait for the scheduler's time slices.

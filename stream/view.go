@@ -72,7 +72,7 @@ func (s *Stream) WithSchema(version *schema.Schema) (*Stream, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Stream{engine: s.engine, view: v, principal: s.principal, ctx: s.ctx}, nil
+	return &Stream{engine: s.engine, view: v, spin: s.spin, principal: s.principal, ctx: s.ctx}, nil
 }
 
 // newestInfo is like Info, but reports the stream's newest schema instead of the handle's schema.
@@ -96,7 +96,7 @@ func (r *Reader) WithSchema(version *schema.Schema) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{readerState: r.readerState, view: v, ctx: r.ctx}, nil
+	return &Reader{readerState: r.readerState, view: v, spin: r.spin, ctx: r.ctx}, nil
 }
 
 // Versions returns the stream's schema history, including its schema.Meanings, as of the snapshot. It is never nil.

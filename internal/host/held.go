@@ -14,6 +14,7 @@ import (
 	"example.com/ledger/control"
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
@@ -249,6 +250,9 @@ func (d *held) Dictionary(_ context.Context, load Loader) (*dictionary.Dictionar
 
 // CodesEpoch implements Holder.
 func (d *held) CodesEpoch() (epoch uint64, locked bool) { return d.closes.Load(), true }
+
+// CheckCodes implements Holder. The codes hold as long as the writer's lock.
+func (*held) CheckCodes(*codeguard.Guard) error { return nil }
 
 // Intern implements Holder.
 func (d *held) Intern(_ context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {

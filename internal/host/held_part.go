@@ -185,10 +185,13 @@ func (p *heldPart) View(ctx context.Context) (View, error) {
 	return For(ctx, last.view), nil
 }
 
-func (p *heldPart) Await(ctx context.Context, next stream.Seq) error {
+func (p *heldPart) Await(ctx context.Context, next stream.Seq, spin bool) error {
 	v, err := p.view()
 	if err != nil {
 		return err
+	}
+	if spin {
+		v = spinning(v)
 	}
 	for _, err := range v.Tail(ctx, next) {
 		if errors.Is(err, stream.ErrPoisoned) {

@@ -52,6 +52,8 @@ type Holder interface {
 	Acquire(ctx context.Context, index int, version *schema.Schema, need Need) (Part, error)
 	// Maintains reports whether Part.Maintain is allowed and takes no lock on the directory.
 	Maintains() bool
+	// CheckCodes returns codeguard.ErrChanged if rows with that guard must not be appended to a partition that is lent.
+	CheckCodes(g *codeguard.Guard) error
 	// CheckChange refuses a change of one partition that the holder's user may not make.
 	CheckChange(index int, c stream.Change) error
 	Consumer(index int, version *schema.Schema, name string) store.Consumer
@@ -75,8 +77,9 @@ type Part interface {
 	Name() string
 	// View returns a view whose waits for a bucket end with ctx.
 	View(ctx context.Context) (View, error)
-	// Await returns when there may be something to read at next.
-	Await(ctx context.Context, next stream.Seq) error
+	// Await returns when there may be something to read at next. spin is stream.ReadOptions.Spin; a server decides that
+	// for all its clients.
+	Await(ctx context.Context, next stream.Seq, spin bool) error
 	// Complete adds to a description what only the holder knows.
 	Complete(ctx context.Context, d *store.Description)
 	Writer() Writer

@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
@@ -96,11 +97,16 @@ func (l log) Durability() stream.Durability { return l.d.Settings(l.index).Durab
 
 func (l log) Consumer(name string) store.Consumer { return l.d.Consumer(l.index, l.d.schema, name) }
 
-func (l log) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error) {
+func (l log) Append(ctx context.Context, rows codeguard.Rows, o stream.AppendOptions) (store.Appended, error) {
 	if d, embedded := l.d.Holder.(*held); embedded && o.Number == 0 {
-		return d.append(ctx, l.index, l.d.schema, rows, &o)
+		return d.append(ctx, l.index, l.d.schema, rows.Bytes, &o)
 	}
-	return with(ctx, l, NeedAppend, func(p Part) (store.Appended, error) { return p.Writer().Append(ctx, rows, o) })
+	return with(ctx, l, NeedAppend, func(p Part) (store.Appended, error) {
+		if err := l.d.CheckCodes(rows.Guard); err != nil {
+			return store.Appended{}, err
+		}
+		return p.Writer().Append(ctx, rows.Bytes, o)
+	})
 }
 
 func (l log) Sync(ctx context.Context) error {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/engine/unique"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/store"
@@ -81,7 +82,7 @@ func (p *pipeline) Guard(ctx context.Context, r unique.Rule, known stream.Seq) e
 //   - Any other failure is final. The receipt reports it, as with a server, and all later batches fail. The batch uses
 //     its number, because it may be stored: after ErrPoisoned, the caller compares that number with Newest of the
 //     reopened producer.
-func (p *pipeline) Send(ctx context.Context, rows []byte) (store.Receipt, error) {
+func (p *pipeline) Send(ctx context.Context, rows codeguard.Rows) (store.Receipt, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.failure != nil {
@@ -89,8 +90,11 @@ func (p *pipeline) Send(ctx context.Context, rows []byte) (store.Receipt, error)
 	}
 	r := new(receipt)
 	r.appended, r.err = with(ctx, p.log, NeedAppend, func(part Part) (store.Appended, error) {
+		if err := p.log.d.CheckCodes(rows.Guard); err != nil {
+			return store.Appended{}, err
+		}
 		r.writer = part.Writer()
-		return p.append(ctx, r.writer, rows)
+		return p.append(ctx, r.writer, rows.Bytes)
 	})
 	// Only a directory's own writer proves that nothing was stored. A cluster may commit a batch after ctx has ended.
 	if _, local := r.writer.(*heldWriter); local && r.err != nil && isHarmless(ctx, r.err) {

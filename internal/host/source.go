@@ -17,7 +17,8 @@ import (
 // A Source reads a driver's stream, or only one of its partitions.
 type Source struct {
 	d    *Driver
-	only int // a partition, or wholeSet
+	only int  // a partition, or wholeSet
+	spin bool // see Spinning
 }
 
 const wholeSet = -1
@@ -83,8 +84,14 @@ func (s Source) CodesEpoch() (epoch uint64, locked bool) { return s.d.CodesEpoch
 
 // Wait implements report.Source.
 func (s Source) Wait(ctx context.Context, index int, next stream.Seq) error {
-	_, err := with(ctx, s.log(index), NeedRead, func(p Part) (any, error) { return nil, p.Await(ctx, next) })
+	_, err := with(ctx, s.log(index), NeedRead, func(p Part) (any, error) { return nil, p.Await(ctx, next, s.spin) })
 	return err
+}
+
+// Spinning returns a source whose Wait and Recent wait in a busy loop.
+func (s Source) Spinning() report.Source {
+	s.spin = true
+	return s
 }
 
 // PartitionKey implements report.KeyedSource.
@@ -111,6 +118,9 @@ func (s Source) Recent(ctx context.Context, from stream.Position) iter.Seq2[stre
 		v, err := read(ctx, s.log(0), func(v View) (View, error) { return v, nil }) // a held needs no loan to read
 		if err != nil {
 			return // the next view shows the problem
+		}
+		if s.spin {
+			v = spinning(v)
 		}
 		for batch, err := range v.(resumer).Resume(ctx, from) {
 			if errors.Is(err, stream.ErrPoisoned) { // no view shows this one

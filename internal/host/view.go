@@ -39,3 +39,11 @@ func InVersion(v View, s *schema.Schema) (View, error) {
 	}
 	return v.(*stream.Reader).WithSchema(s)
 }
+
+// spinning returns a writer or reader whose tails wait in a busy loop.
+func spinning(v View) View {
+	if w, ok := v.(*stream.Stream); ok {
+		return w.Spinning()
+	}
+	return v.(*stream.Reader).Spinning()
+}

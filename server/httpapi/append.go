@@ -131,16 +131,16 @@ func (c *call) appendRows(rows []byte, body records.Options) (_ []store.Appended
 		o.At = (*stream.Seq)(&seq)
 	}
 	ctx := c.r.Context()
-	if t, ok := body.Texts.(*records.Encoder); ok {
-		ctx = t.Guarded(ctx)
-		if err := t.Commit(ctx, c.stream, rows); err != nil {
+	encoder, _ := body.Texts.(*records.Encoder)
+	if encoder != nil {
+		if err := encoder.Commit(ctx, c.stream, rows); err != nil {
 			return nil, err
 		}
 	}
 	if !body.Raw {
-		return retry.Append(ctx, c.h.registry.Store(c.who.Principal), c.stream, rows, o)
+		return retry.Append(ctx, c.h.registry.Store(c.who.Principal), c.stream, encoder.Guarded(rows), o)
 	}
-	return c.stream.AppendWith(ctx, rows, o)
+	return c.stream.AppendGuarded(ctx, encoder.Guarded(rows), o)
 }
 
 // parseProducer reads ID/NUMBER: the id is 32 hex digits, with or without the

@@ -94,7 +94,7 @@ func TestANodeHasTheMetricsOfAServer(t *testing.T) {
 	alone := serveRoot(t, quietRoot(t), server.RegistryOptions{}, o)
 	_, _, err = node.Append(ctx, "quiet", trades(t, tradeSchema(t), 9, 3))
 	succeed(t, err)
-	_, err = node.Retain(ctx, "quiet", retention.Policy{MaxBytes: 1}, false)
+	_, err = node.Retain(ctx, "quiet", retention.Policy{MaxBytes: 1}, false, "")
 	succeed(t, err)
 	for _, state := range []string{"closed", "open"} {
 		scrape := a.get("/metrics")

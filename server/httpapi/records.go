@@ -50,7 +50,8 @@ func (c *call) records() error {
 	if err := p.parse(); err != nil {
 		return err
 	}
-	for step, err := range c.stream.Scan(stores.WithFormatter(out.ctx, p.useWorkers), p.request) {
+	p.request.PageRecords = p.useWorkers
+	for step, err := range c.stream.Scan(out.ctx, p.request) {
 		if err := p.take(step, err); err != nil {
 			return err
 		}

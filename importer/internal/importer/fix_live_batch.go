@@ -141,7 +141,7 @@ func (b *liveBatch) admit() error {
 func (b *liveBatch) append(ctx context.Context, part int, rows []byte) error {
 	for {
 		end := b.ends[part]
-		_, refusal := b.parts[part].AppendWith(b.im.encoder.Guarded(ctx), rows, stream.AppendOptions{At: new(end)})
+		_, refusal := b.parts[part].AppendGuarded(ctx, b.im.encoder.Guarded(rows), stream.AppendOptions{At: new(end)})
 		if refusal == nil {
 			b.ends[part] += stream.Seq(len(rows) / b.im.width)
 		}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/remote/retry"
 	"example.com/ledger/partition"
@@ -35,7 +36,7 @@ var (
 
 // A target is one partition or a plain stream. *store.Stream documents the methods.
 type target interface {
-	AppendWith(ctx context.Context, rows []byte, o stream.AppendOptions) ([]store.Appended, error)
+	AppendGuarded(ctx context.Context, rows codeguard.Rows, o stream.AppendOptions) ([]store.Appended, error)
 	Producer(ctx context.Context, id stream.ProducerID) (uint64, error)
 	Get(ctx context.Context, seq stream.Seq) ([]byte, error)
 	BatchMax() int
@@ -48,6 +49,7 @@ type sender struct {
 	targets []target
 	layout  partition.Layout
 	encode  func(rows []byte) error // stores dictionary entries, and makes the codes in rows final
+	guard   *codeguard.Guard        // of those codes; nil in a directory
 
 	// expected, if not nil, is each target's next sequence number. Records of another client might be duplicates.
 	expected []stream.Seq
@@ -181,9 +183,9 @@ func (s *sender) compare(ctx context.Context, in *input, p progress, l partition
 // repeat sends a batch whose number target i already has, perhaps from another version of the schema.
 func (s *sender) repeat(ctx context.Context, i int, rows []byte, o stream.AppendOptions) ([]store.Appended, error) {
 	if part, ok := s.targets[i].(*store.Stream); ok {
-		return retry.Append(ctx, s.im.db, part, rows, o)
+		return retry.Append(ctx, s.im.db, part, s.guarded(rows), o)
 	}
-	return s.targets[i].AppendWith(ctx, rows, o)
+	return s.targets[i].AppendGuarded(ctx, s.guarded(rows), o)
 }
 
 // partlyStored reports whether target i has the start of a batch at seq without knowing its number.
@@ -200,17 +202,21 @@ func (s *sender) partlyStored(ctx context.Context, i int, p progress, seq stream
 	return err != nil || newest == p.newest[i]
 }
 
+func (s *sender) guarded(rows []byte) codeguard.Rows {
+	return codeguard.Rows{Bytes: rows, Guard: s.guard}
+}
+
 // append sends one batch to target i.
 func (s *sender) append(ctx context.Context, i int, rows []byte, o stream.AppendOptions) ([]store.Appended, error) {
 	if s.expected == nil {
-		return s.targets[i].AppendWith(ctx, rows, o)
+		return s.targets[i].AppendGuarded(ctx, s.guarded(rows), o)
 	}
 	o.At = new(s.expected[i])
-	done, err := s.targets[i].AppendWith(ctx, rows, o)
+	done, err := s.targets[i].AppendGuarded(ctx, s.guarded(rows), o)
 	for errors.Is(err, stream.ErrSeqMismatch) && s.passUnrelated(ctx, i) {
 		s.waits = true // one record of the other client would end a pipeline
 		o.At = new(s.expected[i])
-		done, err = s.targets[i].AppendWith(ctx, rows, o)
+		done, err = s.targets[i].AppendGuarded(ctx, s.guarded(rows), o)
 	}
 	return done, s.advance(i, done, err)
 }
@@ -257,8 +263,9 @@ func (im *importer) directSender(s *stream.Stream) *sender {
 // A writerTarget is a stream that nobody else appends to.
 type writerTarget struct{ *host.DirWriter }
 
-// AppendWith implements target. Like retry.Append, it recognizes a batch from another version of the schema.
-func (t writerTarget) AppendWith(ctx context.Context, rows []byte, o stream.AppendOptions) ([]store.Appended, error) {
+// AppendGuarded implements target. Like retry.Append, it recognizes a batch from another version of the schema.
+func (t writerTarget) AppendGuarded(ctx context.Context, rows codeguard.Rows,
+	o stream.AppendOptions) ([]store.Appended, error) {
 	send := func(version *schema.Schema, rows []byte) ([]store.Appended, error) {
 		s, err := t.Stream.WithSchema(version)
 		if err != nil {
@@ -267,11 +274,11 @@ func (t writerTarget) AppendWith(ctx context.Context, rows []byte, o stream.Appe
 		done, err := (&host.DirWriter{Stream: s}).Append(ctx, rows, o)
 		return []store.Appended{done}, err
 	}
-	done, err := send(t.Stream.Schema(), rows)
+	done, err := send(t.Stream.Schema(), rows.Bytes)
 	if !errors.Is(err, stream.ErrProducer) {
 		return done, err
 	}
-	return retry.InOtherVersions(t.Stream.Info().Versions(), t.Stream.Schema(), rows, err, send)
+	return retry.InOtherVersions(t.Stream.Info().Versions(), t.Stream.Schema(), rows.Bytes, err, send)
 }
 
 // Producer implements target.

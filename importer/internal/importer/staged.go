@@ -25,8 +25,7 @@ func (im *importer) sendStaged(ctx context.Context, inputs []input) error {
 		im.guard = codeguard.New(codeguard.SourceOf(im.dest.Source()), im.schema)
 		im.encoder.SetGuard(im.guard)
 	}
-	ctx = im.encoder.Guarded(ctx)
-	s := &sender{im: im, layout: im.dest.Layout()}
+	s := &sender{im: im, layout: im.dest.Layout(), guard: im.guard}
 	for _, part := range parts {
 		s.targets = append(s.targets, part)
 	}

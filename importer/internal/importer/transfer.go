@@ -88,7 +88,7 @@ func (t *transfer) put(ctx context.Context, i int, number uint64, rows []byte) e
 		return err
 	}
 	if l := &t.lanes[i]; l.pipeline != nil {
-		receipt, err := l.pipeline.Send(ctx, rows)
+		receipt, err := l.pipeline.Send(ctx, t.guarded(rows))
 		if err == nil {
 			l.sent = append(l.sent, sentBatch{receipt, slices.Clone(rows)})
 			return nil

@@ -152,15 +152,6 @@ func ForClient(ctx context.Context) context.Context { return context.WithValue(c
 // IsForClient reports whether ctx comes from ForClient.
 func IsForClient(ctx context.Context) bool { return ctx.Value(clientKey{}) != nil }
 
-type spinKey struct{}
-
-// Spinning marks the context of a tail that waits for records in a busy loop, as with stream.ReadOptions.Spin. It
-// reaches the engine through layers that share one reader among many tails.
-func Spinning(ctx context.Context) context.Context { return context.WithValue(ctx, spinKey{}, true) }
-
-// Spins reports whether ctx comes from Spinning.
-func Spins(ctx context.Context) bool { return ctx.Value(spinKey{}) != nil }
-
 type standbyKey struct{}
 
 // OnStandby returns a context under which a consumer's loop calls refused whenever it finds that another loop holds
@@ -174,19 +165,4 @@ func NoteStandby(ctx context.Context) {
 	if refused, ok := ctx.Value(standbyKey{}).(func()); ok {
 		refused()
 	}
-}
-
-type linearizableKey struct{}
-
-// Linearizable makes a scan wait until its node has all that was acknowledged, whatever its handle allows.
-func Linearizable(ctx context.Context) context.Context {
-	return context.WithValue(ctx, linearizableKey{}, true)
-}
-
-// Staleness returns the bound of a read through a handle that has the given one.
-func Staleness(ctx context.Context, bound *time.Duration) *time.Duration {
-	if ctx.Value(linearizableKey{}) != nil {
-		return new(time.Duration)
-	}
-	return bound
 }

@@ -3,8 +3,7 @@
 // A dictionary only grows while its writer is open, but a restore or a rollback takes it back, and the lost codes then
 // go to other strings. So a code is known to hold for one epoch: one connection to a server, or one opening of the
 // writer. The part that encodes strings notes them in a Guard, and the part that sends rows checks them if the epoch
-// has changed in between. A producer passes the Guard to its connection. Elsewhere it travels in the context, because
-// the interfaces between the two carry only rows.
+// has changed in between. Rows carries the Guard from the one to the other.
 package codeguard
 
 import (
@@ -103,32 +102,18 @@ func (g *Guard) Add(field, text string, code uint64) {
 	}
 }
 
-type contextKey struct{}
-
-// Attach returns a context whose appends are guarded.
-func (g *Guard) Attach(ctx context.Context) context.Context {
-	if g == nil {
-		return ctx
-	}
-	return context.WithValue(ctx, contextKey{}, g)
+// Rows are records in row format, with the guard of their codes.
+type Rows struct {
+	Bytes []byte
+	Guard *Guard // nil if the records have no codes, the caller chose them, or they cannot change
 }
 
-// A Collector gathers the guards of rows that store.Typed.Encode makes in several calls, for a later append.
+// A Collector gathers the guards of rows that are encoded in several calls, for one append.
 type Collector struct{ guards []*Guard }
 
-type collectorKey struct{}
-
-// Collect returns the context for Encode.
-func (c *Collector) Collect(ctx context.Context) context.Context {
-	return context.WithValue(ctx, collectorKey{}, c)
-}
-
-// Deliver gives the guard to the context's Collector, if it has one.
-func (g *Guard) Deliver(ctx context.Context) {
-	if g == nil {
-		return
-	}
-	if c, ok := ctx.Value(collectorKey{}).(*Collector); ok && !slices.Contains(c.guards, g) {
+// Add notes the guard of more rows. It may be nil.
+func (c *Collector) Add(g *Guard) {
+	if g != nil && !slices.Contains(c.guards, g) {
 		c.guards = append(c.guards, g)
 	}
 }
@@ -156,15 +141,6 @@ func (c *Collector) Take() *Guard {
 		g.mu.Unlock()
 	}
 	return all
-}
-
-// From returns the context's guard for rows of a schema, or nil.
-func From(ctx context.Context, s *schema.Schema) *Guard {
-	g, _ := ctx.Value(contextKey{}).(*Guard)
-	if g == nil || g.schema != s && !g.schema.Equal(s) {
-		return nil
-	}
-	return g
 }
 
 // Holds reports whether rows may be sent in an epoch without Verify.
@@ -262,29 +238,19 @@ func compare(ctx context.Context, field string, pairs []pair, intern InternFunc)
 	return nil
 }
 
-// ErrUnknown means that a string has no code, and OnlyKnown forbids giving it one.
+// Unknown says what an encoder does with a string that has no code. Except with Add, it changes no dictionary, and its
+// rows are for comparing and must not be appended.
+type Unknown uint8
+
+// The ways to treat an unknown string.
+const (
+	Add         Unknown = iota // give it a code
+	Refuse                     // fail with ErrUnknown
+	Placeholder                // encode it as NoCode
+)
+
+// ErrUnknown means that a string has no code, and Refuse forbids giving it one.
 var ErrUnknown = errors.New("no stored record has the string")
-
-type onlyKnownKey struct{}
-
-// OnlyKnown returns a context in which encoding looks strings up and changes no dictionary. The rows are for
-// comparing, and must not be appended.
-func OnlyKnown(ctx context.Context) context.Context {
-	return context.WithValue(ctx, onlyKnownKey{}, true)
-}
-
-// IsOnlyKnown reports whether ctx comes from OnlyKnown.
-func IsOnlyKnown(ctx context.Context) bool { return ctx.Value(onlyKnownKey{}) != nil }
 
 // NoCode stands for a string that has none. Every field stores it as all ones.
 const NoCode = math.MaxUint64
-
-type noCodeKey struct{}
-
-// OrNoCode is OnlyKnown, except that an unknown string is encoded as NoCode.
-func OrNoCode(ctx context.Context) context.Context {
-	return context.WithValue(OnlyKnown(ctx), noCodeKey{}, true)
-}
-
-// IsOrNoCode reports whether ctx comes from OrNoCode.
-func IsOrNoCode(ctx context.Context) bool { return ctx.Value(noCodeKey{}) != nil }

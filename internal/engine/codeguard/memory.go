@@ -34,10 +34,18 @@ func NewMemory(source Source) *Memory {
 // errUnconfirmed means that Intern would have to ask the stream. Retry decides whether it does.
 var errUnconfirmed = errors.New("ledger: the codes are not confirmed")
 
-type askingKey struct{}
+// An Attempt is one try at encoding a batch. The first has the zero value, and Retry makes the others.
+type Attempt struct {
+	// Provisional, if not nil, is the guard that the encoder must use, with an empty cache, in place of its usual ones.
+	Provisional *Guard
+	// Asks lets Intern ask the stream for strings that have codes from an earlier epoch.
+	Asks bool
+}
 
-// Intern returns the codes of strings, and adds them to a guard. The encoder must pass any error on to Retry.
-func (m *Memory) Intern(ctx context.Context, g *Guard, field string, texts []string, ask InternFunc) ([]uint64, error) {
+// Intern returns the codes of strings, and adds them to a guard. asks is Attempt.Asks. The encoder must pass any error
+// on to Retry.
+func (m *Memory) Intern(ctx context.Context, g *Guard, asks bool, field string, texts []string,
+	ask InternFunc) ([]uint64, error) {
 	codes, confirmed := m.recall(g, field, texts)
 	switch {
 	case confirmed:
@@ -45,7 +53,7 @@ func (m *Memory) Intern(ctx context.Context, g *Guard, field string, texts []str
 		if codes == nil {
 			return nil, errUnconfirmed
 		}
-	case codes != nil && ctx.Value(askingKey{}) == nil:
+	case codes != nil && !asks:
 		return nil, errUnconfirmed
 	default:
 		var err error
@@ -90,19 +98,19 @@ func (m *Memory) note(g *Guard, field string, texts []string, codes []uint64) {
 	}
 }
 
-// Retry continues an encoding that has failed with err. If encode gets a guard, it must use that with an empty cache,
-// and otherwise its usual ones. Only rows that are queued in a pipeline can have provisional codes.
-func (m *Memory) Retry(ctx context.Context, err error, s *schema.Schema, queued bool,
-	encode func(context.Context, *Guard) error) error {
+// Retry continues an encoding that has failed with err. Only rows that are queued in a pipeline can have provisional
+// codes.
+func (m *Memory) Retry(err error, s *schema.Schema, queued bool, encode func(Attempt) error) error {
 	if queued && errors.Is(err, errUnconfirmed) {
 		g := newGuard(math.MaxUint64, s)
 		g.provisional = m
-		if err = encode(ctx, g); g.ambiguous {
+		err = encode(Attempt{Provisional: g})
+		if g.ambiguous {
 			err = errUnconfirmed
 		}
 	}
 	if errors.Is(err, errUnconfirmed) {
-		return encode(context.WithValue(ctx, askingKey{}, true), nil)
+		return encode(Attempt{Asks: true})
 	}
 	return err
 }
@@ -112,7 +120,6 @@ func (g *Guard) Settle(ctx context.Context, epoch uint64, rows []byte, ask Inter
 	if g.provisional == nil {
 		return rows, g, g.Verify(ctx, epoch, rows, ask)
 	}
-	ctx = context.WithValue(ctx, askingKey{}, true)
 	rows = slices.Clone(rows)
 	settled := newGuard(epoch, g.schema)
 	for field, added := range g.added {
@@ -122,7 +129,7 @@ func (g *Guard) Settle(ctx context.Context, epoch uint64, rows []byte, ask Inter
 			for _, code := range old {
 				texts = append(texts, added[code][0])
 			}
-			codes, err := g.provisional.Intern(ctx, settled, g.schema.Field(field).Name, texts, ask)
+			codes, err := g.provisional.Intern(ctx, settled, true, g.schema.Field(field).Name, texts, ask)
 			if err != nil {
 				return nil, nil, err
 			}

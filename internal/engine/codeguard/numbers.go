@@ -1,7 +1,6 @@
 package codeguard
 
 import (
-	"context"
 	"fmt"
 
 	"example.com/ledger/dictionary"
@@ -11,20 +10,8 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A writer's plain numbers change their meaning too, when another writer gives their field its first string.
-
-type numbersKey struct{}
-
-// WithNumbers returns a context whose new handles tell a server that these fields have plain numbers.
-func WithNumbers(ctx context.Context, fields []string) context.Context {
-	return context.WithValue(ctx, numbersKey{}, fields)
-}
-
-// Numbers returns the fields of WithNumbers, or nil.
-func Numbers(ctx context.Context) []string {
-	fields, _ := ctx.Value(numbersKey{}).([]string)
-	return fields
-}
+// A writer's plain numbers change their meaning too, when another writer gives their field its first string. See
+// store.OpenOptions.Numbers.
 
 // CheckNumbers returns stream.ErrSchemaMismatch if rows have a number in a field with strings that is, or may become,
 // the code of a string with another meaning.

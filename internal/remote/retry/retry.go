@@ -10,16 +10,17 @@ import (
 	"errors"
 	"fmt"
 
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
-// Append is s.AppendWith for a stream of db. If the batch's number is in use for other bytes, it offers the
+// Append is s.AppendGuarded for a stream of db. If the batch's number is in use for other bytes, it offers the
 // batch in each other version that holds the same values, so that a retry gets its original result.
-func Append(ctx context.Context, db *store.Store, s *store.Stream, rows []byte,
+func Append(ctx context.Context, db *store.Store, s *store.Stream, rows codeguard.Rows,
 	o stream.AppendOptions) ([]store.Appended, error) {
-	done, refusal := s.AppendWith(ctx, rows, o)
+	done, refusal := s.AppendGuarded(ctx, rows, o)
 	if !errors.Is(refusal, stream.ErrProducer) {
 		return done, refusal
 	}
@@ -32,7 +33,7 @@ func Append(ctx context.Context, db *store.Store, s *store.Stream, rows []byte,
 	if now.ID() != s.ID() {
 		return nil, fmt.Errorf("%w: %s has ID %x, expected %x", stream.ErrStreamChanged, s.Name(), now.ID(), s.ID())
 	}
-	return InOtherVersions(now.Versions(), s.Schema(), rows, refusal,
+	return InOtherVersions(now.Versions(), s.Schema(), rows.Bytes, refusal,
 		func(version *schema.Schema, rows []byte) ([]store.Appended, error) {
 			view, err := now.WithSchema(version)
 			if err != nil {

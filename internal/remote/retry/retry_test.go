@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/remote/retry"
 	"example.com/ledger/internal/testkit/schematest/evolved"
 	"example.com/ledger/schema"
@@ -40,12 +41,13 @@ func TestAppendTriesEveryVersionThatHoldsTheValues(t *testing.T) {
 	second, err := first.WithSchema(first.Versions().Newest().Stored)
 	evolved.Must(t, err)
 
-	done, err := retry.Append(ctx, db, second, record(t, second, 1, 2, 7), o)
+	done, err := retry.Append(ctx, db, second, codeguard.Rows{Bytes: record(t, second, 1, 2, 7)}, o)
 	if err != nil || done[0].First != 0 || done[0].End != 1 {
 		t.Errorf("the same values: %+v, %v", done, err)
 	}
 	// Version 1 would lose the fee, and then look like the first attempt.
-	if _, err := retry.Append(ctx, db, second, record(t, second, 1, 2, 8), o); !errors.Is(err, stream.ErrProducer) {
+	other := codeguard.Rows{Bytes: record(t, second, 1, 2, 8)}
+	if _, err := retry.Append(ctx, db, second, other, o); !errors.Is(err, stream.ErrProducer) {
 		t.Errorf("another fee: %v", err)
 	}
 
@@ -60,7 +62,7 @@ func TestAppendTriesEveryVersionThatHoldsTheValues(t *testing.T) {
 	o.Number = 2
 	_, err = third.AppendWith(ctx, record(t, third, 3, 4, 5), o)
 	evolved.Must(t, err)
-	done, err = retry.Append(ctx, db, stale, record(t, stale, 3, 4, 5), o)
+	done, err = retry.Append(ctx, db, stale, codeguard.Rows{Bytes: record(t, stale, 3, 4, 5)}, o)
 	if err != nil || done[0].First != 1 || done[0].End != 2 {
 		t.Errorf("a newer version: %+v, %v", done, err)
 	}

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"io"
 	"time"
+
+	"example.com/ledger/internal/engine/codeguard"
 )
 
 // A Batcher cuts input into batches, and commits their dictionary entries before each is appended.
@@ -16,7 +18,7 @@ type Batcher struct {
 	Linger   time.Duration // if not 0, the age at which an unfinished batch is appended
 	Encoder  *Encoder      // nil if the input has no strings
 	Interner Interner
-	Append   func(ctx context.Context, rows []byte, lines []int) error
+	Append   func(ctx context.Context, rows codeguard.Rows, lines []int) error
 
 	rows  []byte // waiting
 	lines []int
@@ -72,14 +74,13 @@ func (b *Batcher) due(c Chunk) int {
 // flush appends the first n waiting records.
 func (b *Batcher) flush(ctx context.Context, n int) error {
 	if b.Encoder != nil {
-		ctx = b.Encoder.Guarded(ctx)
 		if err := b.Encoder.Commit(ctx, b.Interner, b.rows[:n*b.Width]); err != nil {
 			return err
 		}
 	}
 	for from := 0; from < n; from += b.Size {
 		to := min(n, from+b.Size)
-		if err := b.Append(ctx, b.rows[from*b.Width:to*b.Width], b.lines[from:to]); err != nil {
+		if err := b.Append(ctx, b.Encoder.Guarded(b.rows[from*b.Width:to*b.Width]), b.lines[from:to]); err != nil {
 			return err
 		}
 	}

@@ -65,8 +65,14 @@ func (e *Encoder) SetGuard(g *codeguard.Guard) {
 	g.SetBase(e.base)
 }
 
-// Guarded returns a context with which an append of committed rows fails if their codes have changed their meaning.
-func (e *Encoder) Guarded(ctx context.Context) context.Context { return e.guard.Attach(ctx) }
+// Guarded adds the guard to committed rows, so that their append fails if their codes have changed their meaning.
+// e may be nil.
+func (e *Encoder) Guarded(rows []byte) codeguard.Rows {
+	if e == nil {
+		return codeguard.Rows{Bytes: rows}
+	}
+	return codeguard.Rows{Bytes: rows, Guard: e.guard}
+}
 
 // Draft returns the provisional dictionary, for a parser that runs in the committing goroutine.
 func (e *Encoder) Draft() *dictionary.Dictionary { return e.draft }

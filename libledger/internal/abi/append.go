@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -76,7 +77,8 @@ func (s *openStream) append(ctx context.Context, rows []byte, ranges []Range) (i
 		if err != nil {
 			return 0, err
 		}
-		results, err := s.stream.Append(guard.Attach(ctx), b.records)
+		results, err := s.stream.AppendGuarded(ctx, codeguard.Rows{Bytes: b.records, Guard: guard},
+			stream.AppendOptions{})
 		n := putRanges(ranges, results)
 		if err == nil { // otherwise the records may still be on their way
 			s.scratches.Put(b)

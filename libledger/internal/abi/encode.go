@@ -29,21 +29,21 @@ func (s *openStream) encode(ctx context.Context, b *scratch, rows []byte) (*code
 	} else if err := s.refuseMisread(ctx, rows); err != nil {
 		return nil, err
 	}
-	guard, err := s.encodeWith(ctx, b, rows, nil)
+	guard, err := s.encodeWith(ctx, b, rows, codeguard.Attempt{})
 	if err == nil {
 		return guard, nil
 	}
-	again := func(ctx context.Context, provisional *codeguard.Guard) (err error) {
-		guard, err = s.encodeWith(ctx, b, rows, provisional)
+	again := func(attempt codeguard.Attempt) (err error) {
+		guard, err = s.encodeWith(ctx, b, rows, attempt)
 		return err
 	}
-	err = s.memory.Retry(ctx, err, s.stream.Schema(), b.queued, again)
+	err = s.memory.Retry(err, s.stream.Schema(), b.queued, again)
 	return guard, err
 }
 
 // encodeWith is one attempt of encode: see codeguard.Memory.Retry.
 func (s *openStream) encodeWith(ctx context.Context, b *scratch, rows []byte,
-	provisional *codeguard.Guard) (*codeguard.Guard, error) {
+	attempt codeguard.Attempt) (*codeguard.Guard, error) {
 	b.records = append(b.records[:0], rows...)
 	for i := range s.texts {
 		m := &s.texts[i]
@@ -64,15 +64,15 @@ func (s *openStream) encodeWith(ctx context.Context, b *scratch, rows []byte,
 		return nil, nil
 	}
 	c := s.currentCodes()
-	if provisional != nil {
-		c = s.newCodes(c.epoch, provisional)
+	if attempt.Provisional != nil {
+		c = s.newCodes(c.epoch, attempt.Provisional)
 	}
 	for i, f := range s.symbols {
 		done := c.translate(i, f, b.records, s.width)
 		if done == len(rows) {
 			continue
 		}
-		if err := s.learn(ctx, c, rows); err != nil {
+		if err := s.learn(ctx, c, attempt.Asks, rows); err != nil {
 			return nil, err
 		}
 		if done+c.translate(i, f, b.records[done:], s.width) < len(rows) {
@@ -194,7 +194,7 @@ func translateAs[T uint8 | uint16 | uint32 | uint64](records []byte, width, offs
 }
 
 // learn gets the codes that the cache lacks for the host's rows, with one request for each field.
-func (s *openStream) learn(ctx context.Context, c *codeCache, rows []byte) error {
+func (s *openStream) learn(ctx context.Context, c *codeCache, asks bool, rows []byte) error {
 	symbols, texts := make([][]uint64, len(s.symbols)), make([][]string, len(s.symbols))
 	for i, f := range s.symbols {
 		codes, listed := *c.codes[i].Load(), map[uint64]bool{0: true}
@@ -217,7 +217,7 @@ func (s *openStream) learn(ctx context.Context, c *codeCache, rows []byte) error
 		if texts[i] == nil {
 			continue
 		}
-		codes, err := s.memory.Intern(ctx, c.guard, f.Name, texts[i], s.stream.Intern)
+		codes, err := s.memory.Intern(ctx, c.guard, asks, f.Name, texts[i], s.stream.Intern)
 		if err != nil {
 			return err
 		}

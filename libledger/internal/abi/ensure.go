@@ -82,6 +82,9 @@ func Ensure(h Handle, name string, layout Layout, list []string) (Handle, error)
 		return 0, err
 	}
 	c.Meanings = sideMeanings(version, sides)
+	for _, m := range numberFields(version, symbolic) {
+		o.Numbers = append(o.Numbers, m.Name)
+	}
 	ctx, cancel := parent.call()
 	defer cancel()
 	opened, err := stores.Ensure(ctx, parent.db, name, o, c, create, symbolic)
@@ -198,16 +201,16 @@ func newStream(parent *openStore, opened *store.Stream, symbolic []string, priva
 			s.symbols = append(s.symbols, f)
 		}
 	}
-	s.numbers = slices.DeleteFunc(slices.Clone(opened.Schema().Members()), func(m schema.Member) bool {
+	s.numbers = numberFields(opened.Schema(), symbolic)
+	s.unproven.Store(&s.numbers)
+	return s
+}
+
+// numberFields returns the fields for plain numbers that could get strings.
+func numberFields(version *schema.Schema, symbolic []string) []schema.Member {
+	return slices.DeleteFunc(slices.Clone(version.Members()), func(m schema.Member) bool {
 		return m.Kind.IsID() || m.Scale != 0 || slices.Contains(symbolic, m.Name)
 	})
-	s.unproven.Store(&s.numbers)
-	var names []string
-	for _, m := range s.numbers {
-		names = append(names, m.Name)
-	}
-	s.ctx = codeguard.WithNumbers(s.ctx, names)
-	return s
 }
 
 // Rows are the memory of the caller's structs.

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/store"
 )
 
@@ -103,7 +104,7 @@ func (p *openProducer) send(ctx context.Context, rows []byte) (ticket int64, _ e
 	if err != nil {
 		return 0, err
 	}
-	pending, window, err := stores.Send(ctx, p.producer, p.scratch.records, guard)
+	pending, window, err := stores.Send(ctx, p.producer, codeguard.Rows{Bytes: p.scratch.records, Guard: guard})
 	if err != nil {
 		return 0, err
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"strings"
 
-	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -83,7 +82,7 @@ func Find(h Handle, field string, ids []string) (Handle, error) {
 			r.notes.addEvent(s, e)
 		}
 	}
-	return r.scan(wait.Linearizable(r.ctx), request)
+	return r.scan(r.ctx, request)
 }
 
 // scan waits for the first step, so that the range is fixed and a bad request is refused when the call returns.

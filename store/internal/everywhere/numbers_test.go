@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -42,8 +41,9 @@ func TestNumbersDoNotBecomeStrings(t *testing.T) {
 func TestNumbersRaceWithTheFirstString(t *testing.T) {
 	kinds := []string{"server", "cluster", "three nodes"}
 	producerSites(t, func(s *producerSite) {
-		ctx := codeguard.WithNumbers(s.ctx, []string{"account"})
-		gateway := s.orders(s.db, "orders", store.Config{Partitions: 2, Key: "batch"})
+		s.orders(s.db, "orders", store.Config{Partitions: 2, Key: "batch"})
+		opened := must(s.db.Open(s.ctx, "orders", store.OpenOptions{Numbers: []string{"account"}}))
+		gateway := must(store.BindByName[rawOrder](opened))
 		other := must(s.connect().Open(s.ctx, "orders", store.OpenOptions{}))
 		code := make(chan uint64, 1)
 		var err error
@@ -51,14 +51,14 @@ func TestNumbersRaceWithTheFirstString(t *testing.T) {
 			if account == 5 {
 				go func() { code <- must(other.Intern(s.ctx, "account", "HOUSE"))[0] }()
 			}
-			_, err = gateway.Append(ctx, ofAccount(account))
+			_, err = gateway.Append(s.ctx, ofAccount(account))
 		}
 		if !errors.Is(err, stream.ErrSchemaMismatch) {
 			s.Fatal(err)
 		}
 		house := uint32(<-code)
 		s.disturb(1)
-		if _, err := gateway.Append(ctx, ofAccount(house)); !errors.Is(err, stream.ErrSchemaMismatch) {
+		if _, err := gateway.Append(s.ctx, ofAccount(house)); !errors.Is(err, stream.ErrSchemaMismatch) {
 			s.Errorf("after a restart or another leader: %v", err)
 		}
 		if stored := len(s.storedOrders("orders")); stored != int(house)-1 {

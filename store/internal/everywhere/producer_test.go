@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
@@ -183,7 +184,8 @@ func TestProducerKeepsSharedPipelinesOut(t *testing.T) {
 		shared := must(log.AppendAhead(s.ctx, stream.AppendOptions{Producer: gatewayID, Number: 1}))
 		defer shared.Close()
 		send := func(number uint64) error {
-			receipt := must(shared.Send(s.ctx, must(ticks.Encode(s.ctx, nil, producerBatch(number)))))
+			rows := must(ticks.EncodeGuarded(s.ctx, nil, producerBatch(number), codeguard.Add))
+			receipt := must(shared.Send(s.ctx, rows))
 			return failure(receipt.Wait(s.ctx))
 		}
 		check(s.T, send(1))

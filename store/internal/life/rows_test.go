@@ -32,8 +32,8 @@ func TestTextAfterASetback(t *testing.T) {
 		encoder := records.NewEncoder(s.Schema(), d)
 		encoder.SetGuard(guard)
 		b := &records.Batcher{Width: s.Schema().Width(), Size: 1, Encoder: encoder, Interner: s}
-		b.Append = func(ctx context.Context, rows []byte, _ []int) error {
-			_, err := s.Append(ctx, rows)
+		b.Append = func(ctx context.Context, rows codeguard.Rows, _ []int) error {
+			_, err := s.AppendGuarded(ctx, rows, stream.AppendOptions{})
 			return err
 		}
 		return func() {
@@ -47,12 +47,11 @@ func TestTextAfterASetback(t *testing.T) {
 // Package replay encodes its outputs in this way.
 func TestEncodedRowsAfterASetback(t *testing.T) {
 	eachSetback(t, setbacks, func(l *life) func() {
-		var codes codeguard.Collector
 		orders, o := l.gateway.orders, l.order("bob")
-		rows, err := orders.Encode(codes.Collect(l.ctx), nil, []order{o})
+		rows, err := orders.EncodeGuarded(l.ctx, nil, []order{o}, codeguard.Add)
 		l.check(err)
 		return func() {
-			_, err := orders.Stream().Append(codes.Take().Attach(l.ctx), rows)
+			_, err := orders.Stream().AppendGuarded(l.ctx, rows, stream.AppendOptions{})
 			l.storedOrRefused(o, err)
 		}
 	})

@@ -102,6 +102,13 @@ func (c *column) encodeString(stored []byte, text string, unknown *unknownString
 	return nil
 }
 
+// WithStream returns a codec that shares the caches of c, and asks s for the strings that they lack.
+func (c *Codec) WithStream(s Stream) *Codec {
+	other := *c
+	other.stream = s
+	return &other
+}
+
 // Declare interns strings of one field and caches their codes, as Encode would, without encoding any record.
 func (c *Codec) Declare(ctx context.Context, field string, texts []string) error {
 	if c.partial {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/schema"
@@ -38,7 +39,7 @@ type appender struct {
 type sink interface {
 	Partitions() int
 	Describe(ctx context.Context) ([]store.Description, error)
-	AppendWith(ctx context.Context, rows []byte, o stream.AppendOptions) ([]store.Appended, error)
+	AppendGuarded(ctx context.Context, rows codeguard.Rows, o stream.AppendOptions) ([]store.Appended, error)
 }
 
 func newAppender(a *app, st sink, f *appendFlags) *appender {
@@ -57,7 +58,7 @@ func (p *appender) next(ctx context.Context) *stream.Seq {
 }
 
 // append appends a batch whose records came from the given lines.
-func (p *appender) append(ctx context.Context, batch []byte, lines []int) error {
+func (p *appender) append(ctx context.Context, batch codeguard.Rows, lines []int) error {
 	n := len(lines)
 	if timer := p.giveUp.Load(); timer != nil {
 		timer.Reset(appendGrace)
@@ -66,7 +67,7 @@ func (p *appender) append(ctx context.Context, batch []byte, lines []int) error 
 	if p.f.at.set() {
 		o.At = new(stream.Seq(p.f.at.v) + stream.Seq(p.count))
 	}
-	done, err := p.st.AppendWith(ctx, batch, o)
+	done, err := p.st.AppendGuarded(ctx, batch, o)
 	if errors.Is(err, stream.ErrSeqMismatch) {
 		if next := p.next(ctx); next != nil {
 			err = &hintedError{err,

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/testkit/wiretest"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -55,7 +56,7 @@ type failingSink struct {
 
 func (s failingSink) Describe(context.Context) ([]store.Description, error) { return nil, s.err }
 
-func (s failingSink) AppendWith(context.Context, []byte, stream.AppendOptions) ([]store.Appended, error) {
+func (s failingSink) AppendGuarded(context.Context, codeguard.Rows, stream.AppendOptions) ([]store.Appended, error) {
 	return nil, s.err
 }
 
@@ -65,7 +66,7 @@ func TestOutcomeAfterSignalOrDiskFailure(t *testing.T) {
 		var out bytes.Buffer
 		a := &app{out: newOutput(&out), errs: &out, began: true}
 		p := newAppender(a, failingSink{err: failure}, &appendFlags{})
-		a.exit(nil, p.finish(t.Context(), p.append(t.Context(), nil, []int{2, 3})))
+		a.exit(nil, p.finish(t.Context(), p.append(t.Context(), codeguard.Rows{}, []int{2, 3})))
 		got := out.String()
 		if !strings.Contains(got, "lines 2 to 3 may have been appended") || strings.Contains(got, "run it again") {
 			t.Errorf("%v: %s", failure, got)

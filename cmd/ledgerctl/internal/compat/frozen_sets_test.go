@@ -42,7 +42,7 @@ func checkClusterSets(t *testing.T, p program, level uint32) {
 		if got := d.Entry("sym", 1); got != want {
 			t.Errorf("%s: entry %+v, want %+v", name, got, want)
 		}
-		check(t, n.Grow(t.Context(), name, 4))
+		check(t, n.Grow(t.Context(), name, 4, ""))
 	}
 	check(t, n.Close())
 	p.expectRecords("node/fills", 0, stored)
