@@ -83,11 +83,12 @@ func (s source) dictionary(ctx context.Context, brief bool) (*dictionary.Diction
 		d.Close(field)
 	}
 	for _, field := range got.Declared {
-		dictionaries.Declare(d, field)
+		d.Declare(field)
 	}
 	for field, count := range got.Omitted {
-		dictionaries.SetSource(d, field, &remoteEntries{ctx: ctx, source: s, field: field, count: max(count, 0),
-			link: from, entries: map[int]dictfile.Entry{}, indexes: map[string]int{}})
+		entries := &remoteEntries{ctx: ctx, source: s, field: field, count: max(count, 0),
+			link: from, entries: map[int]dictfile.Entry{}, indexes: map[string]int{}}
+		dictionaries.Table(d).Fields[d.OriginalName(field)] = dictfile.NewList(entries)
 	}
 	if len(got.Omitted) > 0 {
 		return d, nil
@@ -117,7 +118,7 @@ func covers(a, b *dictionary.Dictionary) bool {
 			}
 		}
 	}
-	for _, field := range dictionaries.Declared(b) {
+	for _, field := range b.Declared() {
 		if !a.Has(field) {
 			return false
 		}

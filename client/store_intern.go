@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/engine/dictstore"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/remote/protocol"
@@ -66,18 +67,18 @@ func (d *driver) checkEntries(ctx context.Context, field string, entries []dicti
 		}
 		draft = stored.Draft()
 	}
-	before := dictionaries.JSONSize(draft)
+	before := metafile.DictionarySize(dictionaries.Table(draft))
 	for _, e := range entries {
 		code, err := draft.Assign(field, e.Text)
 		if err == nil && e.Tick != "" {
 			err = draft.SetTick(field, e.Text, e.Tick)
 		}
 		if err != nil {
-			return dictionaries.Refusal(err)
+			return dictstore.Refusal(err)
 		}
 		draft.Widen(field, code, e.PxScale, e.QtyScale)
 	}
-	if clustered && dictionaries.JSONSize(draft) > max(before, metafile.ClusterDictionaryMax) {
+	if clustered && metafile.DictionarySize(dictionaries.Table(draft)) > max(before, metafile.ClusterDictionaryMax) {
 		return fmt.Errorf("%w: with these strings in %s, the dictionary would exceed a cluster's limit of %d MiB; %s",
 			stream.ErrOption, field, metafile.ClusterDictionaryMax>>20, dictfile.Remedy)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
@@ -226,7 +227,7 @@ func (p *adoption) mergeDictionary(fsys disk.FS, info stream.Info) error {
 	if err != nil {
 		return err
 	}
-	d, err := decodeTexts(path, b, info.ID)
+	d, err := dictionary.Decode(path, b, info.ID)
 	if err != nil || p.set == nil {
 		return err
 	}

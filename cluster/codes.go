@@ -8,7 +8,6 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/engine/builtin"
 	"example.com/ledger/internal/engine/codes"
 	"example.com/ledger/internal/format/metafile"
@@ -136,7 +135,7 @@ func (p Pinned) builtInNames(ctx context.Context, field string, entries []dictio
 		}
 		empty = dictionary.New(id)
 		if d.Has(field) {
-			dictionary.Internal(access.Key{}).Declare(empty, field)
+			empty.Declare(field)
 		}
 	})
 	hasStrings := err == nil && empty == nil

@@ -10,12 +10,10 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/dictstore"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
-
-var decodeTexts = dictionary.Internal(access.Key{}).Decode
 
 // Dictionary returns what numbers in a stream's records stand for, by what this node has applied of
 // the log: a copy, which doesn't grow with the stream's. Errors: stream.ErrNotFound, ctx's.
@@ -189,7 +187,7 @@ func (n *Node) proposeTexts(ctx context.Context, e *engine, l *listed, name stri
 	}
 	o, err := e.executeJSON(ctx, name, c, x)
 	if errors.Is(err, state.ErrTexts) {
-		err = dictionary.Internal(access.Key{}).Refusal(err)
+		err = dictstore.Refusal(err)
 	}
 	return o.Numbers, err
 }

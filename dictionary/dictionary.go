@@ -23,18 +23,15 @@ import (
 
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/engine/codes"
+	"example.com/ledger/internal/engine/dictstore"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/schema"
-	"example.com/ledger/stream"
 )
 
 // File is the name of a dictionary in its stream's directory.
 const File = metafile.DictionaryFile
-
-// textMax is the longest text, bytes.
-const textMax = 256
 
 // An Entry is a text and what is known of it. The scales are the decimals that
 // hold all prices and quantities that were seen with it.
@@ -53,7 +50,7 @@ type Dictionary struct {
 
 	dir    string               // of the stream; "" if it is unknown
 	locked disk.FS              // reaches the directory that the writer has locked; nil if there is only the path
-	file   *openFile            // nil unless entries are read on demand
+	file   *dictstore.File      // nil unless entries are read on demand
 	held   map[string]codes.Set // by field: codes beyond the list that records hold
 
 	versions *schema.History  // nil if the schema has one version
@@ -61,7 +58,7 @@ type Dictionary struct {
 }
 
 // ErrClosed: a field's texts are closed, and the text is none of them.
-var ErrClosed = errors.New("no such code")
+var ErrClosed = dictstore.ErrClosed
 
 // New returns an empty dictionary for the stream with that id.
 func New(id [16]byte) *Dictionary { return &Dictionary{t: dictfile.New(metafile.FormatID(id))} }
@@ -85,7 +82,7 @@ func load(fsys disk.FS, dir string, id [16]byte) (*Dictionary, error) {
 	if err != nil {
 		return nil, err
 	}
-	d, err := decode(path, b, id)
+	d, err := Decode(path, b, id)
 	if err == nil {
 		d.dir, d.declared = dir, declared
 		d.loadVersions()
@@ -97,7 +94,7 @@ func load(fsys disk.FS, dir string, id [16]byte) (*Dictionary, error) {
 // number n is entry n−1. A text that is there twice is an error.
 func (d *Dictionary) SetEntries(field string, list []Entry) error {
 	field = d.keyForChange(field)
-	if err := checkField(d.versions, field); err != nil {
+	if err := dictstore.CheckField(d.versions, field); err != nil {
 		return err
 	}
 	l := &dictfile.List{}
@@ -117,7 +114,7 @@ func (d *Dictionary) Save(dir string) error {
 	if err := d.Err(); err != nil || !d.dirty { // records may rest on a lookup that failed
 		return err
 	}
-	err := save(d.fs(), dir, d.t)
+	err := dictstore.Save(d.fs(), dir, d.t)
 	d.dirty = err != nil
 	return err
 }
@@ -218,14 +215,14 @@ func (d *Dictionary) Assign(field, text string) (uint64, error) {
 	if n, ok := d.Number(field, text); ok {
 		return n, nil
 	}
-	if err := checkField(d.versions, field); err != nil {
+	if err := dictstore.CheckField(d.versions, field); err != nil {
 		return 0, err
 	}
 	text, _ = Composed(text)
-	if err := check(text); err != nil {
+	if err := dictstore.CheckText(text); err != nil {
 		return 0, err
 	}
-	if strings.ContainsRune(text, utf8.RuneError) { // not in check, because a replica must take the stored strings
+	if strings.ContainsRune(text, utf8.RuneError) { // not in CheckText: a replica must take the stored strings
 		return 0, fmt.Errorf("%q is not valid UTF-8: U+FFFD stands for a character that was lost", text)
 	}
 	if d.t.Closed[field] {
@@ -250,24 +247,6 @@ func (d *Dictionary) Assign(field, text string) (uint64, error) {
 func (d *Dictionary) add(field string, e Entry) uint64 {
 	d.dirty = true
 	return d.t.List(field).Add(dictfile.Entry(e))
-}
-
-func check(text string) error {
-	switch {
-	case text == "":
-		return errors.New("the empty string is code 0, and cannot have an entry")
-	case len(text) > textMax:
-		return fmt.Errorf("the string is too long for a dictionary: it has %d bytes, and the limit is %d",
-			len(text), textMax)
-	case !utf8.ValidString(text):
-		return fmt.Errorf("%q is not valid UTF-8", text)
-	}
-	for _, r := range text {
-		if r < ' ' || r == 0x7f {
-			return fmt.Errorf("%q has a control character", text)
-		}
-	}
-	return nil
 }
 
 // Entry returns what is known of a field's number, which must have a text.
@@ -331,32 +310,9 @@ func (d *Dictionary) Draft() *Dictionary {
 	return c
 }
 
-// Refusal makes the reason why a string gets no code a stream.ErrOption. It leaves out that error's words, because the
-// caller has given no option.
-func (internalAPI) Refusal(reason error) error {
-	return disk.Sentinel(reason.Error(), errors.Join(stream.ErrOption, reason))
-}
-
-// Full returns the reason for a field whose codes are all in use.
-func (internalAPI) Full(field string, highest uint64) error { return errFull(field, highest) }
-
-func errFull(field string, highest uint64) error {
-	return fmt.Errorf("the dictionary of %s is full: the field holds codes up to %d; widen it", field, highest)
-}
-
-// List returns a field's entries, including placeholders, or nil. Changing them bypasses all checks.
-func (internalAPI) List(d *Dictionary, field string) *dictfile.List {
-	return d.t.Fields[d.OriginalName(field)]
-}
-
-// SetSource gives a field that has no strings those of s.
-func (internalAPI) SetSource(d *Dictionary, field string, s dictfile.Source) {
-	d.t.Fields[d.OriginalName(field)] = dictfile.NewList(s)
-}
-
 // WithField returns d with the strings of another dictionary's field under a new name. The result shares
 // its lists with both, and is only for reading.
-func (internalAPI) WithField(d *Dictionary, name string, from *Dictionary, field string) *Dictionary {
+func (d *Dictionary) WithField(name string, from *Dictionary, field string) *Dictionary {
 	table := *d.t
 	table.Fields = maps.Clone(table.Fields)
 	view := &Dictionary{t: &table, composed: map[string]map[string]uint64{}, versions: d.versions,

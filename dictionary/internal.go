@@ -1,44 +1,33 @@
 package dictionary
 
 import (
-	"os"
-
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/dictfile"
 )
 
 // Internal returns operations for Ledger's own packages. It is not part of the supported API.
 func Internal(access.Key) internalAPI { return internalAPI{} }
 
-// internalAPI's methods are documented at the functions that they call.
 type internalAPI struct{}
 
-func (internalAPI) Decode(path string, b []byte, id [16]byte) (*Dictionary, error) {
-	return decode(path, b, id)
+// Table returns the stored form of d, for packages dictstore and metafile. Its fields have their original names.
+//
+// Not public: a change of the table bypasses every check, and could give a stored code to another string.
+func (internalAPI) Table(d *Dictionary) *dictfile.Table { return d.t }
+
+// List returns a field's entries in the Table, including placeholders, or nil.
+//
+// Not public: a list is a part of the Table, and as open to unchecked changes.
+func (internalAPI) List(d *Dictionary, field string) *dictfile.List {
+	return d.t.Fields[d.OriginalName(field)]
 }
 
-func (internalAPI) Replicate(d *Dictionary, field string, texts []string, highest uint64, sizeMax int64,
-	details []Entry) (numbers, changed []uint64, err error) {
-	return d.replicate(field, texts, highest, sizeMax, details)
+// Pin makes a dictionary that was read by its path save through a writer's file system. It fails if that path has led
+// to another directory.
+//
+// Not public: the file system is not part of the API.
+func (internalAPI) Pin(d *Dictionary, locked disk.FS) error {
+	d.locked = locked
+	return d.checkInPlace()
 }
-
-func (internalAPI) OpenOnDemand(dir string, id [16]byte, previous *Dictionary) (*Dictionary, error) {
-	return openOnDemand(dir, id, previous)
-}
-
-func (internalAPI) Mirror(fsys disk.FS, d *Dictionary, field string, codes []uint64, dir string, id [16]byte) error {
-	return mirror(fsys, d, d.OriginalName(field), codes, dir, id)
-}
-
-func (internalAPI) Size(dir string, onDisk int64) int64 { return size(dir, onDisk) }
-
-func (internalAPI) Largest(dirs []string) (index int, file os.FileInfo, uneven bool) {
-	return largest(dirs)
-}
-
-func (internalAPI) JSONSize(d *Dictionary) int64 { return metafile.DictionarySize(d.t) }
-
-func (internalAPI) LoadAll(d *Dictionary) error { return d.t.Load() }
-
-func (internalAPI) JSON(d *Dictionary) ([]byte, error) { return metafile.EncodeDictionaryJSON(d.t) }

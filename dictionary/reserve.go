@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/engine/codes"
+	"example.com/ledger/internal/engine/dictstore"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/jsonfile"
 	"example.com/ledger/internal/format/metafile"
@@ -28,7 +29,7 @@ func (d *Dictionary) reserveHeld(field string) error {
 			if err := d.search(field); err != nil {
 				return fmt.Errorf("%w: field %s of %s: %w", ErrUnverified, field, d.dir, err)
 			}
-		case d.dir != "" && held.Held[next], next == d.defaultCode(field):
+		case d.dir != "" && held.Held[next], next == d.DefaultCode(field):
 			taken := func(text string) bool { return d.t.Fields[field].Find(text) != 0 }
 			d.add(field, Entry{Text: metafile.Placeholder(next, taken)})
 		default:
@@ -44,7 +45,7 @@ func (d *Dictionary) search(field string) error {
 		return err
 	}
 	for _, dir := range others {
-		if other, _, err := openTable(dir, nil); err == nil && other != nil && ownedBy(other, dir) {
+		if other, _, err := dictstore.Open(dir, nil, nil); err == nil && other != nil && ownedBy(other, dir) {
 			d.catchUp(field, other.Fields[field])
 		} // otherwise its records still protect its codes
 	}
@@ -118,7 +119,7 @@ func otherPartitions(dir string) ([]string, error) {
 
 // HoldsCodes reports whether a stored record has a code beyond the strings of a field. It is false for a dictionary
 // that knows no directory.
-func (internalAPI) HoldsCodes(d *Dictionary, field string) (bool, error) {
+func (d *Dictionary) HoldsCodes(field string) (bool, error) {
 	if d.dir == "" {
 		return false, nil
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/engine/dictstore"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
@@ -77,7 +78,7 @@ func TestSaveSurvivesCrashes(t *testing.T) {
 	read := func(image *sim.Disk, least int) *Dictionary {
 		b, err := streamdir.Read(image.FS(), "/"+File, metafile.SidecarMax)
 		ok(t, err)
-		d, err := decode(File, b, id)
+		d, err := Decode(File, b, id)
 		ok(t, err)
 		if text, _ := d.Text("id", uint64(least)); text != fmt.Sprintf("client-order-%06d", least) {
 			t.Fatalf("code %d was saved, but is %q", least, text)
@@ -86,19 +87,19 @@ func TestSaveSurvivesCrashes(t *testing.T) {
 	}
 	machine, d, saved := sim.New(), New(id), 1
 	grow(t, d, saved)
-	ok(t, save(machine.FS(), "/", d.t))
+	ok(t, dictstore.Save(machine.FS(), "/", d.t))
 	machine.SetHook(func(sim.Op) error {
 		read(machine.CutRandom(random, 0.6), saved)
 		killed := machine.Kill()
 		next := read(killed, saved)
 		grow(t, next, 1)
-		ok(t, save(killed.FS(), "/", next.t))
+		ok(t, dictstore.Save(killed.FS(), "/", next.t))
 		read(killed.CutRandom(random, 0), next.Len("id"))
 		return nil
 	})
 	for _, more := range []int{1, 1, 1, 1, 1, largeCount, 1, 1, 60, 1} {
 		grow(t, d, more)
-		ok(t, save(machine.FS(), "/", d.t))
+		ok(t, dictstore.Save(machine.FS(), "/", d.t))
 		saved += more
 	}
 }
@@ -107,14 +108,14 @@ func TestReaderBesideAWriterSeesNoCut(t *testing.T) {
 	machine, d := sim.New(), New([16]byte{1})
 	learn := func() {
 		grow(t, d, 1)
-		ok(t, save(machine.FS(), "/", d.t))
+		ok(t, dictstore.Save(machine.FS(), "/", d.t))
 	}
-	for range rewritesMax + 2 {
+	for range dictstore.RewritesMax + 2 {
 		learn()
 	}
 	b, err := streamdir.Read(overtakenFS{machine.FS(), learn}, "/"+File, metafile.SidecarMax)
 	ok(t, err)
-	read, err := decode(File, b, [16]byte{1})
+	read, err := Decode(File, b, [16]byte{1})
 	ok(t, err)
 	if read.Len("id") != d.Len("id") {
 		t.Errorf("%d of %d strings were read", read.Len("id"), d.Len("id"))
@@ -153,7 +154,7 @@ func TestNewStringCostsOneSync(t *testing.T) {
 	const added = 1000
 	for range added {
 		grow(t, d, 1)
-		ok(t, save(machine.FS(), "/", d.t))
+		ok(t, dictstore.Save(machine.FS(), "/", d.t))
 	}
 	b, err := streamdir.Read(machine.FS(), "/"+File, metafile.SidecarMax)
 	ok(t, err)
@@ -189,10 +190,10 @@ func TestMirrorAppendsOrCopies(t *testing.T) {
 		d.t.Fields["id"].ForgetChanges()
 		grow(t, d, step.added)
 		d.Widen("id", 1, uint8(d.Len("id")%10), 0)
-		ok(t, mirror(machine.FS(), d, "id", d.t.Fields["id"].Changes(), "/", id))
+		ok(t, dictstore.Mirror(machine.FS(), d.t, "id", d.t.Fields["id"].Changes(), "/", id))
 		b, err := streamdir.Read(machine.FS(), "/"+File, metafile.SidecarMax)
 		ok(t, err)
-		got, err := decode(File, b, id)
+		got, err := Decode(File, b, id)
 		ok(t, err)
 		appended := before != nil && bytes.HasPrefix(b[dictfile.PrefixSize:], before[dictfile.PrefixSize:])
 		if appended != step.appends || !reflect.DeepEqual(got.t.Fields["id"].Entries(0), d.t.Fields["id"].Entries(0)) {
@@ -202,41 +203,16 @@ func TestMirrorAppendsOrCopies(t *testing.T) {
 	}
 }
 
-func TestReplicateChangesAllOrNothing(t *testing.T) {
-	d := New([16]byte{1})
-	_, _, err := d.replicate("sym", []string{"A", "B"}, 9, 1000, []Entry{{Text: "A", Tick: "1"}})
-	ok(t, err)
-	want := asJSON(t, d)
-	for name, c := range map[string]struct {
-		field   string
-		sizeMax int
-		details []Entry
-	}{
-		"another tick": {"sym", 1000, []Entry{{Text: "B", PxScale: 1}, {Text: "B", PxScale: 2}, {Text: "A", Tick: "2"}}},
-		"too large":    {"sym", len(want), nil},
-		"a new field":  {"other", len(want), nil},
-	} {
-		_, _, err := d.replicate(c.field, []string{"C"}, 9, int64(c.sizeMax), c.details)
-		if _, found := d.Number(c.field, "C"); err == nil || found || !bytes.Equal(asJSON(t, d), want) {
-			t.Errorf("%s: %v, and the dictionary is %s", name, err, asJSON(t, d))
-		}
-	}
-	codes, changed, err := d.replicate("sym", []string{"C", "A"}, 9, 1000, []Entry{{Text: "B", QtyScale: 1}})
-	if ok(t, err); fmt.Sprint(codes, changed) != "[3 1] [2 3]" {
-		t.Errorf("codes %v, changed %v", codes, changed)
-	}
-}
-
 // A server may have thousands of small dictionaries, and only the collector would close their files.
 func TestSmallDictionaryNeedsNoOpenFile(t *testing.T) {
 	dir, id := t.TempDir(), [16]byte{1}
 	d := New(id)
 	var read *Dictionary
-	for range 2 * rewritesMax {
+	for range 2 * dictstore.RewritesMax {
 		grow(t, d, 1)
 		ok(t, d.Save(dir))
 		var err error
-		read, err = openOnDemand(dir, id, read)
+		read, err = OpenOnDemand(dir, id, read)
 		ok(t, err)
 		if read.file != nil {
 			t.Fatalf("a file with %d strings stays open", d.Len("id"))

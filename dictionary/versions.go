@@ -1,9 +1,6 @@
 package dictionary
 
 import (
-	"fmt"
-
-	"example.com/ledger/internal/format/fieldname"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -22,21 +19,6 @@ func (d *Dictionary) WithVersions(h *schema.History) *Dictionary {
 
 // matters reports whether a dictionary needs the history: to follow renames, or to refuse ID fields.
 func matters(h *schema.History) bool { return h.Len() > 1 || h.Newest().Stored.HasIDs() }
-
-// checkField refuses strings for an ID field of h, which may be nil, and for its words.
-func checkField(h *schema.History, field string) error {
-	if h == nil || !h.Newest().Stored.HasIDs() {
-		return nil
-	}
-	if m, ok := h.Member(h.Newest().Stored, fieldname.Declared(field)); ok && m.Kind.IsID() {
-		return fmt.Errorf("%w: %s is %v: records hold its text, so it has no dictionary",
-			stream.ErrOption, m.Name, m.Kind)
-	}
-	return nil
-}
-
-// CheckField returns a stream.ErrOption if the field is an ID, which cannot have strings.
-func (internalAPI) CheckField(h *schema.History, field string) error { return checkField(h, field) }
 
 // OriginalName returns the name under which a field's strings are stored.
 func (d *Dictionary) OriginalName(field string) string {
@@ -84,20 +66,11 @@ func (d *Dictionary) index(s *schema.Schema, field string) (int, bool) {
 	return d.versions.Index(s, field)
 }
 
-// defaultCode returns the code of the records that omit a field. No string gets it.
-func (d *Dictionary) defaultCode(field string) uint64 {
+// DefaultCode returns the code of the records that omit a field. No string gets it.
+func (d *Dictionary) DefaultCode(field string) uint64 {
 	if d.versions == nil {
 		return 0
 	}
 	value, _ := d.versions.Default(field)
 	return uint64(max(value, 0))
-}
-
-// DefaultCode returns the code of the records that omit a field.
-func (internalAPI) DefaultCode(d *Dictionary, field string) uint64 { return d.defaultCode(field) }
-
-// CheckText returns the error with which Assign would refuse a new string.
-func (internalAPI) CheckText(text string) error {
-	text, _ = Composed(text)
-	return check(text)
 }

@@ -6,8 +6,7 @@ import (
 	"slices"
 	"sort"
 
-	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/dictstore"
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
@@ -75,7 +74,7 @@ func (v *verifier) dictionaries() ([]map[string]*dictfile.List, error) {
 	for i := range p.Count {
 		dirs = append(dirs, partition.Dir(filepath.Join(v.l.dir, ".."), i))
 	}
-	largest, file, _ := dictionary.Internal(access.Key{}).Largest(dirs)
+	largest, file, _ := dictstore.Largest(dirs)
 	if file == nil || largest == p.Index {
 		return all, nil
 	}

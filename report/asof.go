@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
@@ -200,7 +199,7 @@ func (j *joined) withStrings(d *dictionary.Dictionary, columns []printing.Result
 	for _, c := range columns {
 		for _, f := range c.Fields {
 			if inner, ok := strings.CutPrefix(f.Field.Name, j.Name+"."); ok && j.dictionary.Has(inner) {
-				d = dictionary.Internal(access.Key{}).WithField(d, f.Field.Name, j.dictionary, inner)
+				d = d.WithField(f.Field.Name, j.dictionary, inner)
 			}
 		}
 	}

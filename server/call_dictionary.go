@@ -42,7 +42,7 @@ func (t *dictionaryTags) respond(d *dictionary.Dictionary, has string, brief boo
 		return unchanged, nil
 	}
 	whole := wirecall.Dictionary{Fields: map[string][]dictionary.Entry{}, Closed: d.ClosedFields(),
-		Omitted: map[string]int{}, Declared: dictionary.Internal(access.Key{}).Declared(d)}
+		Omitted: map[string]int{}, Declared: d.Declared()}
 	for field, n := range d.Lens() {
 		if brief && n > wirecall.BriefMax {
 			whole.Omitted[field] = n

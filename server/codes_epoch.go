@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/engine/codeguard"
+	"example.com/ledger/internal/engine/dictstore"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/wire"
 )
@@ -51,7 +51,7 @@ func (r *Registry) noteOpened(e *entry) {
 	if !r.owns {
 		return
 	}
-	dictionary.Internal(access.Key{}).InferStrings(r.dir(e.name))
+	dictstore.InferStrings(r.dir(e.name))
 	epoch := &r.family(e.name).epoch
 	value, _ := epoch.left.LoadAndDelete(e.name)
 	if left, ok := value.(codeFiles); ok && left.id == e.id && !left.same(r.codeFilesOf(e)) {

@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/engine/builtin"
+	"example.com/ledger/internal/engine/dictstore"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/schema"
@@ -46,7 +47,7 @@ func largest(parts []stream.Info) (index int, file os.FileInfo, uneven bool) {
 	for i, part := range parts {
 		dirs[i] = part.Dir
 	}
-	return dictionaries.Largest(dirs)
+	return dictstore.Largest(dirs)
 }
 
 func (c *cachedDictionary) update(part stream.Info, file os.FileInfo) (err error) {
@@ -54,7 +55,7 @@ func (c *cachedDictionary) update(part stream.Info, file os.FileInfo) (err error
 	sameFile := Unchanged(c.file, file) || (c.readOnly && c.file == nil && file == nil)
 	if c.d == nil || c.d.Err() != nil || !sameFile || !Unchanged(c.settings, settings) {
 		c.file, c.settings = file, settings
-		c.d, err = dictionaries.OpenOnDemand(part.Dir, part.ID, c.d)
+		c.d, err = dictionary.OpenOnDemand(part.Dir, part.ID, c.d)
 		c.versions = 0
 	}
 	if h := part.History; err == nil && h != nil && h.Len() > c.versions { // a field may have a new name
@@ -81,7 +82,7 @@ func (c *Dictionaries) Load(parts []stream.Info) (*dictionary.Dictionary, error)
 	if err != nil {
 		return nil, err
 	}
-	return d, dictionaries.LoadAll(d)
+	return d, dictionaries.Table(d).Load()
 }
 
 // OnDemand is Load without reading the entries of a large dictionary.
@@ -120,7 +121,7 @@ func (c *Dictionaries) Intern(writers []*stream.Stream, parts []stream.Info, fie
 	}
 	dictionaries.List(d, field).ForgetChanges()
 	first, err := builtin.Before(parts[index].Versions(), d, field, entries, func() (bool, error) {
-		return dictionaries.HoldsCodes(d, field)
+		return d.HoldsCodes(field)
 	})
 	if err != nil {
 		return nil, err
@@ -134,7 +135,7 @@ func (c *Dictionaries) Intern(writers []*stream.Stream, parts []stream.Info, fie
 		changed := dictionaries.List(d, field).Changes()
 		for i, part := range parts {
 			if err == nil && i != index {
-				err = dictionaries.Mirror(streams.FS(writers[i]), d, field, changed, part.Dir, part.ID)
+				err = dictstore.Mirror(streams.FS(writers[i]), dictionaries.Table(d), field, changed, part.Dir, part.ID)
 			}
 		}
 	}
@@ -159,7 +160,7 @@ func declare(fsys disk.FS, part stream.Info, field string) error {
 
 // stringField returns a field's index in the newest stored schema, if it can hold codes.
 func stringField(h *schema.History, field string) (int, error) {
-	if err := dictionaries.CheckField(h, field); err != nil {
+	if err := dictstore.CheckField(h, field); err != nil {
 		return 0, err
 	}
 	s := h.Newest().Stored
@@ -181,7 +182,7 @@ func checkFits(s *schema.Schema, record []byte, field int, code uint64) error {
 	if f.Kind.Signed() {
 		bits--
 	}
-	return disk.Sentinel(dictionaries.Full(f.Name, 1<<bits-1).Error(), err)
+	return disk.Sentinel(dictstore.Full(f.Name, 1<<bits-1).Error(), err)
 }
 
 func assign(d *dictionary.Dictionary, h *schema.History, field string, entries []dictionary.Entry) ([]uint64, error) {
@@ -203,7 +204,7 @@ func assign(d *dictionary.Dictionary, h *schema.History, field string, entries [
 			err = d.SetTick(field, e.Text, e.Tick)
 		}
 		if err != nil {
-			return nil, dictionaries.Refusal(err)
+			return nil, dictstore.Refusal(err)
 		}
 		d.Widen(field, code, e.PxScale, e.QtyScale)
 		codes = append(codes, code)

@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/engine/codeguard"
+	"example.com/ledger/internal/engine/dictstore"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
@@ -188,7 +189,7 @@ func (d *held) openWriter() error {
 	d.writer = closer
 	for i, l := range d.members() {
 		l.writer.Store(writerOf(i))
-		dictionaries.InferStrings(l.info.Dir)
+		dictstore.InferStrings(l.info.Dir)
 		d.backend.o.OnRecovery(writerOf(i).Report())
 		l.findUnread(writerOf(i).Report().NextSeq)
 	}

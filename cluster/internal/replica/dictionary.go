@@ -4,18 +4,18 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/dictstore"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 )
-
-var mirror = dictionary.Internal(access.Key{}).Mirror
 
 // Learn writes the changed entries of a dictionary's field into the files of a stream or its whole set.
 func (s *Store) Learn(want *state.Stream, field string, codes []uint64) error {
 	d, err := want.Dictionary()
 	for _, st := range want.Group() {
 		if err == nil && len(codes) > 0 {
-			err = mirror(s.fsys, d, field, codes, s.Dir(st.Name), st.StreamID())
+			table := dictionary.Internal(access.Key{}).Table(d)
+			err = dictstore.Mirror(s.fsys, table, d.OriginalName(field), codes, s.Dir(st.Name), st.StreamID())
 		} else if err == nil {
 			err = s.listStrings(st)
 		}

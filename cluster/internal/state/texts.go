@@ -11,6 +11,8 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/dictstore"
+	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 )
@@ -42,7 +44,7 @@ type liveDictionary struct {
 func (s *Stream) Dictionary() (_ *dictionary.Dictionary, err error) {
 	first := s.Group()[0]
 	if first.codes == nil {
-		first.codes, err = dictionaries.Decode(dictionary.File, first.savedDictionary(), first.id)
+		first.codes, err = dictionary.Decode(dictionary.File, first.savedDictionary(), first.id)
 	}
 	return first.codes, err
 }
@@ -65,7 +67,9 @@ func (s *Stream) lateDictionary() func() ([]byte, error) {
 	}
 	if s.encoded == nil {
 		d := s.codes.Clone()
-		s.encoded = sync.OnceValues(func() ([]byte, error) { return dictionaries.JSON(d) })
+		s.encoded = sync.OnceValues(func() ([]byte, error) {
+			return metafile.EncodeDictionaryJSON(dictionaries.Table(d))
+		})
 	}
 	return s.encoded
 }
@@ -121,7 +125,7 @@ func (s *Stream) learn(c command.Command) Outcome {
 	if c.Kind != command.Intern {
 		x.Details = nil
 	}
-	if err := dictionaries.CheckField(s.Versions(), x.Field); err != nil {
+	if err := dictstore.CheckField(s.Versions(), x.Field); err != nil {
 		return Outcome{Err: err}
 	}
 	highest, err := highestText(s.Schema, s.currentName(x.Field))
@@ -133,8 +137,12 @@ func (s *Stream) learn(c command.Command) Outcome {
 	if err != nil {
 		return Outcome{Err: fmt.Errorf("%w: %w", ErrTexts, err)}
 	}
-	numbers, changes, err := dictionaries.Replicate(d, x.Field, x.Texts, highest,
-		metafile.ClusterDictionaryMax, x.Details)
+	var details []dictfile.Entry
+	for _, e := range x.Details {
+		details = append(details, dictfile.Entry(e))
+	}
+	numbers, changes, err := dictstore.Replicate(dictionaries.Table(d), d.OriginalName(x.Field), x.Texts, highest,
+		metafile.ClusterDictionaryMax, details)
 	if err != nil {
 		return Outcome{Err: fmt.Errorf("%w: %w", ErrTexts, err)}
 	}
@@ -150,22 +158,23 @@ func (s *Stream) learn(c command.Command) Outcome {
 
 // MergeDetails adds the scales and ticks of another dictionary to one that has all its strings.
 func MergeDetails(content []byte, id [16]byte, other *dictionary.Dictionary) ([]byte, error) {
-	d, err := dictionaries.Decode(dictionary.File, content, id)
+	d, err := dictionary.Decode(dictionary.File, content, id)
 	if err != nil {
 		return nil, err
 	}
 	for field, count := range other.Lens() {
-		var details []dictionary.Entry
+		var details []dictfile.Entry
 		for i := range uint64(count) {
 			if _, ok := other.Text(field, i+1); ok {
-				details = append(details, other.Entry(field, i+1))
+				details = append(details, dictfile.Entry(other.Entry(field, i+1)))
 			}
 		}
-		if _, _, err = dictionaries.Replicate(d, field, nil, 0, math.MaxInt64, details); err != nil {
+		_, _, err = dictstore.Replicate(dictionaries.Table(d), field, nil, 0, math.MaxInt64, details)
+		if err != nil {
 			return nil, err
 		}
 	}
-	return dictionaries.JSON(d)
+	return metafile.EncodeDictionaryJSON(dictionaries.Table(d))
 }
 
 // highestText returns the highest number of a text that a field can hold.

@@ -9,7 +9,6 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/backup"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/host"
@@ -267,5 +266,5 @@ func (im *importer) useVersions() (err error) {
 // openDictionary returns a stream's dictionary without reading the entries of a large one. If a lookup
 // fails, so does Save, which precedes each append.
 func openDictionary(dir string, id [16]byte) (*dictionary.Dictionary, error) {
-	return dictionary.Internal(access.Key{}).OpenOnDemand(dir, id, nil)
+	return dictionary.OpenOnDemand(dir, id, nil)
 }

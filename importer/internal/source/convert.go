@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/engine/builtin"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"
@@ -377,7 +376,7 @@ func (d composing) Assign(field, text string) (uint64, error) {
 		return d.Dictionary.Assign(field, text)
 	}
 	first, err := builtin.Before(d.e.history, d.Dictionary, field, []dictionary.Entry{{Text: text}},
-		func() (bool, error) { return dictionary.Internal(access.Key{}).HoldsCodes(d.Dictionary, field) })
+		func() (bool, error) { return d.Dictionary.HoldsCodes(field) })
 	for i := 0; i < len(first) && err == nil; i++ {
 		_, err = d.Dictionary.Assign(field, first[i].Text)
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -140,7 +139,7 @@ func (a *Archive) knownNames(ctx context.Context, readable []member) (map[string
 		if err != nil {
 			return nil, err
 		}
-		d, err := decodeDictionary("the bucket's "+dictionary.File, content, m.info.ID)
+		d, err := dictionary.Decode("the bucket's "+dictionary.File, content, m.info.ID)
 		if err != nil {
 			return nil, err
 		}
@@ -157,8 +156,6 @@ func (a *Archive) knownNames(ctx context.Context, readable []member) (map[string
 	}
 	return all, nil
 }
-
-var decodeDictionary = dictionary.Internal(access.Key{}).Decode
 
 // localNames returns the names by field and code. The copies of a set's dictionary may differ in length.
 func (a *Archive) localNames() (map[string]map[uint64]string, error) {

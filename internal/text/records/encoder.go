@@ -163,7 +163,7 @@ func (e *Encoder) pending(field int, rows []byte, all bool) (codes []uint64, ent
 	f, name := &e.fields[field], e.schema.Field(field).Name
 	e.mu.Lock()
 	size, changes := e.draft.Len(name), dictionary.Internal(access.Key{}).List(e.draft, name).Changes()
-	omitted := dictionary.Internal(access.Key{}).DefaultCode(e.draft, name)
+	omitted := e.draft.DefaultCode(name)
 	e.mu.Unlock() // the parser continues while rows are examined
 	f.final = append(f.final, make([]uint64, size-int(f.known)-len(f.final))...)
 	for _, n := range changes {

@@ -34,7 +34,7 @@ func TestEncoderLearnsWithoutSearchingServer(t *testing.T) {
 			t.Fatal(err)
 		}
 		d, server := dictionary.New([16]byte{}), &askedServer{}
-		dictionary.Internal(access.Key{}).SetSource(d, "id", server)
+		dictionary.Internal(access.Key{}).Table(d).Fields["id"] = dictfile.NewList(server)
 		e := NewEncoder(s, d)
 		err = e.Learn("id")
 		src, openErr := New(strings.NewReader("ts,id\n1,C\n2,A\n3,C\n"), s, Options{Texts: e})

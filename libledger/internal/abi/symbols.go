@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/engine/dictstore"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 )
@@ -130,7 +130,8 @@ func (f *symbolField) parse(text string) (uint64, error) {
 	if text == "" {
 		return 0, nil
 	}
-	if err := dictionary.Internal(access.Key{}).CheckText(text); err != nil {
+	composed, _ := dictionary.Composed(text)
+	if err := dictstore.CheckText(composed); err != nil {
 		return 0, fmt.Errorf("%w: %s: %w", schema.ErrRange, f.Name, err)
 	}
 	text, _ = dictionary.Composed(text)

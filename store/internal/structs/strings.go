@@ -9,14 +9,12 @@ import (
 	"sync"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/engine/codeguard"
+	"example.com/ledger/internal/engine/dictstore"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
-
-var dictionaries = dictionary.Internal(access.Key{})
 
 // A stringCache caches, for one field, the dictionary entries that a codec has used. It never evicts an entry: package
 // store replaces the whole codec when codes may have changed. The empty string is code 0.
@@ -90,8 +88,9 @@ func (c *column) encodeString(stored []byte, text string, unknown *unknownString
 	if list.listed[text] {
 		return nil
 	}
-	if err := dictionaries.CheckText(text); err != nil {
-		return dictionaries.Refusal(err)
+	composed, _ := dictionary.Composed(text)
+	if err := dictstore.CheckText(composed); err != nil {
+		return dictstore.Refusal(err)
 	}
 	if err := c.texts.checkReadable(text); err != nil {
 		return err

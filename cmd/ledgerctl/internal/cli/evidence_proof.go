@@ -244,12 +244,13 @@ func (a *app) printProven(r *evidence.Record, l *listFlags) error {
 	}
 	if !l.rawValues {
 		d := dictionary.New([16]byte{})
+		lists := dictionary.Internal(access.Key{}).Table(d).Fields
 		for field, text := range r.Strings {
 			index, _ := r.Schema.Index(field)
-			dictionary.Internal(access.Key{}).SetSource(d, field, provenString{int(r.Schema.Uint(r.Row, index)), text})
+			lists[field] = dictfile.NewList(provenString{int(r.Schema.Uint(r.Row, index)), text})
 		}
 		for _, field := range r.Codes { // any string will do: the value is above all codes
-			dictionary.Internal(access.Key{}).SetSource(d, field, provenString{code: 1})
+			lists[field] = dictfile.NewList(provenString{code: 1})
 		}
 		p.SetDictionary(d)
 	}

@@ -1,4 +1,4 @@
-package dictionary
+package dictstore
 
 import (
 	"cmp"
@@ -8,22 +8,21 @@ import (
 	"example.com/ledger/internal/format/metafile"
 )
 
-// replicate gives texts of a field numbers as an entry of a cluster's log says: all of them or, with an
-// error, none. highest is what the field can hold, and sizeMax the size as JSON beyond which d does not
-// grow. Nodes of any release must come to the same, and Composed goes by a table that may
+// Replicate gives texts of a field numbers as an entry of a cluster's log says: all of them or, with an
+// error, none. highest is what the field can hold, and sizeMax the size as JSON beyond which t does not
+// grow. Nodes of any release must come to the same, and dictionary.Composed goes by a table that may
 // change: texts are compared by their bytes here, and composed before. details widen the scales
 // and set the ticks of the entries with the same texts. changed has the new and the changed codes.
-func (d *Dictionary) replicate(field string, texts []string, highest uint64, sizeMax int64,
-	details []Entry) (numbers, changed []uint64, err error) {
-	field = d.OriginalName(field)
-	_, existed := d.t.Fields[field]
-	before, list := metafile.DictionarySize(d.t), d.t.List(field)
+func Replicate(t *dictfile.Table, field string, texts []string, highest uint64, sizeMax int64,
+	details []dictfile.Entry) (numbers, changed []uint64, err error) {
+	_, existed := t.Fields[field]
+	before, list := metafile.DictionarySize(t), t.List(field)
 	known, replaced := list.Len(), map[uint64]dictfile.Entry{}
 	list.ForgetChanges()
-	if numbers, err = d.addExactly(field, texts, highest); err == nil {
+	if numbers, err = addExactly(t, field, texts, highest); err == nil {
 		err = applyDetails(list, details, replaced)
 	}
-	if size := metafile.DictionarySize(d.t); err == nil && list.Len() > 0 && size > max(sizeMax, before) {
+	if size := metafile.DictionarySize(t); err == nil && list.Len() > 0 && size > max(sizeMax, before) {
 		err = fmt.Errorf("the stream's dictionary would have more than %d bytes; %s", sizeMax, dictfile.Remedy)
 	}
 	if err != nil {
@@ -33,7 +32,7 @@ func (d *Dictionary) replicate(field string, texts []string, highest uint64, siz
 		list.Truncate(known)
 	}
 	if !existed && list.Len() == 0 {
-		delete(d.t.Fields, field)
+		delete(t.Fields, field)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -41,19 +40,19 @@ func (d *Dictionary) replicate(field string, texts []string, highest uint64, siz
 	return numbers, list.Changes(), nil
 }
 
-func (d *Dictionary) addExactly(field string, texts []string, highest uint64) ([]uint64, error) {
-	list, numbers := d.t.Fields[field], make([]uint64, len(texts))
+func addExactly(t *dictfile.Table, field string, texts []string, highest uint64) ([]uint64, error) {
+	list, numbers := t.Fields[field], make([]uint64, len(texts))
 	for i, text := range texts {
 		if numbers[i] = list.Find(text); numbers[i] != 0 {
 			continue
 		}
-		switch err := check(text); {
+		switch err := CheckText(text); {
 		case err != nil:
 			return nil, err
-		case d.t.Closed[field]:
+		case t.Closed[field]:
 			return nil, fmt.Errorf("%w: %q is none of %s's", ErrClosed, text, field)
 		case uint64(list.Len()) >= highest:
-			return nil, errFull(field, highest)
+			return nil, Full(field, highest)
 		}
 		numbers[i] = list.Add(dictfile.Entry{Text: text})
 	}
@@ -61,7 +60,7 @@ func (d *Dictionary) addExactly(field string, texts []string, highest uint64) ([
 }
 
 // applyDetails merges scales and ticks into list, and keeps the entries that it replaces.
-func applyDetails(list *dictfile.List, details []Entry, replaced map[uint64]dictfile.Entry) error {
+func applyDetails(list *dictfile.List, details []dictfile.Entry, replaced map[uint64]dictfile.Entry) error {
 	for _, d := range details {
 		n := list.Find(d.Text)
 		if n == 0 {
