@@ -24,8 +24,6 @@ import (
 	"example.com/ledger/stream"
 )
 
-var makeDirs = stream.Internal(access.Key{}).MakeDirs
-
 var backupReplica = stream.Internal(access.Key{}).BackupReplica
 
 // A BackupReport says what a Backup has.

@@ -44,7 +44,7 @@ func checkNoBackup(fsys disk.FS, root string) error {
 // lockDest creates a backup's destination and excludes other backups from it. It removes what an
 // interrupted backup of a stopped node left there.
 func lockDest(fsys disk.FS, dest string) (io.Closer, error) {
-	if err := makeDirs(fsys, filepath.Clean(dest)); err != nil {
+	if err := disk.MakeDirs(fsys, filepath.Clean(dest)); err != nil {
 		return nil, err
 	}
 	lock, err := fsys.Lock(dest)

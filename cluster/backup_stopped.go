@@ -78,7 +78,7 @@ func copyStreams(ctx context.Context, fsys disk.FS, root, to string, s *state.St
 	if err := os.RemoveAll(to); err != nil {
 		return err
 	}
-	if err := makeDirs(fsys, filepath.Join(to, nodeDir)); err != nil {
+	if err := disk.MakeDirs(fsys, filepath.Join(to, nodeDir)); err != nil {
 		return err
 	}
 	var names []string

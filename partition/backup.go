@@ -8,7 +8,6 @@ import (
 
 	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/backup/backuplog"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
@@ -50,7 +49,7 @@ func BackupWith(ctx context.Context, dir, dest string, o stream.BackupOptions) (
 	}
 	o.StartOver = true // the share is mounted
 	// With only the partitions' locks, each of two jobs could fail at another partition.
-	if err := stream.Internal(access.Key{}).MakeDirs(disk.OS(), filepath.Clean(dest)); err != nil {
+	if err := disk.MakeDirs(disk.OS(), filepath.Clean(dest)); err != nil {
 		return nil, fmt.Errorf("ledger: backup to %s: %w", dest, err)
 	}
 	lock, err := backup.Lock(disk.OS(), dest)

@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strconv"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/stream"
@@ -34,7 +33,7 @@ type dirShelf struct {
 
 // lock creates the directory, and makes it exclusive.
 func (d dirShelf) lock() (io.Closer, error) {
-	if err := stream.Internal(access.Key{}).MakeDirs(d.fsys, d.dir); err != nil {
+	if err := disk.MakeDirs(d.fsys, d.dir); err != nil {
 		return nil, err
 	}
 	// Retention may soon rely on the snapshots, and the creator of the directory may not have synced its name.

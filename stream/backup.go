@@ -188,7 +188,7 @@ func (b *backup) run(dir string) error {
 	if b.info.Durability == Replicated && b.replica == nil {
 		return backupcontents.NodeStream(dir, ErrOption)
 	}
-	if err := makeStreamDir(b.fsys, b.dest); err != nil {
+	if err := streamdir.Make(b.fsys, b.dest); err != nil {
 		return err
 	}
 	lock, err := backupcontents.Lock(b.fsys, b.dest)
@@ -280,7 +280,7 @@ func (b *backup) list() error {
 		}
 		f, err := b.openCopied(e.Name, info)
 		if err == nil && !b.o.Quick {
-			err = checkWhole(f)
+			err = streamdir.CheckWhole(f)
 		}
 		switch {
 		case err == nil:
@@ -421,7 +421,7 @@ func (b *backup) bring(p Part) (has bool, err error) {
 		return b.readBack(path+disk.TempSuffix, h)
 	}))
 	if errors.Is(err, ErrCorrupt) && p.file != nil { // as a rule it was so before it was copied
-		err = cmp.Or(b.checkUnchanged(p.file), checkWhole(p.file.Unchecked()), err)
+		err = cmp.Or(b.checkUnchanged(p.file), streamdir.CheckWhole(p.file.Unchecked()), err)
 	}
 	if err != nil {
 		return false, err
@@ -446,7 +446,7 @@ func (b *backup) readBack(path string, want segment.Header) error {
 		return &CorruptError{Path: path, Offset: -1, From: want.First, To: want.End(),
 			Detail: "another segment than the one that was copied"}
 	}
-	return checkWhole(f)
+	return streamdir.CheckWhole(f)
 }
 
 // finish names what the copy doesn't have, and makes it a stream.
@@ -480,7 +480,9 @@ func (b *backup) finish(n *Snapshot, held journal.Ranges) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	now, err := encodeSettings(b.fsys, info, b.strings, b.dir, b.dest)
+	m := info.meta()
+	m.Strings = b.strings
+	now, err := streamdir.EncodeSettings(b.fsys, b.dest, m, b.dir)
 	if err != nil {
 		return err
 	}

@@ -81,7 +81,7 @@ func (b *backup) removeCompacted(snap *Snapshot) error {
 		return nil
 	}
 	b.report.FirstSeq = Seq(snap.v.base.From)
-	_, err := removeFiles(b.fsys, b.dest, func(name string) bool {
+	_, err := streamdir.RemoveFiles(b.fsys, b.dest, func(name string) bool {
 		first, isSegment := segment.ParseName(name)
 		return isSegment && first < snap.v.base.Horizon || basefile.IsName(name) && name != baseName(&snap.v.base.Base)
 	})

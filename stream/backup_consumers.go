@@ -20,22 +20,13 @@ func (b *backup) readConsumers() (out []metafile.Consumer) {
 	if b.replica != nil {
 		return b.replica.consumers
 	}
-	folder := filepath.Join(b.dir, metafile.Consumers)
-	entries, err := b.fsys.ReadDir(folder)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	names, err := streamdir.ConsumerNames(b.fsys, b.dir)
+	if err != nil {
 		b.damaged = append(b.damaged, fmt.Errorf("the consumers are not in the copy: %w", err))
 		b.consumersUnread = true
 	}
-	for _, e := range entries {
-		name, ok := strings.CutSuffix(e.Name, consumerSuffix)
-		if !ok || !e.Regular || metafile.CheckName(name) != nil {
-			continue
-		}
-		path := filepath.Join(folder, e.Name)
-		c, err := readConsumer(b.fsys, path)
-		if err == nil {
-			err = checkConsumer(path, c, metafile.FormatID(b.info.ID), name)
-		}
+	for _, name := range names {
+		c, err := streamdir.ReadConsumer(b.fsys, b.dir, metafile.FormatID(b.info.ID), name)
 		if err == nil {
 			out = append(out, c)
 		} else if !errors.Is(err, fs.ErrNotExist) {
@@ -55,12 +46,12 @@ func (b *backup) consumers(list []metafile.Consumer, end uint64) error {
 		return err
 	}
 	if len(list) > 0 {
-		if err := makeDirs(b.fsys, folder); err != nil {
+		if err := disk.MakeDirs(b.fsys, folder); err != nil {
 			return err
 		}
 	}
 	for _, e := range old { // first, as a new name may differ from one of these only in case
-		name, isConsumer := strings.CutSuffix(e.Name, consumerSuffix)
+		name, isConsumer := strings.CutSuffix(e.Name, streamdir.ConsumerSuffix)
 		kept := slices.ContainsFunc(list, func(c metafile.Consumer) bool { return c.Name == name })
 		if e.Regular && isConsumer && !kept && !b.consumersUnread {
 			if err := b.fsys.Remove(filepath.Join(folder, e.Name)); err != nil {
@@ -73,8 +64,8 @@ func (b *backup) consumers(list []metafile.Consumer, end uint64) error {
 		if err != nil {
 			return err
 		}
-		path := filepath.Join(folder, c.Name+consumerSuffix)
-		if err := checkConsumerSpelling(b.fsys, path); err != nil {
+		path := filepath.Join(folder, c.Name+streamdir.ConsumerSuffix)
+		if err := streamdir.CheckConsumerSpelling(b.fsys, path); err != nil {
 			return err
 		}
 		if now, err := streamdir.Read(b.fsys, path, streamdir.SmallMax); err == nil &&

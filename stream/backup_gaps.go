@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 )
@@ -56,11 +57,11 @@ func (b *backup) checkUnchanged(f *segment.File) error {
 
 // writeDrops writes the backup's drops.json, which lists the records that the backup does not hold.
 func (b *backup) writeDrops(drops metafile.Drops) error {
-	if _, err := readDrops(b.fsys, b.dir, b.info.ID); errors.Is(err, ErrCorrupt) {
+	if _, err := streamdir.ReadDrops(b.fsys, b.dir, b.info.ID); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.DropsFile, err))
 		// The source's drops.json is corrupt, so the new list is only a guess. Merge it into the backup's old file,
 		// which may be the only place that still names the stream's rollbacks, base file and ranges in the bucket.
-		old, err := readDrops(b.fsys, b.dest, b.info.ID)
+		old, err := streamdir.ReadDrops(b.fsys, b.dest, b.info.ID)
 		if err == nil {
 			for _, d := range drops.Ranges { // if several reasons cover a record, the first wins
 				old = old.Add(d)
@@ -69,14 +70,14 @@ func (b *backup) writeDrops(drops metafile.Drops) error {
 			drops = old
 		}
 	}
-	return writeDrops(b.fsys, b.dest, drops)
+	return streamdir.WriteDrops(b.fsys, b.dest, drops)
 }
 
 // dated converts a gap to a Drop, and copies the Drop's timestamps from the matching entry in the source's drops.json.
 func (b *backup) dated(gap *DroppedError) metafile.Drop {
 	from, to := uint64(gap.From), uint64(gap.To)
 	found := metafile.Drop{From: from, To: to}
-	drops, _ := readDrops(b.fsys, b.dir, b.info.ID) // on error, the timestamps stay unknown
+	drops, _ := streamdir.ReadDrops(b.fsys, b.dir, b.info.ID) // on error, the timestamps stay unknown
 	for _, d := range drops.Ranges {
 		if d.From < to && to <= d.To {
 			found = d.Part(from, to)
@@ -90,7 +91,7 @@ func (b *backup) dated(gap *DroppedError) metafile.Drop {
 // bucket to b.report.Tiered.
 func (b *backup) settings(drops metafile.Drops) Info {
 	for _, d := range drops.Ranges {
-		if !tiered(d) {
+		if !d.Tiered() {
 			continue
 		}
 		b.report.Tiered += d.To - d.From
@@ -114,14 +115,14 @@ func (b *backup) coverPrefix(p Part) error {
 	if !p.far || b.have[from] == nil {
 		return nil
 	}
-	drops, err := readDrops(b.fsys, b.dest, b.info.ID)
+	drops, err := streamdir.ReadDrops(b.fsys, b.dest, b.info.ID)
 	if err != nil {
 		return err
 	}
 	for _, d := range drops.Ranges {
-		if tiered(d) && from < d.From && d.From < to {
+		if d.Tiered() && from < d.From && d.From < to {
 			d.From = from
-			return writeDrops(b.fsys, b.dest, drops.Add(d))
+			return streamdir.WriteDrops(b.fsys, b.dest, drops.Add(d))
 		}
 	}
 	return nil

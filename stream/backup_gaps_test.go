@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/segment"
@@ -35,7 +36,7 @@ func dependentCopy(t *testing.T) (*sim.Disk, Remote) {
 	}
 	backup("/bucket")
 	drops := metafile.Drops{ID: metafile.FormatID(s.id)}.Add(metafile.Drop{To: 8, Reason: metafile.ReasonTiered})
-	if err := writeDrops(d.FS(), "/s", drops); err != nil {
+	if err := streamdir.WriteDrops(d.FS(), "/s", drops); err != nil {
 		t.Fatal(err)
 	}
 	backup("/copy")

@@ -16,6 +16,7 @@ import (
 	backupcontents "example.com/ledger/internal/backup"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/segment"
 )
 
@@ -92,10 +93,10 @@ func (b *backup) displacedBy(n *Snapshot, at fork) []*segment.File {
 // findFork compares the lineages and sessions of the copy and the stream.
 func (b *backup) findFork(n *Snapshot) (fork, error) {
 	at := fork{certain: n.end, possible: math.MaxUint64}
-	copied, errCopy := readDrops(b.fsys, b.dest, b.info.ID)
-	_, errOwn := readDrops(b.fsys, b.dir, b.info.ID)
+	copied, errCopy := streamdir.ReadDrops(b.fsys, b.dest, b.info.ID)
+	_, errOwn := streamdir.ReadDrops(b.fsys, b.dir, b.info.ID)
 	err := errors.Join(errCopy, errOwn)
-	if errors.Is(err, ErrCorrupt) || errors.Is(err, errForeign) { // only the records can tell
+	if errors.Is(err, ErrCorrupt) || errors.Is(err, metafile.ErrForeign) { // only the records can tell
 		return at, nil
 	}
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 )
@@ -158,7 +159,7 @@ func TestBackupAfterRepair(t *testing.T) {
 		err = os.WriteFile(filepath.Join(dir, segment.Name(0)), image, 0o640)
 	}
 	if err == nil {
-		err = writeDrops(disk.OS(), dir, drops.Add(metafile.Drop{From: 5, To: 16,
+		err = streamdir.WriteDrops(disk.OS(), dir, drops.Add(metafile.Drop{From: 5, To: 16,
 			Reason: metafile.ReasonRepair}))
 	}
 	if err != nil {

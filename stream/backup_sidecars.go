@@ -63,7 +63,7 @@ func (b *backup) producers(end uint64) error {
 	if b.replica != nil {
 		content = b.replica.producers
 	} else if !b.keepsProducers(end) {
-		content, err = producersUpTo(b.fsys, b.info, end)
+		content, err = b.info.producers(b.fsys).UpTo(end)
 	}
 	if err != nil || content == nil {
 		return err
@@ -74,7 +74,7 @@ func (b *backup) producers(end uint64) error {
 // keepsProducers reports whether the backup keeps its old copy of the producers file (the deduplication state). That
 // happens only if the source's file is corrupt.
 func (b *backup) keepsProducers(end uint64) bool {
-	if _, err := readProducers(b.fsys, b.info); errors.Is(err, ErrCorrupt) {
+	if _, err := b.info.producers(b.fsys).Read(); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.ProducersFile, err))
 		// Keep the old file only if the backup gets no new records. The file would lack the numbers of new batches, so
 		// those batches could be appended twice.
@@ -101,7 +101,7 @@ func (b *backup) bucket() error {
 	if err != nil {
 		return err
 	}
-	if err := makeDirs(b.fsys, filepath.Join(b.dest, metafile.Tier)); err != nil {
+	if err := disk.MakeDirs(b.fsys, filepath.Join(b.dest, metafile.Tier)); err != nil {
 		return err
 	}
 	return disk.Replace(b.fsys, filepath.Join(b.dest, name), disk.Content(note))

@@ -9,6 +9,7 @@ import (
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/basefile"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
@@ -116,7 +117,7 @@ func (d *dirState) listBases(fsys disk.FS, entries []disk.Entry) error {
 
 // replacedBase reports whether the stream's drops.json now names a base file other than path.
 func (g *gapLookup) replacedBase(path string) bool {
-	drops, err := readDrops(g.fsys, g.dir, g.id)
+	drops, err := streamdir.ReadDrops(g.fsys, g.dir, g.id)
 	return err == nil && drops.Base != nil && baseName(drops.Base) != filepath.Base(path)
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
@@ -236,7 +237,7 @@ func TestLastNumbers(t *testing.T) {
 			d, s := onSim(t, mode, capacity)
 			start := uint64(seqEnd - below)
 			drops := s.drops.Add(metafile.Drop{To: start, Reason: metafile.ReasonBefore})
-			if err := errors.Join(s.Close(), writeDrops(d.FS(), "/s", drops)); err != nil {
+			if err := errors.Join(s.Close(), streamdir.WriteDrops(d.FS(), "/s", drops)); err != nil {
 				t.Fatal(err)
 			}
 			s = must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))

@@ -1,7 +1,6 @@
 package stream
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -9,6 +8,7 @@ import (
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/compaction"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 )
@@ -43,7 +43,7 @@ func (c Compaction) lost() bool { return c.Key == metafile.KeyLost }
 var (
 	// ErrCompacted means that a reader may have missed a deletion, because the tombstone has expired.
 	// The reader must discard its state and read from the beginning.
-	ErrCompacted = errors.New("ledger: compaction removed tombstones that this reader has not seen")
+	ErrCompacted = streamdir.ErrCompacted
 	// ErrNotCompacted is returned by Compact for a stream without Options.Compaction. It matches ErrOption.
 	ErrNotCompacted = disk.Sentinel("ledger: the stream was not created with compaction by key", ErrOption)
 )

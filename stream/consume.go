@@ -10,6 +10,7 @@ import (
 	"math"
 	"path/filepath"
 
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 )
 
@@ -310,7 +311,7 @@ func (c *Consumer) lock() (io.Closer, error) {
 	l, err := c.fsys.Lock(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, err = consumersFolder(c.fsys, c.dir); err == nil {
-			err = makeDirs(c.fsys, dir)
+			err = disk.MakeDirs(c.fsys, dir)
 		}
 		if err != nil {
 			return nil, err

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/testkit/sim"
 )
 
@@ -47,7 +48,7 @@ func TestConsumerBesideARecovery(t *testing.T) {
 	r := must[*Reader](t)(OpenReaderOn(d.FS(), "/s"))
 	defer func() { _ = r.Close() }() // it was only read
 	drops := metafile.Drops{ID: metafile.FormatID(s.id)}.Begin(metafile.Lineage{ID: 7, From: 2})
-	if err := writeDrops(d.FS(), "/s", drops); err != nil {
+	if err := streamdir.WriteDrops(d.FS(), "/s", drops); err != nil {
 		t.Fatal(err)
 	}
 	ctx, stop := context.WithCancel(t.Context())

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
-	"strings"
 	"sync"
 	"time"
 
@@ -74,47 +73,26 @@ func openConsumerOn(fsys disk.FS, dir, name string) (*Consumer, error) {
 		return nil, fmt.Errorf("consumer %s: %w", name, ErrReplicated)
 	}
 	c := &Consumer{fsys: fsys, dir: dir, id: metafile.FormatID(info.ID)}
-	if err := checkConsumerSpelling(fsys, c.path(name)); err != nil {
+	if err := streamdir.CheckConsumerSpelling(fsys, c.path(name)); err != nil {
 		return nil, err
 	}
-	c.c, err = readConsumer(fsys, c.path(name))
+	c.c, err = streamdir.ReadConsumer(fsys, dir, c.id, name)
 	c.known = err == nil
 	if errors.Is(err, fs.ErrNotExist) {
 		c.c, err = metafile.Consumer{ID: c.id, Name: name}, nil
-	}
-	if err == nil {
-		err = checkConsumer(c.path(name), c.c, c.id, name)
 	}
 	if err != nil {
 		return nil, err
 	}
 	if c.known {
-		drops, _ := readDrops(fsys, dir, info.ID) // reads and commits report a failure
+		drops, _ := streamdir.ReadDrops(fsys, dir, info.ID) // reads and commits report a failure
 		c.c = c.c.After(drops.Lineages)
 	}
 	return c, nil
 }
 
-// checkConsumerSpelling returns ErrConsumerName if path leads to the file of a consumer with another name.
-func checkConsumerSpelling(fsys disk.FS, path string) error {
-	if err := disk.CheckSpelling(fsys, path); err != nil {
-		return fmt.Errorf("%w: %w", ErrConsumerName, err)
-	}
-	return nil
-}
-
-func readConsumer(fsys disk.FS, path string) (metafile.Consumer, error) {
-	b, err := streamdir.Read(fsys, path, streamdir.SmallMax)
-	if err != nil {
-		return metafile.Consumer{}, err
-	}
-	return metafile.DecodeConsumer(path, b)
-}
-
-const consumerSuffix = ".json"
-
 func (c *Consumer) path(name string) string {
-	return filepath.Join(c.dir, metafile.Consumers, name+consumerSuffix)
+	return filepath.Join(c.dir, metafile.Consumers, name+streamdir.ConsumerSuffix)
 }
 
 // Name returns the consumer's name.
@@ -247,7 +225,7 @@ func (c *Consumer) change(again bool, f edit) error {
 	}
 	defer turn.Close()
 	m, now := c.c, c.c
-	if read, err := readConsumer(c.fsys, c.path(m.Name)); err == nil && read.ID == c.id {
+	if read, err := streamdir.ReadConsumerFile(c.fsys, c.path(m.Name)); err == nil && read.ID == c.id {
 		now = read.After(lineages)
 	} else if _, changed := c.lineages(); changed != nil { // while it waited for the lock
 		return fmt.Errorf("ledger: consumer %s: %w", m.Name, changed)
@@ -255,7 +233,7 @@ func (c *Consumer) change(again bool, f edit) error {
 		now = metafile.Consumer{} // removed, and what it held with it
 	}
 	if now.Name != "" && now.Name != m.Name { // the other one was made after this one was opened
-		if err := checkConsumerSpelling(c.fsys, c.path(m.Name)); err != nil {
+		if err := streamdir.CheckConsumerSpelling(c.fsys, c.path(m.Name)); err != nil {
 			return err
 		}
 	}
@@ -273,7 +251,7 @@ func (c *Consumer) change(again bool, f edit) error {
 	if err != nil {
 		return err
 	}
-	name := filepath.Join(metafile.Consumers, m.Name+consumerSuffix)
+	name := filepath.Join(metafile.Consumers, m.Name+streamdir.ConsumerSuffix)
 	if err := streamdir.Replace(c.fsys, c.dir, name, disk.Content(b)); err != nil {
 		return fmt.Errorf("ledger: consumer %s: %w", m.Name, err)
 	}
@@ -284,7 +262,7 @@ func (c *Consumer) change(again bool, f edit) error {
 // setAside reports whether a repair found the consumer's file damaged and took it away. Who
 // has the consumer open knows where it is, and writes the file again.
 func (c *Consumer) setAside(name string) bool {
-	_, err := c.fsys.Stat(filepath.Join(c.dir, metafile.Quarantine, name+consumerSuffix))
+	_, err := c.fsys.Stat(filepath.Join(c.dir, metafile.Quarantine, name+streamdir.ConsumerSuffix))
 	return err == nil
 }
 
@@ -292,7 +270,7 @@ func (c *Consumer) setAside(name string) bool {
 // and is not followed.
 func consumersFolder(fsys disk.FS, dir string) (string, error) {
 	folder := filepath.Join(dir, metafile.Consumers)
-	if err := makeDirs(fsys, folder); err != nil {
+	if err := disk.MakeDirs(fsys, folder); err != nil {
 		return "", err
 	}
 	e, err := fsys.Stat(folder)
@@ -311,7 +289,7 @@ func (c *Consumer) lineages() ([]metafile.Lineage, error) {
 	if metafile.FormatID(info.ID) != c.id {
 		return nil, fmt.Errorf("%w: the consumer belongs to stream %s", ErrStreamChanged, c.id)
 	}
-	drops, err := readDrops(c.fsys, c.dir, info.ID)
+	drops, err := streamdir.ReadDrops(c.fsys, c.dir, info.ID)
 	return drops.Lineages, err
 }
 
@@ -349,8 +327,8 @@ func removeConsumer(fsys disk.FS, dir, name string) error {
 	turn, err := disk.LockWait(fsys, folder)
 	if err == nil {
 		defer turn.Close()
-		path := filepath.Join(folder, name+consumerSuffix)
-		if err := checkConsumerSpelling(fsys, path); err != nil {
+		path := filepath.Join(folder, name+streamdir.ConsumerSuffix)
+		if err := streamdir.CheckConsumerSpelling(fsys, path); err != nil {
 			return err
 		}
 		err = fsys.Remove(path)
@@ -368,42 +346,12 @@ func removeConsumer(fsys disk.FS, dir, name string) error {
 // Those that can't be read are left out, and the error is theirs.
 func consumers(fsys disk.FS, dir string, id [16]byte, next uint64,
 	lineages []metafile.Lineage) (out []ConsumerInfo, err error) {
-	folder := filepath.Join(dir, metafile.Consumers)
-	entries, err := fsys.ReadDir(folder)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+	all, err := streamdir.ReadConsumers(fsys, dir, metafile.FormatID(id), lineages)
+	for _, m := range all {
+		out = append(out, ConsumerInfo{Name: m.Name, Position: positionOf(m),
+			Lag: next - min(next, m.Position), Hold: m.Hold, At: m.At})
 	}
-	if err != nil {
-		return nil, err
-	}
-	var errs []error
-	for _, e := range entries {
-		name, ok := strings.CutSuffix(e.Name, consumerSuffix)
-		if !ok || !e.Regular || metafile.CheckName(name) != nil {
-			continue
-		}
-		path := filepath.Join(folder, e.Name)
-		m, err := readConsumer(fsys, path)
-		if err == nil {
-			err = checkConsumer(path, m, metafile.FormatID(id), name)
-		}
-		if err == nil {
-			m = m.After(lineages)
-			out = append(out, ConsumerInfo{Name: m.Name, Position: positionOf(m),
-				Lag: next - min(next, m.Position), Hold: m.Hold, At: m.At})
-		} else if !errors.Is(err, fs.ErrNotExist) {
-			errs = append(errs, err)
-		}
-	}
-	return out, errors.Join(errs...)
-}
-
-// checkConsumer returns an error unless the file is that of a consumer of the stream.
-func checkConsumer(path string, m metafile.Consumer, id, name string) error {
-	if m.ID != id || m.Name != name {
-		return &CorruptError{Path: path, Offset: -1, Detail: "of another stream or consumer"}
-	}
-	return nil
+	return out, err
 }
 
 // listConsumers is consumers for the writer, without a snapshot.

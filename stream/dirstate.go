@@ -89,26 +89,6 @@ func readInfo(fsys disk.FS, dir string) (Info, error) {
 	return infoOf(dir, path, m)
 }
 
-// errForeign: a small file is another stream's, or stream.json is.
-var errForeign = errors.New("of another stream")
-
-// readDrops reads drops.json; none is an empty one.
-func readDrops(fsys disk.FS, dir string, id [16]byte) (metafile.Drops, error) {
-	path := filepath.Join(dir, metafile.DropsFile)
-	b, err := streamdir.Read(fsys, path, streamdir.SmallMax)
-	if errors.Is(err, fs.ErrNotExist) {
-		return metafile.Drops{ID: metafile.FormatID(id)}, nil
-	}
-	if err != nil {
-		return metafile.Drops{}, err
-	}
-	d, err := metafile.DecodeDrops(path, b)
-	if err == nil && d.ID != metafile.FormatID(id) {
-		err = &CorruptError{Path: path, Offset: -1, Field: "id", Err: errForeign}
-	}
-	return d, err
-}
-
 // scanDir reads a stream's directory and plans its recovery. If the caller is not
 // alone there, having its lock, names are read again after the journals, so that
 // alongside a live writer what left a journal is seen in a file. known are files that

@@ -21,8 +21,8 @@ import (
 // A segment is deleted only if drops.json says that its records were dropped on purpose. Such a file remains if a drop
 // crashes between writing drops.json and unlinking. Any other file could be the last copy of its records.
 func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
-	d.drops, d.dropsErr = readDrops(fsys, d.info.Dir, d.info.ID)
-	if d.dropsErr != nil && (d.isFatal(d.dropsErr) || errors.Is(d.dropsErr, errForeign)) {
+	d.drops, d.dropsErr = streamdir.ReadDrops(fsys, d.info.Dir, d.info.ID)
+	if d.dropsErr != nil && (d.isFatal(d.dropsErr) || errors.Is(d.dropsErr, metafile.ErrForeign)) {
 		return d.dropsErr
 	}
 	entries := d.names
@@ -122,7 +122,7 @@ func (d *dirState) stillListed(fsys disk.FS) bool {
 	if _, err := fsys.Stat(filepath.Join(d.info.Dir, segment.Name(next))); !errors.Is(err, fs.ErrNotExist) {
 		return false
 	}
-	drops, err := readDrops(fsys, d.info.Dir, d.info.ID)
+	drops, err := streamdir.ReadDrops(fsys, d.info.Dir, d.info.ID)
 	return err == nil && reflect.DeepEqual(drops, d.drops)
 }
 
@@ -142,7 +142,7 @@ func (d *dirState) takeBack(files []*segment.File, known openFiles) {
 			continue
 		}
 		// A file that an earlier scan has opened is not verified again.
-		if known[filepath.Base(f.Path())].File == f || checkWhole(f) == nil {
+		if known[filepath.Base(f.Path())].File == f || streamdir.CheckWhole(f) == nil {
 			d.drops = d.drops.Without(h.First, h.End())
 			d.returned = append(d.returned, f)
 		}

@@ -59,13 +59,13 @@ var (
 	// The next writer recovers those records. See Confirmed.
 	ErrUnconfirmed = errors.New("ledger: the stream needs a recovery")
 	// ErrExists: there is a stream already.
-	ErrExists = errors.New("ledger: stream exists")
+	ErrExists = streamdir.ErrExists
 	// ErrNotFound: there is no stream, or no such record yet. It is fs.ErrNotExist, too.
 	ErrNotFound = streamdir.ErrNotFound
 	// ErrName: a stream's name that is empty, or could leave its root.
-	ErrName = errors.New("ledger: invalid stream name")
+	ErrName = streamdir.ErrName
 	// ErrConsumerName: the same of a consumer's name. It is ErrName, too.
-	ErrConsumerName = disk.Sentinel("ledger: invalid consumer name", ErrName)
+	ErrConsumerName = streamdir.ErrConsumerName
 	// ErrStreamChanged: the directory holds another stream now than the one that was
 	// opened there.
 	ErrStreamChanged = errors.New("ledger: the stream in this directory was replaced; reopen it without a cursor")
@@ -79,7 +79,7 @@ var (
 	// committed; opened again it is a new one. It is ErrNotFound, too.
 	ErrConsumerRemoved = disk.Sentinel("ledger: the consumer was removed", ErrNotFound)
 	// ErrOption: options that are out of range or contradict the stream's own.
-	ErrOption = errors.New("ledger: bad option")
+	ErrOption = streamdir.ErrOption
 	// ErrReplicated: the stream is a replica, which package cluster writes and nobody else.
 	// Reading it is always possible. It is ErrOption, too.
 	ErrReplicated = disk.Sentinel("ledger: the stream is replicated: only its cluster writes it", ErrOption)

@@ -25,15 +25,6 @@ func writeMeta(fsys disk.FS, i Info) error {
 	return streamdir.Replace(fsys, i.Dir, metafile.StreamFile, disk.Content(b))
 }
 
-// writeDrops replaces drops.json. Its errors are those of disk.Replace.
-func writeDrops(fsys disk.FS, dir string, d metafile.Drops) error {
-	b, err := d.Encode()
-	if err != nil {
-		return err
-	}
-	return streamdir.Replace(fsys, dir, metafile.DropsFile, disk.Content(b))
-}
-
 // makeCursors puts an empty cursors page in place. It is a hint between
 // processes: it is never synced, and recovery does without.
 func makeCursors(fsys disk.FS, dir string) error {
@@ -83,7 +74,7 @@ func openCursors(fsys disk.FS, dir string) (m disk.Mapping, moves bool, err erro
 	return m, moves, err
 }
 
-// checkEach is checkWhole for several files. Every command on an Os stream waits for that, so large files are checked
+// checkEach is streamdir.CheckWhole for several files. Every command on an Os stream waits for that, so large files are checked
 // at the same time.
 func checkEach(files []*segment.File) map[*segment.File]error {
 	const largeBytes, atOnce = 1 << 20, 4
@@ -94,7 +85,7 @@ func checkEach(files []*segment.File) map[*segment.File]error {
 	var mu sync.Mutex
 	failures := make(map[*segment.File]error)
 	_ = parallel.Each(context.Background(), workers, len(files), func(_ parallel.Worker, i int) error {
-		err := disk.Guard(func() error { return checkWhole(files[i]) })
+		err := disk.Guard(func() error { return streamdir.CheckWhole(files[i]) })
 		mu.Lock()
 		defer mu.Unlock()
 		failures[files[i]] = err
@@ -103,15 +94,14 @@ func checkEach(files []*segment.File) map[*segment.File]error {
 	return failures
 }
 
-// checkWhole checks all of a file and unmaps it again.
-func checkWhole(f *segment.File) error {
-	defer f.Evict()
-	return f.Check(context.Background())
-}
-
 func orNow(now func() time.Time) func() time.Time {
 	if now == nil {
 		return time.Now
 	}
 	return now
+}
+
+// replaceSettings is writeMeta for an existing stream: see streamdir.ReplaceSettings.
+func replaceSettings(fsys disk.FS, i Info) error {
+	return streamdir.ReplaceSettings(fsys, i.Dir, i.meta())
 }

@@ -41,7 +41,7 @@ func (snap *Snapshot) latestIn(gap *DroppedError) int64 {
 		if d.From >= uint64(gap.To) || d.To < uint64(gap.To) {
 			continue
 		}
-		if d.MaxTime != 0 && !tiered(d) { // retention stored the latest ts when it deleted the records
+		if d.MaxTime != 0 && !d.Tiered() { // retention stored the latest ts when it deleted the records
 			return d.MaxTime
 		}
 		// This is only an estimate. If d is tiered, the gap could be just the part of d that has expired in the bucket.

@@ -65,7 +65,7 @@ func (s indexSource) State(from, to uint64) any {
 
 func (s indexSource) Local(from, to uint64) bool {
 	return !slices.ContainsFunc(s.snap.drops(), func(d metafile.Drop) bool {
-		return tiered(d) && d.From < to && from < d.To
+		return d.Tiered() && d.From < to && from < d.To
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // Internal returns operations for Ledger's own packages. It is not part of the supported API.
@@ -45,16 +46,8 @@ func (internalAPI) RemoveReplica(fsys disk.FS, dir string) error {
 	return removeOn(fsys, dir, true)
 }
 
-func (internalAPI) MakeDirs(fsys disk.FS, dir string) error {
-	return makeDirs(fsys, dir)
-}
-
-func (internalAPI) ProducersUpTo(fsys disk.FS, info Info, end uint64) ([]byte, error) {
-	return producersUpTo(fsys, info, end)
-}
-
 func (internalAPI) Consumers(fsys disk.FS, dir string, id [16]byte, next uint64) ([]ConsumerInfo, error) {
-	drops, _ := readDrops(fsys, dir, id) // an error is reported when the stream is opened
+	drops, _ := streamdir.ReadDrops(fsys, dir, id) // an error is reported when the stream is opened
 	return consumers(fsys, dir, id, next, drops.Lineages)
 }
 

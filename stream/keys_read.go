@@ -23,9 +23,9 @@ func (snap *Snapshot) countAllUnsaved(r *savedkeys.Rule) {
 		gap := &DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason}
 		switch {
 		case r.Counted.Covers(d.From, d.To):
-		case tiered(d) && d.MaxTime != 0:
+		case d.Tiered() && d.MaxTime != 0:
 			r.CountUnsaved(d.From, d.To, d.MaxTime)
-		case tiered(d) || snap.isRetained(gap):
+		case d.Tiered() || snap.isRetained(gap):
 			r.CountUnsaved(d.From, d.To, snap.latestIn(gap))
 		}
 	}
@@ -85,7 +85,7 @@ func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (
 		if latest > after {
 			break
 		}
-		if tiered(d) || d.Reason == metafile.ReasonExpired {
+		if d.Tiered() || d.Reason == metafile.ReasonExpired {
 			from, before = Seq(end), latest
 		}
 	}
@@ -98,7 +98,7 @@ func (internalAPI) FirstWithoutKeys(snap *Snapshot, after int64, distance uint64
 	for _, d := range snap.v.drops {
 		inWindow := d.MaxTime == 0 || d.MaxTime > after
 		// Ignore a deleted range that starts within distance records of the end: a producer's own key table covers it.
-		counts := tiered(d) || d.From+distance <= snap.end
+		counts := d.Tiered() || d.From+distance <= snap.end
 		if d.KeysLost && inWindow && counts {
 			return Seq(d.From), true
 		}

@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // A Position is where a reader goes on later: the number that it reads next, and the
@@ -99,7 +100,7 @@ func (snap *Snapshot) precedes(p Position) bool {
 	if slices.ContainsFunc(snap.v.lineages, isOwn) || snap.gone.fsys == nil {
 		return false
 	}
-	drops, err := readDrops(snap.gone.fsys, snap.gone.dir, snap.gone.id)
+	drops, err := streamdir.ReadDrops(snap.gone.fsys, snap.gone.dir, snap.gone.id)
 	if err != nil || !slices.ContainsFunc(drops.Lineages, isOwn) {
 		return false
 	}

@@ -34,7 +34,7 @@ func createOn(fsys disk.FS, dir string, o Options) (*Stream, error) {
 	if err := backupcontents.CheckWritable(fsys, dir); err != nil {
 		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
-	if err := makeStreamDir(fsys, dir); err != nil {
+	if err := streamdir.Make(fsys, dir); err != nil {
 		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
 	lock, err := disk.LockStream(fsys, dir)
@@ -54,27 +54,6 @@ func createOn(fsys disk.FS, dir string, o Options) (*Stream, error) {
 		Logger:  o.Logger,
 		OnEvent: o.OnEvent, OnSync: o.OnSync, Now: o.Now, Control: o.Control, Tier: o.Tier,
 		Evidence: o.Evidence, replica: o.replica != nil})
-}
-
-// makeDirs makes dir and its parents, each on disk in its own parent.
-func makeDirs(fsys disk.FS, dir string) error {
-	e, err := fsys.Stat(dir)
-	if err == nil && e.Dir {
-		return nil
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	parent := filepath.Dir(dir)
-	if parent != dir {
-		if err := makeDirs(fsys, parent); err != nil {
-			return err
-		}
-	}
-	if err := fsys.Mkdir(dir); err != nil && !errors.Is(err, fs.ErrExist) {
-		return err
-	}
-	return fsys.SyncDir(parent)
 }
 
 // create puts the files of an empty stream in place; stream.json comes last.
@@ -140,7 +119,7 @@ func create(fsys disk.FS, dir string, o Options) error {
 	}
 	if o.FirstSeq > 0 {
 		d := metafile.Drops{ID: metafile.FormatID(info.ID)}.Add(metafile.Drop{To: uint64(o.FirstSeq), Reason: metafile.ReasonBefore, At: info.CreatedAt})
-		if err := writeDrops(fsys, dir, d); err != nil {
+		if err := streamdir.WriteDrops(fsys, dir, d); err != nil {
 			return err
 		}
 	}
@@ -327,19 +306,4 @@ func newStream(fsys disk.FS, info Info, o OpenOptions) *Stream {
 	s.obsoleteFiles.work, s.obsoleteFiles.stop, s.obsoleteFiles.done = make(chan struct{}, 1),
 		make(chan struct{}), make(chan struct{})
 	return s
-}
-
-// makeStreamDir is makeDirs for a new stream or a backup. An interrupted attempt may have made the deepest existing
-// directory without syncing its name, and a power cut would then take everything below that directory.
-func makeStreamDir(fsys disk.FS, dir string) error {
-	dir = filepath.Clean(dir)
-	existing := dir
-	for existing != filepath.Dir(existing) {
-		if _, err := fsys.Stat(existing); !errors.Is(err, fs.ErrNotExist) {
-			break
-		}
-		existing = filepath.Dir(existing)
-	}
-	_ = fsys.SyncDir(filepath.Dir(existing)) // the parent of the user's own directory may be unreadable or read-only
-	return makeDirs(fsys, dir)
 }

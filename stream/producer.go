@@ -3,12 +3,9 @@ package stream
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
-	"syscall"
 
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/base/errno"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
@@ -150,43 +147,15 @@ func (s *Stream) repeated(b *numberedBatch) (old producer.Batch, again bool, err
 	return old, again, err
 }
 
-// readProducers reads what a stream remembers of producers. Besides an ErrCorrupt the table
-// is of use: damage concerns only those who number their batches, and no producer is known
-// then. A file that is gone is damage, too, where the stream had one: a copy that was made by
-// hand may lack it. Any other error, too many open files say, is none of the file's, which may
-// be good.
-func readProducers(fsys disk.FS, info Info) (*producer.Table, error) {
-	path := filepath.Join(info.Dir, metafile.ProducersFile)
-	b, err := streamdir.Read(fsys, path, producer.SizeMax)
-	missing := errors.Is(err, fs.ErrNotExist)
-	if missing && !info.Numbered {
-		return new(producer.Table), nil
-	}
-	if err == nil {
-		var t *producer.Table
-		if t, err = producer.Decode(b, info.ID); err == nil {
-			return t, nil
-		}
-	}
-	if b == nil && !missing && !unreadable(fsys, path, err) || errors.Is(err, ErrVersion) {
-		return nil, fmt.Errorf("%s: %w", metafile.ProducersFile, err)
-	}
-	err = disk.Damage(&CorruptError{Path: path, Offset: -1, Detail: "producers are forgotten", Err: err})
-	t := new(producer.Table)
-	t.ForgetAll()
-	return t, err
-}
-
-// unreadable reports whether an error of reading a file is about what is there.
-func unreadable(fsys disk.FS, path string, err error) bool {
-	e, serr := fsys.Stat(path)
-	return errors.Is(err, ErrCorrupt) || errno.Is(err, syscall.EIO) || serr == nil && !e.Regular
+func (i Info) producers(fsys disk.FS) streamdir.Producers {
+	return streamdir.Producers{FS: fsys, Dir: i.Dir, ID: i.ID, Width: i.stored().Width(), Capacity: i.Capacity,
+		Numbered: i.Numbered}
 }
 
 // recallProducers finds out what is known of producers: from their file, and from the
 // journals.
 func (s *Stream) recallProducers(d *dirState) error {
-	t, err := readProducers(s.fsys, s.info)
+	t, err := s.info.producers(s.fsys).Read()
 	if t == nil {
 		return err
 	}
@@ -197,7 +166,7 @@ func (s *Stream) recallProducers(d *dirState) error {
 	if _, err := s.fsys.Stat(filepath.Join(s.dir, metafile.OwnersFile)); err == nil {
 		t.Protect(func(producer.ID) bool { return true }) // a server may have held any of them
 	}
-	t.Replay(extensions(d.scans), gone)
+	t.Replay(streamdir.Extensions(d.scans), gone)
 	s.producers, s.savedProducers = *t.Clone(), t
 	s.producers.Protect(s.heldProducers.has)
 	s.savedProducers.Protect(s.heldProducers.has)
@@ -254,59 +223,6 @@ func (s *Stream) replaceProducers(upto uint64) error {
 		return err
 	}
 	return nil
-}
-
-// producersUpTo returns the file of producers for a copy of the stream that ends at
-// end, alongside a live writer; nil if there are none. The journals are read first:
-// what they have lost meanwhile is in the file then.
-func producersUpTo(fsys disk.FS, info Info, end uint64) ([]byte, error) {
-	var scans []*journal.Scan
-	for n := range journal.Ring {
-		path := filepath.Join(info.Dir, journal.Name(n))
-		b, err := streamdir.Read(fsys, path, streamdir.JournalMax())
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
-		if err != nil {
-			return nil, err
-		}
-		h, ok, err := journal.DecodeHeaders(b)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", path, err)
-		}
-		if !ok || h.ID != info.ID || int(h.Width) != info.stored().Width() {
-			continue
-		}
-		scan, err := journal.Read(n, b, h, info.Capacity)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", path, err)
-		}
-		scans = append(scans, scan)
-	}
-	t, err := readProducers(fsys, info)
-	if t == nil {
-		return nil, err
-	}
-	above := func(b producer.Batch) bool { return b.End() > end }
-	t.Cut(end, above)
-	t.Replay(extensions(scans), above)
-	if t.Empty() && !info.Numbered {
-		return nil, nil
-	}
-	return t.Encode(info.ID, end), nil
-}
-
-// extensions are the entries in front of the journals' batches, and the tables with
-// which an older release began each journal.
-func extensions(scans []*journal.Scan) (all []producer.Entry) {
-	for _, s := range scans {
-		for _, x := range s.Exts {
-			for b := x.Data; len(b) >= producer.EntrySize; b = b[producer.EntrySize:] {
-				all = append(all, producer.DecodeEntry(b))
-			}
-		}
-	}
-	return all
 }
 
 func overlaps(r journal.Ranges, from, to uint64) bool {

@@ -44,7 +44,7 @@ func TestPromisedWindowIsRemembered(t *testing.T) {
 			}
 		}
 		oldest := sent - window + 1
-		file := must[[]byte](t)(producersUpTo(d.FS(), s.Info(), uint64(sent)))
+		file := must[[]byte](t)(s.Info().producers(d.FS()).UpTo(uint64(sent)))
 		o := AppendOptions{Producer: chainProducer, Number: uint64(oldest)}
 		entry := must[producer.Entry](t)(s.entryOf(o, recs(layout, oldest, 1)))
 		if _, again, _, err := must[*producer.Table](t)(producer.Decode(file, s.id)).Check(entry); !again {

@@ -62,7 +62,7 @@ func (r *Reader) releaseDeleted() {
 		return
 	}
 	r.idle.state = now
-	drops, err := readDrops(r.fsys, r.dir, r.gone.id)
+	drops, err := streamdir.ReadDrops(r.fsys, r.dir, r.gone.id)
 	if err != nil || r.gone.changed() != nil { // the whole stream may be gone
 		v.evict()
 		return

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -69,7 +68,7 @@ func (r *remoteHalf) open(v *version) (RemoteView, error) {
 	}
 	need := Seq(0)
 	for _, d := range v.drops {
-		if tiered(d) {
+		if d.Tiered() {
 			need = Seq(d.To)
 		}
 	}
@@ -94,9 +93,6 @@ func (r *remoteHalf) close() {
 		}
 	}
 }
-
-// tiered reports whether a range was dropped here because it is elsewhere.
-func tiered(d metafile.Drop) bool { return strings.HasPrefix(d.Reason, metafile.ReasonTiered) }
 
 // withRemote lets a snapshot show the segments of r, too. Nothing is asked of r before a record
 // is wanted that isn't here: the newest ones can be read without it. So First is what was

@@ -16,7 +16,7 @@ const StateTiered = "tiered"
 func (snap *Snapshot) Tiered() []DroppedError {
 	var ranges []DroppedError
 	for _, d := range snap.drops() {
-		if tiered(d) {
+		if d.Tiered() {
 			ranges = append(ranges, DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason})
 		}
 	}
@@ -50,7 +50,7 @@ func (snap *Snapshot) TieredSegments() ([]SegmentInfo, error) {
 // starts at Oldest reports those records with ErrTiered instead of omitting them.
 func (snap *Snapshot) Oldest() Seq {
 	for _, d := range snap.drops() {
-		if tiered(d) {
+		if d.Tiered() {
 			return Seq(min(snap.first, d.From))
 		}
 	}

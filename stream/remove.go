@@ -142,7 +142,7 @@ func finishRemoval(fsys disk.FS, dir string) (others int, err error) {
 	if err := fsys.SyncDir(dir); err != nil { // or a power cut could bring back the stream without its records
 		return 0, err
 	}
-	others, err = removeFiles(fsys, dir, func(name string) bool {
+	others, err = streamdir.RemoveFiles(fsys, dir, func(name string) bool {
 		return streamdir.Owns(name) && name != metafile.Removed
 	})
 	if err != nil {
@@ -208,7 +208,7 @@ func removeFolder(fsys disk.FS, dir string) (gone bool, err error) {
 	const attempts = 5
 	for range attempts {
 		var left int
-		left, err = removeFiles(fsys, dir, func(string) bool { return true })
+		left, err = streamdir.RemoveFiles(fsys, dir, func(string) bool { return true })
 		if err != nil || left > 0 {
 			return false, err
 		}
@@ -218,25 +218,4 @@ func removeFolder(fsys disk.FS, dir string) (gone bool, err error) {
 		}
 	}
 	return err == nil, err
-}
-
-// removeFiles unlinks the regular files of a directory that pick chooses, and the socket
-// of a writer that has died. It returns how many names are left.
-func removeFiles(fsys disk.FS, dir string, pick func(name string) bool) (left int, err error) {
-	entries, err := fsys.ReadDir(dir)
-	if err != nil {
-		return 0, err
-	}
-	for _, e := range entries {
-		stale := e.Socket && strings.TrimSuffix(e.Name, disk.TempSuffix) == metafile.ControlSocket
-		if !stale && (!e.Regular || !pick(e.Name)) {
-			left++
-			continue
-		}
-		err := fsys.Remove(filepath.Join(dir, e.Name))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) { // a reader has renamed its temporary file
-			return left, err
-		}
-	}
-	return left, nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/testkit/sim"
 )
 
@@ -57,7 +58,7 @@ func TestCreateAfterRemoveInterrupted(t *testing.T) {
 	if err := disk.Make(fsys, "/s/"+metafile.Removed, true, disk.Content(nil)); err != nil {
 		t.Fatal(err)
 	}
-	must[int](t)(removeFiles(fsys, "/s", func(name string) bool { return name != metafile.Removed }))
+	must[int](t)(streamdir.RemoveFiles(fsys, "/s", func(name string) bool { return name != metafile.Removed }))
 	s = must[*Stream](t)(CreateOn(fsys, "/s", Options{Schema: stampSchema, Capacity: 16}))
 	defer s.Close()
 	if cs, err := s.Consumers(); err != nil || len(cs) != 0 {

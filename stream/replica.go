@@ -172,7 +172,7 @@ func (s *Stream) restoreMeta() (restored bool, err error) {
 	if _, rerr := readInfo(s.fsys, s.dir); errors.Is(rerr, ErrCorrupt) || errors.Is(rerr, ErrNotFound) {
 		restored, err = true, replaceSettings(s.fsys, info)
 	}
-	found, rerr := readDrops(s.fsys, s.dir, s.id)
+	found, rerr := streamdir.ReadDrops(s.fsys, s.dir, s.id)
 	if err == nil && (errors.Is(rerr, ErrCorrupt) || rerr == nil && len(found.Ranges) < len(drops.Ranges)) {
 		restored, err = true, saveDrops(s.fsys, s.dir, drops)
 	}

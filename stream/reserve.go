@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // reserveSize is how much a stream keeps back, bytes. A clean close needs no
@@ -89,9 +90,9 @@ func (s *Stream) keepSecondJournal() {
 	s.ring.spare[n] = err == nil
 }
 
-// saveDrops is writeDrops, using up the reserve on a full disk.
+// saveDrops is streamdir.WriteDrops, using up the reserve on a full disk.
 func saveDrops(fsys disk.FS, dir string, d metafile.Drops) error {
-	return withReserve(fsys, dir, func() error { return writeDrops(fsys, dir, d) })
+	return withReserve(fsys, dir, func() error { return streamdir.WriteDrops(fsys, dir, d) })
 }
 
 // withReserve calls write, and on a full disk once more without the reserve.

@@ -63,7 +63,7 @@ func (g *gapLookup) of(h segment.Header) error {
 	if err := g.changed(); err != nil {
 		return err
 	}
-	d, err := readDrops(g.fsys, g.dir, g.id)
+	d, err := streamdir.ReadDrops(g.fsys, g.dir, g.id)
 	if err != nil {
 		return err
 	}
@@ -186,7 +186,7 @@ func (snap *Snapshot) Dropped() []DroppedError {
 		if d.Compacted() {
 			continue
 		}
-		if snap.remote.source == nil || !tiered(d) { // else it is in the bucket
+		if snap.remote.source == nil || !d.Tiered() { // else it is in the bucket
 			out = append(out, DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason})
 		}
 	}

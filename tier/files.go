@@ -14,13 +14,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
-	"example.com/ledger/stream"
 )
-
-var producersUpTo = stream.Internal(access.Key{}).ProducersUpTo
 
 const consumerSuffix = ".json"
 
@@ -55,7 +51,9 @@ func (t *Tier) readFiles() (*smallFiles, error) {
 		if err != nil {
 			return nil, err
 		}
-		return producersUpTo(t.fsys, info, end)
+		files := streamdir.Producers{FS: t.fsys, Dir: info.Dir, ID: info.ID, Capacity: info.Capacity,
+			Numbered: info.Numbered, Width: info.Versions().Newest().Stored.Width()}
+		return files.UpTo(end)
 	}
 	if err := f.read(t, metafile.ImportsFile); err != nil {
 		return nil, err

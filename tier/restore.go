@@ -175,7 +175,7 @@ func (r *restore) run(ctx context.Context) (err error) {
 
 // lockVacant creates and locks dest, which must hold neither a stream nor a set.
 func lockVacant(fsys disk.FS, dest string) (io.Closer, error) {
-	if err := stream.Internal(access.Key{}).MakeDirs(fsys, filepath.Clean(dest)); err != nil {
+	if err := disk.MakeDirs(fsys, filepath.Clean(dest)); err != nil {
 		return nil, err
 	}
 	lock, err := fsys.Lock(dest)

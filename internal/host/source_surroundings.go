@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
@@ -64,7 +64,9 @@ func producerEnds(ctx context.Context, p Part) (ends []stream.Seq, _ error) {
 	if node, ok := p.(replicatedPart); ok && info.Durability == stream.Replicated {
 		file, err = node.ReplicatedProducers(ctx)
 	} else {
-		file, err = stream.Internal(access.Key{}).ProducersUpTo(disk.OS(), info, math.MaxInt64)
+		files := streamdir.Producers{FS: disk.OS(), Dir: info.Dir, ID: info.ID, Capacity: info.Capacity,
+			Numbered: info.Numbered, Width: info.Versions().Newest().Stored.Width()}
+		file, err = files.UpTo(math.MaxInt64)
 	}
 	if err != nil || file == nil {
 		return nil, err

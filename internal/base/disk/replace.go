@@ -1,7 +1,9 @@
 package disk
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 )
 
@@ -114,4 +116,25 @@ func Pages(b []byte) func(File) error {
 // Zeros is a fill for Make and Replace: size zero bytes, as of WriteZeros.
 func Zeros(size int64) func(File) error {
 	return func(f File) error { return WriteZeros(f, size) }
+}
+
+// MakeDirs makes dir and its parents, each on disk in its own parent.
+func MakeDirs(fsys FS, dir string) error {
+	e, err := fsys.Stat(dir)
+	if err == nil && e.Dir {
+		return nil
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	parent := filepath.Dir(dir)
+	if parent != dir {
+		if err := MakeDirs(fsys, parent); err != nil {
+			return err
+		}
+	}
+	if err := fsys.Mkdir(dir); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return fsys.SyncDir(parent)
 }

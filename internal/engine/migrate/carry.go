@@ -159,7 +159,9 @@ func (m *migration) renameTexts(members map[string]any) map[string]any {
 // producers brings what the old stream remembers of numbered batches. A batch that is sent
 // again comes in the new form, so it is known by the checksum of that.
 func (m *migration) producers(end uint64) error {
-	b, err := producersOf(m.fsys, m.old, end)
+	files := streamdir.Producers{FS: m.fsys, Dir: m.old.Dir, ID: m.old.ID, Capacity: m.old.Capacity,
+		Numbered: m.old.Numbered, Width: m.old.Versions().Newest().Stored.Width()}
+	b, err := files.UpTo(end)
 	if err != nil || b == nil {
 		return err
 	}

@@ -38,7 +38,6 @@ var (
 	openReader  = stream.Internal(access.Key{}).OpenReader
 	openSegment = segment.Internal(access.Key{}).Open
 	setRemote   = stream.Internal(access.Key{}).SetRemote
-	producersOf = stream.Internal(access.Key{}).ProducersUpTo
 )
 
 // Options are what is different in the new stream. The zero value changes nothing.

@@ -171,6 +171,9 @@ func (d Drops) Without(from, to uint64) Drops {
 	return out
 }
 
+// Tiered reports whether the range was dropped from the disk because it is in the bucket.
+func (d Drop) Tiered() bool { return strings.HasPrefix(d.Reason, ReasonTiered) }
+
 // ByDamage reports whether the records were lost, and not dropped on purpose: they are
 // taken back when a valid file has them again.
 func (d Drop) ByDamage() bool {

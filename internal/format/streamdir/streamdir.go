@@ -9,7 +9,6 @@ package streamdir
 import (
 	"bytes"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,9 +20,6 @@ import (
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
-
-// ErrNotFound: there is no stream, or no such record yet. It is fs.ErrNotExist, too.
-var ErrNotFound = disk.Sentinel("ledger: not found", fs.ErrNotExist)
 
 // Durabilities are the names of a stream's durabilities, by their numbers in journals
 // and in the engine's API.

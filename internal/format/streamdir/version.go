@@ -36,3 +36,40 @@ func isPacked(fsys disk.FS, path string) bool {
 	h, err := segment.DecodeHeader(head)
 	return err == nil && h.Layout() == segment.Packed
 }
+
+// EncodeSettings encodes m as the stream.json of dir. The format version is at least as high as the files in dir
+// require, and those of the streams in sources, from which dir is copied.
+func EncodeSettings(fsys disk.FS, dir string, m metafile.Stream, sources ...string) ([]byte, error) {
+	if m.HasFeatures() { // optional format features already determine the version, so no directory needs a check
+		return m.Encode()
+	}
+	for _, source := range sources {
+		version, err := MinVersion(fsys, source)
+		if err != nil {
+			return nil, err
+		}
+		// The copy must not inherit the version of its source's newer features.
+		m.Version = max(m.Version, min(version, metafile.VersionPacked))
+	}
+	version, err := MinVersion(fsys, dir)
+	if err != nil {
+		return nil, err
+	}
+	m.Version = max(m.Version, version)
+	return m.Encode()
+}
+
+// ReplaceSettings replaces the stream.json of an existing stream. It keeps the list of dictionary fields, and never
+// lowers the format version.
+func ReplaceSettings(fsys disk.FS, dir string, m metafile.Stream) (err error) {
+	defer LockSettings(fsys, dir)()
+	m.Strings, err = ReadStrings(fsys, dir)
+	if err != nil {
+		return err
+	}
+	b, err := EncodeSettings(fsys, dir, m)
+	if err != nil {
+		return err
+	}
+	return Replace(fsys, dir, metafile.StreamFile, disk.Content(b))
+}

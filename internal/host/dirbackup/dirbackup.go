@@ -19,7 +19,6 @@ import (
 
 	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/backup/backuplog"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/engine/replays"
 	"example.com/ledger/internal/format/metafile"
@@ -95,7 +94,7 @@ func (b Backup) Run(ctx context.Context) error {
 	if _, err := os.Stat(filepath.Join(b.Dir, backup.Older)); err == nil {
 		b.Note(filepath.Join(b.Dir, backup.Older) + " has other copies, which the backup leaves out")
 	}
-	if err := stream.Internal(access.Key{}).MakeDirs(disk.OS(), b.Dest); err != nil {
+	if err := disk.MakeDirs(disk.OS(), b.Dest); err != nil {
 		return err
 	}
 	end, err := backup.BeginWriting(ctx, b.Dest, b.Note)

@@ -39,7 +39,7 @@ func Restore(ctx context.Context, root, dir string) error {
 		return err
 	}
 	fsys, mark := disk.OS(), filepath.Join(dir, backup.Restoring)
-	if err := stream.Internal(access.Key{}).MakeDirs(fsys, mark); err != nil {
+	if err := disk.MakeDirs(fsys, mark); err != nil {
 		return err
 	}
 	lock, err := fsys.Lock(dir)

@@ -258,7 +258,7 @@ func (m *machine) save(folder string) {
 			return err
 		}
 		if e.IsDir() {
-			return engine.MakeDirs(fsys, path)
+			return disk.MakeDirs(fsys, path)
 		}
 		f := must(fsys.Create(path))
 		must(f.WriteAt(must(fs.ReadFile(mirror, path)), 0))

@@ -77,7 +77,7 @@ func (d *destination) check(it *item) (done bool, _ error) {
 
 // begin locks the directory, and marks it as unfinished.
 func (d *destination) begin() (io.Closer, error) {
-	if err := engine.MakeDirs(d.fsys, filepath.Join(d.dir, backup.Restoring)); err != nil {
+	if err := disk.MakeDirs(d.fsys, filepath.Join(d.dir, backup.Restoring)); err != nil {
 		return nil, err
 	}
 	return d.fsys.Lock(d.dir)

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/backup"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/retention"
@@ -200,7 +201,7 @@ func (j *job) writeConsumers(x *part, base *saved, dir string) error {
 		if err != nil {
 			return err
 		}
-		if err := engine.MakeDirs(j.fsys, folder); err != nil {
+		if err := disk.MakeDirs(j.fsys, folder); err != nil {
 			return err
 		}
 		if err := writeFile(j.fsys, folder, name+".json", b); err != nil {
