@@ -24,7 +24,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-var backupReplica = stream.Internal(access.Key{}).BackupReplica
+var backupEngine = stream.Internal(access.Key{}).BackupEngine
 
 // A BackupReport says what a Backup has.
 type BackupReport struct {
@@ -210,13 +210,16 @@ func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, 
 }
 
 func (from backupSource) copyStream(ctx context.Context, fsys disk.FS, dest string, st *state.Stream,
-	pinned *stream.Snapshot) (stream.BackupReport, error) {
+	pinned stream.SourceSnapshot) (stream.BackupReport, error) {
 	consumers := make([]metafile.Consumer, len(st.Consumers))
 	for i, c := range st.Consumers {
 		consumers[i] = replica.ConsumerFile(st.ID, c)
 	}
-	x, err := backupReplica(ctx, fsys, partition.Path(from.root, st.Name), partition.Path(dest, st.Name), st.Next,
-		st.ProducersFile(), consumers, pinned, stream.BackupOptions{Adopt: from.adopt})
+	end := &stream.ReplicaEnd{End: st.Next, Producers: st.ProducersFile(), Consumers: consumers, Pinned: pinned}
+	r, err := stream.Copy(ctx, backupEngine(fsys), partition.Path(from.root, st.Name), partition.Path(dest, st.Name),
+		stream.CopyOptions{Adopt: from.adopt, Replica: end})
+	x := stream.BackupReport{Copied: r.Copied, Kept: r.Kept, Replaced: r.Replaced, Bytes: r.Bytes,
+		FirstSeq: stream.Seq(r.FirstSeq), EndSeq: stream.Seq(r.EndSeq), Tiered: r.Tiered, Older: r.Older}
 	if err != nil {
 		return x, err
 	}
@@ -276,8 +279,6 @@ func checkFinished(fsys disk.FS, root string) error {
 	return nil
 }
 
-var pinReplica = stream.Internal(access.Key{}).PinReplica
-
 // errOvertaken means that a stream no longer has the records of a backup's checkpoint.
 var errOvertaken = fmt.Errorf("%w: compaction has passed the node's last checkpoint", ErrStale)
 
@@ -287,8 +288,8 @@ const backupTries = 5
 // pinCompacted takes a snapshot of each compacted stream, by name. Once it has succeeded, no pass can overtake
 // the backup. The caller calls release in any case.
 func (from backupSource) pinCompacted(fsys disk.FS,
-	failed failures) (_ map[string]*stream.Snapshot, release func(), _ error) {
-	pinned := map[string]*stream.Snapshot{}
+	failed failures) (_ map[string]stream.SourceSnapshot, release func(), _ error) {
+	pinned := map[string]stream.SourceSnapshot{}
 	var releases []func()
 	release = func() {
 		for _, f := range releases {
@@ -299,13 +300,13 @@ func (from backupSource) pinCompacted(fsys disk.FS,
 		if st.Removed || st.Compaction.IsZero() {
 			continue
 		}
-		snap, f, err := pinReplica(fsys, partition.Path(from.root, st.Name))
+		snap, f, err := stream.Pin(backupEngine(fsys), partition.Path(from.root, st.Name))
 		if err != nil {
 			failed.add(setOf(st), fmt.Errorf("backup of %s: %w", st.Name, err))
 			continue
 		}
 		pinned[st.Name], releases = snap, append(releases, f)
-		if horizon := uint64(snap.Horizon()); horizon > 0 && horizon >= st.Next {
+		if horizon := snap.State().Horizon; horizon > 0 && horizon >= st.Next {
 			return nil, release, fmt.Errorf("%w in %s", errOvertaken, st.Name)
 		}
 	}

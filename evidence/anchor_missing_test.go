@@ -57,7 +57,7 @@ func TestEmptiedAnchorWarnsUnlessItIsRecognized(t *testing.T) {
 
 func TestRestoredStreamNoticesItsAnchor(t *testing.T) {
 	s, backup := newAnchoredOnDisk(t), t.TempDir()
-	check(stream.RestoreBackupOn(t.Context(), access.Key{}, disk.OS(), s.dir, backup))
+	check(stream.Restore(t.Context(), stream.Internal(access.Key{}).BackupEngine(disk.OS()), s.dir, backup))
 	s.add(16)
 	s.checkpoint()
 	s.unmount()

@@ -152,7 +152,7 @@ func TestBackupKeepsEachHistoryWithItsEvidence(t *testing.T) {
 	restored := onDisk{dir: t.TempDir()}
 	s.add(100)
 	s.checkpoint()
-	check(stream.RestoreBackupOn(t.Context(), access.Key{}, disk.OS(), s.dir, restored.dir))
+	check(stream.Restore(t.Context(), stream.Internal(access.Key{}).BackupEngine(disk.OS()), s.dir, restored.dir))
 	s.add(50)
 	earlier := s.checkpoint()
 	must(stream.Backup(t.Context(), s.dir, dest))

@@ -14,16 +14,16 @@ import (
 
 // base copies the stream's base file (the output of compaction) unless the backup has it already, and stops tracking
 // the segments that the file replaces. A corrupt base file fails the backup before the destination changes.
-func (b *backup) base(snap *Snapshot) error {
-	if snap.v.base == nil {
+func (b *backup) base(snap *snapshot) error {
+	if snap.Base == nil {
 		return nil
 	}
-	image, err := snap.baseImage()
+	image, err := snap.BaseImage()
 	if err != nil {
 		return err
 	}
-	if image.Horizon >= snap.end {
-		return fmt.Errorf("%w: compaction passed the end of the copy; run the backup again", ErrCompacted)
+	if image.Horizon >= snap.End {
+		return fmt.Errorf("%w: compaction passed the end of the copy; run the backup again", streamdir.ErrCompacted)
 	}
 	for first := range b.have {
 		if first < image.Horizon {
@@ -69,45 +69,27 @@ func (b *backup) base(snap *Snapshot) error {
 func verifyBase(fsys disk.FS, path string, want basefile.Header) error {
 	h, err := basefile.Verify(fsys, path)
 	if err == nil && h != want {
-		return &CorruptError{Path: path, Offset: -1, From: want.From, To: want.Horizon, Detail: "another base file"}
+		return &disk.CorruptError{Path: path, Offset: -1, From: want.From, To: want.Horizon, Detail: "another base file"}
 	}
 	return err
 }
 
 // removeCompacted deletes the backup's segments and old base file, once compaction has merged them into a new base
 // file. The backup's drops.json must already name the new file.
-func (b *backup) removeCompacted(snap *Snapshot) error {
-	if snap.v.base == nil {
+func (b *backup) removeCompacted(snap *snapshot) error {
+	if snap.Base == nil {
 		return nil
 	}
-	b.report.FirstSeq = Seq(snap.v.base.From)
+	b.report.FirstSeq = snap.Base.From
+	current := basefile.Name(snap.Base.Horizon, snap.Base.Checksum)
 	_, err := streamdir.RemoveFiles(b.fsys, b.dest, func(name string) bool {
 		first, isSegment := segment.ParseName(name)
-		return isSegment && first < snap.v.base.Horizon || basefile.IsName(name) && name != baseName(&snap.v.base.Base)
+		isMerged := isSegment && first < snap.Base.Horizon
+		isOldBase := basefile.IsName(name) && name != current
+		return isMerged || isOldBase
 	})
 	if err != nil {
 		return err
 	}
 	return b.fsys.SyncDir(b.dest)
-}
-
-// PinReplica takes the snapshot from which BackupReplica will copy a compacted stream. The snapshot keeps its records
-// readable despite later compaction passes. The caller calls release after the backup.
-func (internalAPI) PinReplica(fsys disk.FS, dir string) (_ *Snapshot, release func(), _ error) {
-	r, err := openReaderOn(fsys, dir)
-	if err != nil {
-		return nil, nil, err
-	}
-	snap, err := r.Snapshot()
-	if err != nil {
-		return nil, nil, errors.Join(err, r.Close())
-	}
-	return snap, func() { _, _ = snap.Close(), r.Close() }, nil // read-only, so errors do not matter
-}
-
-func (b *backup) snapshot(r *Reader) (*Snapshot, error) {
-	if b.replica != nil && b.replica.pinned != nil {
-		return b.replica.pinned, nil
-	}
-	return r.Snapshot()
 }

@@ -17,8 +17,8 @@ import (
 // readConsumers returns the consumers' positions. They are read before the snapshot, so
 // that none is beyond the copy's records. Those that can't be read are reported.
 func (b *backup) readConsumers() (out []metafile.Consumer) {
-	if b.replica != nil {
-		return b.replica.consumers
+	if b.o.Replica != nil {
+		return b.o.Replica.Consumers
 	}
 	names, err := streamdir.ConsumerNames(b.fsys, b.dir)
 	if err != nil {
@@ -26,7 +26,7 @@ func (b *backup) readConsumers() (out []metafile.Consumer) {
 		b.consumersUnread = true
 	}
 	for _, name := range names {
-		c, err := streamdir.ReadConsumer(b.fsys, b.dir, metafile.FormatID(b.info.ID), name)
+		c, err := streamdir.ReadConsumer(b.fsys, b.dir, b.info.ID, name)
 		if err == nil {
 			out = append(out, c)
 		} else if !errors.Is(err, fs.ErrNotExist) {

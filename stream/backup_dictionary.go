@@ -16,7 +16,7 @@ func (b *backup) readDictionary() (content []byte, err error) {
 		return nil, err
 	}
 	content, err = readSidecar(b.fsys, b.dir, metafile.DictionaryFile)
-	if lost := streamdir.MissingDictionary(b.dir, b.strings); content == nil && lost != nil && b.replica == nil {
+	if lost := streamdir.MissingDictionary(b.dir, b.strings); content == nil && lost != nil && b.o.Replica == nil {
 		b.damaged = append(b.damaged, lost)
 	}
 	return content, err
@@ -26,7 +26,7 @@ func (b *backup) readDictionary() (content []byte, err error) {
 // the stream has lost values, the backup may have their only copy. If some cannot be merged, old is quarantined. If old
 // is itself corrupt or belongs to another stream, it is neither merged nor quarantined.
 func (b *backup) keepValues(content, old []byte) ([]byte, error) {
-	id := metafile.FormatID(b.info.ID)
+	id := b.info.ID
 	if metafile.CheckSidecar(metafile.DictionaryFile, old, id) != nil || metafile.DictionaryCovers(content, old) {
 		return content, nil
 	}

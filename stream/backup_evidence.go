@@ -10,16 +10,16 @@ import (
 
 // announceEnd notes in the source stream where this backup ends. Verifying a backup that ends inside a segment needs
 // extra hashes. The note tells the tamper-evidence signer to save those hashes before retention deletes the segment.
-func (b *backup) announceEnd(n *Snapshot) {
-	if b.info.Evidence && n.end > 0 {
-		_ = evidencelog.AddBackupEnd(b.fsys, b.dir, resolved(b.dest), n.end) // may fail on a read-only source
+func (b *backup) announceEnd(n *snapshot) {
+	if b.info.Evidence && n.End > 0 {
+		_ = evidencelog.AddBackupEnd(b.fsys, b.dir, resolved(b.dest), n.End) // may fail on a read-only source
 	}
 }
 
 // withdrawEnds removes the end positions that announceEnd recorded for earlier backups, which are no longer needed.
-func (b *backup) withdrawEnds(n *Snapshot) {
+func (b *backup) withdrawEnds(n *snapshot) {
 	if b.info.Evidence {
-		_ = evidencelog.RemoveBackupEnds(b.fsys, b.dir, resolved(b.dest), n.end) // on failure, the signer removes them
+		_ = evidencelog.RemoveBackupEnds(b.fsys, b.dir, resolved(b.dest), n.End) // on failure, the signer removes them
 	}
 }
 
@@ -35,7 +35,7 @@ func (b *backup) evidence(end uint64) error {
 		}
 		// The schema may have changed since the backup began. If the new version starts at the backup's end, the
 		// backup's last signed checkpoint includes that version, so the backup needs it too.
-		now, err := readInfo(b.fsys, b.dir)
+		now, err := b.engine.ReadSettings(b.dir)
 		if err != nil {
 			return err
 		}
@@ -43,7 +43,7 @@ func (b *backup) evidence(end uint64) error {
 		if now.ID != b.info.ID || h.Len() < next || h.Version(next).From > end {
 			return nil
 		}
-		b.info = b.info.withHistory(h.Prefix(next)) // copy again: the copied log may lack this schema change
+		b.info = b.info.WithVersions(h.Prefix(next)) // copy again: the copied log may lack this schema change
 	}
 }
 
@@ -61,7 +61,7 @@ func (b *backup) forgetEvidence() error {
 
 func (b *backup) copyEvidence(end uint64) error {
 	err := evidencelog.Copy(b.fsys, b.dir, b.dest, end)
-	if errors.Is(err, ErrCorrupt) || errors.Is(err, evidencelog.ErrDiverged) {
+	if errors.Is(err, disk.ErrCorrupt) || errors.Is(err, evidencelog.ErrDiverged) {
 		if !b.evidenceFailed {
 			b.damaged = append(b.damaged, fmt.Errorf("the tamper evidence was not copied: %w", err))
 		}

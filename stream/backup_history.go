@@ -14,6 +14,7 @@ import (
 	"slices"
 
 	backupcontents "example.com/ledger/internal/backup"
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
@@ -28,7 +29,7 @@ type fork struct {
 }
 
 // keepHistory leaves the copy with only such segments as belong to the snapshot's history.
-func (b *backup) keepHistory(n *Snapshot) error {
+func (b *backup) keepHistory(n *snapshot) error {
 	at, err := b.findFork(n)
 	if err != nil {
 		return err
@@ -40,9 +41,9 @@ func (b *backup) keepHistory(n *Snapshot) error {
 	if !b.o.Adopt {
 		reason := fmt.Sprintf("the backup %s has records up to %d that the stream lacks, as after a rollback or a "+
 			"power loss", b.dest, b.copyEnd())
-		return backupcontents.RefuseUntilAdopted(reason, ErrExists)
+		return backupcontents.RefuseUntilAdopted(reason, streamdir.ErrExists)
 	}
-	kept, err := backupcontents.KeepHistory(b.fsys, b.dest, metafile.FormatID(b.info.ID))
+	kept, err := backupcontents.KeepHistory(b.fsys, b.dest, b.info.ID)
 	if err != nil {
 		return fmt.Errorf("%s has records that the stream lacks, and they cannot be kept beside it: %w", b.dest, err)
 	}
@@ -64,14 +65,14 @@ func (b *backup) keepHistory(n *Snapshot) error {
 }
 
 // displacedBy returns the segments of the copy that are not known to be of the snapshot's history, in order.
-func (b *backup) displacedBy(n *Snapshot, at fork) []*segment.File {
+func (b *backup) displacedBy(n *snapshot, at fork) []*segment.File {
 	var unproven []*segment.File // the stream is not known to have all their records
 	inGap := map[*segment.File]bool{}
 	b.again = min(at.certain, at.possible)
 	for _, first := range slices.Sorted(maps.Keys(b.have)) {
 		f := b.have[first]
 		h := f.Header()
-		matched, differs := compareCopy(f, n)
+		matched, differs := b.compareCopy(f, n)
 		if differs && !n.lostIn(h) { // a volume that was rolled back begins no lineage
 			at.certain = min(at.certain, first)
 		}
@@ -91,22 +92,22 @@ func (b *backup) displacedBy(n *Snapshot, at fork) []*segment.File {
 }
 
 // findFork compares the lineages and sessions of the copy and the stream.
-func (b *backup) findFork(n *Snapshot) (fork, error) {
-	at := fork{certain: n.end, possible: math.MaxUint64}
-	copied, errCopy := streamdir.ReadDrops(b.fsys, b.dest, b.info.ID)
-	_, errOwn := streamdir.ReadDrops(b.fsys, b.dir, b.info.ID)
+func (b *backup) findFork(n *snapshot) (fork, error) {
+	at := fork{certain: n.End, possible: math.MaxUint64}
+	copied, errCopy := streamdir.ReadDrops(b.fsys, b.dest, b.id)
+	_, errOwn := streamdir.ReadDrops(b.fsys, b.dir, b.id)
 	err := errors.Join(errCopy, errOwn)
-	if errors.Is(err, ErrCorrupt) || errors.Is(err, metafile.ErrForeign) { // only the records can tell
+	if errors.Is(err, disk.ErrCorrupt) || errors.Is(err, metafile.ErrForeign) { // only the records can tell
 		return at, nil
 	}
 	if err != nil {
 		return at, err
 	}
 	_, unfinished := b.fsys.Stat(filepath.Join(b.dest, metafile.DropsFile)) // a new copy has no owner yet
-	if unfinished == nil && !b.o.Adopt && !backupcontents.Owns(n.v.lineages, copied) {
-		return at, backupcontents.NotOwner(b.dest, ErrExists)
+	if unfinished == nil && !b.o.Adopt && !backupcontents.Owns(n.Lineages, copied) {
+		return at, backupcontents.NotOwner(b.dest, streamdir.ErrExists)
 	}
-	theirs, own := backupcontents.SinceCommon(copied.Lineages, n.v.lineages)
+	theirs, own := backupcontents.SinceCommon(copied.Lineages, n.Lineages)
 	at.certain = min(at.certain, backupcontents.Earliest(theirs))
 	for _, l := range own {
 		if n.lostIn(segment.Header{First: l.From, Count: 1}) {
@@ -117,8 +118,8 @@ func (b *backup) findFork(n *Snapshot) (fork, error) {
 	}
 	// After a rollback of the volume, retention or compaction may have removed all the records that would show it.
 	source := copied.Source
-	if source != nil && source.End <= min(n.end, at.certain, at.possible) && b.info.Durability != Replicated {
-		from, rolledBack := n.v.sessions.Rewound(source.Session, source.End)
+	if source != nil && source.End <= min(n.End, at.certain, at.possible) && b.info.Durability != durabilityReplicated {
+		from, rolledBack := n.Sessions.Rewound(source.Session, source.End)
 		if rolledBack {
 			at.possible = from
 		}
@@ -136,13 +137,13 @@ func (b *backup) copyEnd() (end uint64) {
 
 // compareCopy returns how many records of a segment of the copy the stream has, and whether it has another record
 // in the place of one. Records that cannot be read prove neither.
-func compareCopy(f *segment.File, n *Snapshot) (matched uint64, differs bool) {
+func (b *backup) compareCopy(f *segment.File, n *snapshot) (matched uint64, differs bool) {
 	h := f.Header()
-	versions := n.Versions()
-	if h.Tag != versions.Version(versions.At(h.First)).Stored.Tag(n.gone.id) { // the stream has another schema there
+	versions := n.Versions
+	if h.Tag != versions.Version(versions.At(h.First)).Stored.Tag(b.id) { // the stream has another schema there
 		return 0, true
 	}
-	from, to := max(Seq(h.First), n.First(), n.Horizon()), min(Seq(h.End()), n.End())
+	from, to := max(h.First, n.First, n.Horizon), min(h.End(), n.End)
 	if from >= to {
 		return 0, false
 	}
@@ -150,8 +151,7 @@ func compareCopy(f *segment.File, n *Snapshot) (matched uint64, differs bool) {
 		if err != nil {
 			continue
 		}
-		own, _ := p.Header()
-		if p.complete() && own.First == h.First && own.End() == h.End() && own.CRC == h.CRC {
+		if p.isWholeFile() && p.First == h.First && p.End == h.End() && p.File.Header().CRC == h.CRC {
 			return h.Count, false
 		}
 		equal, err := sameRecords(f, p)
@@ -159,14 +159,14 @@ func compareCopy(f *segment.File, n *Snapshot) (matched uint64, differs bool) {
 			return 0, true
 		}
 		if err == nil {
-			matched += uint64(p.Len())
+			matched += uint64(p.records())
 		}
 	}
 	return matched, false
 }
 
 // sameRecords reports whether a segment of the copy has the records of a part, which lies within it.
-func sameRecords(f *segment.File, p Part) (bool, error) {
+func sameRecords(f *segment.File, p SourcePart) (bool, error) {
 	const together = 4096
 	copied, err := f.Acquire()
 	if err != nil {
@@ -174,15 +174,15 @@ func sameRecords(f *segment.File, p Part) (bool, error) {
 	}
 	defer f.Evict()
 	defer f.Release()
-	own, err := p.acquireStored()
+	own, err := p.Acquire()
 	if err != nil {
 		return false, err
 	}
 	defer p.Release()
-	offset := int(uint64(p.First) - f.Header().First)
+	offset := int(p.First - f.Header().First)
 	var a, b []byte
-	for lo := 0; lo < p.Len(); lo += together {
-		hi := min(lo+together, p.Len())
+	for lo := 0; lo < p.records(); lo += together {
+		hi := min(lo+together, p.records())
 		var errCopy, errOwn error
 		a, errCopy = copied.Stored().Rows(a[:0], offset+lo, offset+hi)
 		b, errOwn = own.Rows(b[:0], lo, hi)
@@ -195,12 +195,12 @@ func sameRecords(f *segment.File, p Part) (bool, error) {
 
 // better returns a segment of the copy that shares numbers with a part of the stream, and
 // has records that the part doesn't have: a repair of the stream has given them up.
-func (b *backup) better(p Part) *segment.File {
+func (b *backup) better(n *snapshot, p SourcePart) *segment.File {
 	for _, f := range b.have {
 		h := f.Header()
-		overlaps := h.First < uint64(p.End) && uint64(p.First) < h.End()
-		exceeds := h.First < uint64(p.First) || uint64(p.End) < h.End()
-		mayHaveMore := h.End() <= b.again || p.n.lostIn(h) // otherwise keepHistory has found all records in the stream
+		overlaps := h.First < p.End && p.First < h.End()
+		exceeds := h.First < p.First || p.End < h.End()
+		mayHaveMore := h.End() <= b.again || n.lostIn(h) // otherwise keepHistory has found all records in the stream
 		if overlaps && exceeds && mayHaveMore {
 			return f
 		}
@@ -210,11 +210,11 @@ func (b *backup) better(p Part) *segment.File {
 
 // lostIn reports whether damage took records of the stream that a segment with this header has. That segment is then
 // the better one, whatever a repair has left of it.
-func (snap *Snapshot) lostIn(h segment.Header) bool { return snap.lostOf(h) > 0 }
+func (snap *snapshot) lostIn(h segment.Header) bool { return snap.lostOf(h) > 0 }
 
 // lostOf returns how many of those records damage took.
-func (snap *Snapshot) lostOf(h segment.Header) (lost uint64) {
-	for _, d := range snap.v.drops {
+func (snap *snapshot) lostOf(h segment.Header) (lost uint64) {
+	for _, d := range snap.Drops {
 		from, to := max(d.From, h.First), min(d.To, h.End())
 		if d.ByDamage() && from < to {
 			lost += to - from

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	backupcontents "example.com/ledger/internal/backup"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
@@ -22,7 +21,7 @@ var adopting = BackupOptions{Adopt: true}
 func restoredFrom(t *testing.T, backup string) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "restored")
-	noError(t, RestoreBackupOn(t.Context(), access.Key{}, disk.OS(), backup, dir))
+	noError(t, Restore(t.Context(), backupEngine{fsys: disk.OS()}, backup, dir))
 	return dir
 }
 
@@ -208,7 +207,7 @@ func TestReplacedMachineIsRefused(t *testing.T) {
 		failed := d.Kill()
 		failed.SetBootID([16]byte{7})
 		fsys := failed.FS()
-		noError(t, RestoreBackupOn(t.Context(), access.Key{}, fsys, "/copy", "/second"))
+		noError(t, Restore(t.Context(), backupEngine{fsys: fsys}, "/copy", "/second"))
 		second := must[*Stream](t)(OpenOn(fsys, "/second", OpenOptions{}))
 		put(t, second, 1)
 		noError(t, second.Close())

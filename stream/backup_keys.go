@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/savedkeys"
 )
@@ -13,8 +14,8 @@ import (
 // keys copies the unique keys that retention saves when it drops a segment, so that duplicates are still detected. Call
 // it after copying the segments, so that it also copies the keys of any segment that was dropped in the meantime.
 func (b *backup) keys(end uint64) error {
-	from := savedkeys.Place{FS: b.fsys, Dir: b.dir, Stream: b.info.ID}
-	to := savedkeys.Place{FS: b.fsys, Dir: b.dest, Stream: b.info.ID}
+	from := savedkeys.Place{FS: b.fsys, Dir: b.dir, Stream: b.id}
+	to := savedkeys.Place{FS: b.fsys, Dir: b.dest, Stream: b.id}
 	var keys *savedkeys.File
 	var damage, failure error
 	err := from.Visit(func(f *savedkeys.File) error {
@@ -30,7 +31,7 @@ func (b *backup) keys(end uint64) error {
 		return cmp.Or(failure, err)
 	}
 	if keys.Unreadable {
-		damage = &CorruptError{Path: filepath.Join(b.dir, metafile.KeysFile), Offset: -1, Detail: "unreadable"}
+		damage = &disk.CorruptError{Path: filepath.Join(b.dir, metafile.KeysFile), Offset: -1, Detail: "unreadable"}
 	}
 	if damage != nil {
 		b.damaged = append(b.damaged, fmt.Errorf("saved keys are not in the copy: %w", damage))

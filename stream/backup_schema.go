@@ -4,18 +4,20 @@ import (
 	"errors"
 
 	backupcontents "example.com/ledger/internal/backup"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // followSchema gives the backup the snapshot's schema versions, including any added since the backup started. It writes
 // them before any segment that needs them, so that an existing backup stays readable if this run is interrupted.
-func (b *backup) followSchema(n *Snapshot) error {
-	h := n.Versions()
-	b.info = b.info.withHistory(h)
+func (b *backup) followSchema(n *snapshot) error {
+	h := n.Versions
+	b.info = b.info.WithVersions(h)
 	if h.Len() == 1 {
 		return nil
 	}
-	copied, err := readInfo(b.fsys, b.dest)
-	if errors.Is(err, ErrNotFound) {
+	copied, err := b.engine.ReadSettings(b.dest)
+	if errors.Is(err, streamdir.ErrNotFound) {
 		return nil
 	}
 	if err != nil || copied.Versions().Len() == h.Len() {
@@ -26,13 +28,13 @@ func (b *backup) followSchema(n *Snapshot) error {
 			return err
 		}
 	}
-	return replaceSettings(b.fsys, copied.withHistory(h))
+	return streamdir.ReplaceSettings(b.fsys, b.dest, copied.WithVersions(h))
 }
 
 // checkSchemas refuses a copy that has schema versions that the stream lacks.
-func (b *backup) checkSchemas(copied Info) error {
+func (b *backup) checkSchemas(copied metafile.Stream) error {
 	if !b.o.Adopt && !b.info.Versions().Extends(copied.Versions()) {
-		return backupcontents.RefuseUntilAdopted(b.dest+" has a schema version that the stream does not have", ErrExists)
+		return backupcontents.RefuseUntilAdopted(b.dest+" has a schema version that the stream does not have", streamdir.ErrExists)
 	}
 	return nil
 }

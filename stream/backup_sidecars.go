@@ -33,11 +33,11 @@ func readSidecar(fsys disk.FS, dir, name string) ([]byte, error) {
 // does not stop the backup: it is reported as an error at the end.
 func (b *backup) sidecar(name string, content []byte) error {
 	if content != nil {
-		err := metafile.CheckSidecar(filepath.Join(b.dir, name), content, metafile.FormatID(b.info.ID))
+		err := metafile.CheckSidecar(filepath.Join(b.dir, name), content, b.info.ID)
 		if errors.Is(err, metafile.ErrForeign) {
-			err = &CorruptError{Path: filepath.Join(b.dir, name), Offset: -1, Field: "stream", Err: err}
+			err = &disk.CorruptError{Path: filepath.Join(b.dir, name), Offset: -1, Field: "stream", Err: err}
 		}
-		if errors.Is(err, ErrCorrupt) {
+		if errors.Is(err, disk.ErrCorrupt) {
 			b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", name, err))
 			return nil
 		}
@@ -60,10 +60,10 @@ func (b *backup) sidecar(name string, content []byte) error {
 func (b *backup) producers(end uint64) error {
 	var content []byte
 	var err error
-	if b.replica != nil {
-		content = b.replica.producers
+	if b.o.Replica != nil {
+		content = b.o.Replica.Producers
 	} else if !b.keepsProducers(end) {
-		content, err = b.info.producers(b.fsys).UpTo(end)
+		content, err = b.producerFiles().UpTo(end)
 	}
 	if err != nil || content == nil {
 		return err
@@ -71,10 +71,15 @@ func (b *backup) producers(end uint64) error {
 	return streamdir.Replace(b.fsys, b.dest, metafile.ProducersFile, disk.Content(content))
 }
 
+func (b *backup) producerFiles() streamdir.Producers {
+	return streamdir.Producers{FS: b.fsys, Dir: b.dir, ID: b.id, Width: b.info.Schema.Width(),
+		Capacity: b.info.Capacity, Numbered: b.info.Numbered}
+}
+
 // keepsProducers reports whether the backup keeps its old copy of the producers file (the deduplication state). That
 // happens only if the source's file is corrupt.
 func (b *backup) keepsProducers(end uint64) bool {
-	if _, err := b.info.producers(b.fsys).Read(); errors.Is(err, ErrCorrupt) {
+	if _, err := b.producerFiles().Read(); errors.Is(err, disk.ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.ProducersFile, err))
 		// Keep the old file only if the backup gets no new records. The file would lack the numbers of new batches, so
 		// those batches could be appended twice.
@@ -90,7 +95,7 @@ func (b *backup) keepsProducers(end uint64) bool {
 // bucket copies the marker file that says that the stream's bucket is not empty. The marker lets a restored copy notice
 // that the bucket's network share is not mounted, instead of starting a new archive in the empty mount point.
 func (b *backup) bucket() error {
-	if b.info.Tier == "" || b.o.SelfContained {
+	if len(b.info.Tier) == 0 || b.o.SelfContained {
 		return nil
 	}
 	name := filepath.Join(metafile.Tier, metafile.BucketFile)
@@ -109,7 +114,7 @@ func (b *backup) bucket() error {
 
 // lastFiles stores the files that must not be ahead of the copy's records, which reach end.
 func (b *backup) lastFiles(imports []byte, positions []metafile.Consumer, end uint64) error {
-	if err := streamdir.WriteSchemas(b.fsys, b.dest, b.info.ID, b.info.Versions()); err != nil {
+	if err := streamdir.WriteSchemas(b.fsys, b.dest, b.id, b.info.Versions()); err != nil {
 		return err
 	}
 	if err := b.sidecar(metafile.ImportsFile, imports); err != nil {

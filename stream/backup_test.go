@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	backupcontents "example.com/ledger/internal/backup"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/testkit/volumetest"
 )
@@ -52,7 +51,7 @@ func TestRestoredStreamsOpenOnATightDisk(t *testing.T) {
 	noError(t, s.Close())
 	for i := range streams {
 		dir := fmt.Sprint("/restored", i)
-		noError(t, RestoreBackupOn(t.Context(), access.Key{}, d.FS(), "/s", dir))
+		noError(t, Restore(t.Context(), backupEngine{fsys: d.FS()}, "/s", dir))
 		noError(t, backupcontents.ReserveFirstLog(d.FS(), dir))
 	}
 	room(t, d, journal.Size(capacity, stampSchema.Width())*29/10)

@@ -13,21 +13,22 @@ func TestPassDuringBackup(t *testing.T) {
 	r.compact()
 	r.churn(rng, 100)
 	noError(t, r.s.awaitSealer())
-	fsys, dir := r.s.fsys, r.s.dir
-	pinned, release, err := internalAPI{}.PinReplica(fsys, dir)
+	engine, dir := backupEngine{fsys: r.s.fsys}, r.s.dir
+	pinned, release, err := Pin(engine, dir)
 	noError(t, err)
 	defer release()
-	want := readUpdates(t, pinned)
+	want, end := readUpdates(t, pinned.(backupSnapshot).snap), pinned.State().End
 	r.churn(rng, 100)
-	if base := r.compact().Base; base.Horizon < pinned.End() {
+	if base := r.compact().Base; base.Horizon < Seq(end) {
 		t.Fatalf("the pass ends at %d", base.Horizon)
 	}
-	_, err = backupReplica(t.Context(), fsys, dir, dir+"-copy", uint64(pinned.End()), nil, nil, pinned, BackupOptions{})
+	o := CopyOptions{Replica: &ReplicaEnd{End: end, Pinned: pinned}}
+	_, err = Copy(t.Context(), engine, dir, dir+"-copy", o)
 	noError(t, err)
-	copied, release, err := internalAPI{}.PinReplica(fsys, dir+"-copy")
+	copied, release, err := Pin(engine, dir+"-copy")
 	noError(t, err)
 	defer release()
-	if got := readUpdates(t, copied); !slices.Equal(got, want) {
+	if got := readUpdates(t, copied.(backupSnapshot).snap); !slices.Equal(got, want) {
 		t.Errorf("the copy has %v, want %v", got, want)
 	}
 }

@@ -18,10 +18,7 @@ import (
 	"example.com/ledger/segment"
 )
 
-var (
-	openSegment   = segment.Internal(access.Key{}).Open
-	openSegmentIn = segment.Internal(access.Key{}).OpenIn
-)
+var openSegment = segment.Internal(access.Key{}).Open
 
 // A dirState is what a stream's directory holds, read without changing anything.
 type dirState struct {

@@ -169,7 +169,7 @@ func (d *dirState) openAll(fsys disk.FS, names []disk.Entry, known openFiles) ([
 				files[i] = d.catalogue.open(fsys, path, first, e)
 			}
 			if files[i] == nil {
-				files[i], errs[i] = openSegmentIn(fsys, path, d.history, d.info.ID)
+				files[i], errs[i] = segment.OpenIn(fsys, path, d.history, d.info.ID)
 			}
 		}
 	}

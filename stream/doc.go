@@ -86,6 +86,6 @@
 // # Plumbing
 //
 // Programs need not use these names, which are exported for Ledger's other packages: [Internal],
-// [RestoreBackupOn], [DropAction], [Action], [Evidence], [Tier], [Remote], [RemoteView], [ArchiveView],
+// [DropAction], [Action], [Evidence], [Tier], [Remote], [RemoteView], [ArchiveView],
 // [TierRequestTimes] and [Part].
 package stream

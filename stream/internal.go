@@ -83,11 +83,6 @@ func (internalAPI) AdoptReplica(fsys disk.FS, dir string) (info Info, first, nex
 	return adoptReplica(fsys, dir)
 }
 
-func (internalAPI) BackupReplica(ctx context.Context, fsys disk.FS, dir, dest string, end uint64, producers []byte,
-	consumers []metafile.Consumer, pinned *Snapshot, o BackupOptions) (BackupReport, error) {
-	return backupReplica(ctx, fsys, dir, dest, end, producers, consumers, pinned, o)
-}
-
 func (internalAPI) ShowSessions(s *Stream, sessions metafile.Sessions, end uint64) {
 	s.showSessions(sessions, end)
 }

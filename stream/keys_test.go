@@ -173,8 +173,6 @@ func TestSavedKeysAreMergedBesideDrops(t *testing.T) {
 
 func TestBackupCopiesEachRunOnce(t *testing.T) {
 	q := newKeyedQueue(t)
-	b := &backup{fsys: q.disk.FS(), dir: "/s", dest: "/copy", info: q.s.Info()}
-	q.ok(b.fsys.Mkdir(b.dest))
 	var writes atomic.Int32
 	q.disk.SetHook(func(op sim.Op) error {
 		if strings.Contains(op.Path, "copy") && strings.HasSuffix(op.Path, ".keys.tmp") && op.Len > 0 {
@@ -185,7 +183,8 @@ func TestBackupCopiesEachRunOnce(t *testing.T) {
 	for range 3 {
 		q.add(100)
 		q.drop()
-		q.ok(b.keys(100))
+		_, err := backupOn(t.Context(), q.disk.FS(), "/s", "/copy", BackupOptions{})
+		q.ok(err)
 	}
 	if writes.Load() != 3 {
 		t.Errorf("%d writes for 3 runs", writes.Load())

@@ -185,3 +185,8 @@ func without(files []sealed, end uint64, first, last int64) int {
 	}
 	return len(files)
 }
+
+// complete reports whether the part is a sealed file, all of it.
+func (p Part) complete() bool {
+	return p.file != nil && uint64(p.First) == p.file.Header().First && uint64(p.End) == p.file.Header().End()
+}

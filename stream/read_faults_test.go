@@ -63,8 +63,7 @@ func TestReadFaultsAreNotCorruption(t *testing.T) {
 			return c.Commit(9)
 		},
 		"backup": func(fsys disk.FS) error {
-			b := &backup{ctx: t.Context(), fsys: fsys, dir: "/s", dest: "/copy"}
-			if err := b.run("/s"); err != nil {
+			if _, err := backupOn(t.Context(), fsys, "/s", "/copy", BackupOptions{}); err != nil {
 				return err
 			}
 			return readAsReader(fsys, "/copy")

@@ -111,7 +111,7 @@ func adoptReplica(fsys disk.FS, dir string) (info Info, first, next uint64, prod
 // place of the one with the same records. Snapshots that are open keep the old one.
 func (s *Stream) replaceFile(tmp string) error {
 	history := s.newestInfo().Versions()
-	f, err := openSegmentIn(s.fsys, tmp, history, s.id)
+	f, err := segment.OpenIn(s.fsys, tmp, history, s.id)
 	if err != nil {
 		return err
 	}
@@ -140,7 +140,7 @@ func (s *Stream) replaceFile(tmp string) error {
 	}
 	err = disk.SyncNames(s.fsys, s.dir)
 	if err == nil {
-		f, err = openSegmentIn(s.fsys, path, history, s.id)
+		f, err = segment.OpenIn(s.fsys, path, history, s.id)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -31,8 +31,7 @@ func TestConsumerNamesThatDifferInCase(t *testing.T) {
 	if err := other.Commit(4); err != nil {
 		t.Fatalf("where case counts: %v", err)
 	}
-	b := &backup{ctx: t.Context(), fsys: folding, dir: "/s", dest: "/copy"}
-	if err := b.run("/s"); !errors.Is(err, ErrConsumerName) {
+	if _, err := backupOn(t.Context(), folding, "/s", "/copy", BackupOptions{}); !errors.Is(err, ErrConsumerName) {
 		t.Errorf("a backup that cannot keep both: %v, want ErrConsumerName", err)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/format/journal"
@@ -18,8 +17,6 @@ import (
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
 )
-
-var openSegment = segment.Internal(access.Key{}).OpenIn
 
 // refreshEvery is how old the newest known root may be for a new view.
 const refreshEvery = 10 * time.Second

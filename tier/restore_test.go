@@ -150,7 +150,7 @@ func TestAdoptRefuses(t *testing.T) {
 	m := new(storetest.Memory)
 	dir := newStream(t, 16)
 	copied := filepath.Join(t.TempDir(), "copy")
-	if err := stream.RestoreBackupOn(t.Context(), access.Key{}, disk.OS(), dir, copied); err != nil {
+	if err := stream.Restore(t.Context(), stream.Internal(access.Key{}).BackupEngine(disk.OS()), dir, copied); err != nil {
 		t.Fatal(err)
 	}
 	s, err := stream.Open(dir, stream.OpenOptions{})

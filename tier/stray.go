@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -44,7 +43,7 @@ func (s *store) fetchStray(ctx context.Context, fsys disk.FS, x stray, h *schema
 	if err != nil {
 		return manifestEntry{}, s.corrupt(x.key, err)
 	}
-	f, err := segment.Internal(access.Key{}).OpenIn(fsys, path, h, id)
+	f, err := segment.OpenIn(fsys, path, h, id)
 	if err == nil {
 		defer f.Evict()
 		err = f.Check(ctx)

@@ -262,7 +262,7 @@ func TestFenced(t *testing.T) {
 	}
 	before := len(m.Objects())
 	dest := filepath.Join(t.TempDir(), "copy")
-	if err := stream.RestoreBackupOn(t.Context(), access.Key{}, disk.OS(), dir, dest); err != nil {
+	if err := stream.Restore(t.Context(), stream.Internal(access.Key{}).BackupEngine(disk.OS()), dir, dest); err != nil {
 		t.Fatal(err)
 	}
 	s, err := stream.Open(dest, stream.OpenOptions{})

@@ -37,12 +37,12 @@ func (t *Tier) Versions() (*schema.History, error) {
 // stream has gained since they were last read.
 func (t *Tier) openIn(fsys disk.FS, path string) (*segment.File, error) {
 	known := t.versions.Load()
-	f, err := openSegment(fsys, path, known, t.info.ID)
+	f, err := segment.OpenIn(fsys, path, known, t.info.ID)
 	if err == nil {
 		return f, nil
 	}
 	if now, verr := t.Versions(); verr == nil && now.Len() != known.Len() {
-		return openSegment(fsys, path, now, t.info.ID)
+		return segment.OpenIn(fsys, path, now, t.info.ID)
 	}
 	return nil, err
 }

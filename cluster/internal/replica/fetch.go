@@ -12,7 +12,6 @@ import (
 	"slices"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/basefile"
 	"example.com/ledger/internal/format/evidencelog"
@@ -23,8 +22,6 @@ import (
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
-
-var openSegment = segment.Internal(access.Key{}).OpenIn
 
 // A Manifest is what another node has of a stream: its sealed files, which are the same on all
 // nodes, and where its records end.
@@ -301,7 +298,7 @@ func (f *fetcher) has(ctx context.Context, path string, x ManifestFile) bool {
 
 // check proves that a file is right, and the one that a manifest has.
 func (f *fetcher) check(ctx context.Context, path string, x ManifestFile) error {
-	s, err := openSegment(f.fsys, path, f.versions, f.want.StreamID())
+	s, err := segment.OpenIn(f.fsys, path, f.versions, f.want.StreamID())
 	if err != nil {
 		return err
 	}

@@ -70,7 +70,7 @@ func sizeOf(h *schema.History, file segment.Header) int64 { return file.Size(sto
 // openIn opens a sealed file of an open stream.
 func openIn(fsys disk.FS, st *stream.Stream, path string) (*segment.File, error) {
 	info := st.Info()
-	return openSegment(fsys, path, info.Versions(), info.ID)
+	return segment.OpenIn(fsys, path, info.Versions(), info.ID)
 }
 
 // checkVersions returns ErrDiverged unless one of two histories continues the other.

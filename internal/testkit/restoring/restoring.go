@@ -13,7 +13,7 @@ import (
 
 // Copy makes dest what the restore of a backup of the stream in dir would be, and returns dest.
 func Copy(ctx context.Context, dir, dest string) (string, error) {
-	return dest, stream.RestoreBackupOn(ctx, access.Key{}, disk.OS(), dir, dest)
+	return dest, stream.Restore(ctx, stream.Internal(access.Key{}).BackupEngine(disk.OS()), dir, dest)
 }
 
 // InPlace replaces the backup of a directory or a cluster by its restore.
