@@ -210,14 +210,14 @@ func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, 
 }
 
 func (from backupSource) copyStream(ctx context.Context, fsys disk.FS, dest string, st *state.Stream,
-	pinned stream.SourceSnapshot) (stream.BackupReport, error) {
+	pinned backup.SourceSnapshot) (stream.BackupReport, error) {
 	consumers := make([]metafile.Consumer, len(st.Consumers))
 	for i, c := range st.Consumers {
 		consumers[i] = replica.ConsumerFile(st.ID, c)
 	}
-	end := &stream.ReplicaEnd{End: st.Next, Producers: st.ProducersFile(), Consumers: consumers, Pinned: pinned}
-	r, err := stream.Copy(ctx, backupEngine(fsys), partition.Path(from.root, st.Name), partition.Path(dest, st.Name),
-		stream.CopyOptions{Adopt: from.adopt, Replica: end})
+	end := &backup.ReplicaEnd{End: st.Next, Producers: st.ProducersFile(), Consumers: consumers, Pinned: pinned}
+	r, err := backup.Copy(ctx, backupEngine(fsys), partition.Path(from.root, st.Name), partition.Path(dest, st.Name),
+		backup.CopyOptions{Adopt: from.adopt, Replica: end})
 	x := stream.BackupReport{Copied: r.Copied, Kept: r.Kept, Replaced: r.Replaced, Bytes: r.Bytes,
 		FirstSeq: stream.Seq(r.FirstSeq), EndSeq: stream.Seq(r.EndSeq), Tiered: r.Tiered, Older: r.Older}
 	if err != nil {
@@ -288,8 +288,8 @@ const backupTries = 5
 // pinCompacted takes a snapshot of each compacted stream, by name. Once it has succeeded, no pass can overtake
 // the backup. The caller calls release in any case.
 func (from backupSource) pinCompacted(fsys disk.FS,
-	failed failures) (_ map[string]stream.SourceSnapshot, release func(), _ error) {
-	pinned := map[string]stream.SourceSnapshot{}
+	failed failures) (_ map[string]backup.SourceSnapshot, release func(), _ error) {
+	pinned := map[string]backup.SourceSnapshot{}
 	var releases []func()
 	release = func() {
 		for _, f := range releases {
@@ -300,7 +300,7 @@ func (from backupSource) pinCompacted(fsys disk.FS,
 		if st.Removed || st.Compaction.IsZero() {
 			continue
 		}
-		snap, f, err := stream.Pin(backupEngine(fsys), partition.Path(from.root, st.Name))
+		snap, f, err := backup.Pin(backupEngine(fsys), partition.Path(from.root, st.Name))
 		if err != nil {
 			failed.add(setOf(st), fmt.Errorf("backup of %s: %w", st.Name, err))
 			continue

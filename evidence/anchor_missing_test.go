@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/stream"
@@ -56,12 +57,12 @@ func TestEmptiedAnchorWarnsUnlessItIsRecognized(t *testing.T) {
 }
 
 func TestRestoredStreamNoticesItsAnchor(t *testing.T) {
-	s, backup := newAnchoredOnDisk(t), t.TempDir()
-	check(stream.Restore(t.Context(), stream.Internal(access.Key{}).BackupEngine(disk.OS()), s.dir, backup))
+	s, copied := newAnchoredOnDisk(t), t.TempDir()
+	check(backup.Restore(t.Context(), stream.Internal(access.Key{}).BackupEngine(disk.OS()), s.dir, copied))
 	s.add(16)
 	s.checkpoint()
 	s.unmount()
-	restored := onDisk{Stream: must(stream.Open(backup, stream.OpenOptions{}))}
+	restored := onDisk{Stream: must(stream.Open(copied, stream.OpenOptions{}))}
 	defer func() { check(restored.Close()) }()
 	restored.log = must(Open(restored.Stream, s.o))
 	restored.add(1)

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/dictfile"
@@ -152,7 +153,7 @@ func TestBackupKeepsEachHistoryWithItsEvidence(t *testing.T) {
 	restored := onDisk{dir: t.TempDir()}
 	s.add(100)
 	s.checkpoint()
-	check(stream.Restore(t.Context(), stream.Internal(access.Key{}).BackupEngine(disk.OS()), s.dir, restored.dir))
+	check(backup.Restore(t.Context(), stream.Internal(access.Key{}).BackupEngine(disk.OS()), s.dir, restored.dir))
 	s.add(50)
 	earlier := s.checkpoint()
 	must(stream.Backup(t.Context(), s.dir, dest))

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	backupcontents "example.com/ledger/internal/backup"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
@@ -18,10 +18,10 @@ import (
 var adopting = BackupOptions{Adopt: true}
 
 // restoredFrom returns the directory of a stream that is restored from a backup.
-func restoredFrom(t *testing.T, backup string) string {
+func restoredFrom(t *testing.T, from string) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "restored")
-	noError(t, Restore(t.Context(), backupEngine{fsys: disk.OS()}, backup, dir))
+	noError(t, backup.Restore(t.Context(), backupEngine{fsys: disk.OS()}, from, dir))
 	return dir
 }
 
@@ -30,7 +30,7 @@ func refusedUntilAdopted(t *testing.T, fsys disk.FS, dir string) {
 	t.Helper()
 	before := recordsIn(t, fsys, "/copy")
 	_, err := backupOn(t.Context(), fsys, dir, "/copy", BackupOptions{})
-	if !errors.Is(err, backupcontents.ErrNotOwner) || !bytes.Equal(recordsIn(t, fsys, "/copy"), before) {
+	if !errors.Is(err, backup.ErrNotOwner) || !bytes.Equal(recordsIn(t, fsys, "/copy"), before) {
 		t.Errorf("before the adoption, the backup gives %v", err)
 	}
 	must[BackupReport](t)(backupOn(t.Context(), fsys, dir, "/copy", adopting))
@@ -49,10 +49,10 @@ func recordsIn(t *testing.T, fsys disk.FS, dir string) []byte {
 // keptIn reports whether an earlier history beside /copy has exactly these records.
 func keptIn(t *testing.T, fsys disk.FS, want []byte) bool {
 	t.Helper()
-	older := filepath.Join("/", backupcontents.Older)
+	older := filepath.Join("/", backup.Older)
 	folders, _ := fsys.ReadDir(older) // there may be none
 	for _, e := range folders {
-		if backupcontents.IsHistory(e.Name) && bytes.Equal(recordsIn(t, fsys, filepath.Join(older, e.Name, "copy")), want) {
+		if backup.IsHistory(e.Name) && bytes.Equal(recordsIn(t, fsys, filepath.Join(older, e.Name, "copy")), want) {
 			return true
 		}
 	}
@@ -207,7 +207,7 @@ func TestReplacedMachineIsRefused(t *testing.T) {
 		failed := d.Kill()
 		failed.SetBootID([16]byte{7})
 		fsys := failed.FS()
-		noError(t, Restore(t.Context(), backupEngine{fsys: fsys}, "/copy", "/second"))
+		noError(t, backup.Restore(t.Context(), backupEngine{fsys: fsys}, "/copy", "/second"))
 		second := must[*Stream](t)(OpenOn(fsys, "/second", OpenOptions{}))
 		put(t, second, 1)
 		noError(t, second.Close())
@@ -229,7 +229,7 @@ func TestPruneOnAFullDisk(t *testing.T) {
 	noError(t, s.Close())
 	must[BackupReport](t)(backupOn(t.Context(), d.FS(), "/s", "/copy", BackupOptions{}))
 	room(t, d, 0)
-	_, err := backupcontents.Prune(d.FS(), "/copy", false, func() ([]retention.Dropped, error) {
+	_, err := backup.Prune(d.FS(), "/copy", false, func() ([]retention.Dropped, error) {
 		return []retention.Dropped{{Segment: retention.Segment{End: 64}, Reason: "before"}}, nil
 	})
 	noError(t, err)

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	backupcontents "example.com/ledger/internal/backup"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/testkit/volumetest"
 )
@@ -51,8 +51,8 @@ func TestRestoredStreamsOpenOnATightDisk(t *testing.T) {
 	noError(t, s.Close())
 	for i := range streams {
 		dir := fmt.Sprint("/restored", i)
-		noError(t, Restore(t.Context(), backupEngine{fsys: d.FS()}, "/s", dir))
-		noError(t, backupcontents.ReserveFirstLog(d.FS(), dir))
+		noError(t, backup.Restore(t.Context(), backupEngine{fsys: d.FS()}, "/s", dir))
+		noError(t, backup.ReserveFirstLog(d.FS(), dir))
 	}
 	room(t, d, journal.Size(capacity, stampSchema.Width())*29/10)
 	for i := range streams {

@@ -3,6 +3,7 @@ package stream
 import (
 	"context"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
 )
 
@@ -68,12 +69,12 @@ type BackupOptions struct {
 
 // BackupWith is Backup with a choice.
 func BackupWith(ctx context.Context, dir, dest string, o BackupOptions) (BackupReport, error) {
-	report, err := Run(ctx, o.engine(disk.OS()), dir, dest, o.choices())
+	report, err := backup.Run(ctx, o.engine(disk.OS()), dir, dest, o.choices())
 	return backupReport(report), err
 }
 
-func (o BackupOptions) choices() CopyOptions {
-	return CopyOptions{Quick: o.Quick, SelfContained: o.SelfContained, Adopt: o.Adopt, StartOver: o.StartOver}
+func (o BackupOptions) choices() backup.CopyOptions {
+	return backup.CopyOptions{Quick: o.Quick, SelfContained: o.SelfContained, Adopt: o.Adopt, StartOver: o.StartOver}
 }
 
 func (o BackupOptions) engine(fsys disk.FS) backupEngine {
@@ -83,7 +84,7 @@ func (o BackupOptions) engine(fsys disk.FS) backupEngine {
 	return backupEngine{fsys: fsys, remote: o.Remote}
 }
 
-func backupReport(r CopyReport) BackupReport {
+func backupReport(r backup.CopyReport) BackupReport {
 	return BackupReport{Copied: r.Copied, Kept: r.Kept, Replaced: r.Replaced, Bytes: r.Bytes,
 		FirstSeq: Seq(r.FirstSeq), EndSeq: Seq(r.EndSeq), Tiered: r.Tiered, Older: r.Older}
 }

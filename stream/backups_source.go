@@ -4,6 +4,7 @@ import (
 	"errors"
 	"iter"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/basefile"
 	"example.com/ledger/internal/format/metafile"
@@ -13,7 +14,7 @@ import (
 // This file shows streams to package backup, which cannot import the engine.
 
 // BackupEngine lets package backup read the streams on fsys. It cannot be public, because it shows the stored files.
-func (internalAPI) BackupEngine(fsys disk.FS) Engine { return backupEngine{fsys: fsys} }
+func (internalAPI) BackupEngine(fsys disk.FS) backup.Engine { return backupEngine{fsys: fsys} }
 
 type backupEngine struct {
 	fsys   disk.FS
@@ -37,7 +38,7 @@ func settingsToCopy(info Info) metafile.Stream {
 	return m
 }
 
-func (e backupEngine) Open(dir string) (Source, error) {
+func (e backupEngine) Open(dir string) (backup.Source, error) {
 	r, err := openReaderOn(e.fsys, dir)
 	if err != nil {
 		return nil, err
@@ -63,7 +64,7 @@ type backupSource struct{ r *Reader }
 func (s backupSource) Settings() metafile.Stream { return settingsToCopy(s.r.Info()) }
 func (s backupSource) Close() error              { return s.r.Close() }
 
-func (s backupSource) Snapshot() (SourceSnapshot, error) {
+func (s backupSource) Snapshot() (backup.SourceSnapshot, error) {
 	snap, err := s.r.Snapshot()
 	if err != nil {
 		return nil, err
@@ -76,9 +77,9 @@ type backupSnapshot struct{ snap *Snapshot }
 func (s backupSnapshot) BaseImage() (*basefile.Image, error) { return s.snap.baseImage() }
 func (s backupSnapshot) Close() error                        { return s.snap.Close() }
 
-func (s backupSnapshot) State() SourceState {
+func (s backupSnapshot) State() backup.SourceState {
 	snap := s.snap
-	state := SourceState{First: snap.first, Horizon: uint64(snap.Horizon()), End: snap.end,
+	state := backup.SourceState{First: snap.first, Horizon: uint64(snap.Horizon()), End: snap.end,
 		Versions: snap.Versions(), Drops: snap.drops(), Lineages: snap.v.lineages, Sessions: snap.v.sessions}
 	if snap.v.base != nil {
 		state.Base = &snap.v.base.Base
@@ -86,10 +87,10 @@ func (s backupSnapshot) State() SourceState {
 	return state
 }
 
-func (s backupSnapshot) Parts(from, to uint64) iter.Seq2[SourcePart, error] {
-	return func(yield func(SourcePart, error) bool) {
+func (s backupSnapshot) Parts(from, to uint64) iter.Seq2[backup.SourcePart, error] {
+	return func(yield func(backup.SourcePart, error) bool) {
 		for p, err := range s.snap.Parts(Seq(from), Seq(to)) {
-			part := SourcePart{First: uint64(p.First), End: uint64(p.End), File: p.file, InBucket: p.far,
+			part := backup.SourcePart{First: uint64(p.First), End: uint64(p.End), File: p.file, InBucket: p.far,
 				PartReader: backupPart{p}}
 			if !yield(part, err) {
 				return

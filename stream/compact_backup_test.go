@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"example.com/ledger/internal/backup"
 )
 
 // A pass unlinks every file of the backup's snapshot before the first one is copied.
@@ -14,7 +16,7 @@ func TestPassDuringBackup(t *testing.T) {
 	r.churn(rng, 100)
 	noError(t, r.s.awaitSealer())
 	engine, dir := backupEngine{fsys: r.s.fsys}, r.s.dir
-	pinned, release, err := Pin(engine, dir)
+	pinned, release, err := backup.Pin(engine, dir)
 	noError(t, err)
 	defer release()
 	want, end := readUpdates(t, pinned.(backupSnapshot).snap), pinned.State().End
@@ -22,10 +24,10 @@ func TestPassDuringBackup(t *testing.T) {
 	if base := r.compact().Base; base.Horizon < Seq(end) {
 		t.Fatalf("the pass ends at %d", base.Horizon)
 	}
-	o := CopyOptions{Replica: &ReplicaEnd{End: end, Pinned: pinned}}
-	_, err = Copy(t.Context(), engine, dir, dir+"-copy", o)
+	o := backup.CopyOptions{Replica: &backup.ReplicaEnd{End: end, Pinned: pinned}}
+	_, err = backup.Copy(t.Context(), engine, dir, dir+"-copy", o)
 	noError(t, err)
-	copied, release, err := Pin(engine, dir+"-copy")
+	copied, release, err := backup.Pin(engine, dir+"-copy")
 	noError(t, err)
 	defer release()
 	if got := readUpdates(t, copied.(backupSnapshot).snap); !slices.Equal(got, want) {

@@ -3,6 +3,7 @@ package stream
 import (
 	"context"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/schema"
 )
@@ -23,6 +24,6 @@ func CheckType[T any](s *schema.Schema) error { return fits[T](s) }
 
 // backupOn is BackupWith on any disk, without the checks of the destination's path.
 func backupOn(ctx context.Context, fsys disk.FS, dir, dest string, o BackupOptions) (BackupReport, error) {
-	report, err := Copy(ctx, o.engine(fsys), dir, dest, o.choices())
+	report, err := backup.Copy(ctx, o.engine(fsys), dir, dest, o.choices())
 	return backupReport(report), err
 }

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	backupcontents "example.com/ledger/internal/backup"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
@@ -31,7 +31,7 @@ func createOn(fsys disk.FS, dir string, o Options) (*Stream, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	if err := backupcontents.CheckWritable(fsys, dir); err != nil {
+	if err := backup.CheckWritable(fsys, dir); err != nil {
 		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
 	if err := streamdir.Make(fsys, dir); err != nil {
@@ -152,7 +152,7 @@ func Open(dir string, o OpenOptions) (*Stream, error) { return openOn(disk.OS(),
 
 // openOn is Open on another disk, for the tests of this module.
 func openOn(fsys disk.FS, dir string, o OpenOptions) (*Stream, error) {
-	if err := backupcontents.CheckWritable(fsys, dir); err != nil {
+	if err := backup.CheckWritable(fsys, dir); err != nil {
 		return nil, fmt.Errorf("ledger: open %s: %w", dir, err)
 	}
 	lock, err := disk.LockStream(fsys, dir)

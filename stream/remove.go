@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	backupcontents "example.com/ledger/internal/backup"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/catalogue"
 	"example.com/ledger/internal/format/index"
@@ -26,7 +26,7 @@ import (
 //
 // A file beside dir tells the next backup of the removal.
 func Remove(dir string) error {
-	finish := backupcontents.Removing(dir)
+	finish := backup.Removing(dir)
 	defer finish()
 	return removeOn(disk.OS(), dir, false)
 }

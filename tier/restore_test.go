@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
@@ -150,7 +151,7 @@ func TestAdoptRefuses(t *testing.T) {
 	m := new(storetest.Memory)
 	dir := newStream(t, 16)
 	copied := filepath.Join(t.TempDir(), "copy")
-	if err := stream.Restore(t.Context(), stream.Internal(access.Key{}).BackupEngine(disk.OS()), dir, copied); err != nil {
+	if err := backup.Restore(t.Context(), stream.Internal(access.Key{}).BackupEngine(disk.OS()), dir, copied); err != nil {
 		t.Fatal(err)
 	}
 	s, err := stream.Open(dir, stream.OpenOptions{})

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
@@ -262,7 +263,7 @@ func TestFenced(t *testing.T) {
 	}
 	before := len(m.Objects())
 	dest := filepath.Join(t.TempDir(), "copy")
-	if err := stream.Restore(t.Context(), stream.Internal(access.Key{}).BackupEngine(disk.OS()), dir, dest); err != nil {
+	if err := backup.Restore(t.Context(), stream.Internal(access.Key{}).BackupEngine(disk.OS()), dir, dest); err != nil {
 		t.Fatal(err)
 	}
 	s, err := stream.Open(dest, stream.OpenOptions{})

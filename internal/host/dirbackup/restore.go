@@ -130,7 +130,7 @@ func restoreOne(ctx context.Context, listed backup.Contents, root, dir, name str
 
 // restorePart restores a stream or partition whose copy ended at end. Nothing else shows that a last segment is lost.
 func restorePart(ctx context.Context, from, to string, end uint64) error {
-	if err := stream.Restore(ctx, stream.Internal(access.Key{}).BackupEngine(disk.OS()), from, to); err != nil {
+	if err := backup.Restore(ctx, stream.Internal(access.Key{}).BackupEngine(disk.OS()), from, to); err != nil {
 		return err
 	}
 	r, err := stream.OpenReader(to)

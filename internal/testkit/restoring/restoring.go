@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/host/dirbackup"
@@ -13,7 +14,7 @@ import (
 
 // Copy makes dest what the restore of a backup of the stream in dir would be, and returns dest.
 func Copy(ctx context.Context, dir, dest string) (string, error) {
-	return dest, stream.Restore(ctx, stream.Internal(access.Key{}).BackupEngine(disk.OS()), dir, dest)
+	return dest, backup.Restore(ctx, stream.Internal(access.Key{}).BackupEngine(disk.OS()), dir, dest)
 }
 
 // InPlace replaces the backup of a directory or a cluster by its restore.

@@ -119,7 +119,7 @@ func (j *job) fetch(ctx context.Context, x *part, c *saved, dir string, thin boo
 	}
 	var passed error
 	if c.archive == nil {
-		err = stream.Restore(ctx, engine.BackupEngine(j.fsys), c.dir, dir)
+		err = backup.Restore(ctx, engine.BackupEngine(j.fsys), c.dir, dir)
 		j.progress(c.bytes)
 		if _, unfinished := j.fsys.Stat(settings); passable(err) && unfinished == nil {
 			passed, err = err, nil
@@ -261,5 +261,5 @@ func (j *job) createEmpty(ctx context.Context, index int, like string) (string, 
 	if err := partition.CreateLike(access.Key{}, created, like); err != nil {
 		return "", err
 	}
-	return dir, stream.Restore(ctx, engine.BackupEngine(j.fsys), created, dir)
+	return dir, backup.Restore(ctx, engine.BackupEngine(j.fsys), created, dir)
 }

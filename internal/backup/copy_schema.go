@@ -1,9 +1,8 @@
-package stream
+package backup
 
 import (
 	"errors"
 
-	backupcontents "example.com/ledger/internal/backup"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 )
@@ -34,7 +33,7 @@ func (b *backup) followSchema(n *snapshot) error {
 // checkSchemas refuses a copy that has schema versions that the stream lacks.
 func (b *backup) checkSchemas(copied metafile.Stream) error {
 	if !b.o.Adopt && !b.info.Versions().Extends(copied.Versions()) {
-		return backupcontents.RefuseUntilAdopted(b.dest+" has a schema version that the stream does not have", streamdir.ErrExists)
+		return RefuseUntilAdopted(b.dest+" has a schema version that the stream does not have", streamdir.ErrExists)
 	}
 	return nil
 }

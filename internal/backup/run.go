@@ -1,4 +1,4 @@
-package stream
+package backup
 
 import (
 	"context"
@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 
-	backupcontents "example.com/ledger/internal/backup"
 	"example.com/ledger/internal/backup/backuplog"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
@@ -45,7 +44,7 @@ func Run(ctx context.Context, e Engine, dir, dest string, o CopyOptions) (CopyRe
 	}
 	folder := filepath.Join(dir, metafile.Consumers)
 	if !o.StartOver {
-		if err := backupcontents.CheckMounted(dest, []string{folder}, streamdir.ErrNotFound); err != nil {
+		if err := CheckMounted(dest, []string{folder}, streamdir.ErrNotFound); err != nil {
 			return CopyReport{}, fmt.Errorf("ledger: backup of %s: %w", dir, err)
 		}
 	}

@@ -1,4 +1,4 @@
-package stream
+package backup
 
 import (
 	"bytes"
@@ -16,8 +16,12 @@ import (
 func TestBackupDictionaryInterrupted(t *testing.T) {
 	const name = metafile.DictionaryFile
 	encode := func(text string) []byte {
-		return must[[]byte](t)(metafile.EncodeSidecar(map[string]any{"version": 1,
-			"stream": metafile.FormatID([16]byte{}), "fields": json.RawMessage(`{"sym":[{"text":"` + text + `"}]}`)}))
+		content, err := metafile.EncodeSidecar(map[string]any{"version": 1,
+			"stream": metafile.FormatID([16]byte{}), "fields": json.RawMessage(`{"sym":[{"text":"` + text + `"}]}`)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return content
 	}
 	old, conflicting, random := encode("ETH-USD"), encode("TSLA"), rand.New(rand.NewPCG(1, 1))
 	for cut := 1; cut < 100; cut++ {

@@ -1,4 +1,4 @@
-package stream
+package backup
 
 // A backup destroys no record that only it has. A copy has the records 0 to 5, and the stream, after a restore or a
 // power loss, has given 3 to 5 to others. A stream with both histories cannot be opened. So the backup is refused until
@@ -13,7 +13,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	backupcontents "example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
@@ -41,9 +40,9 @@ func (b *backup) keepHistory(n *snapshot) error {
 	if !b.o.Adopt {
 		reason := fmt.Sprintf("the backup %s has records up to %d that the stream lacks, as after a rollback or a "+
 			"power loss", b.dest, b.copyEnd())
-		return backupcontents.RefuseUntilAdopted(reason, streamdir.ErrExists)
+		return RefuseUntilAdopted(reason, streamdir.ErrExists)
 	}
-	kept, err := backupcontents.KeepHistory(b.fsys, b.dest, b.info.ID)
+	kept, err := KeepHistory(b.fsys, b.dest, b.info.ID)
 	if err != nil {
 		return fmt.Errorf("%s has records that the stream lacks, and they cannot be kept beside it: %w", b.dest, err)
 	}
@@ -104,11 +103,11 @@ func (b *backup) findFork(n *snapshot) (fork, error) {
 		return at, err
 	}
 	_, unfinished := b.fsys.Stat(filepath.Join(b.dest, metafile.DropsFile)) // a new copy has no owner yet
-	if unfinished == nil && !b.o.Adopt && !backupcontents.Owns(n.Lineages, copied) {
-		return at, backupcontents.NotOwner(b.dest, streamdir.ErrExists)
+	if unfinished == nil && !b.o.Adopt && !Owns(n.Lineages, copied) {
+		return at, NotOwner(b.dest, streamdir.ErrExists)
 	}
-	theirs, own := backupcontents.SinceCommon(copied.Lineages, n.Lineages)
-	at.certain = min(at.certain, backupcontents.Earliest(theirs))
+	theirs, own := SinceCommon(copied.Lineages, n.Lineages)
+	at.certain = min(at.certain, Earliest(theirs))
 	for _, l := range own {
 		if n.lostIn(segment.Header{First: l.From, Count: 1}) {
 			at.possible = min(at.possible, l.From)

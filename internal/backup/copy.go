@@ -1,4 +1,4 @@
-package stream
+package backup
 
 import (
 	"bytes"
@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"time"
 
-	backupcontents "example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
@@ -83,12 +82,12 @@ func (b *backup) run(dir string) error {
 	b.info = r.Settings()
 	b.id, _ = metafile.ParseID(b.info.ID) // the engine has validated the settings
 	if b.info.Durability == durabilityReplicated && b.o.Replica == nil {
-		return backupcontents.NodeStream(dir, streamdir.ErrOption)
+		return NodeStream(dir, streamdir.ErrOption)
 	}
 	if err := streamdir.Make(b.fsys, b.dest); err != nil {
 		return err
 	}
-	lock, err := backupcontents.Lock(b.fsys, b.dest)
+	lock, err := Lock(b.fsys, b.dest)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package stream
+package backup
 
 import (
 	"path/filepath"
