@@ -72,7 +72,7 @@ func (f failures) list() (errs []error) {
 // refuses the whole backup.
 func (from backupSource) checkCopies(fsys disk.FS, dest string, id identity, l *backup.Listing,
 	failed failures) ([]backup.Entry, error) {
-	last, _ := backup.Read(dest) // without them the destination is unknown
+	last, _ := backup.ReadContents(dest) // without them the destination is unknown
 	if !from.adopt {
 		if last.Cluster != "" && last.Cluster != id.Cluster {
 			return nil, backup.NotOwner(dest, stream.ErrExists)

@@ -157,7 +157,7 @@ func TestBackupListsStreamsBeforeCopying(t *testing.T) {
 	if _, err := BackupWith(interrupted, b.dirs[0], dest, BackupOptions{Stale: true}); !errors.Is(err, context.Canceled) {
 		t.Fatalf("the backup: %v", err)
 	}
-	if c, err := backup.Read(dest); err != nil || c.Streams["fills"] == "" {
+	if c, err := backup.ReadContents(dest); err != nil || c.Streams["fills"] == "" {
 		t.Errorf("the backup lists %v: %v", c.Streams, err)
 	}
 }

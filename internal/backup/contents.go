@@ -1,6 +1,7 @@
-// Package backup records which streams a store had at a backup, and which it has removed. A restore needs both to
-// tell a removed stream from a lost one. docs/spec/format.md describes the files.
 package backup
+
+// The contents record which streams a store had at a backup, and which it has removed. A restore needs both to tell a
+// removed stream from a lost one.
 
 import (
 	"errors"
@@ -20,17 +21,17 @@ import (
 
 // Names in the directory of a backup.
 const (
-	File  = ".contents.json"
-	Older = ".older" // has a folder for each copy that a backup would have overwritten
+	ContentsFile = ".contents.json"
+	Older        = ".older" // has a folder for each copy that a backup would have overwritten
 )
 
 // Restoring is the folder in which a restore builds the streams of a directory.
 const Restoring = ".restoring"
 
-// Contents is what File holds.
+// Contents is what ContentsFile holds.
 type Contents struct {
 	Version int                  `json:"version"`
-	At      time.Time            `json:"at"` // when the store had Streams; zero if the backup has no File
+	At      time.Time            `json:"at"` // when the store had Streams; zero if the backup has no ContentsFile
 	Cluster string               `json:"cluster,omitempty"`
 	Streams map[string]string    `json:"streams"`           // IDs by name
 	Removed map[string]time.Time `json:"removed,omitempty"` // by ID: the removal, or the first backup after it
@@ -40,10 +41,10 @@ type Contents struct {
 	Refused map[string]string `json:"refused,omitempty"`
 }
 
-// Read returns the contents of a backup. They are zero if it has none.
-func Read(backup string) (Contents, error) {
+// ReadContents returns the contents of a backup. They are zero if it has none.
+func ReadContents(backup string) (Contents, error) {
 	var c Contents
-	path := filepath.Join(backup, File)
+	path := filepath.Join(backup, ContentsFile)
 	b, err := streamdir.Read(disk.OS(), path, metafile.SidecarMax)
 	if errors.Is(err, fs.ErrNotExist) {
 		return c, nil

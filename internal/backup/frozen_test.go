@@ -16,7 +16,7 @@ import (
 // The folder tiered is of another backup. Never write those files again: backups in the field have that form.
 
 func TestFrozenRefusals(t *testing.T) {
-	c, err := Read("testdata")
+	c, err := ReadContents("testdata")
 	if err != nil || len(c.Refused) != 1 || !strings.Contains(c.Refused["today"], "is another stream") {
 		t.Fatalf("the contents are %+v, %v", c, err)
 	}
@@ -24,7 +24,7 @@ func TestFrozenRefusals(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expectFile(t, File, again)
+	expectFile(t, ContentsFile, again)
 }
 
 func TestFrozenSource(t *testing.T) {

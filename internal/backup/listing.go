@@ -39,7 +39,7 @@ type Listing struct {
 // The directory may itself be a backup. Its removals and its time then hold, until a writer opens a stream.
 func List(root string, names []string) (Listing, error) {
 	fsys := disk.OS()
-	source, err := Read(root)
+	source, err := ReadContents(root)
 	l := Listing{Root: root, At: time.Now(), Removed: map[string]time.Time{}}
 	maps.Copy(l.Removed, source.Removed)
 	for _, r := range Removals(root) {
@@ -75,7 +75,7 @@ func List(root string, names []string) (Listing, error) {
 // nothing. A test system and a program that has started on an empty mount point have younger streams too.
 func (l *Listing) Claim(backup string) (replaced []Entry, refused map[string]error) {
 	fsys := disk.OS()
-	last, _ := Read(backup) // Record reports the error
+	last, _ := ReadContents(backup) // Record reports the error
 	refused = map[string]error{}
 	maps.Copy(refused, l.notOwned)
 	for _, now := range slices.Concat(l.Streams, l.kept) {
@@ -115,10 +115,10 @@ func isMigration(dir, origin string) bool {
 	return migrated
 }
 
-// Record writes the listing to a backup's File. It keeps earlier removals, which a restored store no longer knows.
-// If the backup is another store's, the File only gets the refusals.
+// Record writes the listing to a backup's ContentsFile. It keeps earlier removals, which a restored store no longer
+// knows. If the backup is another store's, the ContentsFile only gets the refusals.
 func (l *Listing) Record(backup string) error {
-	old, err := Read(backup)
+	old, err := ReadContents(backup)
 	if err != nil && !errors.Is(err, disk.ErrCorrupt) {
 		return err
 	}
@@ -183,7 +183,7 @@ func (c Contents) write(backup string) error {
 	if err != nil {
 		return err
 	}
-	return disk.Replace(disk.OS(), filepath.Join(backup, File), disk.Content(b))
+	return disk.Replace(disk.OS(), filepath.Join(backup, ContentsFile), disk.Content(b))
 }
 
 // noteEnds adds the end of the stream at a path in the backup, or those of its partitions.

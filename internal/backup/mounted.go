@@ -38,7 +38,7 @@ func holdsCopy(dir string) bool {
 		return !errors.Is(err, fs.ErrNotExist)
 	}
 	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
-		return e.Name() == File || streamdir.Owns(e.Name()) || IsStream(filepath.Join(dir, e.Name()))
+		return e.Name() == ContentsFile || streamdir.Owns(e.Name()) || IsStream(filepath.Join(dir, e.Name()))
 	})
 }
 

@@ -45,7 +45,7 @@ func Owns(own []metafile.Lineage, copied metafile.Drops) bool {
 // CheckOwner refuses a store that owns none of its copies in a backup, and changes nothing there. If the store owns
 // some, as after the restore of one stream, Claim refuses the others.
 func (l *Listing) CheckOwner(backup string, kinds ...error) error {
-	last, _ := Read(backup) // Record reports the error
+	last, _ := ReadContents(backup) // Record reports the error
 	names := map[string]string{}
 	for name, id := range last.Streams {
 		names[id] = name

@@ -26,7 +26,7 @@ func IsCopy(fsys disk.FS, dir string) bool {
 	if errSettings != nil || errDrops != nil || settings.Durability == "replicated" || Opened(fsys, dir) {
 		return false
 	}
-	isListed := has(fsys, filepath.Join(storeOf(fsys, dir), File))
+	isListed := has(fsys, filepath.Join(storeOf(fsys, dir), ContentsFile))
 	if drops.Source != nil || isListed {
 		return true
 	}

@@ -41,10 +41,11 @@ func CheckWritable(fsys disk.FS, dir string) error {
 }
 
 // CheckNoBackup returns an error if root is the backup of a directory or cluster. Earlier releases let a backup go into
-// service. Such a directory still has the File, and passes.
+// service. Such a directory still has the ContentsFile, and passes.
 func CheckNoBackup(root string) error {
 	fsys := disk.OS()
-	if !has(fsys, filepath.Join(root, File)) || has(fsys, filepath.Join(root, metafile.NodeDir)) || Opened(fsys, root) {
+	isListed := has(fsys, filepath.Join(root, ContentsFile))
+	if !isListed || has(fsys, filepath.Join(root, metafile.NodeDir)) || Opened(fsys, root) {
 		return nil
 	}
 	return refuseWriter(root)
@@ -53,7 +54,7 @@ func CheckNoBackup(root string) error {
 // isFormerBackup reports whether a writer has opened a stream that the backup in root lists. The backup is then in
 // service as a whole, also with its quiet streams.
 func isFormerBackup(fsys disk.FS, root string) bool {
-	listed, _ := Read(root) // without a list, root is no backup
+	listed, _ := ReadContents(root) // without a list, root is no backup
 	for name := range listed.Streams {
 		if Opened(fsys, filepath.Join(root, name)) {
 			return true

@@ -27,7 +27,7 @@ func Restore(ctx context.Context, root, dir string) error {
 		return err
 	}
 	defer end()
-	listed, err := backup.Read(root)
+	listed, err := backup.ReadContents(root)
 	if err != nil {
 		return err
 	}

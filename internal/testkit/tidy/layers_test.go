@@ -17,7 +17,8 @@ const modulePath = "example.com/ledger"
 // lower ones. "dir/..." is dir and all packages below it. The longest entry that matches a package decides.
 var layers = []struct{ name, packages string }{
 	{"base", `internal/base/...`},
-	{"formats", `schema shapes segment retention verify internal/format/... internal/backup/...`},
+	{"formats", `schema shapes segment retention verify internal/format/...`},
+	{"backups", `internal/backup/...`},
 	{"engine", `. stream/... partition query dictionary internal/engine/...`},
 	{"features", `evidence tier/... report arrow wire control internal/text/... internal/export/...
 		internal/remote/protocol internal/remote/tierapi`},

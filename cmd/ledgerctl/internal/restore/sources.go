@@ -73,7 +73,7 @@ func (p *Plan) openBackup(dir string) (backupDir, error) {
 		p.warn("the last backupDir to %s is unfinished, so its streams end at different moments, and some may be "+
 			"missing", dir)
 	}
-	c, err := backup.Read(dir)
+	c, err := backup.ReadContents(dir)
 	if errors.Is(err, stream.ErrCorrupt) {
 		p.unread = append(p.unread, unread{err: fmt.Errorf("%w; streams may be missing, and removed ones return", err)})
 	} else if err != nil {

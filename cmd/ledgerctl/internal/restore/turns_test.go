@@ -61,7 +61,7 @@ func TestReplacedMachineLeavesTheContents(t *testing.T) {
 	if err := local.Backup(t.Context(), first, s.backup, local.BackupOptions{}); !errors.Is(err, backup.ErrNotOwner) {
 		t.Fatalf("the replaced machine's backup gives %v", err)
 	}
-	c := must(backup.Read(s.backup))
+	c := must(backup.ReadContents(s.backup))
 	if c.Removed[removed].IsZero() || c.Streams["new"] != added {
 		t.Errorf("the contents are %+v", c)
 	}
