@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"example.com/ledger/client/internal/streamcopy"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/protocol"
+	"example.com/ledger/internal/remote/scanargs"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
@@ -157,7 +157,7 @@ func (s source) startOf(ctx context.Context, r store.ScanRequest) (start stream.
 func (s source) narrow(ctx context.Context, r *report.Request, w report.Writer) (download, error) {
 	d := download{source: s}
 	_, invalid := r.Definition()
-	scan, err := store.Internal(access.Key{}).ScanRequestOf(r.Args, s.d.schema.Unit())
+	scan, err := scanargs.OfQuery(r.Args, s.d.schema.Unit())
 	if err = errors.Join(invalid, err); err != nil || s.set {
 		return d, err
 	}

@@ -13,7 +13,6 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
@@ -153,7 +152,7 @@ var _ report.KeyedSource = source{}
 
 // PartitionKey implements report.KeyedSource.
 func (s source) PartitionKey() string {
-	return store.Internal(access.Key{}).KeyIn(s.d.Layout(), s.d.history, s.d.schema)
+	return s.d.Layout().KeyIn(s.d.history, s.d.schema)
 }
 
 // Fresh implements the executor of package store.

@@ -41,6 +41,17 @@ func (l Layout) Validate() error {
 	return err
 }
 
+// KeyIn returns the name of a set's key field in the schema version s. l.Key may be any name that the field has in h.
+func (l Layout) KeyIn(h *schema.History, s *schema.Schema) string {
+	if h == nil {
+		return l.Key
+	}
+	if i, ok := h.Index(s, l.Key); ok {
+		return s.Field(i).Name
+	}
+	return l.Key
+}
+
 // Encode returns the bytes of SettingsFile.
 func (l Layout) Encode() ([]byte, error) { return l.settings().encode() }
 

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/snapshotlog"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -72,7 +71,7 @@ func namesakeID(ctx context.Context, s *store.Stream, consumer string) (id [16]b
 		spellings = append(spellings, name[:dash]+"@"+name[dash+1:])
 	}
 	for _, name := range spellings {
-		if other, err := store.Internal(access.Key{}).StoreOf(s).Open(ctx, name, store.OpenOptions{}); err == nil {
+		if other, err := s.Store().Open(ctx, name, store.OpenOptions{}); err == nil {
 			id = other.ID()
 			_ = other.Close() // it was only read
 			return id, true

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/store"
 )
 
@@ -33,8 +32,8 @@ func newSharedKeys(in, out *store.Stream) *sharedKeys {
 	if out == nil {
 		return nil
 	}
-	from, i, inSet := store.Internal(access.Key{}).SetOf(in)
-	to, k, outSet := store.Internal(access.Key{}).SetOf(out)
+	from, i, inSet := in.Set()
+	to, k, outSet := out.Set()
 	if !inSet || !outSet || i != k || from.Partitions != to.Partitions || from.Partitions == 1 {
 		return nil
 	}

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/remote/evidencecall"
@@ -70,7 +69,7 @@ func (c *conn) call(ctx context.Context, id uint64, r *reading, m *protocol.Call
 
 // clientStore is Store for the requests of clients, who get messages that name flags.
 func (r *Registry) clientStore(who *Principal) *store.Store {
-	return store.Internal(access.Key{}).KeepFlags(r.Store(who))
+	return r.Store(who).KeepFlags()
 }
 
 func (x *call) onStore(ctx context.Context) (any, error) {

@@ -27,7 +27,7 @@ func (s *Stream) Describe(ctx context.Context) ([]Description, error) {
 
 func (s *Stream) withLayout(c Config) Config {
 	if c.Partitions = s.Partitions(); c.Partitions > 0 {
-		c.Key = internalAPI{}.KeyIn(s.driver.Layout(), c.History, c.Schema)
+		c.Key = s.driver.Layout().KeyIn(c.History, c.Schema)
 	}
 	return c
 }

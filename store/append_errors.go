@@ -5,12 +5,13 @@ import (
 	"errors"
 	"slices"
 
+	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/stream"
 )
 
 // ErrPartial means that an append failed in some partitions and succeeded in others. The error has its cause only as
 // text, because a retry of the whole batch would store some records twice.
-var ErrPartial = errors.New("some partitions accepted their records of the batch")
+var ErrPartial = producer.ErrPartial
 
 // partial returns the error of a batch of which a part is stored.
 func partial(cause error) error {

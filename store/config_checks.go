@@ -39,16 +39,16 @@ func (s *Stream) checkAppend(rows []byte) error {
 	return s.times.check(rows)
 }
 
-// maxAge returns the age at which retention drops records, without sending a request. It returns 0 if there is no such
+// MaxAge returns the age at which retention drops records, without sending a request. It returns 0 if there is no such
 // limit, or if the stream assigns the timestamps itself.
-func (s *Stream) maxAge() time.Duration {
+//
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+func (s *Stream) MaxAge() time.Duration {
 	if l, ok := s.log().(interface{ MaxAge() time.Duration }); ok {
 		return l.MaxAge()
 	}
 	return 0
 }
-
-func (internalAPI) MaxAge(s *Stream) time.Duration { return s.maxAge() }
 
 // checkRetention fails if the stream deletes records that the wanted policy keeps. The zero policy states nothing.
 func (s *Stream) checkRetention(want retention.Policy, has Config) error {

@@ -186,7 +186,7 @@ func (c *consumption) loop(ctx context.Context) error {
 		if err == nil {
 			err = c.run(ctx)
 		}
-		c.rewinding = mayFollowRestore(err) && c.stream.rewound(ctx, c.handled)
+		c.rewinding = mayFollowRestore(err) && c.stream.Rewound(ctx, c.handled)
 		switch {
 		case c.rewinding:
 			c.unlock()
@@ -319,7 +319,7 @@ func (c *consumption) run(ctx context.Context) error {
 		err := c.holding(ctx, records.Cursor, commit)
 		// During the writer's crash recovery, a commit may fail with ErrRewound before scans can see that records were
 		// lost. Ignore that error, and let the scan report the loss later.
-		recovering := errors.Is(err, stream.ErrRewound) && !c.stream.rewound(ctx, c.handled)
+		recovering := errors.Is(err, stream.ErrRewound) && !c.stream.Rewound(ctx, c.handled)
 		if err != nil && !recovering {
 			return err
 		}

@@ -102,7 +102,7 @@ func (c *consumption) holding(ctx context.Context, reached Cursor, f func() erro
 		if err != nil {
 			return err
 		}
-		if c.stream.rewound(ctx, reached) { // handled records were lost; a commit would skip those that replaced them
+		if c.stream.Rewound(ctx, reached) { // handled records were lost; a commit would skip those that replaced them
 			return stream.ErrConsumerMoved
 		}
 		for i, span := range reached {

@@ -240,6 +240,28 @@ func shapeOf[T any]() *schema.Schema {
 	return nil
 }
 
+// EnsureRows is like the function Ensure, but for raw records in the schema version o.Schema. It creates a missing
+// stream only if the argument create is true. The argument strings names the fields with dictionary codes.
+//
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+func (s *Store) EnsureRows(ctx context.Context, name string, o OpenOptions, c Config, create bool,
+	strings []string) (opened *Stream, err error) {
+	if create {
+		opened, err = s.openOrCreate(ctx, name, o, c, func() error { return nil })
+	} else {
+		opened, err = s.Open(ctx, name, o)
+	}
+	if err != nil {
+		return nil, err
+	}
+	c.Meanings = nil // they follow from the program's types, and only a new stream takes them
+	if _, err := opened.checkConfig(ctx, c); err != nil {
+		return nil, errors.Join(err, opened.Close())
+	}
+	opened.declareStrings(ctx, strings)
+	return opened, nil
+}
+
 // openOrCreate opens a stream, or creates it if mayCreate returns nil. It retries for about two seconds if another
 // program is creating the stream.
 func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c Config,
@@ -293,7 +315,7 @@ func (s *Stream) checkConfig(ctx context.Context, c Config) (stamped bool, _ err
 	d, err := s.log().Describe(ctx)
 	switch {
 	case errors.Is(err, wire.ErrAccess): // the caller may have only append access, so check just the age limit
-		return false, s.checkRetention(c.Retention, Config{Retention: retention.Policy{MaxAge: s.maxAge()}})
+		return false, s.checkRetention(c.Retention, Config{Retention: retention.Policy{MaxAge: s.MaxAge()}})
 	case err != nil && !c.AppendTime && c.Retention.IsZero():
 		s.warn(fmt.Sprintf("Config was not compared with the stream's settings: %v", err))
 		return false, nil

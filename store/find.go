@@ -27,7 +27,7 @@ func (r ScanRequest) withParams() (_ ScanRequest, err error) {
 // An ID that is empty or does not fit the field is an error. If records in the middle of the stream have been dropped,
 // Find returns the matches among the remaining records, and a *stream.DroppedError.
 func (t Typed[T]) Find(ctx context.Context, field string, ids ...string) ([]T, error) {
-	r, err := t.s.findRequest(field, ids)
+	r, err := t.s.FindRequest(field, ids)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,8 @@ func (t Typed[T]) Find(ctx context.Context, field string, ids ...string) ([]T, e
 	return found, gaps
 }
 
-func (s *Stream) findRequest(field string, ids []string) (r ScanRequest, _ error) {
+// FindRequest returns the request with which Scan finds records as Typed.Find does.
+func (s *Stream) FindRequest(field string, ids []string) (r ScanRequest, _ error) {
 	if _, ok := s.Schema().Member(field); !ok {
 		return r, fmt.Errorf("%w: %s has no field %q", query.ErrInvalid, s.Name(), field)
 	}

@@ -18,7 +18,9 @@ import (
 
 // KeepFlags makes the errors and warnings of s name ledgerctl flags instead of Go fields. It also stops Scan and Query
 // from setting AllowUnknown automatically. ledgerctl and servers call KeepFlags before any concurrent use of s.
-func (internalAPI) KeepFlags(s *Store) *Store {
+//
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+func (s *Store) KeepFlags() *Store {
 	s.keepsFlags = true
 	return s
 }

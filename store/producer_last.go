@@ -22,11 +22,6 @@ func (p *Producer[T]) Last(ctx context.Context) (record []T, err error) {
 	return record, err
 }
 
-// Last is like Producer.Last, for a caller that decodes the record itself.
-func (internalAPI) Last(ctx context.Context, p *Producer[byte], visit func(Records) error) error {
-	return p.sender.last(ctx, visit)
-}
-
 func (p *sender) last(ctx context.Context, visit func(Records) error) error {
 	if p.name == "" {
 		return p.named(fmt.Errorf("%w: only a producer with a name can resume", stream.ErrOption))

@@ -263,7 +263,7 @@ func (u *uniqueKeys) afterBucket(ctx context.Context, s *Stream, after int64) (*
 	if !u.tiered {
 		return nil, nil
 	}
-	survey, err := internalAPI{}.SurveyKeys(ctx, s, u.rule.Fields, after)
+	survey, err := s.surveyKeys(ctx, u.rule.Fields, after)
 	if err != nil || survey.From == 0 {
 		return nil, err
 	}
@@ -345,7 +345,7 @@ func (u *uniqueKeys) GoneUntil(ctx context.Context, after int64) (int64, error) 
 	}
 	latest := int64(unique.Never)
 	for _, s := range u.parts {
-		survey, err := internalAPI{}.SurveyKeys(ctx, s, fields, after)
+		survey, err := s.surveyKeys(ctx, fields, after)
 		if err != nil {
 			return 0, err
 		}
@@ -354,9 +354,9 @@ func (u *uniqueKeys) GoneUntil(ctx context.Context, after int64) (int64, error) 
 	return latest, nil
 }
 
-// SurveyKeys tells a producer with Unique where to start reading s for the keys newer than the given ts, and whether
+// surveyKeys tells a producer with Unique where to start reading s for the keys newer than the given ts, and whether
 // any keys were lost with dropped records. s is a plain stream or one partition. See unique.NewSurvey.
-func (internalAPI) SurveyKeys(ctx context.Context, s *Stream, fields []string, after int64) (unique.Survey, error) {
+func (s *Stream) surveyKeys(ctx context.Context, fields []string, after int64) (unique.Survey, error) {
 	if remote, ok := s.log().(surveyedLog); ok {
 		return remote.SurveyKeys(ctx, fields, after)
 	}

@@ -20,7 +20,7 @@ func (p *Pending) Done() <-chan struct{} {
 }
 
 // Settled returns how many of the producer's batches have a known outcome. It does not block.
-func (internalAPI) Settled(p *Producer[byte]) uint64 {
+func (p *Producer[T]) Settled() uint64 {
 	p.sender.mu.Lock()
 	defer p.sender.mu.Unlock()
 	p.sender.watchLocked()

@@ -26,7 +26,8 @@
 //
 //   - what a backend implements: [Backend], [Driver], [Log], [Pipeline], [Receipt], [OnDemandSource] and
 //     [Extension];
-//   - what a backend, server or tool calls: [New], the function [Scan], [FromRows], [ConfigOf] and [Internal].
+//   - what a backend, server or tool calls: [New], the function [Scan], [FromRows], [ConfigOf],
+//     [CommonVersions] and [Internal], and the methods that are marked as plumbing.
 package store
 
 import (

@@ -72,6 +72,9 @@ func (s *Stream) Name() string {
 	return s.name
 }
 
+// Store returns the store in which the stream was opened.
+func (s *Stream) Store() *Store { return s.store }
+
 // Schema returns the version of the schema in which the handle appends and reads. It never changes.
 func (s *Stream) Schema() *schema.Schema { return s.driver.Schema() }
 
@@ -152,9 +155,15 @@ func (s *Stream) Layout() partition.Layout {
 	if s.member != whole {
 		return partition.Layout{ID: s.ID()}
 	}
-	l := s.driver.Layout()
-	l.Key = internalAPI{}.KeyIn(l, s.Versions(), s.Schema())
+	l, _, _ := s.Set()
 	return l
+}
+
+// Set returns the layout of the set that s belongs to, and the index of s in it. ok is false if s is not a partition.
+func (s *Stream) Set() (l partition.Layout, index int, ok bool) {
+	l = s.driver.Layout()
+	l.Key = l.KeyIn(s.Versions(), s.Schema())
+	return l, s.member, s.member != whole
 }
 
 // Source gives access to snapshots of the stream, for package query. Taking a snapshot at a remote location

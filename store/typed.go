@@ -104,14 +104,11 @@ func (t *Typed[T]) encodeAndAppend(ctx context.Context, values []T, o *stream.Ap
 		}
 		*buffer = rows.Bytes
 		done, err := t.s.appendRows(ctx, rows, o, result)
-		if err == nil || try == encodeTries || !mayEncodeAgain(err) {
+		if err == nil || !codeguard.MayEncodeAgain(try, err) {
 			return done, err
 		}
 	}
 }
-
-// encodeTries limits how often an append encodes its batch. It retries only if a restore changed the dictionary codes.
-const encodeTries = 3
 
 // rowBuffers pools the buffers that hold records during conversion.
 var rowBuffers = sync.Pool{New: func() any { return new([]byte) }}

@@ -103,12 +103,6 @@ func (t Typed[T]) Declare(ctx context.Context, field string, strings ...string) 
 	return nil
 }
 
-// mayEncodeAgain reports whether a batch is safe to encode again and retry: it was refused because its dictionary codes
-// changed, and no part of it can have been stored.
-func mayEncodeAgain(err error) bool {
-	return errors.Is(err, codeguard.ErrChanged) && !errors.Is(err, ErrFateUnknown) && !errors.Is(err, ErrPartial)
-}
-
 // An opening identifies one run of a partition's writer, from open to close. The lineage changes when the stream is
 // restored from a backup. The session, the ID of the run, is needed because a volume rollback keeps the lineage.
 type opening struct{ lineage, session uint64 }
@@ -206,16 +200,18 @@ func (c *codeCaches) load(ctx context.Context, s *Stream, cursor Cursor, rows []
 		return nil, err
 	}
 	// If the stream was restored after the records were read, the strings just loaded may not match their codes.
-	if epoch, _ := c.source.CodesEpoch(); epoch != c.bound && r.loads.Load() != before && s.rewound(ctx, cursor) {
+	if epoch, _ := c.source.CodesEpoch(); epoch != c.bound && r.loads.Load() != before && s.Rewound(ctx, cursor) {
 		c.reading.Store(nil)
 		return nil, fmt.Errorf("%w: the stream went back after these records were read: read again", report.ErrDictionary)
 	}
 	return r.codec, nil
 }
 
-// rewound reports whether resuming at cursor fails with ErrRewound, because records that were read have been lost. It
+// Rewound reports whether resuming at cursor fails with ErrRewound, because records that were read have been lost. It
 // ignores other errors, which the caller's own scan will meet.
-func (s *Stream) rewound(ctx context.Context, cursor Cursor) bool {
+//
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+func (s *Stream) Rewound(ctx context.Context, cursor Cursor) bool {
 	if !slices.ContainsFunc(cursor, func(span Span) bool { return openingOf(span.Next) != opening{} }) {
 		return false // without a lineage or a session, a cursor cannot show a rewind
 	}

@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -74,7 +73,9 @@ func (s *Stream) errVersionUnnamed() error {
 
 // CommonVersions returns the schema versions that all partitions share, with the newest Meanings of any partition. The
 // partitions' histories differ only while a schema change is being applied.
-func (internalAPI) CommonVersions(histories ...*schema.History) *schema.History {
+//
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+func CommonVersions(histories ...*schema.History) *schema.History {
 	shortest := histories[0]
 	var meanings *schema.Meanings
 	for _, h := range histories {
@@ -98,7 +99,7 @@ func (s *Stream) learnVersions(configs []Config) {
 		}
 	}
 	if len(histories) > 0 && s.member == whole {
-		s.known.learn(internalAPI{}.CommonVersions(histories...), nil)
+		s.known.learn(CommonVersions(histories...), nil)
 	}
 }
 
@@ -116,17 +117,6 @@ func (s *Stream) alterSet(ctx context.Context, c stream.Change) (Config, error) 
 	}
 	s.known.learn(config.History, config.Meanings)
 	return s.withLayout(config), nil
-}
-
-// KeyIn returns the name of a set's key field in the schema version s. l.Key may be any name that the field has in h.
-func (internalAPI) KeyIn(l partition.Layout, h *schema.History, s *schema.Schema) string {
-	if h == nil {
-		return l.Key
-	}
-	if i, ok := h.Index(s, l.Key); ok {
-		return s.Field(i).Name
-	}
-	return l.Key
 }
 
 // keepsPlaces reports whether b has every field of a at the same offset and with the same kind.

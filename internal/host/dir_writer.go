@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"example.com/ledger/control"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
@@ -71,7 +70,7 @@ func (w *DirWriter) checkRouting(rows []byte, o stream.AppendOptions) error {
 func (w *DirWriter) router() (route func(record []byte) int, key string, err error) {
 	layout, s := w.Layout, w.Stream.Schema()
 	if _, ok := s.Index(layout.Key); !ok { // it was renamed
-		layout.Key = store.Internal(access.Key{}).KeyIn(layout, w.Stream.Info().History, s)
+		layout.Key = layout.KeyIn(w.Stream.Info().History, s)
 	}
 	route, err = layout.Router(s, nil)
 	return route, layout.Key, err

@@ -3,7 +3,6 @@ package host
 import (
 	"context"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
@@ -27,7 +26,7 @@ func NewDriver(h Holder, t Tiering) *Driver {
 	for i := range max(1, h.Layout().Partitions) {
 		histories = append(histories, h.Settings(i).Versions())
 	}
-	history := store.Internal(access.Key{}).CommonVersions(histories...)
+	history := store.CommonVersions(histories...)
 	return newDriver(h, t, history, history.Newest().Schema)
 }
 

@@ -96,7 +96,7 @@ func (s Source) Spinning() report.Source {
 
 // PartitionKey implements report.KeyedSource.
 func (s Source) PartitionKey() string {
-	return store.Internal(access.Key{}).KeyIn(s.d.Layout(), s.d.history, s.d.schema)
+	return s.d.Layout().KeyIn(s.d.history, s.d.schema)
 }
 
 var inMemory = segment.Internal(access.Key{}).InMemory

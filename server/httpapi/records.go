@@ -5,9 +5,9 @@ import (
 	"errors"
 	"net/http"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/remote/scanargs"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -21,10 +21,8 @@ const limitJSON = 1000
 // lastMax bounds the parameter last.
 const lastMax = 100_000
 
-var stores = store.Internal(access.Key{})
-
 func recordParams() []report.Param {
-	return append(stores.ScanParams(), report.Param{Name: "tz", Help: "time zone of dates and times in the request"})
+	return append(scanargs.Params(), report.Param{Name: "tz", Help: "time zone of dates and times in the request"})
 }
 
 // scanParams returns the options of a scan, with what is special about them in HTTP.
@@ -94,7 +92,7 @@ func (p *page) useWorkers(workers int) (records int) {
 
 func (p *page) parse() (err error) {
 	r := &p.request
-	if *r, err = stores.ParseScan(p.args(recordParams()), p.stream.Schema().Unit()); err != nil {
+	if *r, err = scanargs.Parse(p.args(recordParams()), p.stream.Schema().Unit()); err != nil {
 		return err
 	}
 	r.OnNote, r.Checkpoints = p.noteEarly, true

@@ -12,6 +12,7 @@ import (
 
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/remote/scanargs"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -73,7 +74,7 @@ func (c *call) tail() error {
 func (c *call) newTail() (t *tail, err error) {
 	t = &tail{call: c}
 	r := &t.request
-	if *r, err = stores.ScanRequestOf(c.args(report.RangeParams()), c.stream.Schema().Unit()); err != nil {
+	if *r, err = scanargs.OfQuery(c.args(report.RangeParams()), c.stream.Schema().Unit()); err != nil {
 		return nil, err
 	}
 	r.Where = report.ResolveWhere(r.Where, c.stream.Schema().Unit()) // once for all scans

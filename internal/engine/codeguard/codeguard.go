@@ -16,6 +16,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -23,6 +24,16 @@ import (
 // ErrChanged means that a batch was not sent, or not sent again, because its codes may mean other strings now.
 var ErrChanged = disk.Sentinel("ledger: the stream went back, as after a restore, and its dictionary codes changed",
 	stream.ErrRewound)
+
+// encodeTries limits how often an append encodes its batch.
+const encodeTries = 3
+
+// MayEncodeAgain reports whether a batch should be encoded with fresh codes and retried: it was refused because its
+// codes changed, and no part of it can have been stored. try is the number of the attempt that failed, from 1.
+func MayEncodeAgain(try int, err error) bool {
+	mayBeStored := errors.Is(err, producer.ErrFateUnknown) || errors.Is(err, producer.ErrPartial)
+	return try < encodeTries && errors.Is(err, ErrChanged) && !mayBeStored
+}
 
 // A Source is a report.Source or a host.Holder that counts epochs.
 type Source interface {

@@ -24,6 +24,9 @@ var (
 // ErrFateUnknown means that the answer to a batch did not arrive.
 var ErrFateUnknown = errors.New("ledger: the batch may or may not have been appended")
 
+// ErrPartial is store.ErrPartial.
+var ErrPartial = errors.New("some partitions accepted their records of the batch")
+
 // An Instance identifies one run of a program that uses a producer's ID.
 type Instance [16]byte
 

@@ -90,7 +90,12 @@ var (
 		return s.Producer(ctx, c.Producer)
 	})
 	OpKeys = define("keys", Reads, func(ctx context.Context, s *store.Stream, c Call) (unique.Survey, error) {
-		return store.Internal(access.Key{}).SurveyKeys(ctx, s, c.Fields, c.After)
+		v, err := s.Source().View(ctx)
+		if err != nil {
+			return unique.Survey{}, err
+		}
+		defer v.Close()
+		return unique.NewSurvey(v.Snapshots[0], c.Fields, c.After)
 	})
 	OpSeal = define("seal", Changes, func(ctx context.Context, s *store.Stream, _ Call) (partition.Range, error) {
 		return single(s.Seal(ctx))
@@ -124,7 +129,7 @@ func newestBatch(ctx context.Context, s *store.Stream, c Call) (stream.ProducerI
 
 func open(ctx context.Context, s *store.Stream, _ Call) (Opened, error) {
 	parts, err := s.Parts(ctx)
-	o := Opened{Schema: s.Schema(), Layout: s.Layout(), MaxAge: store.Internal(access.Key{}).MaxAge(s)}
+	o := Opened{Schema: s.Schema(), Layout: s.Layout(), MaxAge: s.MaxAge()}
 	if h := s.Versions(); h.Len() > 1 {
 		o.History = h
 	}

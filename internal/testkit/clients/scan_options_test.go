@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/remote/scanargs"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
@@ -39,7 +39,7 @@ func scanDoors() []scanDoor {
 	client := map[string]string{"allow_unknown": "always", "spin": remote}
 	library := map[string]string{"allow_unknown": "always", "spin": "no: poll instead"}
 	routed := namesIn("server/httpapi/routes.go", `append\(scanParams\(\).*?produces`, `param\{"(\w+)"`)
-	for _, p := range store.Internal(access.Key{}).ScanParams() {
+	for _, p := range scanargs.Params() {
 		routed = append(routed, p.Name)
 	}
 	return []scanDoor{
@@ -92,10 +92,9 @@ func TestScanOptions(t *testing.T) {
 }
 
 func TestNoScanParamIsIgnored(t *testing.T) {
-	stores := store.Internal(access.Key{})
-	for _, p := range stores.ScanParams() {
+	for _, p := range scanargs.Params() {
 		value := cmp.Or(map[report.Type]string{report.Time: "-5us"}[p.Type], "1")
-		r := must(stores.ParseScan(report.Args{p.Name: value}, schema.Microsecond))
+		r := must(scanargs.Parse(report.Args{p.Name: value}, schema.Microsecond))
 		for field, got := range reflect.ValueOf(r).Fields() {
 			if got.IsZero() == strings.EqualFold(upperSnake(field.Name), p.Name) {
 				t.Errorf("with %s, %s is %v", p.Name, field.Name, got)

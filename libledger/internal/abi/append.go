@@ -84,7 +84,7 @@ func (s *openStream) append(ctx context.Context, rows []byte, ranges []Range) (i
 			s.scratches.Put(b)
 			return n, nil
 		}
-		if !stores.MayEncodeAgain(try, err) {
+		if !codeguard.MayEncodeAgain(try, err) {
 			return 0, err
 		}
 	}

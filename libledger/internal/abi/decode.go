@@ -94,7 +94,7 @@ func (r *openReader) learn(field int, rows []byte) error {
 	}
 	// The records may have arrived before a restore, and their strings after it.
 	epoch, _ := s.epochs.CodesEpoch()
-	if epoch != s.firstEpoch && stores.Rewound(ctx, s.stream, r.step.Cursor) {
+	if epoch != s.firstEpoch && s.stream.Rewound(ctx, r.step.Cursor) {
 		return fmt.Errorf("%w: the stream went back after these records were read: read again", report.ErrDictionary)
 	}
 	return nil

@@ -87,7 +87,7 @@ func Ensure(h Handle, name string, layout Layout, list []string) (Handle, error)
 	}
 	ctx, cancel := parent.call()
 	defer cancel()
-	opened, err := stores.Ensure(ctx, parent.db, name, o, c, create, symbolic)
+	opened, err := parent.db.EnsureRows(ctx, name, o, c, create, symbolic)
 	if err != nil {
 		return 0, err
 	}

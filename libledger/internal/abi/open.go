@@ -68,7 +68,7 @@ func Open(location string, list []string) (Handle, error) {
 		return 0, err
 	}
 	s.noteBlockedHandlers()
-	stores.KeepFlags(s.db) // the options have the names of flags, and not of Go's fields
+	s.db.KeepFlags() // the options have the names of flags, and not of Go's fields
 	return register(s)
 }
 

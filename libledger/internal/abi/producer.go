@@ -165,7 +165,7 @@ func Settled(h Handle) (ticket int64, _ error) {
 	p.notePoll()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return min(p.last, int64(stores.Settled(p.producer))), nil // a batch can be done before it has its ticket
+	return min(p.last, int64(p.producer.Settled())), nil // a batch can be done before it has its ticket
 }
 
 // Number implements ledger_number.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"example.com/ledger/internal/remote/scanargs"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -31,7 +32,7 @@ func Scan(h Handle, list []string) (Handle, error) {
 	var cursor store.Cursor
 	args, unit := report.Args{}, s.stream.Schema().Unit()
 	o := options{"cursor": into(&cursor, parseCursor), param: c.addParam, intParam: c.addInteger}
-	for _, p := range stores.ScanParams() {
+	for _, p := range scanargs.Params() {
 		o[p.Name] = func(text string) (err error) {
 			switch args[p.Name] = text; p.Type {
 			case report.Time: // which is never converted
@@ -50,7 +51,7 @@ func Scan(h Handle, list []string) (Handle, error) {
 	if err := o.parse(list); err != nil {
 		return 0, err
 	}
-	request, err := stores.ParseScan(args, unit)
+	request, err := scanargs.Parse(args, unit)
 	if err != nil {
 		return 0, err
 	}
@@ -72,7 +73,7 @@ func Find(h Handle, field string, ids []string) (Handle, error) {
 	if err != nil {
 		return 0, err
 	}
-	request, err := stores.FindRequest(s.stream, field, ids)
+	request, err := s.stream.FindRequest(field, ids)
 	if err != nil {
 		return 0, err
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"example.com/ledger/internal/remote/scanargs"
 )
 
 func seqsOf(reader Handle) string {
@@ -36,7 +38,7 @@ func sixTrades(t *testing.T) Handle {
 func TestScanTable(t *testing.T) {
 	s, seconds := sixTrades(t), regexp.MustCompile(`(since|until)=\d+`)
 	table := string(must(os.ReadFile("../../../internal/testkit/clients/testdata/scans.tsv")))
-	for _, p := range stores.ScanParams() {
+	for _, p := range scanargs.Params() {
 		if !strings.Contains(table, "\n"+p.Name+"=") {
 			t.Errorf("scans.tsv has no row for %s", p.Name)
 		}

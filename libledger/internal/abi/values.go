@@ -107,7 +107,7 @@ func Set(h Handle, row Rows, field, text string) error {
 	if text, err = roles.StoredInteger(s.stream.Versions(), s.stream.Schema(), m.Name, text); err != nil {
 		return err
 	}
-	number, err := stores.ParseNumber(text, m.Field)
+	number, err := values.ParseExactField(text, m.Field)
 	if err != nil {
 		return fmt.Errorf("%s: %w", field, err)
 	}

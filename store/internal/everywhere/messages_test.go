@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -44,7 +43,7 @@ func TestMessagesNameFieldsOrFlags(t *testing.T) {
 		consume := func(st *store.Stream) error {
 			return firstError(st.Consume(s.ctx, "c", store.ConsumeOptions{Amendments: store.AmendmentsApply}))
 		}
-		program, ledgerctl := s.db, store.Internal(access.Key{}).KeepFlags(s.connect())
+		program, ledgerctl := s.db, s.connect().KeepFlags()
 		for _, c := range []struct {
 			call        func(*store.Stream) error
 			field, flag string

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -30,7 +29,7 @@ func TestUnknownStringMatchesNothing(t *testing.T) {
 		if err != nil {
 			s.Fatal(err)
 		}
-		strict, err := store.Internal(access.Key{}).KeepFlags(s.connect()).Open(s.ctx, "fills", store.OpenOptions{})
+		strict, err := s.connect().KeepFlags().Open(s.ctx, "fills", store.OpenOptions{})
 		if err != nil {
 			s.Fatal(err)
 		}

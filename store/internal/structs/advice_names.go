@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 )
 
@@ -163,7 +164,7 @@ func (x *suggestion) usualScale() (scale int, isLimited bool) {
 // scaled i64. Times and most IDs also stay text in the record. Any other text goes to the dictionary.
 func (x *suggestion) textOptions() string {
 	texts := x.bare().newTexts(dictText)
-	_, notNumber := ParseNumber(texts.zeroText(), schema.I64, 0)
+	_, notNumber := values.ParseExact(texts.zeroText(), schema.I64, 0)
 	last, role := lastWord(x.Name), x.usedRole()
 	scale, isLimited := x.usualScale()
 	isAmount := scale > otherScale || hasWord(last, "value", "funds", "total", "notional", "pnl", "profit")

@@ -2,17 +2,13 @@ package structs
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math"
-	"math/big"
 	"reflect"
-	"strings"
 	"time"
 	"unsafe"
 
 	"example.com/ledger/schema"
-	"example.com/ledger/shapes"
 )
 
 // putInteger stores the low bytes of v in dst, which must be 1, 2, 4 or 8 bytes long.
@@ -85,42 +81,6 @@ func putPrintable(field unsafe.Pointer, size int, text string) bool {
 	}
 	copyValue(unsafe.Add(field, last), unsafe.Add(src, last), wordSize)
 	return bad == 0
-}
-
-// ParseField is like ParseNumber, but also accepts words such as "buy" if f is a side or kind field.
-func ParseField(text string, f schema.Field) (int64, error) {
-	if f.Scale == 0 {
-		if code, ok := shapes.ParseCode(f.Name, text); ok {
-			return int64(code), nil
-		}
-	}
-	return ParseNumber(text, f.Kind, f.Scale)
-}
-
-// ParseNumber is like schema.ParseDecimal, but also accepts forms that decimal libraries print: trailing zeros beyond
-// the scale, exponents and fractions. It never rounds.
-func ParseNumber(text string, kind schema.Kind, scale uint8) (int64, error) {
-	v, err := schema.ParseDecimal(schema.TrimZeros(text), kind, scale)
-	if !errors.Is(err, schema.ErrDecimal) {
-		return v, err
-	}
-	const exponentMax = len("+999") // refuse a longer exponent, which could take a second to expand
-	_, exponent, _ := strings.Cut(strings.ToLower(text), "e")
-	// Refuse a fraction with a leading zero, such as 010/3, because big.Rat.SetString would read the number as octal.
-	numerator, denominator, isFraction := strings.Cut(strings.TrimLeft(text, "+-"), "/")
-	octal := isFraction && (strings.HasPrefix(numerator, "0") || strings.HasPrefix(denominator, "0"))
-	if len(exponent) > exponentMax || octal || strings.Trim(text, "0123456789+-./eE") != "" {
-		return 0, err
-	}
-	exact, ok := new(big.Rat).SetString(text)
-	if !ok {
-		return 0, err
-	}
-	digits, finite := exact.FloatPrec()
-	if !finite {
-		return 0, &schema.RangeError{Kind: kind, Scale: scale, Value: fmt.Sprintf("%.40s", text), TooFine: true}
-	}
-	return schema.ParseDecimal(exact.FloatString(digits), kind, scale)
 }
 
 // countOf returns t as a count of units since 1970. It returns 0 and false if the count is inexact or overflows, or if

@@ -219,7 +219,7 @@ func (c *Codec) putWord(column *column, stored []byte, word string) error {
 }
 
 func (c *column) putDecimal(stored []byte, text string) error {
-	v, err := ParseField(text, schema.Field{Name: c.Name, Kind: c.Kind, Scale: c.decimals})
+	v, err := values.ParseExactField(text, schema.Field{Name: c.Name, Kind: c.Kind, Scale: c.decimals})
 	putInteger(stored, v)
 	outside, isOutside := errors.AsType[*schema.RangeError](err)
 	switch {
@@ -279,7 +279,7 @@ func (c *column) fittingScale(number string) string {
 			if whole, fraction, _ := strings.Cut(number, "."); c.round && len(fraction) > scale {
 				kept = strings.TrimSuffix(whole+"."+fraction[:scale], ".")
 			}
-			if _, err := ParseNumber(kept, c.Kind, uint8(scale)); err != nil {
+			if _, err := values.ParseExact(kept, c.Kind, uint8(scale)); err != nil {
 				continue
 			}
 			if scale > int(c.Scale) { // also offer the option round, because a larger scale reduces the range

@@ -18,6 +18,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 )
 
@@ -80,7 +81,7 @@ func (q quantum) MarshalJSON() ([]byte, error) {
 }
 
 func (q *quantum) UnmarshalJSON(data []byte) (err error) {
-	q.hundredths, err = ParseNumber(string(data), schema.I64, 2)
+	q.hundredths, err = values.ParseExact(string(data), schema.I64, 2)
 	return err
 }
 

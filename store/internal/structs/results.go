@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/engine/codetext"
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/text/values"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -197,7 +198,7 @@ func (r *results) setNumber(f *field, v reflect.Value, c report.Column, cell str
 	}
 	switch kind := integerKind(v.Type()); {
 	case kind != 0:
-		n, err := ParseNumber(cell, kind, f.Scale)
+		n, err := values.ParseExact(cell, kind, f.Scale)
 		if err != nil {
 			return err
 		}
@@ -217,7 +218,7 @@ func (r *results) parseTime(c report.Column, cell string) (time.Time, error) {
 		t, err := time.Parse(time.RFC3339Nano, cell)
 		return t.UTC(), err
 	}
-	n, err := ParseNumber(cell, schema.I64, 0)
+	n, err := values.ParseExact(cell, schema.I64, 0)
 	return timeOf(n, r.schema.Unit(), true), err
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 	"unsafe"
 
+	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -190,7 +191,7 @@ func (c *column) timeOfCopy(text string) time.Time {
 	// Infer a Unix time's unit from its length. From 2001 to 2262, seconds have 10 digits, and each finer unit 3 more.
 	whole, _, _ := strings.Cut(text, ".")
 	if slices.Contains([]int{10, 13, 16, 19}, len(whole)) {
-		if nanoseconds, err := ParseNumber(text, schema.I64, uint8(19-len(whole))); err == nil {
+		if nanoseconds, err := values.ParseExact(text, schema.I64, uint8(19-len(whole))); err == nil {
 			return time.Unix(0, nanoseconds)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/format/sideword"
+	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -102,7 +103,7 @@ func (c *column) spellingsOf() map[int64]string {
 	}
 	spellings := map[int64]string{}
 	for _, text := range slices.Backward(candidates) { // backwards, so that the first candidate wins
-		code, err := ParseField(text, c.Field)
+		code, err := values.ParseExactField(text, c.Field)
 		if again, unread := c.texts.readBack(text); err == nil && unread == nil && again == text {
 			spellings[code] = text
 		}
@@ -120,7 +121,7 @@ func (c *column) checkSpelling(code int64, text string) error {
 		return nil
 	}
 	again, _ := c.texts.readBack(strconv.FormatInt(code, 10))
-	if read, err := ParseField(again, c.Field); err == nil && read == code {
+	if read, err := values.ParseExactField(again, c.Field); err == nil && read == code {
 		return nil
 	}
 	return fmt.Errorf("%w: %q would be stored as the number %d, which %v does not read back; tag the field with dict "+

@@ -8,7 +8,6 @@ import (
 	"io"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
@@ -44,7 +43,7 @@ func (a *app) checkInput(ctx context.Context, s *store.Stream, f appendFlags) er
 // readAll returns the error of the first record that an append would refuse.
 func readAll(ctx context.Context, in io.Reader, s *store.Stream, o records.Options) error {
 	source, err := records.New(in, s.Schema(), o)
-	policy := retention.Policy{MaxAge: store.Internal(access.Key{}).MaxAge(s)}
+	policy := retention.Policy{MaxAge: s.MaxAge()}
 	record := make([]byte, s.Schema().Width())
 	for err == nil && ctx.Err() == nil {
 		clear(record)

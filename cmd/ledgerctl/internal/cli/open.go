@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/partition"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"
@@ -40,7 +39,7 @@ func (a *app) connect(ctx context.Context, location string) (*store.Store, error
 		OnNote:     func(text string) { a.note("ledgerctl: %s", text) },
 	})
 	if err == nil {
-		a.stores[location] = store.Internal(access.Key{}).KeepFlags(db)
+		a.stores[location] = db.KeepFlags()
 	}
 	return db, err
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/remote/scanargs"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
@@ -35,7 +36,7 @@ func (a *app) addZoneFlags(cmd *cobra.Command) {
 // scanRequest returns the scan that the flags of scanParams and --tz select.
 func (a *app) scanRequest(ranges report.Args, s *store.Stream) (store.ScanRequest, error) {
 	ranges["tz"] = a.zone.text
-	return store.Internal(access.Key{}).ScanRequestOf(ranges, s.Schema().Unit())
+	return scanargs.OfQuery(ranges, s.Schema().Unit())
 }
 
 var mistakenTime = regexp.MustCompile(`^([1-9]\d{0,6}s|20\d\d[01]\d[0-3]\d)$`)

@@ -1,4 +1,4 @@
-package store
+package scanargs
 
 import (
 	"fmt"
@@ -7,13 +7,14 @@ import (
 
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
-// ScanParams describes the scan options that interfaces such as ledgerctl and HTTP take as text. Each is named as in
-// the JSON of a ScanRequest. To add an option, list it here and set it in ParseScan; TestScanOptions then names the
-// interfaces that lack it.
-func (internalAPI) ScanParams() []report.Param {
+// Params describes the scan options that interfaces such as ledgerctl and HTTP take as text. Each is named as in
+// the JSON of a store.ScanRequest. To add an option, list it here and set it in Parse; TestScanOptions then names
+// the interfaces that lack it.
+func Params() []report.Param {
 	return append(report.RangeParams(), []report.Param{
 		{Name: "amendments", Help: "apply: the net records, after busts and corrections; ignore: no warning of them"},
 		{Name: "last", Type: report.Integer, Help: "start at the last `n` matching records"},
@@ -23,10 +24,10 @@ func (internalAPI) ScanParams() []report.Param {
 	}...)
 }
 
-// ParseScan builds a ScanRequest from text arguments, which are named as in ScanParams.
-func (api internalAPI) ParseScan(args report.Args, unit schema.Unit) (ScanRequest, error) {
+// Parse builds a store.ScanRequest from text arguments, which are named as in Params.
+func Parse(args report.Args, unit schema.Unit) (store.ScanRequest, error) {
 	numbers, switches := map[string]*uint64{"limit": new(uint64)}, map[string]bool{}
-	for _, p := range api.ScanParams() {
+	for _, p := range Params() {
 		var err error
 		switch text := args[p.Name]; {
 		case text == "":
@@ -39,20 +40,20 @@ func (api internalAPI) ParseScan(args report.Args, unit schema.Unit) (ScanReques
 			}
 		}
 		if err != nil {
-			return ScanRequest{}, &report.ArgumentError{Message: fmt.Sprintf("--%s: %v", p.Name, err)}
+			return store.ScanRequest{}, &report.ArgumentError{Message: fmt.Sprintf("--%s: %v", p.Name, err)}
 		}
 	}
 	c, err := args.Condition(unit)
-	return ScanRequest{From: (*stream.Seq)(numbers["from"]), To: (*stream.Seq)(numbers["to"]),
+	return store.ScanRequest{From: (*stream.Seq)(numbers["from"]), To: (*stream.Seq)(numbers["to"]),
 		Since: c.Since, Until: c.Until, Where: c.Where, Amendments: args["amendments"],
 		Last: numbers["last"], Limit: *numbers["limit"], Reverse: switches["reverse"], Follow: switches["follow"]}, err
 }
 
-// ScanRequestOf builds a ScanRequest from a query's range arguments, which are named as in report.RangeParams.
-func (internalAPI) ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
+// OfQuery builds a store.ScanRequest from a query's range arguments, which are named as in report.RangeParams.
+func OfQuery(args report.Args, unit schema.Unit) (store.ScanRequest, error) {
 	ranges := report.Args{"amendments": args["amendments"], "tz": args["tz"]} // omit "limit", which caps result rows
 	for _, p := range report.RangeParams() {
 		ranges[p.Name] = args[p.Name]
 	}
-	return internalAPI{}.ParseScan(ranges, unit)
+	return Parse(ranges, unit)
 }
