@@ -5,26 +5,20 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/wire"
 )
 
-// Internal returns operations for Ledger's own packages. It is not part of the supported API.
-func Internal(access.Key) internalAPI { return internalAPI{} }
-
-type internalAPI struct{}
-
 // Cluster returns what the node that the client is connected to knows of its cluster, nil if
-// the server is no node of one.
-func (internalAPI) Cluster(ctx context.Context, c *Client) (*protocol.Cluster, error) {
+// the server is no node of one. It is for ledgerctl, like Manage, and not part of the supported API.
+func (c *Client) Cluster(ctx context.Context) (*protocol.Cluster, error) {
 	return c.askCluster(ctx, &protocol.Stats{})
 }
 
 // Manage has a cluster make a change, and returns what it is then. With one address the client
 // must be connected to the node that leads: wire.ErrNotLeader says which one does. If the
 // connection breaks meanwhile the change is asked for again.
-func (internalAPI) Manage(ctx context.Context, c *Client, do protocol.Change) (*protocol.Cluster, error) {
+func (c *Client) Manage(ctx context.Context, do protocol.Change) (*protocol.Cluster, error) {
 	text, err := json.Marshal(do)
 	if err != nil {
 		return nil, err

@@ -10,20 +10,20 @@ import (
 	"example.com/ledger/stream"
 )
 
-// appendGroup appends a producer's consecutive batches with one command, all of them or none, in one term unless that
+// AppendGroup appends a producer's consecutive batches with one command, all of them or none, in one term unless that
 // is 0. b has all their records and the first one's number; its padding is zeroed. counts says how many records each
 // batch has. The result is that of all batches together. remembered is the size of the producer's window.
 //
-// The error errors.ErrUnsupported means that none was appended, and that the caller must pass the batches to appendAll.
-// A group is only a shortcut with one outcome for all its batches, whereas appendAll gives each batch its own: it
+// The error errors.ErrUnsupported means that none was appended, and that the caller must pass the batches to AppendAll.
+// A group is only a shortcut with one outcome for all its batches, whereas AppendAll gives each batch its own: it
 // stores those before a bad one, and answers a repeated one with its first result. So every failure that has certainly
-// stored nothing becomes ErrUnsupported, and appendAll finds its cause again:
+// stored nothing becomes ErrUnsupported, and AppendAll finds its cause again:
 //
 //   - The cluster's level has no groups yet, or the disk is full.
 //   - This node is not the leader, or does not find the stream.
 //   - A batch fails the checks that precede the log.
 //   - The state machine has refused the whole group, for example because some of its batches are repeats.
-func (n *Node) appendGroup(ctx context.Context, name string, b Batch, counts []uint32,
+func (n *Node) AppendGroup(ctx context.Context, name string, b Batch, counts []uint32,
 	term uint64) (_ Result, remembered int) {
 	unsupported := Result{Err: errors.ErrUnsupported}
 	if n.level.Load() < state.LevelGroups || n.room() != nil {

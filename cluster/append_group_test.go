@@ -16,13 +16,13 @@ func (b *bench) group(n *Node, number uint64, batches int) (Result, int) {
 	}
 	batch := Batch{Records: records(int(number)-1, batches),
 		AppendOptions: AppendOptions{Producer: sessionProducer, Number: number}}
-	return n.appendGroup(b.ctx, "orders", batch, counts, 0)
+	return n.AppendGroup(b.ctx, "orders", batch, counts, 0)
 }
 
 func (b *bench) single(n *Node, number uint64) Result {
 	batch := Batch{Records: records(int(number)-1, 1),
 		AppendOptions: AppendOptions{Producer: sessionProducer, Number: number}}
-	return n.AppendAll(b.ctx, "orders", []Batch{batch})[0]
+	return n.AppendAll(b.ctx, "orders", []Batch{batch}, 0)[0]
 }
 
 func TestGroupIsAppendedWholeOrNotAtAll(t *testing.T) {

@@ -34,7 +34,7 @@ const unheard = math.MaxUint64
 
 // Consumer returns the consumer of that name of a stream. It asks nobody yet.
 func (n *Node) Consumer(stream, name string) *Consumer {
-	return n.Pin(stream, [16]byte{}).Consumer(name, unheard)
+	return n.Pin(stream, [16]byte{}).Consumer(name, unheard, 0)
 }
 
 // Moves returns how often the consumer's position had been set, not committed, when the cluster

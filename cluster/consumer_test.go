@@ -86,7 +86,7 @@ func TestConsumerRemoved(t *testing.T) {
 	if err := mine.Hold(b.ctx, 4); !errors.Is(err, stream.ErrConsumerRemoved) {
 		t.Errorf("a hold after its removal: %v, want ErrConsumerRemoved", err)
 	}
-	elsewhere := n.Pin("orders", [16]byte{}).Consumer("desk", mine.Moves())
+	elsewhere := n.Pin("orders", [16]byte{}).Consumer("desk", mine.Moves(), 0)
 	if err := elsewhere.Commit(b.ctx, 4); !errors.Is(err, stream.ErrConsumerRemoved) {
 		t.Errorf("a commit after its removal: %v, want ErrConsumerRemoved", err)
 	}

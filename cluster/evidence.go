@@ -193,7 +193,7 @@ func signAdoption(fsys disk.FS, info stream.Info, o evidence.Options) error {
 	if err != nil {
 		return err
 	}
-	log, err := evidenceAPI.Open(r, o, evidence.Host{FS: fsys, Adopting: true})
+	log, err := evidence.Host{FS: fsys, Adopting: true}.Open(r, o)
 	if err == nil {
 		info.Durability, info.SyncEvery, info.Backlog = stream.Replicated, 0, stream.Backlog{}
 		_, err = log.Begin(context.Background(),

@@ -99,7 +99,7 @@ func (t *tamperEvidence) serveRoot(ctx context.Context, name string, q *rootQues
 	if err != nil {
 		return err
 	}
-	root, err := evidenceAPI.Root(ctx, log, q.Size)
+	root, err := log.Root(ctx, q.Size)
 	if err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func (t *tamperEvidence) serveBackupEnds(ctx context.Context, name string, w io.
 	if err != nil {
 		return err
 	}
-	ends, err := evidenceAPI.BackupEnds(log)
+	ends, err := log.BackupEnds()
 	if err != nil {
 		return err
 	}

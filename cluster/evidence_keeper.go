@@ -13,10 +13,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-var (
-	evidenceAPI = evidence.Internal(access.Key{})
-	emit        = stream.Internal(access.Key{}).Emit
-)
+var emit = stream.Internal(access.Key{}).Emit
 
 // A turnLock is a mutex whose waiters can give up.
 type turnLock chan struct{}
@@ -256,7 +253,7 @@ func (k *keeper) reader(ctx context.Context) (*evidence.Log, error) {
 			}
 			return k.owner.node.leaderError()
 		}
-		k.log, err = evidenceAPI.Open(k, k.owner.o.Evidence, host)
+		k.log, err = host.Open(k, k.owner.o.Evidence)
 	}
 	return k.log, err
 }

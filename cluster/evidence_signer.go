@@ -71,7 +71,7 @@ func (k *keeper) signer(ctx context.Context) (*signer, error) {
 	host.Writer, host.Keys, host.Commit, host.MaySign = true, k.owner.memberKeys, s.commit, s.maySign
 	host.Agree, host.Generation = s.agree, func() int { return k.committed().Newest().Generation }
 	host.Expired, host.BackupEnds = k.expired, k.otherBackupEnds
-	if s.log, err = evidenceAPI.Open(k, k.owner.o.Evidence, host); err != nil {
+	if s.log, err = host.Open(k, k.owner.o.Evidence); err != nil {
 		return nil, err
 	}
 	s.ctx, s.stop = k.owner.roles.whileLeading(k.ctx, term)
@@ -169,7 +169,7 @@ func (k *keeper) keepSigning(w *watch) error {
 	if now := (watch{s, k.committed().Newest().Generation}); *w != now {
 		w.close()
 		*w = now
-		service := evidenceAPI.Run(s.log, nil, func(err error) {
+		service := s.log.Serve(func(err error) {
 			if k.report(err); !k.leadershipEnded(err) {
 				k.checkIn(0)
 				signal(k.wake)

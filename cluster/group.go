@@ -28,12 +28,9 @@ type Result struct {
 // AppendAll appends batches to a stream in their order, as Append would one by one, but waits
 // for all of them together. A batch is appended though one before it may have failed: whoever
 // doesn't want that numbers them, and gets stream.ErrProducerGap.
-func (n *Node) AppendAll(ctx context.Context, name string, batches []Batch) []Result {
-	return n.appendAll(ctx, name, batches, 0)
-}
-
-// appendAll is AppendAll in one term only, unless that is 0.
-func (n *Node) appendAll(ctx context.Context, name string, batches []Batch, term uint64) []Result {
+//
+// Unless term is 0, the batches are appended in that term of the leader or not at all.
+func (n *Node) AppendAll(ctx context.Context, name string, batches []Batch, term uint64) []Result {
 	results := make([]Result, len(batches))
 	e, st, err := n.find(ctx, name)
 	if err = errors.Join(err, n.room()); err != nil {
@@ -71,16 +68,10 @@ func (n *Node) appendAll(ctx context.Context, name string, batches []Batch, term
 	return results
 }
 
-// Producer returns the number of the newest batch that a producer has appended to a stream by
-// any node, 0 if there is none. One that was under way when Producer was called counts, too: it is
-// waited for. That costs as much as an append. Errors: stream.ErrNotFound, ctx's.
-func (n *Node) Producer(ctx context.Context, name string, id stream.ProducerID) (newest uint64, err error) {
-	p, err := n.producerInfo(ctx, name, id)
-	return p.Newest, err
-}
-
-// producerInfo is Producer with the records of that batch.
-func (n *Node) producerInfo(ctx context.Context, name string, id stream.ProducerID) (p stream.ProducerInfo, err error) {
+// Producer returns the newest batch that a producer has appended to a stream by
+// any node; its number is 0 if there is none. One that was under way when Producer was called counts, too:
+// it is waited for. That costs as much as an append. Errors: stream.ErrNotFound, ctx's.
+func (n *Node) Producer(ctx context.Context, name string, id stream.ProducerID) (p stream.ProducerInfo, err error) {
 	if err := n.settle(ctx); err != nil {
 		return p, err
 	}
@@ -178,4 +169,13 @@ func (e *engine) lookAt(ctx context.Context, number uint32, f func(*state.State,
 		}
 		return f(s, st)
 	})
+}
+
+// ProducersFile returns the producers of a stream as far as the node has applied them, or nil.
+func (n *Node) ProducersFile(ctx context.Context, name string) (file []byte, err error) {
+	err = n.Pin(name, [16]byte{}).look(ctx, func(st *state.Stream) error {
+		file = st.ProducersFile()
+		return nil
+	})
+	return file, err
 }

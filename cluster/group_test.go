@@ -21,11 +21,11 @@ func TestProducerBehindAppend(t *testing.T) {
 		dying, die := context.WithTimeout(b.ctx, time.Duration(i%8)*100*time.Microsecond)
 		_, _, _ = b.leader().AppendWith(dying, "orders", records(i, 1), AppendOptions{Producer: id, Number: newest + 1})
 		die()
-		var err error
-		if newest, err = b.nodes[i%3].Producer(b.ctx, "orders", id); err != nil {
+		batch, err := b.nodes[i%3].Producer(b.ctx, "orders", id)
+		if err != nil {
 			t.Fatal(err)
 		}
-		newest++
+		newest = batch.Newest + 1
 		if _, _, err := b.leader().AppendWith(b.ctx, "orders", records(i, 2), AppendOptions{Producer: id, Number: newest}); err != nil {
 			t.Fatalf("the batch after the newest, %d: %v", newest, err)
 		}
@@ -49,7 +49,7 @@ func TestPackedAppends(t *testing.T) {
 		next += n
 	}
 	for _, x := range b.leader().AppendAll(b.ctx, "orders", []Batch{{Records: records(next, 200)},
-		{Records: records(next+200, 3), Count: 3}, {Records: records(next+203, 1200)}}) {
+		{Records: records(next+200, 3), Count: 3}, {Records: records(next+203, 1200)}}, 0) {
 		if x.Err != nil {
 			t.Fatal(x.Err)
 		}

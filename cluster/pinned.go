@@ -24,9 +24,9 @@ type Pinned struct {
 func (n *Node) Pin(name string, id [16]byte) Pinned { return Pinned{n: n, name: name, id: id} }
 
 // Consumer is Node.Consumer for this stream only, and for a program that has heard of the consumer before, through
-// another node perhaps, when Moves was as given.
-func (p Pinned) Consumer(name string, moves uint64) *Consumer {
-	return &Consumer{n: p.n, stream: p.name, id: p.id, name: name, moves: moves}
+// another node perhaps, when Moves was as given. Unless term is 0, its changes take effect in that term or not at all.
+func (p Pinned) Consumer(name string, moves, term uint64) *Consumer {
+	return &Consumer{n: p.n, stream: p.name, id: p.id, name: name, moves: moves, term: term}
 }
 
 // check compares the ID of the stream that has the name now.

@@ -57,7 +57,7 @@ func (e *evolving) write(batches int) {
 		rows := e.model.RandomRows(e.rng, v, 1+e.rng.IntN(100), e.rng.IntN(2) == 0)
 		e.number++
 		o := AppendOptions{Producer: stream.ProducerID{1}, Number: e.number, Schema: v.Schema}
-		e.ok(e.atLeader(func(n *Node) error { return n.AppendAll(e.ctx, "orders", []Batch{{rows, 0, o}})[0].Err }))
+		e.ok(e.atLeader(func(n *Node) error { return n.AppendAll(e.ctx, "orders", []Batch{{rows, 0, o}}, 0)[0].Err }))
 	}
 }
 

@@ -17,7 +17,8 @@ func TestCount(t *testing.T) {
 	if err := n.Create(b.ctx, "orders", StreamOptions{Schema: orders}); err != nil {
 		t.Fatal(err)
 	}
-	r := n.AppendAll(b.ctx, "orders", []Batch{{Records: records(0, 2), Count: 3}, {Records: records(0, 2), Count: 2}})
+	r := n.AppendAll(b.ctx, "orders",
+		[]Batch{{Records: records(0, 2), Count: 3}, {Records: records(0, 2), Count: 2}}, 0)
 	if !errors.Is(r[0].Err, stream.ErrBatchSize) || r[1].Err != nil || r[1].First != 0 {
 		t.Errorf("%+v", r)
 	}

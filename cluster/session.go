@@ -191,7 +191,9 @@ func (s *Session) openLocal(ctx context.Context, name string, rivals []*Session)
 		}
 	}
 	if err == nil {
-		s.newest, err = s.n.Producer(ctx, name, s.o.Producer)
+		var batch stream.ProducerInfo
+		batch, err = s.n.Producer(ctx, name, s.o.Producer)
+		s.newest = batch.Newest
 	}
 	return err
 }

@@ -28,8 +28,11 @@ func (n *Node) Stats(name string) (stream.Stats, error) {
 	return s, err
 }
 
+// OnAppend makes n call notify before it applies an append, whichever node has received that. notify must be quick.
+func (n *Node) OnAppend(notify func()) { n.onAppend.Store(&notify) }
+
 // OnSync makes n call observe with the duration of each synced write to the Raft log. observe must be quick.
-func (internalAPI) OnSync(n *Node, observe func(time.Duration)) { n.onSync.Store(&observe) }
+func (n *Node) OnSync(observe func(time.Duration)) { n.onSync.Store(&observe) }
 
 // doTimed carries out a write to the log, and reports its duration if it syncs.
 func (e *engine) doTimed(w core.Write) error {

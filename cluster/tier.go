@@ -57,15 +57,11 @@ type tierNode interface {
 	each(ctx context.Context, name string, f func(*engine, *listed) error) error
 }
 
-// SetTier sets the bucket of a stream or of a whole set. settings is the String of a tier.Settings, or ""
+// set sets the bucket of a stream or of a whole set. r.Settings is the String of a tier.Settings, or ""
 // for no bucket. No object is moved. The leader first checks that it can write there; every other node
 // needs access, too. Errors: ErrNotLeader, ErrBusy, ErrUnknown, ErrLevel, stream.ErrOption,
 // stream.ErrNotFound, tier.ErrUnavailable for an empty bucket that the cluster has used, and those of the bucket.
-func (internalAPI) SetTier(ctx context.Context, n *Node, name, settings string) error {
-	return n.tiers.set(ctx, name, TierRequest{Settings: settings})
-}
-
-// set is SetTier. With r.Afresh it accepts a bucket that has lost what the cluster stored there.
+// With r.Afresh it accepts a bucket that has lost what the cluster stored there.
 func (t *tiering) set(ctx context.Context, name string, r TierRequest) error {
 	settings, afresh := r.Settings, r.Afresh
 	e, l, err := t.node.lookup(ctx, name)
@@ -151,13 +147,9 @@ func locationOf(settings string) (at struct{ URL, Endpoint string }) {
 	return at
 }
 
-// UploadTier uploads the sealed segments of a stream or set now. The leader also does that every few
-// seconds. It then brings back the expired records that the settings keep. Errors: those of SetTier,
+// upload uploads the sealed segments of a stream or set now. The leader also does that every few
+// seconds. It then brings back the expired records that the settings keep. Errors: those of set,
 // tier.ErrFenced, tier.ErrForked.
-func (internalAPI) UploadTier(ctx context.Context, n *Node, name string) (TierReport, error) {
-	return n.tiers.upload(ctx, name, "")
-}
-
 func (t *tiering) upload(ctx context.Context, name, principal string) (TierReport, error) {
 	return t.each(ctx, name, func(j *tierJob) (TierReport, error) {
 		j.principal = principal
@@ -169,13 +161,9 @@ func (t *tiering) upload(ctx context.Context, name, principal string) (TierRepor
 	})
 }
 
-// AdoptTier makes this cluster the owner of the bucket of a stream or set, and fences the previous one.
-// It is needed after a restore or RecoverAlone. Errors: those of SetTier, and tier.ErrForked if the
+// adopt makes this cluster the owner of the bucket of a stream or set, and fences the previous one.
+// It is needed after a restore or RecoverAlone. Errors: those of set, and tier.ErrForked if the
 // bucket has records that the cluster lacks.
-func (internalAPI) AdoptTier(ctx context.Context, n *Node, name string) error {
-	return n.tiers.adopt(ctx, name)
-}
-
 func (t *tiering) adopt(ctx context.Context, name string) error {
 	var refusals []error
 	_, err := t.each(ctx, name, func(j *tierJob) (TierReport, error) {

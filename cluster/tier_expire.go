@@ -16,12 +16,8 @@ import (
 // bySettings, in place of a number of days, expires by the bucket's settings. Raising those takes the expiry back.
 const bySettings = 0
 
-// ExpireTier erases from the bucket the oldest segments whose records are all older than keepDays. Raising the
-// stream's setting does not bring them back. Errors: those of UploadTier.
-func (internalAPI) ExpireTier(ctx context.Context, n *Node, name string, keepDays int) (TierReport, error) {
-	return n.tiers.expire(ctx, name, TierRequest{KeepDays: keepDays})
-}
-
+// expire erases from the bucket the oldest segments whose records are all older than r.KeepDays. Raising the
+// stream's setting does not bring them back. Errors: those of upload.
 func (t *tiering) expire(ctx context.Context, name string, r TierRequest) (TierReport, error) {
 	days := r.KeepDays
 	if r.BySettings {

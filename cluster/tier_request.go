@@ -25,13 +25,13 @@ import (
 // A TierAction is what a TierRequest asks for.
 type TierAction string
 
-// The actions are the methods of Node with those names.
+// The actions.
 const (
-	SetTier    TierAction = "set"
-	UploadTier TierAction = "upload"
-	AdoptTier  TierAction = "adopt"
-	ExpireTier TierAction = "expire"
-	RepairTier TierAction = "repair"
+	SetTier    TierAction = "set"    // choose the bucket, or none; no object is moved
+	UploadTier TierAction = "upload" // upload the sealed segments now
+	AdoptTier  TierAction = "adopt"  // own the bucket, and fence the previous owner
+	ExpireTier TierAction = "expire" // erase old records from the bucket
+	RepairTier TierAction = "repair" // mend the bucket
 )
 
 // A TierRequest is an operation on the bucket of a replicated stream.
@@ -264,23 +264,34 @@ func (t *tiering) do(ctx context.Context, q tierQuestion) (r TierReport, err err
 	}
 	ctx, cancel := t.roles.whileLeading(ctx, now.Term)
 	defer cancel()
-	switch q.Action {
-	case SetTier:
-		err = t.set(ctx, q.Stream, q.TierRequest)
-	case UploadTier:
-		r, err = t.upload(ctx, q.Stream, q.Principal)
-	case AdoptTier:
-		err = t.adopt(ctx, q.Stream)
-	case ExpireTier:
-		r, err = t.expire(ctx, q.Stream, q.TierRequest)
-	case RepairTier:
-		r, err = t.repair(ctx, q.Stream)
-	default:
-		err = fmt.Errorf("%w: tier action %.40q", stream.ErrOption, q.Action)
-	}
+	r, err = t.act(ctx, q.Stream, q.TierRequest)
 	interrupted := ctx.Err() != nil || errors.Is(err, ErrNotLeader)
 	if err != nil && interrupted {
 		err = errors.Join(ErrUnknown, err)
+	}
+	return r, err
+}
+
+// Tier is RequestTier within the leader's process. It does not retry. Errors: ErrNotLeader, ErrBusy, ErrUnknown,
+// ErrLevel, stream.ErrOption, stream.ErrNotFound, tier.ErrFenced, tier.ErrForked, and those of the bucket.
+func (n *Node) Tier(ctx context.Context, name string, r TierRequest) (TierReport, error) {
+	return n.tiers.act(ctx, name, r)
+}
+
+func (t *tiering) act(ctx context.Context, name string, q TierRequest) (r TierReport, err error) {
+	switch q.Action {
+	case SetTier:
+		err = t.set(ctx, name, q)
+	case UploadTier:
+		r, err = t.upload(ctx, name, q.Principal)
+	case AdoptTier:
+		err = t.adopt(ctx, name)
+	case ExpireTier:
+		r, err = t.expire(ctx, name, q)
+	case RepairTier:
+		r, err = t.repair(ctx, name)
+	default:
+		err = fmt.Errorf("%w: tier action %.40q", stream.ErrOption, q.Action)
 	}
 	return r, err
 }

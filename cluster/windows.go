@@ -11,7 +11,7 @@ import (
 
 // DeclareKeys makes all nodes save the keys inside a window before they drop records. Below the level for that, the
 // error is errors.ErrUnsupported.
-func (internalAPI) DeclareKeys(ctx context.Context, n *Node, name string, w savedkeys.Window) error {
+func (n *Node) DeclareKeys(ctx context.Context, name string, w savedkeys.Window) error {
 	err := n.requireLevel(ctx, state.LevelWindows, "saved keys")
 	if errors.Is(err, ErrLevel) {
 		return errors.ErrUnsupported

@@ -5,7 +5,6 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/dictfile"
 )
@@ -41,15 +40,11 @@ type Host struct {
 	Commit func(ctx context.Context, generation int, offset int64, payload []byte) error
 }
 
-// Internal returns operations for Ledger's own packages. It is not part of the supported API.
-func Internal(access.Key) internalAPI { return internalAPI{} }
-
-type internalAPI struct{}
-
-func (internalAPI) Open(src Source, o Options, host Host) (*Log, error) { return open(src, o, host) }
+// Open is the function Open for a stream that this host keeps.
+func (h Host) Open(src Source, o Options) (*Log, error) { return open(src, o, h) }
 
 // Root returns the root over the first size leaves. What the log does not cover is hashed from the records.
-func (internalAPI) Root(ctx context.Context, l *Log, size int64) (root Hash, err error) {
+func (l *Log) Root(ctx context.Context, size int64) (root Hash, err error) {
 	err = l.reading(ctx, func(t *tree) error {
 		return l.withRecords(ctx, t, func(r *records) error {
 			r.hashGaps = size > t.size()
@@ -61,7 +56,7 @@ func (internalAPI) Root(ctx context.Context, l *Log, size int64) (root Hash, err
 }
 
 // BackupEnds returns where the backups of this replica end inside a segment.
-func (internalAPI) BackupEnds(l *Log) ([]uint64, error) {
+func (l *Log) BackupEnds() ([]uint64, error) {
 	snap, err := l.src.Snapshot()
 	if err != nil {
 		return nil, err
@@ -70,7 +65,6 @@ func (internalAPI) BackupEnds(l *Log) ([]uint64, error) {
 	return l.backupEnds(snap)
 }
 
-// Run starts the background work of Serve for any Log. The callbacks may be nil.
-func (internalAPI) Run(l *Log, signed func(), failed func(error)) *Service {
-	return run(l, nil, signed, failed)
-}
+// Serve starts the background work of the function Serve for a Log from Host.Open. failed, which may be nil, is told
+// of each failure.
+func (l *Log) Serve(failed func(error)) *Service { return run(l, nil, nil, failed) }

@@ -83,6 +83,24 @@ func Presets() (names []string) {
 	return names
 }
 
+// DescribePreset returns the summary of a preset and the lines of its description.
+func DescribePreset(name string) (about string, lines []string, ok bool) {
+	p, ok := source.ByName(name)
+	if !ok {
+		return "", nil, false
+	}
+	if p.Doc != "" {
+		lines = append(lines, p.Doc)
+	}
+	if s, err := p.Schema(); err == nil {
+		lines = append(lines, "a new stream has "+s.String())
+	}
+	return p.About, append(lines, p.Describe()...), true
+}
+
+// SheetAsCSV returns the only sheet of a small workbook as CSV.
+func SheetAsCSV(workbook io.Reader) (string, error) { return source.SheetAsCSV(workbook) }
+
 // Import appends files to a stream or set of partitions. If there is none with that name, it creates a
 // stream with default settings; call Store.Create first to choose others.
 //

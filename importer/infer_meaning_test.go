@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"example.com/ledger/importer"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/schema"
 )
 
@@ -289,7 +289,7 @@ func TestInferenceKeepsOddAccountsAndBadTrades(t *testing.T) {
 		t.Errorf("%v, want the column of accounts", err)
 	}
 	_, err = emptySite(t).infer(direct, importer.Options{}, usualHeader+tradedAt+",A,Buy,3,1\n"+tradedAt+",A,Buy,3,1x")
-	if advice := importer.Internal(access.Key{}).RowAdvice(err); advice == "" || strings.Contains(advice, "--rejects") {
-		t.Errorf("%v has the advice %q", err, advice)
+	if row, ok := errors.AsType[importing.RowFailure](err); !ok || strings.Contains(row.RowAdvice(), "--rejects") {
+		t.Errorf("%v has no advice, or that of --rejects", err)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/cluster"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
@@ -83,8 +82,7 @@ func (standalone) consumer(_ context.Context, h *Handle, m *protocol.Commit,
 
 func (n clustered) consumer(ctx context.Context, h *Handle, m *protocol.Commit,
 	heard, term uint64) (p stream.Position, moves uint64, err error) {
-	c := n.pinned(h).Consumer(m.Name, heard)
-	cluster.Internal(access.Key{}).RestrictToTerm(c, term)
+	c := n.pinned(h).Consumer(m.Name, heard, term)
 	if m.Action == protocol.ActionPosition {
 		err = n.throughLeader(ctx, func(ctx context.Context) (err error) {
 			p, err = c.Position(ctx)

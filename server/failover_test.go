@@ -9,7 +9,6 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
@@ -52,7 +51,7 @@ func TestClientLeavesSilentLeader(t *testing.T) {
 	p := openProducer(t, s, stream.ProducerID{}, store.ProducerOptions{})
 	check(t, appendRecord(ctx, p))
 
-	now, err := client.Internal(access.Key{}).Cluster(ctx, c)
+	now, err := c.Cluster(ctx)
 	check(t, err)
 	old := members[now.Node-1]
 	silent.Store(old.address)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/store"
@@ -49,7 +48,7 @@ func (w nodeWriter) Append(ctx context.Context, rows []byte, o stream.AppendOpti
 			"%w: %s has several versions, so raw records must name theirs: call useSchema",
 			stream.ErrSchemaChanged, w.h.Name())
 	}
-	x := w.node.AppendAll(ctx, w.h.Name(), []cluster.Batch{w.batch(rows, o)})[0]
+	x := w.node.AppendAll(ctx, w.h.Name(), []cluster.Batch{w.batch(rows, o)}, 0)[0]
 	return appendedOf(x), fromCluster(x.Err)
 }
 
@@ -64,7 +63,7 @@ func (w nodeWriter) AppendChain(ctx context.Context, s host.Session, chain []hos
 		batches[i] = w.chained(s, &chain[i])
 	}
 	broken := false
-	results := cluster.Internal(access.Key{}).AppendAllInTerm(ctx, w.node, w.h.Name(), batches, chain[0].Term)
+	results := w.node.AppendAll(ctx, w.h.Name(), batches, chain[0].Term)
 	for i, x := range results {
 		chain[i].Appended, chain[i].Err = appendedOf(x), appendError(x.Err, broken)
 		broken = chain[i].Err != nil
@@ -91,8 +90,7 @@ func (w nodeWriter) appendGroup(ctx context.Context, s host.Session, chain []hos
 	defer all.Release()
 	batch := w.chained(s, &chain[0])
 	batch.Records = all.Rows
-	api := cluster.Internal(access.Key{})
-	x, remembered := api.AppendGroup(ctx, w.node, w.h.Name(), batch, all.Counts, chain[0].Term)
+	x, remembered := w.node.AppendGroup(ctx, w.h.Name(), batch, all.Counts, chain[0].Term)
 	if errors.Is(x.Err, errors.ErrUnsupported) {
 		return false
 	}
@@ -138,7 +136,7 @@ func (w nodeWriter) askLeader(ctx context.Context, f func(context.Context) error
 
 func (w nodeWriter) NewestBatch(ctx context.Context, id stream.ProducerID) (newest stream.ProducerInfo, err error) {
 	err = w.askLeader(ctx, func(ctx context.Context) (err error) {
-		newest, err = cluster.Internal(access.Key{}).ProducerInfo(ctx, w.node, w.h.Name(), id)
+		newest, err = w.node.Producer(ctx, w.h.Name(), id)
 		return err
 	})
 	return newest, err
@@ -154,7 +152,7 @@ func (w nodeWriter) Settle(ctx context.Context) error {
 
 func (w nodeWriter) DeclareKeys(ctx context.Context, window savedkeys.Window) error {
 	return w.askLeader(ctx, func(ctx context.Context) error {
-		return cluster.Internal(access.Key{}).DeclareKeys(ctx, w.node, w.h.Name(), window)
+		return w.node.DeclareKeys(ctx, w.h.Name(), window)
 	})
 }
 

@@ -21,7 +21,6 @@ import (
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/backup"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
@@ -187,7 +186,7 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	if o.Node != nil {
 		r.mode, r.owns = clustered{r, o.Node}, false
 		r.scans.idle.watch(o.Node)
-		cluster.Internal(access.Key{}).OnSync(o.Node, r.logSyncs.observe)
+		o.Node.OnSync(r.logSyncs.observe)
 	}
 	if r.owns && o.BackgroundInterval >= 0 {
 		r.upkeep = newUpkeep(r)

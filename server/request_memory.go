@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/schema"
 	"example.com/ledger/wire"
 )
@@ -27,19 +26,8 @@ const pauseTime = 30 * time.Second
 
 var errPaused = fmt.Errorf("%w: the reader has paused for %v with memory that others need", wire.ErrOverloaded, pauseTime)
 
-// Internal returns operations for Ledger's own packages. It is not part of the supported API.
-func Internal(access.Key) internalAPI { return internalAPI{} }
-
-type internalAPI struct{}
-
-// HoldRequest is holdRequest, for the HTTP API.
-func (internalAPI) HoldRequest(r *Registry, who *Principal, s *schema.Schema, size int,
-	conditions ...string) (release func(), err error) {
-	return r.holdRequest(who, s, size, conditions...)
-}
-
-// holdRequest charges a scan or query of size bytes until release is called. A short one is free.
-func (r *Registry) holdRequest(who *Principal, s *schema.Schema, size int,
+// HoldRequest charges a scan or query of size bytes until release is called. A short one is free.
+func (r *Registry) HoldRequest(who *Principal, s *schema.Schema, size int,
 	conditions ...string) (release func(), err error) {
 	if size <= expressionMax {
 		return func() {}, nil
@@ -98,5 +86,5 @@ func (x *call) holdMemory(s *schema.Schema) (release func(), err error) {
 	}
 	x.holdsText = x.size > expressionMax
 	x.holdsTables = x.Scan.Amendments == "apply" || x.Query.Name != "" && !x.Query.Follows()
-	return x.conn.server.registry.holdRequest(x.conn.who, s, x.size, conditions...)
+	return x.conn.server.registry.HoldRequest(x.conn.who, s, x.size, conditions...)
 }

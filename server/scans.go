@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/parallel"
 )
 
@@ -175,7 +174,7 @@ type lender struct {
 func (l *lender) noteAppend() { l.appends.Note(parallel.Now()) }
 
 // watch makes l give way to the appends that other nodes replicate, which pass no handler of this server.
-func (l *lender) watch(n *cluster.Node) { cluster.Internal(access.Key{}).OnAppend(n, l.noteAppend) }
+func (l *lender) watch(n *cluster.Node) { n.OnAppend(l.noteAppend) }
 
 // workers returns how many workers of a scan may run now.
 func (l *lender) workers(granted int) int {

@@ -8,9 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/cluster"
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wireconsumer"
@@ -271,7 +269,7 @@ func (p *servedPart) ReplicatedProducers(ctx context.Context) ([]byte, error) {
 	if !ok {
 		return nil, nil
 	}
-	return cluster.Internal(access.Key{}).ProducersFile(ctx, w.node, p.h.Name())
+	return w.node.ProducersFile(ctx, p.h.Name())
 }
 
 func (p *servedPart) Complete(_ context.Context, d *store.Description) {

@@ -17,7 +17,6 @@ import (
 
 	"example.com/ledger/bench/internal/source"
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/shapes"
 	"example.com/ledger/tier"
 )
@@ -129,10 +128,10 @@ func BenchmarkSteady(b *testing.B) {
 			if !tiered {
 				return l.rate(b, n, "fills", lasting(turn))
 			}
-			check(b, cluster.Internal(access.Key{}).SetTier(ctx, n, "fills", newBucket()))
+			check(b, setTier(ctx, n, "fills", newBucket()))
 			return l.rate(b, n, "fills", func() error {
 				time.Sleep(turn)
-				_, err := cluster.Internal(access.Key{}).UploadTier(ctx, n, "fills")
+				_, err := n.Tier(ctx, "fills", cluster.TierRequest{Action: cluster.UploadTier})
 				return err
 			})
 		}
@@ -156,10 +155,10 @@ func BenchmarkBacklog(b *testing.B) {
 			check(b, err)
 		}
 		upload := func() error {
-			if err := cluster.Internal(access.Key{}).SetTier(ctx, n, "old", newBucket()); err != nil {
+			if err := setTier(ctx, n, "old", newBucket()); err != nil {
 				return err
 			}
-			_, err := cluster.Internal(access.Key{}).UploadTier(ctx, n, "old")
+			_, err := n.Tier(ctx, "old", cluster.TierRequest{Action: cluster.UploadTier})
 			return err
 		}
 		check(b, upload())
@@ -174,4 +173,9 @@ func BenchmarkBacklog(b *testing.B) {
 			return during / ((before + l.rate(b, n, "fills", lasting(turn/2))) / 2)
 		}
 	})
+}
+
+func setTier(ctx context.Context, n *cluster.Node, name, settings string) error {
+	_, err := n.Tier(ctx, name, cluster.TierRequest{Action: cluster.SetTier, Settings: settings})
+	return err
 }

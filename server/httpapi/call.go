@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/server"
@@ -91,8 +90,7 @@ func (c *call) holdMemory() (release func(), err error) {
 			conditions = append(conditions, c.params.Get(name))
 		}
 	}
-	servers := server.Internal(access.Key{})
-	return servers.HoldRequest(c.h.registry, c.who.Principal, c.stream.Schema(), len(c.r.URL.RawQuery), conditions...)
+	return c.h.registry.HoldRequest(c.who.Principal, c.stream.Schema(), len(c.r.URL.RawQuery), conditions...)
 }
 
 // open opens the stream once it is as fresh as max_staleness asks for, and reports its age in seconds.

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
@@ -66,8 +65,10 @@ func TestMetricsOfANodeWithoutItsBucket(t *testing.T) {
 	t.Cleanup(func() { must(node.Close()) })
 	must(errors.Join(node.Barrier(ctx), os.Mkdir(bucket, 0o750)))
 	must(node.Create(ctx, "cold", cluster.StreamOptions{Schema: s, Capacity: 8}))
-	must(cluster.Internal(access.Key{}).SetTier(ctx, node, "cold", tier.Settings{URL: "file://" + filepath.ToSlash(bucket)}.String()))
-	_, err = cluster.Internal(access.Key{}).UploadTier(ctx, node, "cold")
+	settings := tier.Settings{URL: "file://" + filepath.ToSlash(bucket)}
+	_, err = node.Tier(ctx, "cold", cluster.TierRequest{Action: cluster.SetTier, Settings: settings.String()})
+	must(err)
+	_, err = node.Tier(ctx, "cold", cluster.TierRequest{Action: cluster.UploadTier})
 	must(errors.Join(err, os.Rename(bucket, bucket+".away")))
 	_, _, err = node.Append(ctx, "cold", trades(t, s, 0, 9))
 	must(err)

@@ -379,6 +379,22 @@ func (e *RowError) Error() string {
 // reason is what is wrong, without the prefix of our packages.
 func (e *RowError) reason() string { return strings.TrimPrefix(e.Err.Error(), "ledger: ") }
 
+// RowAdvice implements importing.RowFailure.
+func (e *RowError) RowAdvice() string {
+	if strings.HasSuffix(e.Err.Error(), "is not valid UTF-8") {
+		return "convert the file from its own encoding, as with iconv -f WINDOWS-1252 -t UTF-8"
+	}
+	advice := "correct the row, or skip bad rows with --rejects FILE"
+	if e.AmongTrades {
+		advice = "correct the row, since positions would be wrong without a trade"
+	}
+	if e.MayBeOtherKind {
+		return advice + "; if it is no trade, select rows with --only COLUMN=VALUE or --skip COLUMN=VALUE, or " +
+			"store it with --change"
+	}
+	return advice
+}
+
 // Unwrap returns the cause.
 func (e *RowError) Unwrap() error { return e.Err }
 

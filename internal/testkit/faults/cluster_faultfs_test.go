@@ -27,7 +27,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.com/ledger/client"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/store"
 )
@@ -337,7 +336,7 @@ func (m *machine) ask() (*protocol.Cluster, error) {
 			return nil, err
 		}
 	}
-	now, err := client.Internal(access.Key{}).Cluster(ctx, c)
+	now, err := c.Cluster(ctx)
 	m.mu.Lock()
 	if err == nil && m.watch == nil && !m.off {
 		m.watch, c = c, nil
@@ -352,7 +351,7 @@ func (m *machine) ask() (*protocol.Cluster, error) {
 // manage has the cluster make a change.
 func (g *group) manage(do protocol.Change) error {
 	return g.withClient(func(ctx context.Context, c *client.Client) error {
-		_, err := client.Internal(access.Key{}).Manage(ctx, c, do)
+		_, err := c.Manage(ctx, do)
 		return err
 	})
 }

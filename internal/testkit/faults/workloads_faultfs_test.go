@@ -11,8 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/client"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -207,7 +205,7 @@ func (w *administrator) run(d *desk, rng *rand.Rand) error {
 			}
 			count(err)
 		case 2:
-			_, err := client.Internal(access.Key{}).Manage(d.ctx, c, protocol.Change{Lead: new(uint64(0))})
+			_, err := c.Manage(d.ctx, protocol.Change{Lead: new(uint64(0))})
 			count(err)
 		default:
 			err = useStream(d, rng, fmt.Sprint("scratch", step), c.Store(), count)

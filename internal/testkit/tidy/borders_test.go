@@ -2,8 +2,13 @@ package tidy
 
 import (
 	"bytes"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
 	"maps"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -31,5 +36,48 @@ func TestContextCarriesOnlyWaitsAndLimits(t *testing.T) {
 	})
 	for pkg := range needless {
 		t.Errorf("contextValues: %s needs no exception", pkg)
+	}
+}
+
+// internalMethodsMax limits the operations that the packages of this module offer only to each other.
+const internalMethodsMax = 30
+
+// uncounted lists the packages whose internal methods are being replaced.
+var uncounted = []string{"metrics", "partition", "query", "report", "segment", "stream", "tier", "verify"}
+
+// isInternalMethod reports whether a function is behind an Internal, or takes the key itself.
+func isInternalMethod(f *ast.FuncDecl) bool {
+	if f.Recv != nil && types.ExprString(f.Recv.List[0].Type) == "internalAPI" {
+		return true
+	}
+	isKey := func(param *ast.Field) bool { return types.ExprString(param.Type) == "access.Key" }
+	return f.Name.Name != "Internal" && slices.ContainsFunc(f.Type.Params.List, isKey)
+}
+
+// TestInternalMethodsAreFewAndJustified: a layer that needs more from another gets a type or an option, or the code
+// moves to where it is used.
+func TestInternalMethodsAreFewAndJustified(t *testing.T) {
+	var methods []string
+	sources(t, func(name string, content []byte) {
+		if strings.HasSuffix(name, "_test.go") || slices.Contains(uncounted, path.Dir(name)) {
+			return
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), name, content, parser.ParseComments)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, decl := range file.Decls {
+			f, ok := decl.(*ast.FuncDecl)
+			if !ok || !isInternalMethod(f) {
+				continue
+			}
+			methods = append(methods, path.Dir(name)+"."+f.Name.Name)
+			if !strings.Contains(f.Doc.Text(), "\nNot public: ") {
+				t.Errorf(`%s: the comment of %s needs a paragraph "Not public: " with the reason`, name, f.Name.Name)
+			}
+		}
+	})
+	if len(methods) == 0 || len(methods) > internalMethodsMax {
+		t.Errorf("%d internal methods, want 1 to %d: %s", len(methods), internalMethodsMax, strings.Join(methods, " "))
 	}
 }

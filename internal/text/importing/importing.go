@@ -95,3 +95,10 @@ func (r *Report) Continue(earlier Report) {
 	r.Appended += earlier.Appended
 	r.Duplicates -= min(r.Duplicates, earlier.Appended)
 }
+
+// A RowFailure is the error of an import that has failed at a row that its rejects would have taken.
+type RowFailure interface {
+	error
+	// RowAdvice returns what to do about the row.
+	RowAdvice() string
+}

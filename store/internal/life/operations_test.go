@@ -9,7 +9,6 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/internal/testkit/volumetest"
@@ -190,8 +189,8 @@ func (l *life) upload() {
 	settings := tier.Settings{URL: l.bucketURL(), Compress: l.compress}.String()
 	if clustered(l) {
 		leader := l.leader().member
-		l.check(cluster.Internal(access.Key{}).SetTier(l.ctx, leader, streamName, settings))
-		l.ok(cluster.Internal(access.Key{}).UploadTier(l.ctx, leader, streamName))
+		l.ok(leader.Tier(l.ctx, streamName, cluster.TierRequest{Action: cluster.SetTier, Settings: settings}))
+		l.ok(leader.Tier(l.ctx, streamName, cluster.TierRequest{Action: cluster.UploadTier}))
 		return
 	}
 	l.stopped(func() {

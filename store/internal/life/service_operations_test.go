@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/replay"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
@@ -175,8 +174,9 @@ func (s *service) setBucket() {
 	}
 	if s.location == inCluster {
 		for _, name := range serviceStreams {
-			s.check(cluster.Internal(access.Key{}).SetTier(s.ctx, s.leader().member, name, settings(name)))
-			s.ok(cluster.Internal(access.Key{}).UploadTier(s.ctx, s.leader().member, name))
+			set := cluster.TierRequest{Action: cluster.SetTier, Settings: settings(name)}
+			s.ok(s.leader().member.Tier(s.ctx, name, set))
+			s.ok(s.leader().member.Tier(s.ctx, name, cluster.TierRequest{Action: cluster.UploadTier}))
 		}
 		return
 	}
@@ -213,7 +213,7 @@ func (s *service) fetch(dest string) (reports map[string]tier.RestoreReport, _ e
 // upload stores the sealed segments of one stream, without waiting for its timer.
 func (s *service) upload(name string) error {
 	if s.location == inCluster {
-		_, err := cluster.Internal(access.Key{}).UploadTier(s.ctx, s.leader().member, name)
+		_, err := s.leader().member.Tier(s.ctx, name, cluster.TierRequest{Action: cluster.UploadTier})
 		return err
 	}
 	t, _, err := tier.OpenStream(filepath.Join(s.root, name), tier.Options{})

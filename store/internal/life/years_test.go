@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/catalogue"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/poll"
@@ -55,7 +54,7 @@ func (l *life) expire() {
 	if clustered(l) { // it expires by days, and all orders are from 1970
 		first = len(l.orders)
 		l.dropBefore(first)
-		l.ok(cluster.Internal(access.Key{}).ExpireTier(l.ctx, l.leader().member, streamName, 1))
+		l.ok(l.leader().member.Tier(l.ctx, streamName, cluster.TierRequest{Action: cluster.ExpireTier, KeepDays: 1}))
 	} else {
 		l.stopped(func() { l.ok(l.tier().Expire(l.ctx, tier.ExpireOptions{Before: l.orders[first].TS})) })
 	}

@@ -16,7 +16,6 @@ import (
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/text/listing"
@@ -352,7 +351,7 @@ func clusterOfOne(ctx context.Context, at address.Servers) (*protocol.Cluster, e
 		return nil, err
 	}
 	defer c.Close()
-	now, err := client.Internal(access.Key{}).Cluster(ctx, c)
+	now, err := c.Cluster(ctx)
 	if err == nil && now == nil {
 		err = usagef("%s is not a cluster node", at.Nodes[0])
 	}
@@ -394,7 +393,7 @@ func manageAt(ctx context.Context, at address.Servers, do protocol.Change) (*pro
 		return nil, err
 	}
 	defer c.Close()
-	return client.Internal(access.Key{}).Manage(ctx, c, do)
+	return c.Manage(ctx, do)
 }
 
 func newClusterRecover(a *app) *cobra.Command {

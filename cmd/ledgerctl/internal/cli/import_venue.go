@@ -32,7 +32,7 @@ func preset(name string) (about string, lines []string, ok bool) {
 	if name == presetOriginal {
 		return aboutOriginal, nil, true
 	}
-	return imports.Preset(name)
+	return importer.DescribePreset(name)
 }
 
 // listPresets prints the presets, or what one of them does.
@@ -154,8 +154,8 @@ func (a *app) importFailed(err error, r importing.Report) error {
 	if errors.As(err, &outside) && (outside.Field == "px" || outside.Field == "qty") {
 		text += fmt.Sprintf("; --%s-scale sets the decimals of a new stream", outside.Field)
 	}
-	if advice := imports.RowAdvice(err); advice != "" {
-		text += "; " + advice
+	if row, ok := errors.AsType[importing.RowFailure](err); ok {
+		text += "; " + row.RowAdvice()
 	}
 	if hint := a.hint(err); hint != "" && !errors.Is(err, errInterrupted) {
 		text += "; " + hint

@@ -17,7 +17,6 @@ import (
 
 	"example.com/ledger/cmd/ledgerctl/internal/exporter"
 	"example.com/ledger/importer"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/units"
@@ -151,7 +150,7 @@ func (q *queryCommand) readInput(name string) error {
 func inputText(content []byte) (string, error) {
 	switch {
 	case textio.IsZip(content):
-		return importer.Internal(access.Key{}).SheetAsCSV(bytes.NewReader(content))
+		return importer.SheetAsCSV(bytes.NewReader(content))
 	case textio.IsOldWorkbook(content):
 		return "", textio.ErrOldWorkbook
 	}

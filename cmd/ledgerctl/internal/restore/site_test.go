@@ -10,7 +10,6 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/control"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/raftfiles"
 	"example.com/ledger/partition"
 	"example.com/ledger/server"
@@ -100,7 +99,7 @@ func (s *site) dirs(name string) []string {
 
 func (s *site) setTier(name, settings string) {
 	if s.nodes != nil {
-		check(cluster.Internal(access.Key{}).SetTier(s.ctx, s.nodes[0], name, settings))
+		must(s.nodes[0].Tier(s.ctx, name, cluster.TierRequest{Action: cluster.SetTier, Settings: settings}))
 		return
 	}
 	for _, dir := range s.dirs(name) {
@@ -121,7 +120,7 @@ func (s *site) tiers(name string) (all []*tier.Tier) {
 
 func (s *site) upload(name string) {
 	if s.nodes != nil {
-		must(cluster.Internal(access.Key{}).UploadTier(s.ctx, s.nodes[0], name))
+		must(s.nodes[0].Tier(s.ctx, name, cluster.TierRequest{Action: cluster.UploadTier}))
 		return
 	}
 	for _, t := range s.tiers(name) {
@@ -131,7 +130,7 @@ func (s *site) upload(name string) {
 
 func (s *site) adopt(name string) {
 	if s.nodes != nil {
-		check(cluster.Internal(access.Key{}).AdoptTier(s.ctx, s.nodes[0], name))
+		must(s.nodes[0].Tier(s.ctx, name, cluster.TierRequest{Action: cluster.AdoptTier}))
 		return
 	}
 	for _, t := range s.tiers(name) {
