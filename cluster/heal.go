@@ -13,12 +13,9 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/segment"
 )
-
-var watchDamage = segment.Internal(access.Key{}).WatchDamage
 
 // healed are figures of a node since it was opened.
 type healed struct {
@@ -46,7 +43,7 @@ func (e *engine) watchSet(st *state.Stream) {
 	}
 	ctx, cancel := context.WithCancel(e.ctx)
 	e.watched[x.Name] = cancel
-	context.AfterFunc(ctx, watchDamage(e.store.Dir(x.Name), e.noticed))
+	context.AfterFunc(ctx, segment.WatchDamage(e.store.Dir(x.Name), e.noticed))
 }
 
 func (e *engine) unwatchSet(st *state.Stream) {
@@ -64,7 +61,7 @@ const healRetry = 2 * time.Second
 
 // heal fetches damaged files, and looks for others in between.
 func (e *engine) heal() {
-	defer watchDamage(e.n.root, e.noticed)()
+	defer segment.WatchDamage(e.n.root, e.noticed)()
 	t := time.NewTimer(e.n.o.scrubRest / 16)
 	defer t.Stop()
 	for {

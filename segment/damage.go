@@ -12,9 +12,9 @@ var watchers struct {
 	by map[*func(path string)]string // the roots of their streams
 }
 
-// watchDamage has f called with the path of each damaged file of the streams in root, by the
+// WatchDamage has f called with the path of each damaged file of the streams in root, by the
 // goroutine that reads it, until stop is called.
-func watchDamage(root string, f func(path string)) (stop func()) {
+func WatchDamage(root string, f func(path string)) (stop func()) {
 	watchers.mu.Lock()
 	defer watchers.mu.Unlock()
 	if watchers.by == nil {
@@ -28,23 +28,20 @@ func watchDamage(root string, f func(path string)) (stop func()) {
 	}
 }
 
-// damaged tells the watchers of a file.
-func (f *File) damaged() {
+// ReportDamage tells the watchers of the file at path.
+func ReportDamage(path string) {
 	watchers.mu.RLock()
 	defer watchers.mu.RUnlock()
 	if len(watchers.by) == 0 {
 		return
 	}
-	root := f.root()
+	root := filepath.Dir(filepath.Dir(absolute(path))) // the directory of the file's stream and its neighbours
 	for tell, of := range watchers.by {
 		if of == root {
-			(*tell)(f.path)
+			(*tell)(path)
 		}
 	}
 }
-
-// root is the directory of the file's stream and its neighbours.
-func (f *File) root() string { return filepath.Dir(filepath.Dir(absolute(f.path))) }
 
 func absolute(path string) string {
 	if a, err := filepath.Abs(path); err == nil {

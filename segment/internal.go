@@ -40,8 +40,4 @@ func (internalAPI) OnlyValue(seg Segment, field int) (value int64, ok bool) {
 	return lo, known && lo == hi
 }
 
-func (internalAPI) WatchDamage(root string, f func(path string)) (stop func()) {
-	return watchDamage(root, f)
-}
-
 func (internalAPI) Distrust(path string) { distrust(path) }
