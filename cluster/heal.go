@@ -43,7 +43,7 @@ func (e *engine) watchSet(st *state.Stream) {
 	}
 	ctx, cancel := context.WithCancel(e.ctx)
 	e.watched[x.Name] = cancel
-	context.AfterFunc(ctx, segment.WatchDamage(e.store.Dir(x.Name), e.noticed))
+	context.AfterFunc(ctx, disk.WatchDamage(e.store.Dir(x.Name), e.noticed))
 }
 
 func (e *engine) unwatchSet(st *state.Stream) {
@@ -61,7 +61,7 @@ const healRetry = 2 * time.Second
 
 // heal fetches damaged files, and looks for others in between.
 func (e *engine) heal() {
-	defer segment.WatchDamage(e.n.root, e.noticed)()
+	defer disk.WatchDamage(e.n.root, e.noticed)()
 	t := time.NewTimer(e.n.o.scrubRest / 16)
 	defer t.Stop()
 	for {

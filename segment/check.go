@@ -94,7 +94,7 @@ func (f *File) checkColumn(ctx context.Context, v *view, field int) error {
 	}
 	if err != nil {
 		f.expiry.aging.And(^checkedColumn(c))
-		ReportDamage(f.path)
+		disk.ReportDamage(f.path)
 		return in(f.path, f.h.First, f.h.End(), err)
 	}
 	if v.geo.Layout == Rows {

@@ -71,7 +71,7 @@ func (f *File) acquireSlow() (Segment, error) {
 	if !f.hold() {
 		if err := f.mapFile(); err != nil {
 			if !disk.Exhausted(err) {
-				ReportDamage(f.path)
+				disk.ReportDamage(f.path)
 			}
 			return Segment{}, err
 		}

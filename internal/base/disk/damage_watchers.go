@@ -1,4 +1,4 @@
-package segment
+package disk
 
 import (
 	"path/filepath"
