@@ -13,7 +13,6 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/query"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -213,7 +212,7 @@ func TestBatchesOutliveAll(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := rows(t, v, 0, 100)
-	before := segment.Internal(access.Key{}).Maps()
+	before := segment.Maps()
 	r := open(t, v, Options{})
 	var kept []apache.RecordBatch
 	for r.Next() {
@@ -252,7 +251,7 @@ func TestBatchesOutliveAll(t *testing.T) {
 		t.Errorf("ts of record 63 is %d, want 63000", got)
 	}
 	ts.Release()
-	if n := segment.Internal(access.Key{}).Maps(); n > before {
+	if n := segment.Maps(); n > before {
 		t.Errorf("%d files are mapped, %d before", n, before)
 	}
 }

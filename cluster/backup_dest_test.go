@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/backup"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/internal/host/dirbackup"
@@ -115,6 +114,6 @@ func TestNodesStreamIsNotCopiedAlone(t *testing.T) {
 	b.is(err, stream.ErrOption)
 	_, err = migrate.Run(b.ctx, orders, filepath.Join(dest, "c"), migrate.Options{})
 	b.is(err, stream.ErrOption)
-	_, err = partition.Internal(access.Key{}).Migrate(b.ctx, fills, filepath.Join(dest, "d"), migrate.Options{})
+	_, err = partition.Migrate(b.ctx, fills, filepath.Join(dest, "d"), migrate.Options{})
 	b.is(err, stream.ErrOption)
 }

@@ -13,7 +13,6 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/dictionarytest"
@@ -294,9 +293,9 @@ func TestMigrateFromNode(t *testing.T) {
 	b.ok(b.leader().CreatePartitions(b.ctx, "fills", smallOrders, 1, "n"))
 	b.append("fills@0", 1, records(0, 100))
 	dir, copied, spread := filepath.Join(b.dirs[0], "fills"), t.TempDir(), t.TempDir()
-	_, err := partition.Internal(access.Key{}).Migrate(b.ctx, dir, copied, migrate.Options{})
+	_, err := partition.Migrate(b.ctx, dir, copied, migrate.Options{})
 	b.is(err, stream.ErrOption) // the copy would lack the producers, which repartitioning never keeps
-	_, err = partition.Internal(access.Key{}).Spread(b.ctx, dir, spread, partition.SpreadOptions{})
+	_, err = partition.Spread(b.ctx, dir, spread, partition.SpreadOptions{})
 	b.ok(err)
 	s, err := partition.Open(spread, partition.OpenOptions{})
 	b.ok(err)

@@ -9,7 +9,6 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/schema"
@@ -103,7 +102,7 @@ func (r *records) acquire(p stream.Part) error {
 		return rangeError{tampered("the records %d to %d are not stored in version %d of the schema",
 			p.First, p.End-1, version), Range{uint64(p.First), uint64(p.End)}}
 	}
-	segment.Internal(access.Key{}).Recheck(g)
+	g.Recheck()
 	if r.inspect != nil {
 		if err := r.inspect(p, g); err != nil {
 			p.Release()

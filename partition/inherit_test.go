@@ -32,7 +32,7 @@ func TestGrowKeepsEverySetting(t *testing.T) {
 			t.Fatal(err)
 		}
 		spread := t.TempDir()
-		if reports, err := (internalAPI{}).Spread(t.Context(), dir, spread, SpreadOptions{Partitions: 1}); err != nil ||
+		if reports, err := Spread(t.Context(), dir, spread, SpreadOptions{Partitions: 1}); err != nil ||
 			reports[0].Info.Tier != tier {
 			t.Errorf("Spread: %+v, %v", reports, err)
 		}

@@ -21,7 +21,7 @@ import (
 // The field that is the key must go along, under any name, with the same values. A key
 // function is called with the new records from then on, and must return what it did.
 // Errors: ErrKey, migrate.ErrOther, and those of migrate.Run.
-func (internalAPI) Migrate(ctx context.Context, dir, dest string, o migrate.Options) ([]migrate.Report, error) {
+func Migrate(ctx context.Context, dir, dest string, o migrate.Options) ([]migrate.Report, error) {
 	reports, err := migrateAll(ctx, dir, dest, o)
 	if err != nil {
 		return reports, fmt.Errorf("ledger: migrate %s: %w", dir, err)

@@ -30,10 +30,10 @@ func TestOccupied(t *testing.T) {
 	for name, try := range map[string]func() error{
 		"create partitions": func() error { _, err := Create(one, po); return err },
 		"spread": func() error {
-			_, err := (internalAPI{}).Spread(ctx, all, one, SpreadOptions{Partitions: 3})
+			_, err := Spread(ctx, all, one, SpreadOptions{Partitions: 3})
 			return err
 		},
-		"migrate partitions": func() error { _, err := (internalAPI{}).Migrate(ctx, all, one, migrate.Options{}); return err },
+		"migrate partitions": func() error { _, err := Migrate(ctx, all, one, migrate.Options{}); return err },
 		"back up partitions": func() error { _, err := BackupWith(ctx, all, one, stream.BackupOptions{}); return err },
 		"create":             func() error { _, err := stream.Create(all, so); return err },
 		"migrate":            func() error { _, err := migrate.Run(ctx, one, all, migrate.Options{}); return err },

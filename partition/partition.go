@@ -102,7 +102,7 @@ type Stream struct {
 // Create makes the partitions in the directory dir. When it returns they are on disk.
 // What an interrupted creation left is used. Errors: ErrKey, and those of stream.Create.
 func Create(dir string, o Options) (*Stream, error) {
-	if err := createClosed(dir, o); err != nil {
+	if err := CreateClosed(dir, o); err != nil {
 		return nil, err
 	}
 	return Open(dir, OpenOptions{KeyFunc: o.KeyFunc, OpenOptions: stream.OpenOptions{Schema: o.Schema,
@@ -110,8 +110,8 @@ func Create(dir string, o Options) (*Stream, error) {
 		OnEvent: o.OnEvent, Now: o.Now, OnSync: o.OnSync, Control: o.Control, Tier: o.Tier, Evidence: o.Evidence}})
 }
 
-// createClosed is Create without opening the set. A writer that opens it meanwhile waits for the lock.
-func createClosed(dir string, o Options) error {
+// CreateClosed is Create without opening the set. A writer that opens it meanwhile waits for the lock.
+func CreateClosed(dir string, o Options) error {
 	if o.Partitions < 1 || o.Partitions > Max {
 		return fmt.Errorf("%w: partition count %d must be from 1 to %d", stream.ErrOption, o.Partitions, Max)
 	}

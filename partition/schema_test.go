@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/internal/testkit/schematest/evolved"
 	"example.com/ledger/partition"
@@ -108,7 +107,7 @@ func TestKeysKeepTheirPartitionAcrossAChange(t *testing.T) {
 	evolved.Must(t, s.Close())
 	checkQuotes(t, dir, 30)
 
-	_, err = partition.Internal(access.Key{}).Migrate(t.Context(), dir, dir+"2", migrate.Options{})
+	_, err = partition.Migrate(t.Context(), dir, dir+"2", migrate.Options{})
 	evolved.Must(t, err)
 	copied, err := partition.Open(dir+"2", partition.OpenOptions{})
 	evolved.Must(t, err)

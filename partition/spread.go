@@ -25,7 +25,7 @@ type SpreadOptions struct {
 // order and those of a partition are by time, but they get other ids: see migrate.Spread. It may be
 // run again with the same options, as Migrate. When it returns nil all partitions are on disk and
 // may be opened. Errors: ErrKey, migrate.ErrOther, and those of migrate.Run.
-func (internalAPI) Spread(ctx context.Context, dir, dest string, o SpreadOptions) ([]migrate.Report, error) {
+func Spread(ctx context.Context, dir, dest string, o SpreadOptions) ([]migrate.Report, error) {
 	reports, err := spreadAll(ctx, dir, dest, o)
 	if err != nil {
 		return reports, fmt.Errorf("ledger: spread %s: %w", dir, err)

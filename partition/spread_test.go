@@ -102,13 +102,13 @@ func TestSpread(t *testing.T) {
 		if n == 0 {
 			n = 5
 		}
-		must[[]migrate.Report](t)((internalAPI{}).Spread(t.Context(), dir, dest, c))
+		must[[]migrate.Report](t)(Spread(t.Context(), dir, dest, c))
 		spreadAs(t, dest, n, ts)
 		fill(t, s, &ts, 50)
-		must[[]migrate.Report](t)((internalAPI{}).Spread(t.Context(), dir, dest, c))
+		must[[]migrate.Report](t)(Spread(t.Context(), dir, dest, c))
 		spreadAs(t, dest, n, ts)
 		if c.Partitions++; i == 0 {
-			if _, err := (internalAPI{}).Spread(t.Context(), dir, dest, c); !errors.Is(err, migrate.ErrOther) {
+			if _, err := Spread(t.Context(), dir, dest, c); !errors.Is(err, migrate.ErrOther) {
 				t.Errorf("into one more: %v, want ErrOther", err)
 			}
 		}
@@ -160,10 +160,10 @@ func TestSpreadStream(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := (internalAPI{}).Spread(t.Context(), dir, dest, SpreadOptions{Partitions: 4}); !errors.Is(err, ErrKey) {
+	if _, err := Spread(t.Context(), dir, dest, SpreadOptions{Partitions: 4}); !errors.Is(err, ErrKey) {
 		t.Errorf("without a key: %v, want ErrKey", err)
 	}
-	must[[]migrate.Report](t)((internalAPI{}).Spread(t.Context(), dir, dest, SpreadOptions{Partitions: 4, Key: "sym"}))
+	must[[]migrate.Report](t)(Spread(t.Context(), dir, dest, SpreadOptions{Partitions: 4, Key: "sym"}))
 	spreadAs(t, dest, 4, 60)
 	if is, err := Is(dest); !is || err != nil || !slices.Equal(must[[]string](t)(Dirs(dest)), []string{Dir(dest, 0), Dir(dest, 1),
 		Dir(dest, 2), Dir(dest, 3)}) {

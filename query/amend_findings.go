@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"weak"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -177,8 +176,9 @@ func (l lead) rowsIn(c *cursor, file weak.Pointer[segment.File]) preselection {
 
 // follow returns the rows of the acquired part that one of the leads has.
 func (c *cursor) follow(leads []lead) (all preselection) {
-	file := segment.Internal(access.Key{}).WholeFile(c.g)
-	if file == nil || len(leads) == 0 {
+	file := c.g.File()
+	isWholeFile := file != nil && uint64(c.g.Len()) == file.Header().Count
+	if !isWholeFile || len(leads) == 0 {
 		return all
 	}
 	for _, l := range leads {

@@ -6,9 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/testkit/longtest"
-	"example.com/ledger/segment"
 	"example.com/ledger/shapes"
 )
 
@@ -58,7 +56,7 @@ func TestScreenLeavesOtherColumnsUnread(t *testing.T) {
 	sealed := parts(nil, q.v, 0, 128)[0]
 	g := orPanic(sealed.Acquire())
 	defer sealed.Release()
-	file := segment.Internal(access.Key{}).WholeFile(g)
+	file := g.File()
 	orPanic(q.Where(Eq("account", 1)).Amend(AmendmentOptions{}).Run(t.Context(), Count()))
 	read := file.Touched()
 	if !slices.Contains(read, q.role("ref").Index+1) || slices.Contains(read, q.role("qty").Index) {

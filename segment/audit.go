@@ -46,7 +46,7 @@ func (f *File) Check(ctx context.Context) error {
 	}
 	err = errors.Join(a.errs...)
 	if errors.Is(err, ErrCorrupt) {
-		distrust(f.path)
+		Distrust(f.path)
 	}
 	return err
 }

@@ -3,7 +3,6 @@ package segment_test
 import (
 	"testing"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/segment"
 )
 
@@ -40,7 +39,7 @@ func TestFilesAskedForAheadAreMappedOnce(t *testing.T) {
 		if _, err := acquireRows(files[i-ahead]); err != nil {
 			t.Fatal(err)
 		}
-		if n := segment.Internal(access.Key{}).Maps(); n > ahead+2 {
+		if n := segment.Maps(); n > ahead+2 {
 			t.Fatalf("%d mappings at file %d", n, i)
 		}
 	}
@@ -49,14 +48,14 @@ func TestFilesAskedForAheadAreMappedOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if n := segment.Internal(access.Key{}).Maps(); n > 2 {
+	if n := segment.Maps(); n > 2 {
 		t.Errorf("%d mappings after the last file was read", n)
 	}
 	// Scans that end early leave theirs behind.
 	for _, f := range files {
 		askAhead(t, f)
 	}
-	if n := segment.Internal(access.Key{}).Maps(); n > 2+32+1 {
+	if n := segment.Maps(); n > 2+32+1 {
 		t.Errorf("%d mappings", n)
 	}
 }

@@ -34,5 +34,5 @@
 // # Plumbing
 //
 // Programs need not use these names, which are exported for Ledger's other packages: [Internal], [Geometry], [Locate],
-// [Size], [Name], [ParseName] and [OpenLegacy].
+// [Size], [Name], [ParseName], [OpenLegacy], [OpenIn], [OpenListed], [Distrust] and [Maps].
 package segment

@@ -120,15 +120,15 @@ func (v *view) compare(c int) error {
 
 // Recheck verifies the trusted columns of seg's file again, so that the next reads do not rely on an earlier check.
 // Call it before computing a new checksum, a signature or an index entry from the records.
-func (internalAPI) Recheck(seg Segment) {
+func (seg Segment) Recheck() {
 	if seg.v != nil && seg.lease.Err() == nil {
 		seg.v.f.renew(seg.v, seg.v.allChecked())
 	}
 }
 
-// distrust makes every reader in this process verify the checksums of a corrupt file again. Readers may have opened the
+// Distrust makes every reader in this process verify the checksums of a corrupt file again. Readers may have opened the
 // file under different paths, so files are matched by base name.
-func distrust(path string) {
+func Distrust(path string) {
 	name := filepath.Base(path)
 	disk.Findings.Add(1)
 	maps.mu.Lock()

@@ -7,12 +7,10 @@ const Eager = eager
 
 // The files of most tests are in memory.
 var (
-	OpenOn       = openOn
-	OpenSelfOn   = openSelfOn
 	OpenLegacyOn = openLegacyOn
 )
 
 // KindOf returns the kind of column that is read as a T.
 func KindOf[T Int]() schema.Kind { return kindFor[T]() }
 
-func (f *File) Mapped() bool { return internalAPI{}.Mapped(f) }
+func (f *File) Mapped() bool { return f.refs.Load() > 0 }

@@ -29,7 +29,7 @@ func (v *view) fetched(ctx context.Context, off, n int, check func() error) erro
 
 // For returns the records for a request: waits for bytes that are elsewhere end with its context. That comes
 // by reference, to keep a Segment small.
-func (internalAPI) For(seg Segment, request *context.Context) Segment {
+func (seg Segment) For(request *context.Context) Segment {
 	seg.request = request
 	return seg
 }
@@ -51,7 +51,7 @@ func (seg *Segment) willNeed(off, n int) {
 }
 
 // forget makes a mapping that was just made be checked again where its bytes come from
-// elsewhere, as they are not those of the mapping before, and after a finding that distrust could not tell it.
+// elsewhere, as they are not those of the mapping before, and after a finding that Distrust could not tell it.
 func (f *File) forget(m disk.Mapping) {
 	_, far := m.(disk.Fetcher)
 	if far && !f.far { // once, as others read it without a lock from then on

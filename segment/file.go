@@ -55,13 +55,10 @@ type File struct {
 // Open opens a file of a stream whose schema and tag are known. It reads 64
 // bytes, and checks them, the file's size and its name. A header that says
 // something else than s and tag is a *CorruptError, as is a legacy file: none
-// belongs in a stream. Errors of the system come back as they are.
-func Open(path string, s *schema.Schema, tag uint32) (*File, error) {
-	return openOn(disk.OS(), path, s, tag)
-}
-
-func openOn(fsys disk.FS, path string, s *schema.Schema, tag uint32) (*File, error) {
-	f, err := open(fsys, path)
+// belongs in a stream. Errors of the system come back as they are. A nil fsys is the
+// operating system's, which is all that other modules can pass.
+func Open(fsys disk.FS, path string, s *schema.Schema, tag uint32) (*File, error) {
+	f, err := open(disk.OrOS(fsys), path)
 	if err != nil {
 		return nil, err
 	}
@@ -87,11 +84,9 @@ func (f *File) withSchema(s *schema.Schema, tag uint32) (*File, error) {
 }
 
 // OpenSelf opens a column file by what it says about itself: it reads and checks
-// the header and the footer. A row file is ErrRows.
-func OpenSelf(path string) (*File, Meta, error) { return openSelfOn(disk.OS(), path) }
-
-func openSelfOn(fsys disk.FS, path string) (*File, Meta, error) {
-	f, err := open(fsys, path)
+// the header and the footer. A row file is ErrRows. fsys is as in Open.
+func OpenSelf(fsys disk.FS, path string) (*File, Meta, error) {
+	f, err := open(disk.OrOS(fsys), path)
 	if err != nil {
 		return nil, Meta{}, err
 	}

@@ -14,7 +14,7 @@ type listing interface {
 
 // OpenListed is like OpenIn, but does no I/O: it takes the file's header and size from entry i of l. schemas maps each
 // tag to a stored schema of the stream. A later mmap of the file fails unless the file has that header and size.
-func (internalAPI) OpenListed(fsys disk.FS, path string, schemas map[uint32]*schema.Schema, l listing,
+func OpenListed(fsys disk.FS, path string, schemas map[uint32]*schema.Schema, l listing,
 	i int) (*File, error) {
 	f := &File{fsys: fsys, path: path, raw: l.Header(i), size: l.Size(i), listing: l, listedAt: i}
 	var err error
@@ -29,10 +29,10 @@ func (internalAPI) OpenListed(fsys disk.FS, path string, schemas map[uint32]*sch
 }
 
 // Listed reports whether f came from OpenListed.
-func (internalAPI) Listed(f *File) bool { return f.listing != nil }
+func (f *File) Listed() bool { return f.listing != nil }
 
-// AsListed reports whether the second file has the header and column bounds that the catalogue lists for f.
-func (internalAPI) AsListed(f, actual *File) bool {
+// AsListed reports whether actual has the header and column bounds that the catalogue lists for f.
+func (f *File) AsListed(actual *File) bool {
 	if f.h != actual.h {
 		return false
 	}

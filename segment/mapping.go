@@ -196,9 +196,6 @@ func (f *File) Release() {
 
 const tooOften = "segment: a File was released more often than acquired"
 
-// Mapped reports whether the file is mapped now.
-func (internalAPI) Mapped(f *File) bool { return f.refs.Load() > 0 }
-
 // Evict lets the mapping go: at once if nobody uses it, else with the last
 // Release. It returns whether the file is unmapped. A later Acquire may map it
 // again. Call it before the file is unlinked, and when the stream is closed.

@@ -49,7 +49,7 @@ func LimitMaps(n int) (old int) {
 }
 
 // Maps returns how many sealed files are mapped now, over all streams.
-func (internalAPI) Maps() int { return maps.count() }
+func Maps() int { return maps.count() }
 
 func (l *mapList) count() int {
 	l.mu.Lock()

@@ -142,3 +142,20 @@ func (seg Segment) index(name string) (int, error) {
 	}
 	return m.Index, nil
 }
+
+// File returns the sealed file that has the records, or nil if they are in memory.
+func (seg Segment) File() *File {
+	if seg.v == nil {
+		return nil
+	}
+	return seg.v.f
+}
+
+// OnlyValue returns a field's value if the minimum and maximum in seg's file show that all records have that value.
+func (seg Segment) OnlyValue(field int) (value int64, ok bool) {
+	if seg.v == nil {
+		return 0, false
+	}
+	lo, hi, known := seg.v.f.ProjectedBounds(seg.m, field)
+	return lo, known && lo == hi
+}

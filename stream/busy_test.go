@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
@@ -59,7 +58,7 @@ func (c *crowd) join(t *testing.T) {
 func TestBusy(t *testing.T) {
 	for _, mode := range modes {
 		t.Run(mode.String(), func(t *testing.T) {
-			mapped := segment.Internal(access.Key{}).Maps()
+			mapped := segment.Maps()
 			dir := filepath.Join(t.TempDir(), "s")
 			s := must[*Stream](t)(Create(dir, Options{Schema: stampSchema, Capacity: 16, Durability: mode}))
 			r := must[*Reader](t)(OpenReader(dir))
@@ -98,7 +97,7 @@ func TestBusy(t *testing.T) {
 			if err := errors.Join(n.Close(), s.Close(), r.Close()); err != nil {
 				t.Fatal(err)
 			}
-			if got := segment.Internal(access.Key{}).Maps(); got != mapped {
+			if got := segment.Maps(); got != mapped {
 				t.Fatalf("%d files are mapped, %d were", got, mapped)
 			}
 		})

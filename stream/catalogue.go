@@ -10,7 +10,6 @@ import (
 	"sort"
 	"sync"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/catalogue"
 	"example.com/ledger/internal/format/journal"
@@ -23,8 +22,6 @@ import (
 // used only while the file's size, inode and modification time are unchanged. That makes it safe for a writer to change
 // files without updating the catalogue. Two kinds of segment are always opened: the newest, which decides the next
 // sequence number, and any that are about to be deleted.
-
-var segmentAPI = segment.Internal(access.Key{})
 
 // A localCatalogue holds the catalogue of local segments, as read during one scan of the directory.
 type localCatalogue struct {
@@ -69,14 +66,14 @@ func (c *localCatalogue) open(fsys disk.FS, path string, first uint64, file disk
 	if file.ID == 0 || file.ID != g.FileID(i) || file.Size != g.Size(i) {
 		return nil
 	}
-	f, _ := segmentAPI.OpenListed(fsys, path, c.schemas, g, i) // on error, the caller opens the file
+	f, _ := segment.OpenListed(fsys, path, c.schemas, g, i) // on error, the caller opens the file
 	return f
 }
 
 // current returns the sequence ranges of the catalogue's groups (batches of cached headers) that need no rewriting. A
 // group is out of date if any segment in its range had to be opened to get its header.
 func (c *localCatalogue) current(files []sealed) (ranges []journal.Range) {
-	opened := func(f sealed) bool { return !segmentAPI.Listed(f.File) }
+	opened := func(f sealed) bool { return !f.File.Listed() }
 	for _, g := range c.groups {
 		r := journal.Range{From: g.First(0), To: g.End(g.Len() - 1)}
 		if within := filesIn(files, r); len(within) > 0 && !slices.ContainsFunc(within, opened) {
@@ -199,7 +196,7 @@ func (s *Stream) writeGroup(files []sealed) error {
 
 // reopen opens the file of f again, and returns an error if the header on disk differs from the header of f.
 func (s *Stream) reopen(f *segment.File) (*segment.File, error) {
-	now, err := openSegment(s.fsys, f.Path(), f.Schema(), f.Header().Tag)
+	now, err := segment.Open(s.fsys, f.Path(), f.Schema(), f.Header().Tag)
 	if err == nil && now.Header() != f.Header() {
 		return nil, notAsListed(filepath.Join(s.dir, catalogue.Folder), f.Header())
 	}
@@ -212,7 +209,7 @@ func (s *Stream) checkChosen(chosen []retention.Dropped) error {
 	files := s.versions.files()
 	for _, d := range chosen {
 		for _, f := range filesIn(files, journal.Range{From: d.First, To: d.End}) {
-			if !segmentAPI.Listed(f.File) {
+			if !f.File.Listed() {
 				continue
 			}
 			if _, err := s.reopen(f.File); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -78,7 +78,7 @@ func (c *catalogued) check(when string, wantListed int) {
 		if want := c.values[p.First]; h.MinTime != want || lo != want || hi != want {
 			c.t.Fatalf("%s: segment %d has ts %d and bounds %d to %d, want %d", when, p.First, h.MinTime, lo, hi, want)
 		}
-		if segmentAPI.Listed(p.file) {
+		if p.file.Listed() {
 			listed++
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"sync"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
@@ -17,8 +16,6 @@ import (
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
-
-var openSegment = segment.Internal(access.Key{}).Open
 
 // A dirState is what a stream's directory holds, read without changing anything.
 type dirState struct {

@@ -11,7 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/lease"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/savedkeys"
@@ -141,9 +140,12 @@ func TestIdleReaderUnmapsDeletedFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * idleCheck)
-		mapped := segment.Internal(access.Key{}).Mapped
-		if mapped(files[0].File) || !mapped(files[1].File) {
-			t.Errorf("the deleted file is mapped: %v; the kept one: %v", mapped(files[0].File), mapped(files[1].File))
+		before := segment.Maps()
+		files[0].Evict()
+		between := segment.Maps()
+		files[1].Evict()
+		if deleted, kept := before-between, between-segment.Maps(); deleted != 0 || kept != 1 {
+			t.Errorf("the deleted file has %d mappings, and the kept one %d", deleted, kept)
 		}
 	})
 }

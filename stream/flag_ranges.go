@@ -93,5 +93,5 @@ func (p Part) inIndexState() bool {
 	if p.file == nil || p.inBase || p.file.Header().First != uint64(p.First) {
 		return false
 	}
-	return !p.far || segmentAPI.Listed(p.file)
+	return !p.far || p.file.Listed()
 }

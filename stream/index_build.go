@@ -188,7 +188,7 @@ func (p Part) addTo(b *index.Builder) error {
 			columns = append(columns, field)
 		}
 	}
-	segmentAPI.Recheck(g)
+	g.Recheck()
 	g.Ahead(columns)
 	return b.Add(index.SegmentOf(h), g)
 }

@@ -179,7 +179,7 @@ func TestWindowsCatalogueBesideReader(t *testing.T) {
 		defer snap.Close()
 		for p, err := range snap.Parts(0, 1) {
 			noError(t, err)
-			if _, _, ok := p.Bounds(0); !ok || !segmentAPI.Listed(p.file) {
+			if _, _, ok := p.Bounds(0); !ok || !p.file.Listed() {
 				t.Fatal("the reader has not used the catalogue")
 			}
 		}

@@ -74,7 +74,7 @@ func (c *catalogueView) Find(seq Seq) (f *segment.File, next Seq, err error) {
 	if first := Seq(g.First(i)); first > seq {
 		return nil, first, nil
 	}
-	f, err = segmentAPI.OpenListed(noFiles{}, "", c.schemas, g, i)
+	f, err = segment.OpenListed(noFiles{}, "", c.schemas, g, i)
 	return f, 0, err
 }
 
@@ -139,7 +139,7 @@ func (snap *Snapshot) catalogued(seq, upTo uint64) (p Part, at uint64, err error
 }
 
 // unconfirmed reports whether the part is known only from the catalogue of the bucket.
-func (p Part) unconfirmed() bool { return p.far && segmentAPI.Listed(p.n.remote.current(p.file)) }
+func (p Part) unconfirmed() bool { return p.far && p.n.remote.current(p.file).Listed() }
 
 // confirm asks the bucket for a part that is known only from the catalogue. Later reads use the bucket's file.
 func (p Part) confirm() error {
@@ -167,7 +167,7 @@ func (snap *Snapshot) bucketCataloguePath() string {
 func (p Part) checkCatalogues(actual *segment.File) error {
 	h := actual.Header()
 	if !p.far {
-		if actual == p.file && !segmentAPI.AsListed(p.file, actual) {
+		if actual == p.file && !p.file.AsListed(actual) {
 			return notAsListed(filepath.Join(p.n.gone.dir, catalogue.Folder), h)
 		}
 		return nil
@@ -181,7 +181,7 @@ func (p Part) checkCatalogues(actual *segment.File) error {
 		right = c.Groups[k].MinTime <= h.MinTime && h.MaxTime <= c.Groups[k].MaxTime
 	}
 	listed, _, _ := c.Find(Seq(h.First)) // ignore errors: an unreadable group cannot make a query skip records
-	if !right || listed != nil && !segmentAPI.AsListed(listed, actual) {
+	if !right || listed != nil && !listed.AsListed(actual) {
 		return notAsListed(p.n.bucketCataloguePath(), h)
 	}
 	return nil

@@ -3,9 +3,7 @@ package stream
 import (
 	"context"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/retention"
-	"example.com/ledger/segment"
 )
 
 // A handle or a snapshot may be bound to a request's context, which then cancels waits for a bucket or an anchor. The
@@ -21,8 +19,6 @@ type (
 		BeginContext(ctx context.Context, a Action) (done func(error), err error)
 	}
 )
-
-var segmentFor = segment.Internal(access.Key{}).For
 
 // SnapshotFor binds a snapshot to a request's context. It must be called before the snapshot is used.
 func (internalAPI) SnapshotFor(ctx context.Context, snap *Snapshot) { snap.remote.ctx = ctx }

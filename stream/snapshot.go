@@ -229,7 +229,7 @@ func (snap *Snapshot) acquire(f *segment.File) (*segment.File, segment.Segment, 
 		}
 	}
 	if snap.remote.ctx != nil {
-		g = segmentFor(g, &snap.remote.ctx)
+		g = g.For(&snap.remote.ctx)
 	}
 	return held, g, err
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 	"unsafe"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
@@ -169,7 +168,7 @@ func await(t testing.TB, c <-chan struct{}, what string) {
 func TestSnapshotOutlivesStream(t *testing.T) {
 	for _, mode := range modes {
 		t.Run(mode.String(), func(t *testing.T) {
-			mapped := segment.Internal(access.Key{}).Maps()
+			mapped := segment.Maps()
 			s := must[*Stream](t)(Create(filepath.Join(t.TempDir(), "s"),
 				Options{Schema: stampSchema, Capacity: 4, Durability: mode}))
 			put(t, s, 3, 5, 3)
@@ -196,7 +195,7 @@ func TestSnapshotOutlivesStream(t *testing.T) {
 				t.Fatal(err)
 			}
 			young.Close()
-			if got := segment.Internal(access.Key{}).Maps(); got != mapped {
+			if got := segment.Maps(); got != mapped {
 				t.Fatalf("%d files are mapped, %d were", got, mapped)
 			}
 			if _, err := young.Get(nil, 5); !errors.Is(err, ErrClosed) {

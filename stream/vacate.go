@@ -7,6 +7,7 @@ import (
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/segment"
 )
 
 // EventQuarantined reports that a foreign file had the name of a segment or WAL file that the stream was about to
@@ -30,11 +31,11 @@ func (s *Stream) nameSegment(tmp, path string) error {
 		if !e.Regular {
 			return false, nil
 		}
-		old, err := openSegment(s.fsys, path, s.schema, s.tag)
+		old, err := segment.Open(s.fsys, path, s.schema, s.tag)
 		if err != nil {
 			return false, err
 		}
-		f, err := openSegment(s.fsys, tmp, s.schema, s.tag)
+		f, err := segment.Open(s.fsys, tmp, s.schema, s.tag)
 		return err == nil && f.Header().Count == old.Header().Count && f.Header().CRC == old.Header().CRC, err
 	})
 	if err != nil {

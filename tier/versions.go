@@ -3,7 +3,6 @@ package tier
 import (
 	"fmt"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
@@ -74,7 +73,7 @@ func versionEnd(h *schema.History, seq, end uint64) uint64 {
 
 // storedRows appends a batch's records to dst as they are stored, whatever the version of its snapshot.
 func storedRows(dst []byte, b stream.Batch) ([]byte, error) {
-	segment.Internal(access.Key{}).Recheck(b.Segment())
+	b.Segment().Recheck()
 	return b.Segment().Stored().Rows(dst, 0, b.Len())
 }
 

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/index"
 	"example.com/ledger/schema"
@@ -32,7 +31,7 @@ func (a *audit) auditIndex(ctx context.Context, fsys disk.FS) error {
 			return nil
 		}
 		name := filepath.Join(a.dir, segment.Name(s.First))
-		f, _ := segment.Internal(access.Key{}).Open(fsys, name, schemas[s.First], s.Tag) // auditSegments reports errors
+		f, _ := segment.Open(fsys, name, schemas[s.First], s.Tag) // auditSegments reports errors
 		return f
 	})
 	if err != nil {

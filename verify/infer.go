@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
@@ -15,8 +14,6 @@ import (
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
-
-var openSelf = segment.Internal(access.Key{}).OpenSelf
 
 // hasRemains reports whether a directory without stream.json has anything of a
 // stream. A journal without a header is what an interrupted creation leaves.
@@ -69,7 +66,7 @@ func (d *dirState) infer(fsys disk.FS) error {
 		if h, err := segment.DecodeHeader(readPart(fsys, path, headerSize)); err == nil && !h.Legacy {
 			d.tags = append(d.tags, h.Tag)
 		}
-		f, m, err := openSelf(fsys, path)
+		f, m, err := segment.OpenSelf(fsys, path)
 		switch {
 		case err == nil:
 			if f.Layout() == segment.Packed {

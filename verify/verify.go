@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"slices"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/segment"
@@ -93,18 +92,13 @@ var ErrNotFound = streamdir.ErrNotFound
 // checked a second time, and only those that are still there are reported. It
 // holds no lock and changes nothing. Readers in this process check a corrupt file again at their next read.
 func Stream(ctx context.Context, dir string) (*Report, error) {
-	return streamOn(ctx, disk.OS(), dir, nil)
+	return StreamOn(ctx, disk.OS(), dir, nil)
 }
 
-// StreamProgress is Stream, and calls progress as it goes: done of total bytes
-// of sealed files were checked. Total may change.
-func StreamProgress(ctx context.Context, dir string, progress func(done, total int64)) (*Report, error) {
-	return streamOn(ctx, disk.OS(), dir, progress)
-}
-
-// streamOn is StreamProgress on any file system. progress may be nil.
-func streamOn(ctx context.Context, fsys disk.FS, dir string,
-	progress func(done, total int64)) (*Report, error) {
+// StreamOn is Stream on the file system fsys, for which other modules pass nil. Unless progress is nil, it is called as
+// the check goes on: done of total bytes of sealed files were checked. Total may change.
+func StreamOn(ctx context.Context, fsys disk.FS, dir string, progress func(done, total int64)) (*Report, error) {
+	fsys = disk.OrOS(fsys)
 	d, err := examine(ctx, fsys, dir, progress)
 	if err == nil {
 		err = d.auditIndex(ctx, fsys)
@@ -114,7 +108,7 @@ func streamOn(ctx context.Context, fsys disk.FS, dir string,
 	}
 	for _, p := range d.report.Problems {
 		if kind := streamdir.KindOf(p.File); kind == streamdir.KindSegment || kind == streamdir.KindBase {
-			segment.Internal(access.Key{}).Distrust(p.File)
+			segment.Distrust(p.File)
 		}
 	}
 	return d.report, nil

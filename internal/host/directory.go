@@ -15,7 +15,6 @@ import (
 	"example.com/ledger/control"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/backup"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/partition"
@@ -160,7 +159,7 @@ func Create(dir string, c store.Config) (err error) {
 		err = fmt.Errorf("%w: %s holds partitions", stream.ErrExists, set)
 	case c.Partitions != 0:
 		o := partition.Options{Options: c.StreamOptions(), Partitions: c.Partitions, Key: c.Key}
-		err = partition.Internal(access.Key{}).CreateClosed(dir, o)
+		err = partition.CreateClosed(dir, o)
 	default:
 		var created *stream.Stream
 		created, err = streams.Create(disk.Briefly(), dir, c.StreamOptions())

@@ -6,10 +6,8 @@ import (
 	"iter"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
-	"example.com/ledger/segment"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -99,8 +97,6 @@ func (s Source) PartitionKey() string {
 	return s.d.Layout().KeyIn(s.d.history, s.d.schema)
 }
 
-var inMemory = segment.Internal(access.Key{}).InMemory
-
 // A resumer is the view of an embedded program: a *stream.Stream or a *stream.Reader.
 type resumer interface {
 	Resume(ctx context.Context, p stream.Position) iter.Seq2[stream.Batch, error]
@@ -126,7 +122,7 @@ func (s Source) Recent(ctx context.Context, from stream.Position) iter.Seq2[stre
 			if errors.Is(err, stream.ErrPoisoned) { // no view shows this one
 				yield(batch, err)
 			}
-			if err != nil || !inMemory(batch.Segment()) || !yield(batch, nil) {
+			if err != nil || batch.Segment().File() != nil || !yield(batch, nil) {
 				return
 			}
 		}

@@ -25,6 +25,14 @@ import (
 // (except on Windows).
 func OS() FS { return osFS{} }
 
+// OrOS returns fsys, or OS if fsys is nil.
+func OrOS(fsys FS) FS {
+	if fsys == nil {
+		return OS()
+	}
+	return fsys
+}
+
 type osFS struct {
 	brief bool // see Briefly
 }

@@ -3,9 +3,6 @@ package columns
 import (
 	"encoding/binary"
 	"slices"
-
-	"example.com/ledger/internal/base/access"
-	"example.com/ledger/segment"
 )
 
 // wordSize is the size of each stored field of an ID, in bytes.
@@ -61,7 +58,7 @@ func (r *Reader) ReadIDs(l *IDs, c Column) error {
 // readWord is Read for a word of an ID. Most of those are padding or a common prefix, which the segment's bounds give
 // without reading and checking a column.
 func (r *Reader) readWord(dst []int64, number int) error {
-	value, ok := segment.Internal(access.Key{}).OnlyValue(r.g, number)
+	value, ok := r.g.OnlyValue(number)
 	if !ok {
 		return r.Read(dst, number)
 	}

@@ -35,9 +35,8 @@ import (
 
 // What this package needs of the engine, on any disk.
 var (
-	openReader  = stream.Internal(access.Key{}).OpenReader
-	openSegment = segment.Internal(access.Key{}).Open
-	setRemote   = stream.Internal(access.Key{}).SetRemote
+	openReader = stream.Internal(access.Key{}).OpenReader
+	setRemote  = stream.Internal(access.Key{}).SetRemote
 )
 
 // Options are what is different in the new stream. The zero value changes nothing.

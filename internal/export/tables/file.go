@@ -7,10 +7,8 @@ import (
 	"io"
 	"os"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/descriptors"
 	"example.com/ledger/internal/export/parquet"
-	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
@@ -79,7 +77,7 @@ func (f *file) copy(ctx context.Context, snap *stream.Snapshot, w *parquet.Write
 			err = ctx.Err()
 		}
 		if err == nil {
-			segment.Internal(access.Key{}).Recheck(b.Segment())
+			b.Segment().Recheck()
 			err = w.Write(b.Segment(), nil)
 		}
 		if err != nil {

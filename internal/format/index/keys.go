@@ -6,7 +6,6 @@ import (
 	"slices"
 	"unsafe"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/schema"
@@ -90,14 +89,12 @@ func backgroundPace(pairs int) {
 	disk.PaceMemory(bytesEach * pairs)
 }
 
-var onlyValue = segment.Internal(access.Key{}).OnlyValue
-
 // sharedWords returns the hash of the words with which all values of a field begin, such as a gateway's prefix, and
 // their number. It leaves at least one. dense says that every record has a key.
 func sharedWords(g segment.Segment, m schema.Member) (hash uint64, n int, dense bool) {
 	hash, dense = Hash(m.Index), !m.Kind.IsID()
 	for ; n < m.Words-1; n++ {
-		word, shared := onlyValue(g, m.Index+n)
+		word, shared := g.OnlyValue(m.Index + n)
 		if !shared || g.Check(m.Index+n) != nil { // the caller reports the error
 			break
 		}

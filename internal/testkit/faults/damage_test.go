@@ -172,7 +172,13 @@ func TestEveryBit(t *testing.T) {
 }
 
 func (x *small) flipAll(t *testing.T, name string, flips, free *atomic.Int64) {
-	l, err := inspectOn(x.files, filepath.Join("s", name))
+	dir := t.TempDir()
+	for file, content := range x.files {
+		path := filepath.Join(dir, file)
+		check(t, os.MkdirAll(filepath.Dir(path), 0o700))
+		check(t, os.WriteFile(path, content, 0o600))
+	}
+	l, err := verify.Inspect(filepath.Join(dir, name))
 	check(t, err)
 	m := x.files.Clone()
 	bad := 0

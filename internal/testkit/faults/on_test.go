@@ -8,8 +8,7 @@ import (
 
 var (
 	openReaderOn = stream.Internal(access.Key{}).OpenReader
-	verifyOn     = verify.Internal(access.Key{}).Stream
-	inspectOn    = verify.Internal(access.Key{}).Inspect
+	verifyOn     = verify.StreamOn
 )
 
 // The engine's functions on a file system that fails.

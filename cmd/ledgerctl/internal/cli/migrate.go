@@ -10,7 +10,6 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/backup"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
@@ -157,10 +156,10 @@ func (a *app) copyRecords(ctx context.Context, dir, dest string, o migrate.Optio
 	var reports []migrate.Report
 	switch {
 	case spread:
-		reports, err = partition.Internal(access.Key{}).Spread(ctx, dir, dest,
+		reports, err = partition.Spread(ctx, dir, dest,
 			partition.SpreadOptions{Options: o, Partitions: f.partitions, Key: f.key})
 	case set:
-		reports, err = partition.Internal(access.Key{}).Migrate(ctx, dir, dest, o)
+		reports, err = partition.Migrate(ctx, dir, dest, o)
 	default:
 		reports = make([]migrate.Report, 1)
 		reports[0], err = migrate.Run(ctx, dir, dest, o)

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/dictionarytest"
@@ -169,7 +168,7 @@ func TestEvidenceOfAMigration(t *testing.T) {
 		{"", "--capacity 4"}, {"--partitions 2 --key sym", "--capacity 4"}, {"--partitions 2 --key sym", "--partitions 3"},
 	} {
 		w := signedWorkspace(t, c.from)
-		_, err := partition.Internal(access.Key{}).Spread(t.Context(), "s", "x", partition.SpreadOptions{Partitions: 2, Key: "sym"})
+		_, err := partition.Spread(t.Context(), "s", "x", partition.SpreadOptions{Partitions: 2, Key: "sym"})
 		if !errors.Is(err, migrate.ErrEvidence) {
 			t.Errorf("a library call: %v", err)
 		}

@@ -65,7 +65,7 @@ func (j *job) restorePart(ctx context.Context, x *part, dictionary []byte) (stri
 		}
 	}
 	backuplog.Begin(j.fsys, filepath.Join(dir, metafile.Consumers), backups)
-	report, err := verify.Internal(access.Key{}).Stream(ctx, j.fsys, dir, nil)
+	report, err := verify.StreamOn(ctx, j.fsys, dir, nil)
 	if err != nil {
 		return "", err
 	}
