@@ -27,7 +27,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -192,7 +192,7 @@ const (
 // together. The error is the context's.
 func pause(ctx context.Context, try int) error {
 	delay := min(retryMin<<min(try, 16), retryMax)
-	if follow.Sleep(ctx, delay/2+rand.N(delay)) != nil {
+	if wait.Sleep(ctx, delay/2+rand.N(delay)) != nil {
 		return ctx.Err()
 	}
 	return nil

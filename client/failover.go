@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/wire"
 )
@@ -107,7 +107,7 @@ func (l *link) probe(at endpoint) {
 			c.leave(l, successor)
 			return
 		}
-		if follow.Sleep(l.ctx, min(max(probeFirst, l.watchdog.stalled()/20), probeMax)) != nil {
+		if wait.Sleep(l.ctx, min(max(probeFirst, l.watchdog.stalled()/20), probeMax)) != nil {
 			return
 		}
 	}

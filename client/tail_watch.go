@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/wire"
 )
 
@@ -38,7 +38,7 @@ func (c *Client) watchNode() (done func()) {
 		ctx, stop := context.WithCancel(c.ctx)
 		w.stop = stop
 		go func() {
-			for follow.Sleep(ctx, watchEvery) == nil {
+			for wait.Sleep(ctx, watchEvery) == nil {
 				c.leaveIfCutOff(ctx)
 			}
 		}()

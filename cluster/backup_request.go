@@ -24,7 +24,7 @@ const requestsEvery = 250 * time.Millisecond
 
 // awaitCheckpoint returns when the checkpoint in root has everything that was acknowledged before the
 // call. If the node is not running, it returns the directory's lock instead.
-func awaitCheckpoint(ctx context.Context, fsys disk.FS, root string, wait time.Duration) (io.Closer, error) {
+func awaitCheckpoint(ctx context.Context, fsys disk.FS, root string, limit time.Duration) (io.Closer, error) {
 	dir := filepath.Join(root, nodeDir)
 	if lock, err := fsys.Lock(dir); !errors.Is(err, disk.ErrLocked) {
 		return lock, err
@@ -38,11 +38,9 @@ func awaitCheckpoint(ctx context.Context, fsys disk.FS, root string, wait time.D
 	if err := f.Close(); err != nil {
 		return nil, err
 	}
-	for deadline := time.Now().Add(wait); time.Now().Before(deadline); {
-		select {
-		case <-ctx.Done():
+	for deadline := time.Now().Add(limit); time.Now().Before(deadline); {
+		if wait.Sleep(ctx, requestsEvery/10) != nil {
 			return nil, ctx.Err()
-		case <-time.After(requestsEvery / 10):
 		}
 		if _, err := fsys.Stat(path); errors.Is(err, fs.ErrNotExist) {
 			return nil, nil
@@ -52,7 +50,7 @@ func awaitCheckpoint(ctx context.Context, fsys disk.FS, root string, wait time.D
 		}
 	}
 	return nil, fmt.Errorf("%w: the node in %s did not confirm within %v that it has everything acknowledged: "+
-		"it has no quorum, or is still catching up", ErrStale, root, wait)
+		"it has no quorum, or is still catching up", ErrStale, root, limit)
 }
 
 // backups is a running node's part in a backup: it writes a current checkpoint on request. Backup does the copying,

@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/cluster/internal/core"
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
@@ -146,13 +147,8 @@ func (n *Node) restart() {
 	}
 }
 
-// pause returns after d, or when ctx ends.
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}
+// pause is wait.Sleep for a loop that checks ctx itself.
+func pause(ctx context.Context, d time.Duration) { _ = wait.Sleep(ctx, d) }
 
 // hasPeers reports whether the checkpoint has other members than this node.
 func (n *Node) hasPeers() bool {

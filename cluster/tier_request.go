@@ -17,6 +17,7 @@ import (
 	"example.com/ledger/cluster/internal/transport"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/stream"
@@ -143,10 +144,8 @@ func RequestTier(ctx context.Context, dir string, r TierRequest) (TierReport, er
 		return TierReport{}, fmt.Errorf("cannot ask the node: %w", err)
 	}
 	for began := time.Now(); ; {
-		select {
-		case <-ctx.Done():
+		if wait.Sleep(ctx, requestsEvery/5) != nil {
 			return TierReport{}, errors.Join(ErrUnknown, ctx.Err())
-		case <-time.After(requestsEvery / 5):
 		}
 		if b, err := streamdir.Read(fsys, path(tierReplyPrefix), tierResponseMax); !errors.Is(err, fs.ErrNotExist) {
 			if err != nil {

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/format/snapshotlog"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -139,7 +139,7 @@ func repeat(ctx context.Context, interval time.Duration, f func(context.Context)
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() {
-		for follow.Sleep(ctx, interval) == nil {
+		for wait.Sleep(ctx, interval) == nil {
 			f(ctx)
 		}
 	})
@@ -175,7 +175,7 @@ func (r *runner[In, Out]) showProgress(ctx context.Context) (stop func()) {
 			if limited {
 				wanted, interval = true, progressEveryLimited
 			}
-			for began := time.Now(); time.Since(began) < settingsEvery && follow.Sleep(running, interval) == nil; {
+			for began := time.Now(); time.Since(began) < settingsEvery && wait.Sleep(running, interval) == nil; {
 				show(running)
 			}
 		}

@@ -9,8 +9,8 @@ import (
 	"log/slog"
 	"time"
 
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/engine/codeguard"
-	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
@@ -143,7 +143,7 @@ func (o *output) append(ctx context.Context, rows codeguard.Rows) error {
 			o.appended = true
 			return nil
 		case errors.Is(err, store.ErrFateUnknown):
-			if follow.Sleep(ctx, retryPause) == nil {
+			if wait.Sleep(ctx, retryPause) == nil {
 				continue
 			}
 		case errors.Is(err, stream.ErrSeqMismatch) && uncertain:

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"example.com/ledger/internal/base/wait"
-	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -44,7 +43,7 @@ func (r *runner[In, Out]) whileBusy(ctx context.Context, busy error, f func() er
 			r.Logger.Info("replay: waiting as a standby", "reason", err)
 		}
 		wait.NoteStandby(ctx)
-		if err := follow.Sleep(ctx, standbyPoll); err != nil {
+		if err := wait.Sleep(ctx, standbyPoll); err != nil {
 			return err
 		}
 	}
@@ -189,7 +188,7 @@ func (t *turn) keep(ctx context.Context, recount bool) error {
 		case t.locked:
 			return nil
 		case !held:
-			if err := follow.Sleep(ctx, standbyPoll); err != nil {
+			if err := wait.Sleep(ctx, standbyPoll); err != nil {
 				return err
 			}
 		}

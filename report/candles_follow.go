@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
@@ -67,7 +68,7 @@ func (c *candleRun) follow(ctx context.Context) error {
 		pending, err := f.round(ctx)
 		c.memory.Reset() // the next record may be hours away
 		if err == nil {
-			err = follow.Sleep(c.request, pause)
+			err = wait.Sleep(c.request, pause)
 		}
 		if err == nil && !pending {
 			err = follow.Any(c.request, c.source.Wait, f.ends)

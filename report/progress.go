@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/base/wait"
 )
 
 const progressPeriod = 100 * time.Millisecond
@@ -26,7 +26,7 @@ func (x *execution) watchProgress() {
 	ctx, cancel := context.WithCancel(x.request)
 	var watching sync.WaitGroup
 	watching.Go(func() {
-		for parts > 0 && follow.Sleep(ctx, progressPeriod) == nil {
+		for parts > 0 && wait.Sleep(ctx, progressPeriod) == nil {
 			done := 0
 			for _, snap := range x.view.Snapshots {
 				done += snap.Stats().SegmentsRead + snap.Stats().SegmentsSkipped

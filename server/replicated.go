@@ -9,7 +9,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -101,7 +101,7 @@ func (n clustered) whileFresh(ctx context.Context, bound *time.Duration, f func(
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
-		for follow.Sleep(ctx, followCheck) == nil {
+		for wait.Sleep(ctx, followCheck) == nil {
 			if err := check(ctx); err != nil {
 				cancel(err)
 			}

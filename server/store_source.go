@@ -7,7 +7,7 @@ import (
 	"iter"
 	"time"
 
-	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
@@ -42,7 +42,7 @@ func (s source) awaitFresh(ctx context.Context) error {
 func (s source) Wait(ctx context.Context, index int, next stream.Seq) error {
 	err := s.Source.Wait(ctx, index, next)
 	if errors.Is(err, stream.ErrPoisoned) || errors.Is(err, stream.ErrClosed) { // it will be opened again
-		return follow.Sleep(ctx, lockPoll)
+		return wait.Sleep(ctx, lockPoll)
 	}
 	return err
 }

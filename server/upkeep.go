@@ -10,7 +10,7 @@ import (
 
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
@@ -93,7 +93,7 @@ func (u *upkeep) run() {
 	defer unmark()
 	u.lookAtAll(false)
 	close(u.looked)
-	for rest := interval; follow.Sleep(u.ctx, rest) == nil; {
+	for rest := interval; wait.Sleep(u.ctx, rest) == nil; {
 		began := time.Now()
 		u.lookAtAll(true)
 		rest = max(interval, restAfter(began))

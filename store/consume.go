@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/report"
@@ -191,7 +192,7 @@ func (c *consumption) loop(ctx context.Context) error {
 		case c.rewinding:
 			c.unlock()
 		case errors.Is(err, stream.ErrRewound): // a commit saw a loss of records that scans cannot see yet; retry soon
-			if err := follow.Sleep(ctx, standbyPollMax); err != nil {
+			if err := wait.Sleep(ctx, standbyPollMax); err != nil {
 				return err
 			}
 		case !errors.Is(err, stream.ErrConsumerMoved) && !errors.Is(err, stream.ErrConsumerBusy):

@@ -11,7 +11,6 @@ import (
 
 	"example.com/ledger/internal/base/errno"
 	"example.com/ledger/internal/base/wait"
-	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -35,7 +34,7 @@ func (c *consumption) lock(ctx context.Context) ([]*Stream, error) {
 		if pause == standbyPollMax { // warn only of a long wait: a server needs a moment to free an old loop's lock
 			c.warnOnce(&c.warnedStandby, "is held by another loop: waiting as a standby")
 		}
-		if err := follow.Sleep(ctx, pause); err != nil {
+		if err := wait.Sleep(ctx, pause); err != nil {
 			return nil, err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -292,9 +293,7 @@ func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c 
 		case !raced || try == tries:
 			return nil, err
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if wait.Sleep(ctx, pause) != nil {
 			return nil, ctx.Err()
 		}
 	}

@@ -83,7 +83,7 @@ func (s *scanner) run(ctx context.Context) error {
 	}
 	err := s.resolveWithinBudget(ctx)
 	for began := time.Now(); errors.Is(err, errLagging) && time.Since(began) < lagTimeout; {
-		if err = follow.Sleep(ctx, partition.DelayDefault); err == nil {
+		if err = wait.Sleep(ctx, partition.DelayDefault); err == nil {
 			err = s.resolveWithinBudget(ctx)
 		}
 	}
@@ -320,7 +320,7 @@ func (s *scanner) await(ctx context.Context) error {
 	for i, span := range s.cursor {
 		s.due[i] = span.End
 	}
-	return follow.Sleep(ctx, partition.DelayDefault)
+	return wait.Sleep(ctx, partition.DelayDefault)
 }
 
 // awaitAny blocks until any partition may have new records.

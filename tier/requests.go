@@ -14,7 +14,6 @@ import (
 	"example.com/ledger/internal/base/descriptors"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/base/wait"
-	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/tier/bucket"
 )
 
@@ -56,7 +55,7 @@ func (r retrier) do(ctx context.Context, f func() error) error {
 			return err
 		}
 		r.warn.retrying(err)
-		if follow.Sleep(ctx, pause) != nil {
+		if wait.Sleep(ctx, pause) != nil {
 			return errors.Join(ctx.Err(), err)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/wait"
-	"example.com/ledger/internal/engine/follow"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
@@ -129,7 +128,7 @@ func (h *host) Close() error {
 func (h *host) repeat(pause time.Duration, f func()) {
 	for {
 		f()
-		if follow.Sleep(h.ctx, pause) != nil {
+		if wait.Sleep(h.ctx, pause) != nil {
 			return
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/base/timemath"
-	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/engine/replays"
 	"example.com/ledger/internal/format/metafile"
 )
@@ -137,7 +137,7 @@ func (t *Tier) awaitSource(ctx context.Context, l *replays.Log, end uint64) {
 			return
 		}
 		stored, err := other.store.tailEnd(ctx, root)
-		if err != nil || stored >= end || follow.Sleep(ctx, hostPoll/2) != nil {
+		if err != nil || stored >= end || wait.Sleep(ctx, hostPoll/2) != nil {
 			return
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/wait"
 )
 
 // ErrRefused matches the errors about a backup that name their own remedy.
@@ -110,11 +111,9 @@ func await(ctx context.Context, backup string, dirs []string, tryLock func(dir s
 			note(fmt.Sprintf("another backup or restore is running in %s: waiting until it has ended", backup))
 			told = true
 		}
-		select {
-		case <-ctx.Done():
+		if wait.Sleep(ctx, turnPoll) != nil {
 			end()
 			return nil, ctx.Err()
-		case <-time.After(turnPoll):
 		}
 	}
 	return end, nil

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/wording"
 	"example.com/ledger/report"
@@ -111,7 +111,7 @@ func (w *resultWriter) run(r report.Request) error {
 		defer timer.Wait()
 		defer stop()
 		timer.Go(func() {
-			for follow.Sleep(ctx, w.h.followIdle/5) == nil {
+			for wait.Sleep(ctx, w.h.followIdle/5) == nil {
 				w.mu.Lock()
 				if w.begun {
 					_ = w.flush() // a lost client or role also ends the query

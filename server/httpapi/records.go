@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/scanargs"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -182,7 +182,7 @@ func (p *page) take(step store.Records, err error) error {
 	if err := p.sendPage(); err != nil || !p.follow || p.next != "" {
 		return err
 	}
-	return follow.Sleep(p.ctx, followPeriod)
+	return wait.Sleep(p.ctx, followPeriod)
 }
 
 // noteEarly adds a warning to the headers, unless those have been sent.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/scanargs"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/report"
@@ -129,7 +129,7 @@ func (t *tail) scan(ctx context.Context) error {
 			err := t.checkpoint(step.Cursor)
 			if err == nil && t.count > 0 {
 				t.beginEvent()
-				err = follow.Sleep(ctx, tailPeriod)
+				err = wait.Sleep(ctx, tailPeriod)
 			}
 			if err != nil {
 				return err

@@ -13,6 +13,7 @@ import (
 
 	"example.com/ledger/internal/base/descriptors"
 	"example.com/ledger/internal/base/descriptors/sockets"
+	"example.com/ledger/internal/base/wait"
 )
 
 // accept takes connections until Close.
@@ -23,12 +24,12 @@ func (t *Transport) accept() {
 			if t.ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 				return
 			}
-			pause(t.ctx, retryMin, nil) // out of file descriptors, say
+			_ = wait.Sleep(t.ctx, retryMin) // out of file descriptors, say
 			continue
 		}
 		if !t.keep(c) {
 			_ = c.Close()
-			pause(t.ctx, retryMin, nil)
+			_ = wait.Sleep(t.ctx, retryMin)
 			continue
 		}
 		t.done.Go(func() {

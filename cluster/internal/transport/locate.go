@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"example.com/ledger/internal/base/wait"
 )
 
 // ErrDuplicate means that another process is running as this node.
@@ -112,7 +114,7 @@ func (t *Transport) connectedPeers() map[uint64]string {
 
 // search looks for nodes that cannot be reached, until Close.
 func (t *Transport) search() {
-	for pause(t.ctx, searchEvery, nil) {
+	for wait.Sleep(t.ctx, searchEvery) == nil {
 		asked := t.candidates()
 		told := t.ask(asked)
 		t.ask(slices.DeleteFunc(told, func(a string) bool { return slices.Contains(asked, a) }))

@@ -117,10 +117,12 @@ func (t *Transport) send(ctx context.Context, p *peer, q *queue, kind string) {
 			if len(q.take()) > 0 || wait == t.retry {
 				t.config.Lost(p.node, errno.Is(err, syscall.ECONNREFUSED))
 			}
-			if pause(ctx, wait/2+rand.N(wait/2), q.up) {
+			select {
+			case <-time.After(wait/2 + rand.N(wait/2)):
 				wait = max(t.retry, min(2*wait, retryMax))
-			} else {
+			case <-q.up:
 				wait = t.retry
+			case <-ctx.Done():
 			}
 			continue
 		}
@@ -138,19 +140,6 @@ func (t *Transport) send(ctx context.Context, p *peer, q *queue, kind string) {
 
 // A lost connection is tried again after these times.
 const retryMin, retryMax = 20 * time.Millisecond, time.Second
-
-// pause waits, but not after a signal. It reports whether the time has passed.
-func pause(ctx context.Context, d time.Duration, or <-chan struct{}) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-or:
-	case <-timer.C:
-		return true
-	}
-	return false
-}
 
 // write writes frames until the connection fails. The other end sends nothing: a read ends
 // when it is gone.

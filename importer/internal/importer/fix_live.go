@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/importer/internal/fix"
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -257,10 +258,8 @@ func (l *Live) Append(ctx context.Context, messages []source.LiveMessage) (LiveR
 		if errors.Is(err, wire.ErrUnauthorized) {
 			l.connectAgain(ctx)
 		}
-		select {
-		case <-ctx.Done():
+		if wait.Sleep(ctx, livePause) != nil {
 			return LiveResult{}, err
-		case <-time.After(livePause):
 		}
 	}
 }

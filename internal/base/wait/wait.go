@@ -105,6 +105,16 @@ func LimitOnce(ctx, stop context.Context, after time.Duration, cause error) (con
 	}), func() { cancel(nil) }
 }
 
+// Sleep waits for d, or returns the cause of ctx.
+func Sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
 // Either returns a context with the values of ctx that also ends when other does.
 func Either(ctx, other context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/stream"
 )
 
@@ -36,21 +37,11 @@ func Any(ctx context.Context, wait WaitFunc, next []stream.Seq) error {
 	return context.Cause(ctx)
 }
 
-// Sleep waits for d, or returns the cause of ctx.
-func Sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
-
 // Grace returns a context that ends some time after ctx, for work that a shutdown should let finish.
 func Grace(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	work, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
-		_ = Sleep(work, d) // an error means that the work is done
+		_ = wait.Sleep(work, d) // an error means that the work is done
 		cancel(context.Cause(ctx))
 	})
 	return work, func() {

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/store/connect"
@@ -35,7 +35,7 @@ const quorumHint = "start the nodes that are down, and run it again"
 // waiting says what the command waits for, unless stop is called soon.
 func (a *app) waiting(what string) (stop func()) {
 	return background(a.ctx, func(ctx context.Context) {
-		if follow.Sleep(ctx, noticeAfter) == nil {
+		if wait.Sleep(ctx, noticeAfter) == nil {
 			a.note("ledgerctl: waiting for %s", what)
 		}
 	})
@@ -96,7 +96,7 @@ func serversOf(command, location string) (address.Servers, error) {
 // up for quorumWait. An election among enough voters may take as long as their settings say.
 func (a *app) watchQuorum(ctx context.Context, at address.Servers, giveUp bool) error {
 	said, lastQuorum := false, time.Now()
-	for follow.Sleep(ctx, noticeAfter) == nil {
+	for wait.Sleep(ctx, noticeAfter) == nil {
 		asking, cancel := context.WithTimeout(ctx, noticeAfter)
 		now, _, err := clusterOfAll(asking, at)
 		cancel()
