@@ -13,9 +13,9 @@ import (
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wirecall"
-	"example.com/ledger/internal/text/wording"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"

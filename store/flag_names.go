@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/text/wording"
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/report"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/text/wording"
+	"example.com/ledger/internal/base/wording"
 )
 
 func TestFlagsAreReplaced(t *testing.T) {

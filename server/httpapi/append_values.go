@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"
-	"example.com/ledger/internal/text/wording"
 )
 
 // dialectParams apply to any CSV, also of stored values.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"example.com/ledger/internal/base/wait"
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/text/listing"
-	"example.com/ledger/internal/text/wording"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 )

@@ -6,8 +6,8 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/remote/protocol"
-	"example.com/ledger/internal/text/wording"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/report"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"runtime/debug"
 
-	"example.com/ledger/internal/text/wording"
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
