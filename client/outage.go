@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"example.com/ledger/internal/base/wording"
 )
 
 const (
@@ -58,7 +60,7 @@ func (o *outage) reasons() string {
 	var all []string
 	for address, f := range o.failures {
 		if time.Since(f.last) <= failureLifetime {
-			reason := strings.NewReplacer("ledger: ", "", "\n", ": ").Replace(f.err.Error())
+			reason := wording.ReplaceAll(f.err, "ledger: ", "", "\n", ": ")
 			all = append(all, fmt.Sprintf("cannot connect to %s: %s", address, reason))
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -41,7 +42,7 @@ func (s *wireStream) learn(ctx context.Context, field string, texts ...string) (
 
 func checkUTF8(field, text string) error {
 	if !utf8.ValidString(text) { // JSON would merge different strings into one
-		return fmt.Errorf("%w: %s: %.80q is not valid UTF-8", stream.ErrOption, field, text)
+		return fmt.Errorf("%w: %s: %.80q %w", stream.ErrOption, field, text, wording.ErrNotUTF8)
 	}
 	return nil
 }

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/stream"
@@ -108,7 +108,7 @@ func (v *verifier) found(err error) error {
 	if !errors.Is(err, ErrTampered) && !errors.Is(err, stream.ErrCorrupt) {
 		return err
 	}
-	text := strings.TrimPrefix(err.Error(), ErrTampered.Error()+": ")
+	text := wording.WithoutPrefix(err, ErrTampered.Error()+": ")
 	r := &v.report
 	if len(r.Findings) >= findingsMax || slices.Contains(r.Findings, text) {
 		return nil

@@ -13,6 +13,7 @@ import (
 
 	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/base/timemath"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
 
@@ -241,7 +242,8 @@ func (j *joinPlan) read(ctx context.Context, table *keytable.Table) iter.Seq2[*r
 }
 
 func (j *joinPlan) gap(d stream.DroppedError) error {
-	switch d.Reason += ", in the joined stream"; {
+	d.Reason += metafile.InJoinedStream
+	switch {
 	case j.strict:
 		return incomplete(&d)
 	case slices.Contains(j.gaps, d):

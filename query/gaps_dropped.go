@@ -4,7 +4,6 @@ import (
 	"context"
 	"math"
 	"slices"
-	"strings"
 
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
@@ -38,7 +37,7 @@ func watchDrops(q *Query, routed bool) *droppedRanges {
 	}
 	report := q.missing
 	q.missing = func(d *stream.DroppedError) {
-		r.add(slices.IndexFunc(r.sources, func(s *Query) bool { return strings.HasSuffix(d.Reason, s.place) }), d)
+		r.add(slices.IndexFunc(r.sources, func(s *Query) bool { return metafile.IsIn(d.Reason, s.place) }), d)
 		if report != nil {
 			report(d)
 		}

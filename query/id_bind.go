@@ -3,8 +3,8 @@ package query
 import (
 	"encoding/binary"
 	"slices"
-	"strings"
 
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
@@ -44,7 +44,7 @@ func (l literal) idWords(c column) ([]uint64, error) {
 	if c.kind != schema.UUID && len(l.text) == len(stored) { // a program can store bytes that are not text
 		copy(stored, l.text)
 	} else if err := (schema.Field{Name: c.name, Kind: c.kind}).PutID(stored, []byte(l.text)); err != nil {
-		return nil, badAt(l.pos, "%s", strings.TrimPrefix(err.Error(), "ledger: "))
+		return nil, badAt(l.pos, "%s", wording.WithoutPrefix(err, "ledger: "))
 	}
 	words := make([]uint64, wordCount(c.kind))
 	for i := range words {

@@ -2,9 +2,9 @@ package query
 
 import (
 	"errors"
-	"fmt"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
 
@@ -22,7 +22,7 @@ func (q *Query) of(i int) *Query {
 		return q
 	}
 	one := *q
-	one.v, one.several, one.place = q.several[i], nil, fmt.Sprintf(", in stream %d", i)
+	one.v, one.several, one.place = q.several[i], nil, metafile.InStream(i)
 	if i < len(q.pins) {
 		one.Where(Lt("seq", q.pins[i]))
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
@@ -176,7 +177,7 @@ func (x *execution) checkJoinedGaps(j *joined, view *View) error {
 				continue
 			}
 			gap := view.Locate(i, d)
-			gap.Reason += ", in the joined stream"
+			gap.Reason += metafile.InJoinedStream
 			if !isAccepted {
 				return incomplete(gap)
 			}

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
@@ -104,7 +104,7 @@ func book(ctx context.Context, x *execution) (err error) {
 		err = bookLevels(ctx, x, o)
 	}
 	if errors.Is(err, query.ErrCheckpoint) {
-		return fmt.Errorf("%w cannot be used%s", ErrState, strings.TrimPrefix(err.Error(), query.ErrCheckpoint.Error()))
+		return fmt.Errorf("%w cannot be used%s", ErrState, wording.Detail(err, query.ErrCheckpoint))
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/query"
 )
 
@@ -61,7 +62,7 @@ func inParam(name string, err error) error {
 
 // bare returns an error's message without the prefixes of package query.
 func bare(err error) string {
-	return strings.Replace(strings.Replace(err.Error(), "query: ", "", 1), "invalid: ", "", 1)
+	return wording.Replace(err, "query: ", "", "invalid: ", "")
 }
 
 // nameFieldFlag adds to an error about a missing field the flag that selected the field. Packages query and printing

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -71,7 +72,7 @@ func (a Args) fieldNames(name string) []string {
 // blame attributes an error of Condition.Bind to another parameter than where.
 func blame(param string, err error) error {
 	if bad, ok := errors.AsType[*ArgumentError](err); ok {
-		bad.Message = strings.Replace(bad.Message, "--where", "--"+param, 1)
+		bad.Message = wording.Replace(bad, "--where", "--"+param)
 	}
 	return err
 }

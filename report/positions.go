@@ -11,8 +11,8 @@ import (
 	"math/big"
 	"regexp"
 	"slices"
-	"strings"
 
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -447,14 +447,14 @@ func (r *positionsRun) explainOpening(err error) error {
 	switch {
 	case errors.Is(err, query.ErrOpeningAmended):
 		return fmt.Errorf("%w is out of date%s; use an earlier --opening, or --partial if the "+
-			"trade was dropped", ErrState, strings.TrimPrefix(err.Error(), query.ErrOpeningAmended.Error()))
+			"trade was dropped", ErrState, wording.Detail(err, query.ErrOpeningAmended))
 	case errors.Is(err, query.ErrIncomplete) && r.carried != nil && !r.args.has("opening"):
 		return fmt.Errorf("%w; --opening gives the earlier positions, and --flat starts without them", err)
 	case errors.Is(err, errIncludesPeriod):
 		return fmt.Errorf("%w; use an earlier --opening", err)
 	case errors.Is(err, query.ErrOpeningLate):
 		return fmt.Errorf("%w includes later fills%s; use an earlier --opening, or --order seq",
-			ErrState, strings.TrimPrefix(err.Error(), query.ErrOpeningLate.Error()))
+			ErrState, wording.Detail(err, query.ErrOpeningLate))
 	}
 	return err
 }

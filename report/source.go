@@ -2,10 +2,10 @@ package report
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -53,7 +53,7 @@ func (v *View) ends() []stream.Seq {
 // Locate adds the partition to a gap's reason, in the same form as package query.
 func (v *View) Locate(partition int, gap stream.DroppedError) *stream.DroppedError {
 	if len(v.Snapshots) > 1 {
-		gap.Reason += fmt.Sprintf(", in stream %d", partition)
+		gap.Reason += metafile.InStream(partition)
 	}
 	return &gap
 }

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"example.com/ledger/internal/base/wording"
 )
 
 // ErrID is returned for text that is not a valid value of an ID field. If the text is too long for a Char field, the
@@ -37,7 +39,7 @@ func (f Field) PutID(dst, text []byte) error {
 		return &tooLongError{field: f, text: shorten(string(text)), size: len(text)}
 	}
 	if at := firstInvalid(text); at >= 0 {
-		return f.badID(text, describeInvalid(text[at]))
+		return f.invalidByte(text, text[at])
 	}
 	n := copy(dst, text)
 	clear(dst[n:])
@@ -103,11 +105,12 @@ func printableASCII(word uint64) bool {
 	return (word|(word-0x20*ones)|(word+ones))&(0x80*ones) == 0
 }
 
-func describeInvalid(c byte) string {
+// invalidByte returns the error for a text with the byte c, which firstInvalid has found.
+func (f Field) invalidByte(text []byte, c byte) error {
 	if c < utf8.RuneSelf {
-		return "has a control character"
+		return f.badID(text, "has a control character")
 	}
-	return "is not valid UTF-8"
+	return fmt.Errorf("%w: %s: %q %w", ErrID, f.Name, shorten(string(text)), wording.ErrNotUTF8)
 }
 
 // uuidGroups has the sizes of the groups that hyphens separate, in bytes.

@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/base/wait"
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
@@ -116,7 +117,7 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	}
 	s.amended, err = queries.AmendedFilters(ctx, s.filter, q, ends)
 	if errors.Is(err, query.ErrInvalid) {
-		return &report.ArgumentError{Message: strings.TrimPrefix(err.Error(), query.ErrInvalid.Error()+": ")}
+		return &report.ArgumentError{Message: wording.WithoutPrefix(err, query.ErrInvalid.Error()+": ")}
 	}
 	if err != nil || names == nil {
 		return err

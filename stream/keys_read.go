@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"slices"
-	"strings"
 
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/savedkeys"
@@ -13,7 +12,7 @@ import (
 // isRetained reports whether the gap is due to retention, and no attempt to save the gap's unique keys has failed.
 func (snap *Snapshot) isRetained(gap *DroppedError) bool {
 	lostKeys := func(d metafile.Drop) bool { return d.KeysLost && d.From < uint64(gap.To) && uint64(gap.From) < d.To }
-	return strings.HasPrefix(gap.Reason, metafile.ReasonRetention) && !slices.ContainsFunc(snap.v.drops, lostKeys)
+	return metafile.KindOf(gap.Reason).ByRetention() && !slices.ContainsFunc(snap.v.drops, lostKeys)
 }
 
 // countAllUnsaved records in r the ranges in which a duplicate could go unnoticed: those that retention deleted, or

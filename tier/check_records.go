@@ -60,7 +60,7 @@ func (t *Tier) readStored() (s stored, err error) {
 // tiered returns the records that were dropped locally because a bucket had them.
 func (s stored) tiered() (ranges journal.Ranges) {
 	for _, d := range s.drops.Ranges {
-		if strings.HasPrefix(d.Reason, metafile.ReasonTiered) {
+		if d.Tiered() {
 			ranges = ranges.Add(d.From, d.To)
 		}
 	}

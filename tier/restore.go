@@ -12,7 +12,6 @@ import (
 	"math"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -355,7 +354,7 @@ func gaps(old metafile.Drops, held []metafile.Drop, start, floor, end uint64) me
 	for _, h := range append(held, metafile.Drop{From: end, To: end}) {
 		gap := metafile.Drop{From: at, To: h.From, Reason: reasonMissing, At: now}
 		for _, d := range old.Ranges {
-			if strings.HasPrefix(d.Reason, metafile.ReasonTiered) {
+			if d.Tiered() {
 				d = d.Part(d.From, min(d.To, start))
 			} else if inBucket(d) {
 				d = d.Part(d.From, min(d.To, floor))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"example.com/ledger/internal/engine/codes"
@@ -28,7 +27,7 @@ func (r *restore) leaveInBucket(ctx context.Context, files map[string][]byte, dr
 		return err
 	}
 	for _, d := range drops.Ranges {
-		if !strings.HasPrefix(d.Reason, metafile.ReasonTiered) {
+		if !d.Tiered() {
 			continue
 		}
 		for _, e := range r.survey.entries[find(r.survey.entries, d.From):find(r.survey.entries, d.To)] {

@@ -175,7 +175,7 @@ func (v *survey) strayRecords() journal.Ranges {
 
 // inBucket reports whether a dropped range went to a bucket. Release a7945b9 restored holes as expired.
 func inBucket(d metafile.Drop) bool {
-	return strings.HasPrefix(d.Reason, metafile.ReasonTiered) || strings.HasPrefix(d.Reason, metafile.ReasonExpired)
+	return d.Tiered() || metafile.KindOf(d.Reason) == metafile.DropExpired
 }
 
 // holes returns the unexpired records that belong in the bucket and that no readable entry has.

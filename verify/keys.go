@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io/fs"
 	"slices"
-	"strings"
 
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
@@ -107,8 +106,8 @@ func (r *planner) hasAllKeys(from savedkeys.Place, copied *savedkeys.File) bool 
 func (r *planner) hasDropsBeyond(f *savedkeys.File) bool {
 	return slices.ContainsFunc(r.drops.Ranges, func(d metafile.Drop) bool {
 		lacks := func(rule *savedkeys.Rule) bool { return !rule.Counted.Covers(d.From, d.To) }
-		retained := strings.HasPrefix(d.Reason, metafile.ReasonRetention)
-		tiered := strings.HasPrefix(d.Reason, metafile.ReasonTiered)
+		retained := metafile.KindOf(d.Reason).ByRetention()
+		tiered := d.Tiered()
 		return slices.ContainsFunc(f.Rules, lacks) && (retained || tiered)
 	})
 }

@@ -1,16 +1,12 @@
 package verify
 
-import (
-	"strings"
-
-	"example.com/ledger/internal/format/metafile"
-)
+import "example.com/ledger/internal/format/metafile"
 
 // noteTiered reports the records that were not checked because they are in a bucket.
 func (a *audit) noteTiered() {
 	var records uint64
 	for _, d := range a.drops.Ranges {
-		if strings.HasPrefix(d.Reason, metafile.ReasonTiered) {
+		if d.Tiered() {
 			records += d.To - d.From
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/partition"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
@@ -124,7 +125,7 @@ func (c *call) verifyEvidence(r *verify.Report) (v verification, err error) {
 		if err := c.verifyPart(&v, part, file); errors.Is(err, server.ErrVerifying) || c.r.Context().Err() != nil {
 			return v, cmp.Or(err, c.r.Context().Err())
 		} else if err != nil {
-			v.OK, v.Evidence.Error = false, plain(c.h.withoutRoot(err))
+			v.OK, v.Evidence.Error = false, wording.Plain(c.h.withoutRoot(err))
 		}
 	}
 	return v, err

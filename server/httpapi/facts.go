@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/listing"
@@ -112,7 +113,7 @@ func newFacts(ctx context.Context, name string, v server.View) (*facts, error) {
 		f.MinTS, f.MaxTS = timeText(s.MinTime, i.Schema.Unit()), timeText(s.MaxTime, i.Schema.Unit())
 	}
 	if err := errors.Join(s.FilesErr, s.ConsumersErr); err != nil {
-		f.Error = plain(err)
+		f.Error = wording.Plain(err)
 	}
 	if h, ok := v.(*server.Handle); ok {
 		v = h.View
@@ -154,7 +155,7 @@ func (c *call) streams() error {
 			continue // removed meanwhile
 		}
 		if err != nil {
-			f = &facts{Stream: name, Error: plain(c.h.withoutRoot(err))}
+			f = &facts{Stream: name, Error: wording.Plain(c.h.withoutRoot(err))}
 		}
 		if set, index, member := partition.SplitName(name); member && index == 0 {
 			sets = append(sets, set)

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
@@ -32,8 +33,7 @@ func badRequest(format string, args ...any) error {
 
 // inParam makes a mistake in a parameter's text one of the request.
 func inParam(name string, err error) error {
-	text := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "query: "), "invalid: ")
-	return badRequest("%s: %s", name, text)
+	return badRequest("%s: %s", name, wording.WithoutPrefix(err, "query: ", "invalid: "))
 }
 
 // A problem is an error as application/problem+json (RFC 9457).
@@ -73,7 +73,7 @@ func toProblem(err error) problem {
 	if errors.As(err, &dropped) {
 		p.Oldest = strconv.FormatUint(uint64(dropped.To), 10)
 	}
-	p.Title, p.Detail = http.StatusText(p.Status), withoutDashes(plain(err))
+	p.Title, p.Detail = http.StatusText(p.Status), withoutDashes(wording.Plain(err))
 	if leader, ok := errors.AsType[*wire.LeaderError](err); ok {
 		p.LeaderAddress = leader.Service
 	}
@@ -83,21 +83,13 @@ func toProblem(err error) problem {
 	return p
 }
 
-// plain is an error's text on one line, without the prefix that the engine's
-// packages put before theirs.
-func plain(err error) string {
-	text := strings.Join(strings.FieldsFunc(err.Error(), func(r rune) bool { return r == '\n' || r == '\r' }),
-		"; ")
-	return strings.ReplaceAll(strings.TrimPrefix(text, "ledger: "), ": ledger: ", ": ")
-}
-
 // A pathError is an error whose text names files without the server's root.
 type pathError struct {
 	error
 	root string
 }
 
-func (e *pathError) Error() string { return strings.ReplaceAll(e.error.Error(), e.root, "") }
+func (e *pathError) Error() string { return wording.ReplaceAll(e.error, e.root, "") }
 
 // Unwrap returns the error with full names.
 func (e *pathError) Unwrap() error { return e.error }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/base/wording"
 	textinput "example.com/ledger/internal/text/records"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/internal/text/walltime"
@@ -377,11 +378,11 @@ func (e *RowError) Error() string {
 }
 
 // reason is what is wrong, without the prefix of our packages.
-func (e *RowError) reason() string { return strings.TrimPrefix(e.Err.Error(), "ledger: ") }
+func (e *RowError) reason() string { return wording.WithoutPrefix(e.Err, "ledger: ") }
 
 // RowAdvice implements importing.RowFailure.
 func (e *RowError) RowAdvice() string {
-	if strings.HasSuffix(e.Err.Error(), "is not valid UTF-8") {
+	if errors.Is(e.Err, wording.ErrNotUTF8) {
 		return "convert the file from its own encoding, as with iconv -f WINDOWS-1252 -t UTF-8"
 	}
 	advice := "correct the row, or skip bad rows with --rejects FILE"

@@ -52,9 +52,11 @@ type CorruptError struct {
 	Err    error // the cause, or nil
 }
 
-func (e *CorruptError) Error() string {
+func (e *CorruptError) Error() string { return "ledger: corrupt" + e.describe() }
+
+// describe returns the place and the cause, each after a colon.
+func (e *CorruptError) describe() string {
 	var b strings.Builder
-	b.WriteString("ledger: corrupt")
 	if e.Path != "" {
 		fmt.Fprintf(&b, ": %s", e.Path)
 	}
@@ -89,7 +91,7 @@ type unreadableError struct{ place *CorruptError }
 
 // Error has the place and the cause.
 func (e unreadableError) Error() string {
-	return "ledger: unreadable" + strings.TrimPrefix(e.place.Error(), ErrCorrupt.Error())
+	return "ledger: unreadable" + e.place.describe()
 }
 
 // Unwrap lets errors.Is find ErrFault, after which a scan continues as it does after corruption, and the cause.

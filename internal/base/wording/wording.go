@@ -1,7 +1,3 @@
-// Package wording divides a message into text and parameters, so that each front end can name those in its own way.
-//
-// The source of a message writes a parameter as its flag, as in "--since". That is also the text that ledgerctl prints,
-// and that clients of every release expect on the wire. No other package looks for flags in a message.
 package wording
 
 import (

@@ -9,7 +9,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 
 	"example.com/ledger/internal/base/access"
@@ -96,7 +95,7 @@ func InSnapshot(info stream.Info, snap *stream.Snapshot, field string, from uint
 	set.Sides = executions && snap.Versions().Original(field) == "side" && hasRecords(snap, field)
 	key, start := searchKey{dir: info.Dir, field: field, tier: info.Tier, id: info.ID}, stream.Seq(0)
 	for _, d := range snap.Dropped() {
-		if !isTiered(d) && !strings.HasPrefix(d.Reason, metafile.ReasonRetention) {
+		if !isTiered(d) && !metafile.KindOf(d.Reason).ByRetention() {
 			key.lost += d.To - d.From
 		}
 	}
@@ -153,7 +152,7 @@ func hasRecords(snap *stream.Snapshot, field string) bool {
 }
 
 func isTiered(d stream.DroppedError) bool {
-	return strings.HasPrefix(d.Reason, metafile.ReasonTiered)
+	return d.Is(stream.ErrTiered)
 }
 
 // bounds returns limits for the codes in a part. Values with the top bit set are never codes.

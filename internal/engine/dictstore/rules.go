@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/fieldname"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -26,7 +27,7 @@ func CheckText(text string) error {
 		return fmt.Errorf("the string is too long for a dictionary: it has %d bytes, and the limit is %d",
 			len(text), textMax)
 	case !utf8.ValidString(text):
-		return fmt.Errorf("%q is not valid UTF-8", text)
+		return fmt.Errorf("%q %w", text, wording.ErrNotUTF8)
 	}
 	for _, r := range text {
 		if r < ' ' || r == 0x7f {

@@ -19,7 +19,6 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"example.com/ledger/internal/backup"
@@ -192,7 +191,7 @@ func snapshot(fsys disk.FS, r *stream.Reader, o Options) (*stream.Snapshot, erro
 }
 
 // tiered reports whether a range is in a bucket.
-func tiered(d metafile.Drop) bool { return strings.HasPrefix(d.Reason, metafile.ReasonTiered) }
+func tiered(d metafile.Drop) bool { return d.Tiered() }
 
 // makeDir makes the destination; its parent must be there.
 func makeDir(fsys disk.FS, dir string) error {

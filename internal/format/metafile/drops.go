@@ -58,6 +58,9 @@ const (
 	DropDamaged            // a repair or a copy has given them up
 )
 
+// ByRetention reports whether a rule of retention has deleted the records, on the disk or in the bucket.
+func (k DropKind) ByRetention() bool { return k == DropRetained || k == DropExpired }
+
 // KindOf returns the kind of a reason, as drops.json, a server or a read of several streams gives it.
 func KindOf(reason string) DropKind {
 	reason, _, _ = strings.Cut(reason, ", ") // the place may follow, as in "loss, in stream 1"
@@ -79,6 +82,15 @@ func KindOf(reason string) DropKind {
 	}
 	return DropUnknown
 }
+
+// InJoinedStream follows the reason of a gap in the stream that a query joins.
+const InJoinedStream = ", in the joined stream"
+
+// InStream returns what follows the reason of a gap in one of several streams or partitions that are read together.
+func InStream(index int) string { return fmt.Sprintf(", in stream %d", index) }
+
+// IsIn reports whether a reason ends with a place, such as one from InStream.
+func IsIn(reason, place string) bool { return strings.HasSuffix(reason, place) }
 
 // Drops is the content of drops.json: sorted, merged where a range continues
 // another for the same reason.
@@ -173,6 +185,9 @@ func (d Drops) Without(from, to uint64) Drops {
 
 // Tiered reports whether the range was dropped from the disk because it is in the bucket.
 func (d Drop) Tiered() bool { return strings.HasPrefix(d.Reason, ReasonTiered) }
+
+// Rule returns retention's own words for why it has dropped the range, if it has and gave any.
+func (d Drop) Rule() (rule string, ok bool) { return strings.CutPrefix(d.Reason, ReasonRetention+": ") }
 
 // ByDamage reports whether the records were lost, and not dropped on purpose: they are
 // taken back when a valid file has them again.

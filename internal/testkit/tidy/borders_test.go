@@ -8,6 +8,7 @@ import (
 	"go/types"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -79,5 +80,82 @@ func TestInternalMethodsAreFewAndJustified(t *testing.T) {
 	})
 	if len(methods) == 0 || len(methods) > internalMethodsMax {
 		t.Errorf("%d internal methods, want 1 to %d: %s", len(methods), internalMethodsMax, strings.Join(methods, " "))
+	}
+}
+
+// textReaders lists the packages and files that may search or edit the message of an error, or the reason of a gap.
+var textReaders = map[string]string{
+	"internal/base/wording":    "it adapts messages to their readers",
+	"internal/format/metafile": "drops.json and the wire have a gap's kind and place only in its reason",
+
+	"evidence/action.go": "the audit log tells an expiry from other deletions only by its reason",
+	"evidence/grants.go": "the audit log tells an expiry from other deletions only by its reason",
+
+	"client/link.go":                     "crypto/tls exports no type for the alerts of the other end",
+	"cmd/ledgerctl/internal/cli/exit.go": "cobra has its suggestions only in the message",
+	"internal/text/jsonio/json.go":       "jsontext exports no error for its limit on nesting",
+	"tier/bucket/classify.go":            "S3 servers have no common code for an object lock",
+	"tier/bucket/s3.go":                  "some S3 servers say only in their message that access is denied",
+}
+
+// isErrorText reports whether an expression is the message of an error, or the reason of a gap.
+func isErrorText(e ast.Expr) bool {
+	text := types.ExprString(e)
+	isMessage := strings.HasSuffix(text, ".Message") && text != "r.Message" // r is a record of a log
+	return isMessage || strings.HasSuffix(text, ".Error()") || strings.HasSuffix(text, ".Reason")
+}
+
+// readsErrorText returns the calls in a declaration that search or edit such a text, also through a variable.
+func readsErrorText(decl ast.Decl) (calls []*ast.CallExpr) {
+	variables := map[string]bool{}
+	isText := func(e ast.Expr) bool { return isErrorText(e) || variables[types.ExprString(e)] }
+	for node := range ast.Preorder(decl) {
+		switch n := node.(type) {
+		case *ast.AssignStmt:
+			if len(n.Rhs) == 1 && isErrorText(n.Rhs[0]) {
+				variables[types.ExprString(n.Lhs[0])] = true
+			}
+		case *ast.CallExpr:
+			if textFunction.MatchString(types.ExprString(n.Fun)) && slices.ContainsFunc(n.Args, isText) {
+				calls = append(calls, n)
+			}
+		}
+	}
+	return calls
+}
+
+// textFunction matches what searches or edits a text, in package strings, replacers and regular expressions.
+var textFunction = regexp.MustCompile(
+	`^strings\.(Contains|Cut|EqualFold|Fields|Has|Index|LastIndex|Replace|Split|ToLower|ToUpper|Trim)|` +
+		`\.(Match|Find|ReplaceAll)\w*String\w*$|\)\.Replace$`)
+
+// TestNoCodeReadsTheTextOfErrors: a message may be reworded at any time, so code decides by types and fields.
+func TestNoCodeReadsTheTextOfErrors(t *testing.T) {
+	needless := maps.Clone(textReaders)
+	sources(t, func(name string, content []byte) {
+		if strings.HasSuffix(name, "_test.go") || isTestHelper(path.Dir(name)) || within(name, "examples") {
+			return
+		}
+		files := token.NewFileSet()
+		file, err := parser.ParseFile(files, name, content, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, decl := range file.Decls {
+			for _, call := range readsErrorText(decl) {
+				entry := name
+				if textReaders[entry] == "" {
+					entry = path.Dir(name)
+				}
+				if textReaders[entry] == "" {
+					t.Errorf("%s: %s reads the text of an error; use errors.Is or a field, or package wording for a "+
+						"message", files.Position(call.Pos()), types.ExprString(call.Fun))
+				}
+				delete(needless, entry)
+			}
+		}
+	})
+	for entry := range needless {
+		t.Errorf("textReaders: %s needs no exception", entry)
 	}
 }

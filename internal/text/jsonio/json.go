@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/text/textio"
 )
 
@@ -130,7 +131,7 @@ func plainError(err error) error {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return errors.New("bad JSON: it ends within a value")
 	}
-	return fmt.Errorf("bad JSON: %.300s", strings.TrimPrefix(err.Error(), "jsontext: "))
+	return fmt.Errorf("bad JSON: %.300s", wording.WithoutPrefix(err, "jsontext: "))
 }
 
 // cause returns an error of jsontext without its position.

@@ -11,8 +11,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
@@ -53,7 +53,7 @@ type LineError struct {
 }
 
 func (e *LineError) Error() string {
-	return fmt.Sprintf("%s %d: %s", e.Place, e.Line, strings.TrimPrefix(e.Err.Error(), "ledger: "))
+	return fmt.Sprintf("%s %d: %s", e.Place, e.Line, wording.WithoutPrefix(e.Err, "ledger: "))
 }
 
 // Unwrap returns the cause.

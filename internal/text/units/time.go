@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/base/timemath"
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 )
@@ -33,7 +34,7 @@ func withoutPackage(err error) error {
 	if err == nil {
 		return nil
 	}
-	return errors.New(strings.TrimPrefix(err.Error(), "query: "))
+	return errors.New(wording.WithoutPrefix(err, "query: "))
 }
 
 // ParseInterval reads a duration above 0, or months and years of the calendar: 5m, 1d,

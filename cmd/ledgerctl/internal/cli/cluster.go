@@ -16,6 +16,7 @@ import (
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/text/listing"
@@ -138,7 +139,7 @@ the time of --wait if that is given. It is safe to run it again.`,
 		}
 		n, err := a.join(ctx, args[0], j, o, wait.v)
 		if own := cluster.CheckTLS(o.TLS, f.address()); errors.Is(err, cluster.ErrTLS) && own != nil &&
-			!strings.Contains(err.Error(), own.Error()) {
+			!wording.Mentions(err, own.Error()) {
 			return &hintedError{err, own.Error()}
 		}
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -129,7 +130,7 @@ func (a *app) dumpLatest(ctx context.Context, location string, f *dumpFlags) err
 	q := &queryCommand{app: a, Definition: latestDefinition(), listFlags: f.listFlags, args: args}
 	err := q.run(ctx, []string{location})
 	if bad, ok := errors.AsType[*report.ArgumentError](err); ok {
-		bad.Message = strings.Replace(bad.Message, "--by:", "--latest-by:", 1)
+		bad.Message = wording.Replace(bad, "--by:", "--latest-by:")
 	}
 	return err
 }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"path/filepath"
-	"strings"
 
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
@@ -24,7 +23,7 @@ func (a *app) watchDrops(location string) (report func()) {
 	return func() {
 		for i, dir := range dirs {
 			for _, d := range newDrops(before[i], droppedRanges(dir)) {
-				if rule, ok := strings.CutPrefix(d.Reason, metafile.ReasonRetention+": "); ok {
+				if rule, ok := d.Rule(); ok {
 					a.note("retention dropped %s, %s, from %s by --%s", plural(d.To-d.From, "record"),
 						seqRange(d.From, d.To), dir, rule)
 				}

@@ -17,6 +17,8 @@ import (
 
 	"example.com/ledger/cmd/ledgerctl/internal/exporter"
 	"example.com/ledger/importer"
+	"example.com/ledger/internal/base/wording"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/units"
@@ -219,7 +221,7 @@ func (q *queryCommand) explain(names []string, err error) error {
 	case dropped && errors.Is(err, query.ErrIncomplete) && q.Name == "positions":
 		return &hintedError{lackError{gap}, "the result depends on them; --partial leaves them out, " +
 			"--opening gives the earlier positions, and --flat starts without them"}
-	case dropped && errors.Is(err, query.ErrIncomplete) && strings.HasSuffix(gap.Reason, "joined stream"):
+	case dropped && errors.Is(err, query.ErrIncomplete) && metafile.IsIn(gap.Reason, metafile.InJoinedStream):
 		return &hintedError{lackError{gap}, "the matches depend on them; --asof-partial leaves them out"}
 	case dropped && errors.Is(err, query.ErrIncomplete):
 		return &hintedError{lackError{gap}, "the result depends on them; --partial leaves them out"}
@@ -228,10 +230,10 @@ func (q *queryCommand) explain(names []string, err error) error {
 	case errors.Is(err, query.ErrMemory):
 		return &hintedError{err, "raise --memory, shorten the range, or group by fewer fields"}
 	case errors.Is(err, query.ErrTooMany):
-		return &hintedError{errors.New(strings.TrimPrefix(err.Error(), "query: ")),
+		return &hintedError{errors.New(wording.WithoutPrefix(err, "query: ")),
 			"use longer intervals or a shorter range, or group by fewer fields"}
 	case errors.Is(err, report.ErrState):
-		return errors.New(strings.Replace(err.Error(), report.ErrState.Error(), q.stateIn, 1))
+		return errors.New(wording.Replace(err, report.ErrState.Error(), q.stateIn))
 	}
 	return err
 }

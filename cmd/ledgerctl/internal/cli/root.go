@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger"
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/store"
 )
@@ -148,7 +149,7 @@ func flagError(err error) error {
 	case number.Func == "ParseUint":
 		want += " from 0"
 	}
-	return errors.New(strings.Replace(err.Error(), number.Error(), want, 1))
+	return errors.New(wording.Replace(err, number.Error(), want))
 }
 
 // verb makes a command of its parts: RunE is wrapped so that errors before it

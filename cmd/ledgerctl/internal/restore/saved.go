@@ -232,7 +232,7 @@ func dropped(drops metafile.Drops, pick func(metafile.Drop) bool) (all journal.R
 	return all
 }
 
-func isTiered(d metafile.Drop) bool { return strings.HasPrefix(d.Reason, metafile.ReasonTiered) }
+func isTiered(d metafile.Drop) bool { return d.Tiered() }
 
 func union(a, b journal.Ranges) journal.Ranges { return journal.Union(slices.Concat(a, b)) }
 
