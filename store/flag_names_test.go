@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -36,12 +37,14 @@ func TestFlagsAreReplaced(t *testing.T) {
 // Each flag in a message that can reach a caller of this package needs a name in Go, unless it is part of a command.
 func TestEveryFlagHasAGoName(t *testing.T) {
 	flag, seen := regexp.MustCompile(`(^|\W)--[a-z]+`), 0
+	ofCreate := []string{"compaction", "roles"} // their messages name the flags of ledgerctl create and alter
 	for pattern, names := range map[string]goNames{
 		"store/[a-pr-z]*.go": scanNames, "store/query*.go": queryNames, "store/*/*.go": nil,
 		"store/internal/structs/*.go": nil, "client/*.go": scanNames, "server/*.go": configNames,
 		"report/*.go": queryNames, "query/*.go": queryNames, "internal/host/*.go": nil, "internal/engine/unique/*.go": nil,
 		"stream/*.go": nil, "partition/*.go": nil, "dictionary/*.go": nil, "schema/*.go": nil, "retention/*.go": nil,
 		"internal/format/*/*.go": nil, "cluster/evidence*.go": nil, "replay/*.go": nil,
+		"internal/engine/dictstore/*.go": nil, "internal/remote/scanargs/*.go": scanNames,
 	} {
 		if names == nil {
 			names = func(wording.Part) string { return "" }
@@ -52,7 +55,7 @@ func TestEveryFlagHasAGoName(t *testing.T) {
 		}
 		for _, file := range files {
 			if strings.HasSuffix(file, "_test.go") || filepath.Base(file) == "flag_names.go" ||
-				filepath.Base(filepath.Dir(file)) == "compaction" { // its messages name the flags of ledgerctl create
+				slices.Contains(ofCreate, filepath.Base(filepath.Dir(file))) {
 				continue
 			}
 			for _, message := range messagesIn(t, file) {

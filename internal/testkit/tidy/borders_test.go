@@ -159,3 +159,25 @@ func TestNoCodeReadsTheTextOfErrors(t *testing.T) {
 		t.Errorf("textReaders: %s needs no exception", entry)
 	}
 }
+
+// restricted lists, for a package that bypasses checks or serves one kind of caller, the packages that may import it.
+var restricted = map[string]string{
+	"internal/engine/dictstore": `dictionary evidence internal/host server cluster/... client store/internal/structs
+		libledger/internal/abi`,
+	"internal/remote/scanargs": `client cmd/ledgerctl/internal/cli server/httpapi libledger/internal/abi`,
+}
+
+func TestRestrictedPackagesHaveOnlyTheirUsers(t *testing.T) {
+	graph := importGraph(t)
+	for target, users := range restricted {
+		for pkg, imports := range graph {
+			isUser := slices.ContainsFunc(strings.Fields(users), func(user string) bool { return matches(user, pkg) })
+			if slices.Contains(imports, target) && !isUser && !isTestHelper(pkg) {
+				t.Errorf("%s imports %s, which is only for %s", pkg, target, strings.Join(strings.Fields(users), ", "))
+			}
+		}
+	}
+	if imports := graph["internal/base/wording"]; len(imports) > 0 {
+		t.Errorf("wording imports %v; it must know no error of Ledger, so that it decides nothing", imports)
+	}
+}
