@@ -54,6 +54,38 @@ func TestSession(t *testing.T) {
 	a.refused(http.StatusUnauthorized, "unauthenticated", http.MethodGet, recordsPath, "")
 }
 
+// TestSessionAfterRestart: a session needs the same secret and its credential, and nothing else of its server.
+func TestSessionAfterRestart(t *testing.T) {
+	start := func(secret, token string) *api {
+		o := Options{Access: server.TokenAccess(token), SessionSecret: secret}
+		return serveRoot(t, newRoot(t, 1), server.RegistryOptions{}, o)
+	}
+	sessionOf := func(a *api) string {
+		var s struct{ Token string }
+		if err := json.NewDecoder(a.do(http.MethodPost, "/api/v1/session", "").Body).Decode(&s); err != nil {
+			t.Fatal(err)
+		}
+		return s.Token
+	}
+	lasting, passing := sessionOf(start("kept", token)), sessionOf(start("", token))
+	for _, c := range []struct {
+		secret, token, session string
+		want                   int
+	}{
+		{"kept", token, lasting, http.StatusOK},
+		{"kept", token, lasting[:len(lasting)-4], http.StatusUnauthorized},
+		{"kept", "replaced", lasting, http.StatusUnauthorized},
+		{"other", token, lasting, http.StatusUnauthorized},
+		{"", token, passing, http.StatusUnauthorized},
+	} {
+		a := start(c.secret, c.token)
+		a.token = c.session
+		if got := a.do(http.MethodGet, recordsPath, "").StatusCode; got != c.want {
+			t.Errorf("%+v: status %d", c, got)
+		}
+	}
+}
+
 // TestCheckHost: names of this machine pass, and those that were listed.
 func TestCheckHost(t *testing.T) {
 	for host, want := range map[string]bool{

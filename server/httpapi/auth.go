@@ -1,15 +1,11 @@
 package httpapi
 
 import (
-	"crypto/rand"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"strings"
-	"sync"
-	"time"
 
 	"example.com/ledger/server"
 )
@@ -54,94 +50,27 @@ func (h *Handler) authenticate(r *http.Request) (caller, error) {
 	if p, ok := h.o.Access.Everybody(); ok {
 		return caller{Principal: p}, nil
 	}
-	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	if !strings.EqualFold(scheme, "Bearer") {
+	token := bearerOf(r)
+	if token == "" {
 		return caller{}, errNoToken
 	}
-	token = strings.TrimSpace(token)
-	if p, ok := h.o.Access.Token(token); ok {
-		return caller{Principal: p}, nil
+	own, isSession := h.sessions.find(token)
+	if isSession {
+		token = own
 	}
-	if p, ok := h.sessions.find(token); ok {
-		return caller{Principal: p, session: true}, nil
+	if p, ok := h.o.Access.Token(token); ok {
+		return caller{Principal: p, session: isSession}, nil
 	}
 	return caller{}, errNoToken
 }
 
-// A session's token is what a browser keeps in place of the principal's own.
-const (
-	sessionTime = 12 * time.Hour
-	sessionsMax = 4096
-)
-
-// sessions are the tokens of sessions, by their SHA-256.
-type sessions struct {
-	now func() time.Time
-
-	mu sync.Mutex
-	by map[[sha256.Size]byte]session
-}
-
-type session struct {
-	who     *server.Principal
-	expires time.Time
-}
-
-func newSessions(now func() time.Time) *sessions {
-	return &sessions{now: now, by: make(map[[sha256.Size]byte]session)}
-}
-
-// begin makes a token for a principal. The oldest session ends if there are too
-// many.
-func (s *sessions) begin(who *server.Principal) (token string, expires time.Time) {
-	token = rand.Text() + rand.Text()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	expires = s.now().Add(sessionTime)
-	if len(s.by) >= sessionsMax {
-		var oldest [sha256.Size]byte
-		first := expires
-		for key, old := range s.by {
-			if old.expires.Before(first) {
-				oldest, first = key, old.expires
-			}
-		}
-		delete(s.by, oldest)
+// bearerOf returns a request's token, or "".
+func bearerOf(r *http.Request) string {
+	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	if !strings.EqualFold(scheme, "Bearer") {
+		return ""
 	}
-	s.by[sha256.Sum256([]byte(token))] = session{who, expires}
-	return token, expires
-}
-
-func (s *sessions) find(token string) (*server.Principal, bool) {
-	key := sha256.Sum256([]byte(token))
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	found, ok := s.by[key]
-	if !ok {
-		return nil, false
-	}
-	select {
-	case <-found.who.Revoked():
-		ok = false
-	default:
-		ok = s.now().Before(found.expires)
-	}
-	if !ok {
-		delete(s.by, key)
-	}
-	return found.who, ok
-}
-
-// beginSession exchanges a token for that of a session.
-func (c *call) beginSession() error {
-	if c.who.session {
-		return &statusError{http.StatusForbidden, "access", errors.New("a session can't begin another one")}
-	}
-	token, expires := c.h.sessions.begin(c.who.Principal)
-	return c.json(struct {
-		Token   string    `json:"token"`
-		Expires time.Time `json:"expires"`
-	}{token, expires.UTC().Truncate(time.Second)})
+	return strings.TrimSpace(token)
 }
 
 // json answers with v.

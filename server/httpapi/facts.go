@@ -50,6 +50,8 @@ type facts struct {
 	TieredBytes   int64      `json:"tiered_bytes"`
 	Tier          string     `json:"tier,omitempty"`
 
+	Problems int `json:"problems,omitempty"` // that the latest verification has found
+
 	DirectoryBytes *int64 `json:"directory_bytes"` // null if unknown
 
 	Index *stream.IndexStatus `json:"index,omitempty"` // of a plain stream or a partition
@@ -95,7 +97,7 @@ type writerFacts struct {
 	SyncTimes []syncCount `json:"sync_times,omitempty"` // only for one stream
 }
 
-func newFacts(ctx context.Context, name string, v server.View) (*facts, error) {
+func (h *Handler) newFacts(ctx context.Context, name string, v server.View) (*facts, error) {
 	d, err := host.Describe(ctx, v)
 	if err != nil {
 		return nil, err
@@ -107,7 +109,7 @@ func newFacts(ctx context.Context, name string, v server.View) (*facts, error) {
 		Quarantined: quarantined(i.Dir), Durability: i.Durability.String(),
 		TieredRecords: d.TieredRecords, TieredBytes: d.TieredBytes, Tier: d.Config.TierURL(), Error: d.TierError,
 		Consumers: len(s.Consumers), Lag: s.Lag(), DirectoryBytes: d.DirectoryBytes, Index: d.Index,
-		LagTime: status.SpanText(s.LagTime(), i.Schema.Unit()),
+		LagTime: status.SpanText(s.LagTime(), i.Schema.Unit()), Problems: h.verified.problems(i.ID),
 	}
 	if s.Records > 0 {
 		f.MinTS, f.MaxTS = timeText(s.MinTime, i.Schema.Unit()), timeText(s.MaxTime, i.Schema.Unit())
@@ -115,8 +117,8 @@ func newFacts(ctx context.Context, name string, v server.View) (*facts, error) {
 	if err := errors.Join(s.FilesErr, s.ConsumersErr); err != nil {
 		f.Error = wording.Plain(err)
 	}
-	if h, ok := v.(*server.Handle); ok {
-		v = h.View
+	if handle, ok := v.(*server.Handle); ok {
+		v = handle.View
 	}
 	if _, ok := v.(*stream.Stream); ok {
 		f.Writer = &writerFacts{
@@ -177,7 +179,7 @@ func (h *Handler) glimpse(c *call, name string) (*facts, error) {
 			return nil, err
 		}
 		defer s.Release()
-		return newFacts(c.r.Context(), name, s)
+		return h.newFacts(c.r.Context(), name, s)
 	}
 	dir := partition.Path(h.registry.Root(), name)
 	ctx, cancel := context.WithCancel(c.r.Context())
@@ -189,14 +191,14 @@ func (h *Handler) glimpse(c *call, name string) (*facts, error) {
 		return nil, err
 	}
 	defer r.Close()
-	return newFacts(c.r.Context(), name, r)
+	return h.newFacts(c.r.Context(), name, r)
 }
 
 // facts answers with what one stream is and holds.
 func (c *call) facts() error {
 	var all []*facts
 	err := c.eachHandle(func(_ int, h *server.Handle) error {
-		f, err := newFacts(c.r.Context(), h.Name(), h)
+		f, err := c.h.newFacts(c.r.Context(), h.Name(), h)
 		if err != nil {
 			return err
 		}
@@ -240,6 +242,7 @@ func sumFacts(name string, layout partition.Layout, all []*facts) *facts {
 		sum.FirstSeq, sum.NextSeq = sum.FirstSeq+f.FirstSeq, sum.NextSeq+f.NextSeq
 		sum.DurableSeq, sum.Dropped = sum.DurableSeq+f.DurableSeq, sum.Dropped+f.Dropped
 		sum.TieredRecords, sum.TieredBytes = sum.TieredRecords+f.TieredRecords, sum.TieredBytes+f.TieredBytes
+		sum.Problems += f.Problems
 		sum.Quarantined, sum.Consumers = sum.Quarantined+f.Quarantined, max(sum.Consumers, f.Consumers)
 		if sum.Error = cmp.Or(sum.Error, f.Error); f.Lag > sum.Lag {
 			sum.Lag, sum.LagTime = f.Lag, f.LagTime

@@ -37,6 +37,10 @@ type Options struct {
 	// Authenticate, if not nil, takes the place of Access, for a program that has a
 	// login of its own: it returns who sent the request, or nil.
 	Authenticate func(*http.Request) *server.Principal
+	// SessionSecret encrypts the tokens of sessions, by which browsers stay signed in. Another Handler with the same
+	// secret accepts them, as after a restart. It must be as hard to guess as a token. Without it, sessions end with
+	// the Handler.
+	SessionSecret string
 	// Hosts are the names (ports are ignored) by which clients may reach the server
 	// next to localhost and the loopback addresses. Requests for other hosts are
 	// refused, so that no web site can reach the server through a name of its own
@@ -67,6 +71,7 @@ type Handler struct {
 	mux      *http.ServeMux
 	routes   []route
 	sessions *sessions
+	verified verifications
 	tails    atomic.Int32
 	sending  downloads
 	draining atomic.Bool
@@ -93,7 +98,8 @@ func New(registry *server.Registry, o Options) *Handler {
 	}
 	h := &Handler{
 		registry: registry, o: o, log: o.Logger, mux: http.NewServeMux(), routes: routes(),
-		sessions: newSessions(o.Now), spoolMax: spoolMax, spoolTime: spoolTime, followIdle: followIdle,
+		sessions: newSessions(o.SessionSecret, o.Now),
+		spoolMax: spoolMax, spoolTime: spoolTime, followIdle: followIdle,
 	}
 	h.ctx, h.close = context.WithCancel(context.Background())
 	for _, rt := range h.routes {

@@ -123,7 +123,7 @@ func schemas() object {
 		"writer": of("poisoned", writer), "tiered_records": whole, "tiered_bytes": whole, "tier": text,
 		"compaction": object{"type": "object"}, "key": text, "partitions": list(ref("Stream")),
 		"directory_bytes": null(whole), "index": object{"type": "object"}, "roles": object{"type": "object"},
-		"meanings": object{"type": "object"},
+		"meanings": object{"type": "object"}, "problems": whole,
 		"schema_versions": list(of("version from_seq schema",
 			object{"version": whole, "from_seq": exact, "schema": object{"type": "object"}})),
 	}
@@ -160,7 +160,9 @@ func schemas() object {
 			"durable_seq": exact, "rounded": whole, "partition": whole, "partitions": list(ref("Appended"))}),
 		"Consumer": of("consumer position moves published_seq durable_seq", object{"consumer": text,
 			"position": exact, "moves": null(exact), "published_seq": exact, "durable_seq": exact}),
-		"Report":  object{"type": "object", "required": []any{"ok", "problems"}},
+		"Report": object{"type": "object", "required": []any{"ok", "problems"}},
+		"Verification": of("allowed last",
+			object{"allowed": yes, "last": null(of("at report", object{"at": text, "report": ref("Report")}))}),
 		"Problem": of("title status detail code", problem),
 	}
 }

@@ -58,6 +58,7 @@ var (
 	paramWhere = param{"where", "string",
 		"only records for which this condition holds, such as: px >= 64000.00"}
 	paramValue = param{"param", "string", "the value of the next ? in where; may be repeated"}
+	paramZone  = param{"tz", "string", "the time zone of the dates and times in where, as in America/New_York"}
 
 	paramColumns = param{"columns", "string",
 		"these columns, as in ts,px,qty; without it seq, ts and all fields"}
@@ -145,7 +146,7 @@ func recordRoutes() []route {
 		params: []param{
 			{"from", "integer", "begin at this sequence number; without it with the next record"},
 			{"latest", "integer", "at most this many records at a time, the newest, and a gap for the others"},
-			paramWhere, paramColumns, paramRaw,
+			paramWhere, paramZone, paramColumns, paramRaw,
 		},
 		headers: []param{{"Last-Event-ID", "string",
 			"the id of the last event that the client has: it goes on there"}},
@@ -185,6 +186,9 @@ func stateRoutes() []route {
 		method: http.MethodPost, role: server.RoleAdmin,
 		path: "/verify", summary: "Prove the stream right, or list all that is wrong; one at a time",
 		produces: []string{typeJSON, typeEvents}, answer: "Report", serve: (*call).verify,
+	}, route{
+		path: "/verification", summary: "The latest result of /verify, and whether the caller may verify",
+		produces: []string{typeJSON}, answer: "Verification", serve: (*call).verificationState,
 	})
 }
 

@@ -74,7 +74,9 @@ func (c *call) tail() error {
 func (c *call) newTail() (t *tail, err error) {
 	t = &tail{call: c}
 	r := &t.request
-	if *r, err = scanargs.OfQuery(c.args(report.RangeParams()), c.stream.Schema().Unit()); err != nil {
+	args := c.args(report.RangeParams())
+	args[paramZone.name] = c.params.Get(paramZone.name)
+	if *r, err = scanargs.OfQuery(args, c.stream.Schema().Unit()); err != nil {
 		return nil, err
 	}
 	r.Where = report.ResolveWhere(r.Where, c.stream.Schema().Unit()) // once for all scans

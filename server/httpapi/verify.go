@@ -33,6 +33,9 @@ func (c *call) verify() error {
 		if err == nil {
 			v, err = c.verifyEvidence(c.joinReports(all))
 		}
+		if err == nil {
+			err = c.keepVerification(v, all)
+		}
 		ended <- result{v, err}
 	}()
 	tick := time.NewTicker(progressPeriod)

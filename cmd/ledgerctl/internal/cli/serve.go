@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"io/fs"
 	"log/slog"
 	"net/url"
 	"os"
@@ -284,19 +283,12 @@ func (s *service) shareToken() error {
 	if s.node == nil || s.token == "" {
 		return nil
 	}
-	path, err := address.TokenPath("cluster-" + s.node.Status().Cluster)
+	token, err := keptToken("cluster-" + s.node.Status().Cluster)
 	if err != nil {
 		return err
 	}
-	draft := path + "." + server.NewToken()[:8]
-	if err := server.SaveToken(draft, s.token); err != nil {
-		return err
-	}
-	if err = os.Link(draft, path); errors.Is(err, fs.ErrExist) { // of nodes that start together, one wins
-		s.token, err = server.ReadToken(path)
-	}
-	s.access = server.TokenAccess(s.token)
-	return errors.Join(err, os.Remove(draft))
+	s.token, s.access = token, server.TokenAccess(token)
+	return nil
 }
 
 // warnOfUnusedCredentials reports settings from the environment or a file that exclude each other. They are

@@ -4,9 +4,15 @@ import (
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"slices"
 	"time"
+
+	"example.com/ledger/internal/remote/address"
+	"example.com/ledger/server"
 )
 
 // loadTLS reads the certificate and who signs those of clients.
@@ -143,4 +149,38 @@ func (s *service) reload() {
 	if len(reloaded) > 0 {
 		s.log.Info("reloaded", "files", reloaded)
 	}
+}
+
+// keptToken returns this user's token of that name on this machine. The first caller generates the token.
+func keptToken(name string) (string, error) {
+	path, err := address.TokenPath(name)
+	if err != nil {
+		return "", err
+	}
+	token := server.NewToken()
+	draft := path + "." + server.NewToken()[:8]
+	if err := server.SaveToken(draft, token); err != nil {
+		return "", err
+	}
+	if err = os.Link(draft, path); errors.Is(err, fs.ErrExist) { // of servers that start together, one wins
+		token, err = server.ReadToken(path)
+	}
+	return token, errors.Join(err, os.Remove(draft))
+}
+
+// sessionSecret returns a secret that lasts as long as the credentials do, so that a restart signs no browser out.
+// The hashes in an access file cannot serve: whoever reads them must not be able to make a session.
+func (s *service) sessionSecret() string {
+	secret := s.token
+	var err error
+	switch {
+	case s.f.access != "":
+		secret, err = keptToken("sessions")
+	case s.f.tokenFile != "":
+		secret, err = server.ReadToken(s.f.tokenFile)
+	}
+	if err != nil {
+		s.log.Info("browsers will have to sign in again after a restart", "err", err)
+	}
+	return secret
 }

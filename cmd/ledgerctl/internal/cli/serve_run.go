@@ -152,7 +152,7 @@ const httpHeadMax = 3<<20 + 64<<10
 // httpDoor serves the web view and the HTTP API, and clients of w that reach only this.
 func (s *service) httpDoor(l net.Listener, w *server.Server) door {
 	o := httpapi.Options{Access: s.access, Hosts: s.f.hosts, Logger: s.log, Wire: w.ServeConn,
-		Certificates: s.certificates}
+		Certificates: s.certificates, SessionSecret: s.sessionSecret()}
 	own := s.httpURL(l)
 	if own != nil {
 		o.Hosts = append(o.Hosts, own.Hostname())
