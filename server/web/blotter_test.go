@@ -160,3 +160,20 @@ func TestPositionsShowUnrealisedProfit(t *testing.T) {
 	b.submit("marks", "", "marks_stream", "-")
 	b.shows(".totals th", "Total in|Cost|Realised")
 }
+
+func TestMarksHaveOneSource(t *testing.T) {
+	const marks = ".rows td[data-label=Mark]"
+	root := t.TempDir()
+	create(t, filepath.Join(root, "trades"), "trade",
+		[]shapes.Trade{{TS: begin, Sym: 1, Px: 10, Qty: 1, TakerAcct: 7, MakerAcct: 8}}, "ACME")
+	b := open(t, browser(t), serve(t, root), 1280)
+	b.goTo("#/trades/positions", `document.querySelector('.rows')`)
+	b.submit("marks", "symbol,price\nACME,11")
+	b.shows(marks, "11|11")
+	b.choose("marks_stream", "trades")
+	b.shows(marks, "10|10")
+	b.wait(`document.querySelector('#marks').value === ''`)
+	b.submit("marks", "symbol,price\nACME,12")
+	b.shows(marks, "12|12")
+	b.shows("#marks_stream :checked", "none")
+}

@@ -39,6 +39,27 @@ type site struct {
 	away     atomic.Bool
 	note     atomic.Value // a string that is added to every response
 	stale    atomic.Bool  // responses are those of a node that is behind its cluster
+	late     atomic.Int64 // the nanoseconds by which the server's clock is ahead
+
+	// intercept, if set, serves each request in place of view.
+	intercept atomic.Pointer[func(w http.ResponseWriter, r *http.Request, view http.Handler)]
+	api       atomic.Pointer[httpapi.Handler]
+}
+
+// start begins a new API, which knows nothing of the previous one, and ends that one's connections.
+func (s *site) start(access *server.Access, sessionSecret string) {
+	now := func() time.Time { return time.Now().Add(time.Duration(s.late.Load())) }
+	api := httpapi.New(s.registry, httpapi.Options{Access: access, SessionSecret: sessionSecret, Now: now})
+	if previous := s.api.Swap(api); previous != nil {
+		previous.Close()
+		s.CloseClientConnections()
+	}
+}
+
+// cut makes the server unreachable until away is false again.
+func (s *site) cut() {
+	s.away.Store(true)
+	s.CloseClientConnections()
 }
 
 func serve(t *testing.T, root string) *site {
@@ -57,9 +78,11 @@ func serveTo(t *testing.T, root string, o server.RegistryOptions, access *server
 	if err != nil {
 		t.Fatal(err)
 	}
-	api := httpapi.New(r, httpapi.Options{Access: access})
-	view := New(api, Options{})
 	s := &site{registry: r}
+	s.start(access, token)
+	view := New(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		s.api.Load().ServeHTTP(w, req)
+	}), Options{})
 	s.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if s.away.Load() {
 			panic(http.ErrAbortHandler) // the connection just ends
@@ -70,10 +93,14 @@ func serveTo(t *testing.T, root string, o server.RegistryOptions, access *server
 		if s.stale.Load() {
 			w.Header().Set("Ledger-Staleness", "60")
 		}
+		if intercept := s.intercept.Load(); intercept != nil {
+			(*intercept)(w, req, view)
+			return
+		}
 		view.ServeHTTP(w, req)
 	}))
 	t.Cleanup(func() {
-		api.Close()
+		s.api.Load().Close()
 		s.Close()
 		if err := r.Close(); err != nil {
 			t.Error(err)
@@ -149,9 +176,9 @@ func browser(t *testing.T) context.Context {
 }
 
 // open opens a tab of the browser on a site, signed in by the link's token.
-func open(t *testing.T, browser context.Context, s *site, width int) *tab {
+func open(t *testing.T, browser context.Context, s *site, width int, options ...chromedp.ContextOption) *tab {
 	t.Helper()
-	ctx, cancel := chromedp.NewContext(browser)
+	ctx, cancel := chromedp.NewContext(browser, options...)
 	t.Cleanup(cancel)
 	b := &tab{t: t, ctx: ctx, site: s}
 	err := chromedp.Listen(ctx, func(ev any) {
@@ -244,7 +271,7 @@ func (b *tab) goTo(fragment, ready string) {
 		addEventListener('hashchange', () => {
 			window.previousScreen = document.querySelector('main').firstElementChild;
 			resolve(true);
-		}, { once: true });
+		}, { once: true, capture: true }); // before the page's own listener
 	})`
 	value(b, chromedp.Evaluate[bool](fmt.Sprintf("(%s)(%q)", leave, fragment), chromedp.EvalAwaitPromise))
 	b.wait(`!window.previousScreen?.isConnected`)

@@ -77,3 +77,26 @@ func TestCluster(t *testing.T) {
 	b.do(chromedp.EmulateViewport(390, 800))
 	b.check("cluster-no-leader-390")
 }
+
+// TestLaggingNode cuts a follower off from its cluster while a screen is open. Every screen then says so.
+func TestLaggingNode(t *testing.T) {
+	const behind = "this node was behind its cluster"
+	nodes, roots := startNodes(t)
+	must(t, nodes[0].Create(t.Context(), "orders", cluster.StreamOptions{Schema: shapes.OrderSchema()}))
+	leads := serveWith(t, roots[0], server.RegistryOptions{Node: nodes[0]})
+	(&tab{t: t, site: leads}).post("orders", orderHeader+"2026-10-12T16:00:00Z,4,limit,50,5,0,0,0,0\n")
+	must(t, nodes[1].Barrier(t.Context()))
+	b := open(t, browser(t), serveWith(t, roots[1], server.RegistryOptions{Node: nodes[1]}), 1280)
+	b.goTo("#/orders/orders", "true")
+	b.shows("td[data-label=Order]", "4")
+	must(t, nodes[2].Close(), nodes[0].Close())
+	b.mentions(".warnings", behind)
+	b.check("lagging")
+	for screen, figures := range map[string]string{
+		"": "tbody a", "orders": ".tape td", "orders/book": ".depth td", "orders/storage": ".facts",
+		"orders/consumers": ".empty", "orders/query?select=count()": ".rows td", "orders/order?id=4": ".answer",
+	} {
+		b.goTo("#/"+screen, fmt.Sprintf(`document.querySelector(%q)`, figures))
+		b.mentions("main", behind)
+	}
+}

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"testing"
 
+	cdpbrowser "github.com/chromedp/cdproto/browser"
 	"github.com/chromedp/chromedp"
 
 	"example.com/ledger/retention"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
-	"example.com/ledger/tier"
 )
 
 // column downloads the screen's first table, and returns one of its columns.
@@ -82,9 +82,13 @@ func TestDownloadOfASet(t *testing.T) {
 	}
 	b.eval(`const button = document.querySelector('caption button'); button.click(); button.click()`)
 	b.shows(".saved", "Nothing was saved: the download was cancelled")
+	_, err := chromedp.Call(b.ctx, cdpbrowser.SetDownloadBehavior, cdpbrowser.SetDownloadBehaviorParams{Behavior: "deny"})
+	must(t, err)
 	b.site.away.Store(true)
 	b.do(chromedp.Click("caption button"))
-	b.shows(".saved", "Nothing was saved: Failed to fetch")
+	b.shows("#state, caption button", noConnection+"|Cancel the download")
+	b.site.away.Store(false)
+	b.shows(".saved", "Records saved: 6,000")
 }
 
 func TestDownloadsOfTheBookAreWhole(t *testing.T) {
@@ -101,6 +105,7 @@ func TestDownloadsOfTheBookAreWhole(t *testing.T) {
 	b.mentions(".link", strconv.Itoa(n))
 	b.mentions(".depth .part", "the best 15 levels")
 	b.countsFrom("Levels.csv", "Bid", n, -1, n)
+	b.downloads("Levels.csv", `"Bid orders","Bid quantity","Bid","Ask","Ask quantity","Ask orders"`)
 	b.eval(`document.querySelector('.depth').remove()`)
 	b.countsFrom("Last records.csv", "Order", n, -1, n)
 }
@@ -142,32 +147,4 @@ func TestResultsOfAStaleNodeWarn(t *testing.T) {
 	b.mentions(".saved", "behind its cluster")
 	b.goTo("#/fills/query?select=count()", formReady)
 	b.mentions("main", "behind its cluster")
-}
-
-func TestDownloadsIncludeTheBucket(t *testing.T) {
-	root := t.TempDir()
-	dir := filepath.Join(root, "fills")
-	create(t, dir, "fill", []shapes.Fill{})
-	s, err := stream.Open(dir, stream.OpenOptions{Tier: tier.Attend(tier.Options{})})
-	must(t, err)
-	settings := tier.Settings{URL: "file://" + filepath.ToSlash(t.TempDir())}
-	_, err = s.Alter(stream.Change{Durability: new(stream.Commit), Tier: new(settings.String())})
-	must(t, err)
-	for i := range 3 {
-		_, _, err = s.Append(fills(t, i, 1))
-		must(t, err, s.Seal())
-	}
-	uploader, _, err := tier.OpenStream(dir, tier.Options{})
-	must(t, err)
-	_, err = uploader.Upload(t.Context())
-	must(t, err)
-	_, err = s.Retain(retention.Policy{BeforeSeq: 2}, false)
-	must(t, err, s.Close())
-
-	b := open(t, browser(t), serve(t, root), 1280)
-	b.goTo("#/fills?symbol=", tapeReady)
-	b.download("Records.csv")
-	b.shows(".saved", "Records saved: 3")
-	b.goTo("#/fills/storage", "true")
-	b.mentions("[aria-label=Segments]", "in the bucket")
 }

@@ -84,7 +84,7 @@ func TestQueryLink(t *testing.T) {
 	b.submit("where", "sym == 1 && qty > 0", "since", "5:39")
 	b.shows(".rows td", "200")
 	want := b.site.URL + "/#/fills/query?select=count%28%29&where=sym+%3D%3D+1+%26%26+qty+%3E+0" +
-		"&since=2026-10-12T09%3A39%3A00Z"
+		"&since=2026-10-12T09%3A39%3A00Z&zone=America%2FNew_York"
 	if got := value(b, chromedp.Evaluate[string]("location.href")); got != want {
 		t.Errorf("the link is %s, want %s", got, want)
 	}

@@ -42,7 +42,7 @@ func TestStoryWithFillsInAnotherStream(t *testing.T) {
 	b.answers("orders", "10", "Open · ordered 5 · filled 0 · open 5")
 	b.goTo("#/orders/orders?fills=fills", "true")
 	b.shows("td:is([data-label=Order], [data-label=Status], [data-label=Open])", "10|open|5|8|partial|30")
-	b.shows("td a[href='#/orders/order?id=8']", "8")
+	b.shows("td a[href='#/orders/order?id=8&fills=fills']", "8")
 	b.check("orders-375")
 	b.goTo("#/fills/order?id=7", "true")
 	b.shows("td:is([data-label=Side], [data-label=Role])", "buy|maker")
@@ -116,4 +116,50 @@ func TestStoriesOfExecutions(t *testing.T) {
 	b.answers("reports", "refused", "Rejected · ordered 10 · filled 0 · open 0")
 	b.answers("reports", "apart", "Status unknown · ordered 10 · filled unknown · open unknown")
 	b.mentions(".warn", "in dropcopy are not counted")
+}
+
+// executions has IDs that are text, so the server cannot join it with orders that are numbered.
+func TestStoryBesideExecutions(t *testing.T) {
+	root := t.TempDir()
+	create(t, filepath.Join(root, "orders"), "order", []shapes.Order{
+		{TS: begin, Order: 7, Kind: shapes.Limit, Px: 10, Qty: 300},
+		{TS: begin, Order: 8, Kind: shapes.Limit, Px: 10, Qty: 300},
+	})
+	create(t, filepath.Join(root, "fills"), "fill", []shapes.Fill{})
+	create(t, filepath.Join(root, "executions"), "execution",
+		[]shapes.Execution{{TS: begin, Kind: shapes.Execute, Order: [40]byte{'8'}, Px: 10, Qty: 1}})
+	b := open(t, browser(t), serve(t, root), 1280)
+	const unfilled = "Open · ordered 300 · filled 0 · open 300"
+	b.answers("orders", "7", unfilled)
+	b.shows(".warn", "")
+	b.answers("orders", "8", "Status unknown · ordered 300 · filled unknown · open unknown")
+	b.mentions(".warn", "those in executions could not be matched")
+
+	b.goTo("#/orders/orders?fills=fills", "true")
+	b.shows("td:is([data-label=Order], [data-label=Status])", "8|open|7|open")
+	b.eval(`document.querySelector('td a').click()`)
+	b.shows(".answer", unfilled)
+}
+
+func TestSearchForAClientsNumber(t *testing.T) {
+	orders := []shapes.Order{
+		{TS: begin, Order: 46082, Client: 1, Kind: shapes.Limit, Px: 10, Qty: 1},
+		{TS: begin, Order: 9, Client: 46082, Kind: shapes.Limit, Px: 10, Qty: 2},
+	}
+	for i := range uint32(5) {
+		orders = append(orders, shapes.Order{TS: begin, Order: 20 + i, Client: 5, Kind: shapes.Limit, Px: 10, Qty: 3})
+	}
+	root := t.TempDir()
+	create(t, filepath.Join(root, "orders"), "order", orders)
+	create(t, filepath.Join(root, "fills"), "fill", []shapes.Fill{})
+	b := open(t, browser(t), serve(t, root), 1280)
+	for _, stream := range []string{"orders", ""} {
+		b.answers(stream, "46082", "Open · ordered 1 · filled 0 · open 1|Open · ordered 2 · filled 0 · open 2")
+		b.shows("h2", "Order 46082|Order 9, which has the client order ID 46082")
+	}
+	b.answers("orders", "1", "Open · ordered 1 · filled 0 · open 1")
+	b.search("5") // of more orders than the page tells
+	b.mentions("h2", "Order 24,")
+	b.shows("[aria-label=Records] a", "20|21|22|23|24")
+	b.check("search-client")
 }

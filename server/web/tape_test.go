@@ -34,6 +34,13 @@ func (s *site) append(t *testing.T, name string, records []byte) {
 	}
 }
 
+func (s *site) appendTrades(t *testing.T, trades ...shapes.Trade) {
+	t.Helper()
+	records, err := binary.Append(nil, binary.LittleEndian, trades)
+	must(t, err)
+	s.append(t, "trades", records)
+}
+
 func TestTapeFilterAndJump(t *testing.T) {
 	s, chrome := twins(t), browser(t)
 	for name, width := range map[string]int{"set": 1280, "fills": 390} {
@@ -123,8 +130,6 @@ func TestTapeAfterBust(t *testing.T) {
 	for i := range trades {
 		trades[i].TS, trades[i].Flags = begin+9e9, shapes.FlagBust
 	}
-	busts, err := binary.Append(nil, binary.LittleEndian, trades[1:])
-	must(t, err)
-	b.site.append(t, "trades", busts)
+	b.site.appendTrades(t, trades[1:]...)
 	b.mentions(".legend", "Vol 3 ")
 }

@@ -1,13 +1,14 @@
 // The HTTP API: requests, the session's token, and the live tail.
 
-import { clock } from './time.js';
+import { NoAnswer, pause, retrying } from './retry.js';
+import { clock, zone } from './time.js';
 
 const tokenKey = 'ledger.token';
-let connected = () => {};
+let signedOut = () => {};
 
-// onState registers who shows whether the server answers.
-export function onState(f) {
-  connected = f;
+// onSignedOut registers who ends the screen and asks for a token. It gets the reason, or '' at a first visit.
+export function onSignedOut(f) {
+  signedOut = f;
 }
 
 export class ApiError extends Error {
@@ -19,38 +20,46 @@ export class ApiError extends Error {
   }
 }
 
-const headers = (more) => {
-  const token = sessionStorage.getItem(tokenKey);
-  return token ? { Authorization: `Bearer ${token}`, ...more } : { ...more };
-};
+function refusalOf(token, session) {
+  if (token) return 'The server does not accept this token.';
+  return session ? 'Your sign-in has ended: it is 12 hours old, or the server now has another token.' : '';
+}
 
-async function request(path, options) {
-  let res;
-  try {
-    res = await fetch(path, { cache: 'no-store', ...options, headers: headers(options.headers) });
-  } catch (err) {
-    if (err.name !== 'AbortError') connected(false);
-    throw err;
-  }
-  connected(true);
+// request makes one try. Without a token, it sends that of the session.
+async function request(path, { token, headers, ...options }) {
+  const session = sessionStorage.getItem(tokenKey);
+  const bearer = token ?? session;
+  const all = new Headers({ ...headers, ...(bearer && { Authorization: `Bearer ${bearer}` }) });
+  const res = await fetch(`api/v1/${path}`, { cache: 'no-store', ...options, headers: all }).catch(() => {
+    options.signal?.throwIfAborted();
+    throw new NoAnswer();
+  });
   if (res.ok) return res;
   const problem = await res.json().catch(() => ({}));
+  options.signal?.throwIfAborted();
+  const isOfProxy = [502, 503, 504].includes(res.status) && !problem.code;
+  if (isOfProxy || problem.code === 'closing') throw new NoAnswer();
+  if (res.status === 401) signedOut(refusalOf(token, session));
   throw new ApiError(problem, res.status);
 }
 
 // signIn exchanges a token for that of a session. The token itself is not kept.
-export async function signIn(token) {
-  const res = await request('api/v1/session', {
-    method: 'POST',
-    headers: { Authorization: `Bearer ${token}` },
-  });
+export async function signIn(token, signal) {
+  if (/[^ -~]/.test(token)) return signedOut(refusalOf(token)); // no header can carry it
+  const res = await retrying(() => request('session', { method: 'POST', token, signal }), signal);
   sessionStorage.setItem(tokenKey, (await res.json()).token);
 }
 
+// The parameters that a time zone applies to. The server refuses a zone without one of them.
+const zoned = ['every', 'session', 'since', 'until', 'where', 'having', 'asof_where', 'marks', 'marks_stream'];
+
+// query writes the parameters that have a value. Days and times are those of the page's zone, unless tz is given.
 const query = (params) => {
   const q = new URLSearchParams();
   for (const [name, value] of Object.entries(params))
     if (value !== undefined && value !== null && value !== '') q.set(name, value);
+  const needsZone = zone !== 'UTC' && zoned.some((name) => q.has(name));
+  if (needsZone && !q.has('tz')) q.set('tz', zone);
   const text = q.toString();
   return text ? `?${text}` : '';
 };
@@ -58,30 +67,43 @@ const query = (params) => {
 // A server limits an answer only by its own memory, and a tab has far less.
 const usualMiB = 64;
 
-// readJSON parses an answer, or stops its download if it is too large.
+// readJSON parses an answer, or stops its download if it is too large. It returns null if the answer breaks off.
 async function readJSON(res, answerMiB) {
   const reader = res.body.getReader();
   const decoder = new TextDecoder();
   let [text, bytes] = ['', 0];
   for (;;) {
-    const { value, done } = await reader.read();
-    if (done) return JSON.parse(text);
-    bytes += value.length;
+    const part = await reader.read().catch(() => null);
+    if (!part) return null;
+    if (part.done) return JSON.parse(text);
+    bytes += part.value.length;
     if (bytes > answerMiB * 2 ** 20) break;
-    text += decoder.decode(value, { stream: true });
+    text += decoder.decode(part.value, { stream: true });
   }
   await reader.cancel();
   throw new RangeError(`The result is larger than ${answerMiB} MiB: ask for fewer rows, or use ledgerctl.`);
 }
 
-// get returns an answer in JSON: get('streams/fills/candles', {every: '1m'}).
-export async function get(path, params = {}, signal, answerMiB = usualMiB) {
+// The server also breaks an answer off if a query fails late, which no further try would change.
+const breaksMax = 3;
+
+// get returns an answer in JSON: get('streams/fills/candles', {every: '1m'}). While the server does not answer, it
+// tries again, and calls onFailure.
+export function get(path, params = {}, signal, { answerMiB = usualMiB, onFailure } = {}) {
   // A screen shows its node's age, gaps and empty cells.
   const shown = path.startsWith('streams/') ? { max_staleness: 'any' } : {};
   if (/^streams\/[^/]+\/(records|candles)$/.test(path)) shown.gaps = 'skip';
-  const ask = (more) => request(`api/v1/${path}${query({ ...shown, ...params, ...more })}`, { signal });
-  const res = await ask().catch((err) => (err.code === 'undecided' ? ask({ partial: 1 }) : Promise.reject(err)));
-  return { ...(await readJSON(res, answerMiB)), notes: [...notes(res), ...staleNotes(res)] };
+  const ask = (more) => request(`${path}${query({ ...shown, ...params, ...more })}`, { signal });
+  let breaks = 0;
+  const read = async () => {
+    const res = await ask().catch((err) => (err.code === 'undecided' ? ask({ partial: 1 }) : Promise.reject(err)));
+    const answer = await readJSON(res, answerMiB);
+    signal?.throwIfAborted();
+    if (answer) return { ...answer, notes: [...notes(res), ...staleNotes(res)] };
+    breaks++;
+    throw breaks < breaksMax ? new NoAnswer() : new Error('The server broke off its answer. Its log has the cause.');
+  };
+  return retrying(read, signal, { onFailure });
 }
 
 const staleSeconds = 3; // as for the events of a tail
@@ -110,12 +132,17 @@ function notes(res) {
 
 export const streamPath = (name, rest = '') => `streams/${encodeURIComponent(name)}${rest && `/${rest}`}`;
 
-// events yields the server-sent events of an answer: {name, id, data}.
+// A tail sends something every 10 seconds. A connection that a network has lost may never end by itself.
+const silenceMax = 30_000; // ms
+
+// events yields the server-sent events of an answer, {name, id, data}, until the answer ends or breaks off.
 async function* events(res) {
   const reader = res.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
   for (;;) {
-    const { value, done } = await reader.read();
+    const silence = setTimeout(() => reader.cancel(), silenceMax);
+    const { value, done } = await reader.read().catch(() => ({ done: true }));
+    clearTimeout(silence);
     if (done) return;
     const list = (rest + value).split('\n\n');
     rest = list.pop();
@@ -132,68 +159,39 @@ async function* events(res) {
   }
 }
 
-// verify proves a stream right; progress is called with bytes done and in all.
+// verify checks a stream, whose route verification then has the result. progress is called with bytes done and in all.
 export async function verify(name, progress, signal) {
-  const res = await request(`api/v1/${streamPath(name, 'verify')}`, {
-    method: 'POST',
-    headers: { Accept: 'text/event-stream' },
-    signal,
-  });
+  const options = { method: 'POST', headers: { Accept: 'text/event-stream' }, signal };
+  const res = await retrying(() => request(streamPath(name, 'verify'), options), signal);
   for await (const e of events(res)) {
-    const data = JSON.parse(e.data);
-    if (e.name === 'report') return data;
-    progress(data.done, data.total);
+    if (e.name === 'report') return;
+    const { done, total } = JSON.parse(e.data);
+    progress(done, total);
   }
-  throw new Error('the verification was cut off');
+  throw new Error('The verification was cut off.');
 }
 
-// pause waits, or until the signal.
-export const pause = (ms, signal) =>
-  new Promise((done) => {
-    const timer = setTimeout(done, ms);
-    signal?.addEventListener(
-      'abort',
-      () => {
-        clearTimeout(timer);
-        done();
-      },
-      { once: true },
-    );
-  });
+const reopenAfter = 500; // ms
 
-// tail calls on with each event of a live tail until the signal: start, records, gap, stale, error.
+// tail calls on with each event of a live tail until the signal: open, start, records, gap, stale, error.
 // After a break it goes on after the last event that came, without a start; where the
 // stream is another one by then, it starts again.
 export async function tail(name, params, on, signal) {
   let last = '';
-  for (let wait = 500; !signal.aborted; wait = Math.min(wait * 2, 5000)) {
-    try {
-      const res = await request(`api/v1/${streamPath(name, 'tail')}${query(params)}`, {
-        signal,
-        headers: last ? { 'Last-Event-ID': last } : {},
-      });
-      wait = 500;
-      for await (const e of events(res)) {
-        if (e.id) last = e.id;
-        on(e.name, JSON.parse(e.data));
-      }
-    } catch (err) {
-      if (signal.aborted) return;
-      if (err instanceof ApiError) {
-        if ([400, 401, 403].includes(err.status)) throw err;
-        if (err.status === 409) last = ''; // the stream was replaced, or has lost its end
-      }
+  const open = () =>
+    request(`${streamPath(name, 'tail')}${query(params)}`, { signal, headers: last ? { 'Last-Event-ID': last } : {} });
+  const when = (err) => ![400, 401, 403].includes(err.status); // a stream that is gone may be created again
+  const onFailure = (err) => {
+    if (err.status === 409) last = ''; // the stream was replaced, or has lost its end
+    else if (err.status) on('error', { detail: err.message });
+  };
+  for (;;) {
+    const res = await retrying(open, signal, { when, onFailure });
+    on('open');
+    for await (const e of events(res)) {
+      if (e.id) last = e.id;
+      on(e.name, JSON.parse(e.data));
     }
-    if (!signal.aborted) connected(false);
-    await pause(wait, signal);
-  }
-}
-
-// poll calls f now and then every period until the signal, and not while nobody
-// looks at the page.
-export async function poll(period, f, signal) {
-  while (!signal.aborted) {
-    if (!document.hidden) await f();
-    await pause(period, signal);
+    await pause(reopenAfter, signal);
   }
 }

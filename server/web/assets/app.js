@@ -1,52 +1,49 @@
 // The page: signing in, screens by the address's fragment, theme, zone and keys.
 
-import { ApiError, onState, signIn, streamPath, get } from './api.js';
+import { address, place, takeToken } from './address.js';
+import { get, onSignedOut, signIn, streamPath } from './api.js';
 import { holdsExecutions, isID } from './codes.js';
-import { address, h, notice } from './dom.js';
+import { h, notice } from './dom.js';
+import { onWaiting, retrying } from './retry.js';
 import { codesOf, hasRole, holdsOf, roleOf } from './roles.js';
-import { zonePicker } from './time.js';
+import { useZone, zone, zonePicker } from './time.js';
+// The screens are loaded at once, because a browser never tries again to load a module that a network cut has failed.
+import * as book from './book.js';
+import * as consumers from './consumers.js';
+import * as order from './order.js';
+import * as orders from './orders.js';
+import * as positions from './positions.js';
+import * as query from './query.js';
+import * as storage from './storage.js';
+import * as streams from './streams.js';
+import * as tape from './tape.js';
+import * as verify from './verify.js';
 
+// The figures of a screen with zoned depend on the time zone, so its address names even UTC.
 const all = [
-  { path: '', name: 'Tape', load: () => import('./tape.js'), sets: true },
-  {
-    path: 'book',
-    name: 'Book',
-    load: () => import('./book.js'),
-    needs: ['order', 'side', 'kind', 'px', 'qty'],
-  },
-  { path: 'storage', name: 'Storage', load: () => import('./storage.js') },
-  { path: 'consumers', name: 'Consumers', load: () => import('./consumers.js') },
-  { path: 'verify', name: 'Verify', load: () => import('./verify.js') },
-  { path: 'query', name: 'Query', load: () => import('./query.js'), sets: true },
+  { path: '', name: 'Tape', show: tape.show, sets: true, zoned: true },
+  { path: 'book', name: 'Book', show: book.show, needs: ['order', 'side', 'kind', 'px', 'qty'] },
+  { path: 'storage', name: 'Storage', show: storage.show },
+  { path: 'consumers', name: 'Consumers', show: consumers.show },
+  { path: 'verify', name: 'Verify', show: verify.show },
+  { path: 'query', name: 'Query', show: query.show, sets: true, zoned: true },
   {
     path: 'positions',
     name: 'Positions',
-    load: () => import('./positions.js'),
+    show: positions.show,
     sets: true,
+    zoned: true,
     needs: ['px', 'qty'],
     listed: hasPositions,
   },
-  {
-    path: 'orders',
-    name: 'Orders',
-    load: () => import('./orders.js'),
-    sets: true,
-    listed: listsOrders,
-  },
-  { path: 'order', load: () => import('./order.js'), listed: () => false }, // the search box leads there
+  { path: 'orders', name: 'Orders', show: orders.show, sets: true, zoned: true, listed: listsOrders },
+  { path: 'order', show: order.show, listed: () => false }, // the search box leads there
 ];
 let screens = all; // those that the present stream has
 
 const $ = (id) => document.getElementById(id);
 const main = $('main');
 let leave = new AbortController(); // ends what the present screen does
-
-// place returns the stream, the screen and the parameters that the address names.
-function place() {
-  const [, path, search] = location.hash.match(/^#?\/?([^?]*)(.*)/);
-  const [name = '', screen = ''] = path.split('/').map(decodeURIComponent);
-  return { name, screen, params: new URLSearchParams(search) };
-}
 
 // hasPositions reports whether a stream has the fills of accounts. Order events have accounts too.
 function hasPositions(facts) {
@@ -71,12 +68,6 @@ function opensOnOrders(facts) {
   return listsOrders(facts) && (isOwn || !(hasRole(facts, 'trade') || fills || what === 'fills'));
 }
 
-// reload shows an address, even if it is the present one.
-function reload(hash) {
-  if (hash === location.hash) show();
-  else location.hash = hash;
-}
-
 // keepFocus moves the focus from a control to its successor when a screen is drawn again, as after Apply. If there is
 // none, it goes to the content, so that the next Tab does not start at the top of the page.
 function keepFocus(signal) {
@@ -91,90 +82,90 @@ function keepFocus(signal) {
   signal.addEventListener('abort', () => observer.disconnect());
 }
 
-async function show() {
+// leaveScreen ends what the present screen does, and returns the signal of the next.
+function leaveScreen() {
   leave.abort();
   leave = new AbortController();
-  const { signal } = leave;
+  return leave.signal;
+}
+
+// show shows what the address names. A token signs in first.
+async function show(token = takeToken()) {
+  const signal = leaveScreen();
   keepFocus(signal);
-  const { name, screen, params } = place();
-  document.title = name ? `${name} · Ledger` : 'Ledger';
-  $('find').value = params.get('id') ?? '';
   try {
-    if (!name) {
-      $('path').replaceChildren();
-      const m = await (screen === 'order' ? import('./order.js') : import('./streams.js'));
-      return await m.show(main, { params, signal, address });
-    }
-    const [m, facts] = await Promise.all([
-      (all.find((s) => s.path === screen) || all[0]).load(),
-      get(streamPath(name), {}, signal),
-    ]);
-    if (signal.aborted) return;
-    if (screen === 'open') return location.replace(address(name, opensOnOrders(facts) ? 'orders' : ''));
-    const isUsable = (f) => !isID(f) || codesOf(facts, f.name);
-    const fields = new Set((facts.schema.fields ?? []).filter(isUsable).map((f) => roleOf(facts, f.name)));
-    screens = all.filter((s) => (s.sets || !facts.partitions) && (s.needs ?? []).every((f) => fields.has(f)));
-    screens = screens.filter((s) => !s.listed || s.listed(facts));
-    $('path').replaceChildren(
-      h('strong', {}, name),
-      ...screens.map((s) =>
-        h(
-          'a',
-          {
-            href: address(name, s.path),
-            'aria-current': s.path === screen ? 'page' : null,
-          },
-          s.name,
-        ),
-      ),
-    );
-    await m.show(main, { name, facts, params, signal, failed, reload });
+    if (token) await signIn(token, signal);
+    // A stream that is locked, or a node that has just started, may be ready soon.
+    await retrying(() => showScreen(signal), signal, { when: (err) => err.status === 503, onFailure: cannotShow });
   } catch (err) {
-    if (!signal.aborted) failed(err);
+    if (!signal.aborted) cannotShow(err);
   }
 }
 
-// failed shows why a screen can't be shown, and tries again where that may help.
-function failed(err) {
-  if (err instanceof ApiError && err.status === 401) return askToken();
-  main.replaceChildren(
-    h('h1', {}, 'This can’t be shown'),
-    notice(err instanceof ApiError ? err.message : 'The server doesn’t answer. Trying again…', true),
-  );
-  if (!(err instanceof ApiError) || err.status === 503) setTimeout(show, 2000, leave.signal);
+// reload is show for an event.
+const reload = () => show();
+
+async function showScreen(signal) {
+  const { name, screen, params } = place();
+  const chosen = all.find((s) => s.path === screen) ?? all[0];
+  document.title = name ? `${name} · Ledger` : 'Ledger';
+  $('find').value = params.get('id') ?? '';
+  useZone(params.get('zone') ?? zone, $('zone'));
+  const isZoned = Boolean(name) && chosen.zoned;
+  if (isZoned || zone !== 'UTC') params.update({ zone });
+  if ($('path').firstChild?.textContent !== name) $('path').replaceChildren();
+  // The previous screen must not stay under this address while the server does not answer.
+  const onFailure = cannotShow;
+  if (!name) return (screen === 'order' ? order : streams).show(main, { params, signal, onFailure });
+  const facts = await get(streamPath(name), {}, signal, { onFailure });
+  if (screen === 'open') return location.replace(address(name, opensOnOrders(facts) ? 'orders' : ''));
+  const isUsable = (f) => !isID(f) || codesOf(facts, f.name);
+  const fields = new Set((facts.schema.fields ?? []).filter(isUsable).map((f) => roleOf(facts, f.name)));
+  screens = all.filter((s) => (s.sets || !facts.partitions) && (s.needs ?? []).every((f) => fields.has(f)));
+  screens = screens.filter((s) => !s.listed || s.listed(facts));
+  const link = (s) => h('a', { href: address(name, s.path), 'aria-current': s === chosen && 'page' }, s.name);
+  $('path').replaceChildren(h('strong', {}, name), ...screens.map(link));
+  await chosen.show(main, { name, facts, params, signal, onFailure, reload });
 }
 
-function askToken() {
+function cannotShow(err) {
+  // A screen reader would read the same text again.
+  if (main.querySelector('#cause')?.textContent === err.message) return;
+  const cause = Object.assign(notice(err.message, true), { id: 'cause' });
+  main.replaceChildren(h('h1', {}, 'This can’t be shown'), cause);
+}
+
+function askToken(reason) {
+  leaveScreen();
   const input = h('input', { type: 'password', id: 'token', autocomplete: 'off', required: true });
-  const wrong = h('p', { class: 'down', role: 'alert' });
+  const onsubmit = (e) => {
+    e.preventDefault();
+    show(input.value.trim());
+  };
   main.replaceChildren(
     h('h1', {}, 'Sign in'),
     h(
       'form',
-      {
-        class: 'empty',
-        onsubmit: (e) => {
-          e.preventDefault();
-          signIn(input.value.trim()).then(show, (err) => {
-            wrong.textContent = err.status === 401 ? 'The server does not accept this token.' : err.message;
-          });
-        },
-      },
+      { class: 'empty', onsubmit },
+      h('p', { class: 'down', role: 'alert' }, reason),
       h(
         'p',
         {},
         'Enter your token. If ledgerctl serve generated one, it named the token’s file when it started.',
       ),
       h('div', { class: 'tools' }, h('label', { for: 'token' }, 'Token'), input, h('button', {}, 'Sign in')),
-      wrong,
     ),
   );
   input.focus();
 }
 
-onState((ok) => {
-  $('state').textContent = ok ? '' : 'No connection: trying again';
-  $('state').className = ok ? '' : 'bad';
+onSignedOut(askToken);
+
+onWaiting((err) => {
+  const cause = err?.status ? 'The server is busy' : 'No connection';
+  const text = err ? `${cause}: trying again` : '';
+  if ($('state').textContent !== text) $('state').textContent = text;
+  $('state').className = err ? 'bad' : '';
 });
 
 const themes = ['', 'dark', 'light'];
@@ -204,20 +195,20 @@ async function start() {
   $('theme').addEventListener('click', () => theme(true));
   $('find').form.addEventListener('submit', (e) => {
     e.preventDefault();
-    reload(address(place().name, 'order', { id: $('find').value.trim() }));
+    const hash = address(place().name, 'order', { id: $('find').value.trim() });
+    if (hash === location.hash) show();
+    else location.hash = hash;
   });
   document.querySelector('.skip').addEventListener('click', (e) => {
     e.preventDefault(); // the fragment names the screen
     main.focus();
   });
-  zonePicker($('zone'), show);
-  const token = new URLSearchParams(location.hash.slice(1)).get('token');
-  if (token) {
-    history.replaceState(null, '', location.pathname + location.search); // out of the address and the history
-    await signIn(token).catch(() => {}); // without a session the first request asks for one
-  }
-  addEventListener('hashchange', show);
-  matchMedia('(prefers-color-scheme: dark)').addEventListener('change', show);
+  zonePicker($('zone'), (chosen) => {
+    place().params.update({ zone: chosen });
+    show();
+  });
+  addEventListener('hashchange', reload);
+  matchMedia('(prefers-color-scheme: dark)').addEventListener('change', reload);
   await show();
 }
 

@@ -1,28 +1,37 @@
 // The order book at any number of the journal, and the life of an order.
 
+import { address } from './address.js';
 import { get, streamPath } from './api.js';
 import { named } from './codes.js';
-import { address, appendCommand, empty, group, h, notice, partNote, row, saveRows, table } from './dom.js';
+import { appendCommand, empty, group, h, noteColumns, notice, partNote, row, saveRows, table } from './dom.js';
 import { warnings, WarningList } from './form.js';
 import { saveRecords } from './record-file.js';
 import { amountCell } from './records.js';
-import { byRole } from './roles.js';
-import { listSymbols } from './symbols.js';
+import { byRole, hasRole } from './roles.js';
+import { chooseSymbol, listSymbols } from './symbols.js';
 import { full, timeCell } from './time.js';
 
 const before = 30; // records shown before the number
 const depth = 15; // levels shown
 const allLevels = 2 ** 31 - 1; // in HTTP, 0 stands for the default
 const levels = [
-  { name: 'Orders', num: true, kind: 'fine' },
-  { name: 'Quantity', num: true },
+  { name: 'Bid orders', heading: 'Orders', num: true, kind: 'fine' },
+  { name: 'Bid quantity', heading: 'Quantity', num: true },
   { name: 'Bid', num: true },
   { name: 'Ask', num: true },
+  { name: 'Ask quantity', heading: 'Quantity', num: true },
+  { name: 'Ask orders', heading: 'Orders', num: true, kind: 'fine' },
+];
+const eventColumns = [
+  { name: 'Time', mono: true },
+  { name: 'Event' },
+  { name: 'Price', num: true },
   { name: 'Quantity', num: true },
-  { name: 'Orders', num: true, kind: 'fine' },
+  { name: 'Record', num: true },
 ];
 
-export async function show(main, { name, facts, signal }) {
+export async function show(main, context) {
+  const { name, facts, params } = context;
   if (!facts.records) {
     main.replaceChildren(
       h('h1', {}, 'Book'),
@@ -30,126 +39,161 @@ export async function show(main, { name, facts, signal }) {
     );
     return;
   }
-  const [first, end] = [Number(facts.first_seq) + 1, Number(facts.next_seq)];
-  const slider = h('input', {
-    type: 'range',
-    min: first,
-    max: end,
-    value: end,
-    id: 'at',
-    'aria-label': 'Before record',
-  });
-  const number = h('input', {
-    type: 'number',
-    min: first,
-    max: end,
-    value: end,
-    'aria-label': 'Record number',
-  });
-  const symbol = h('select', { id: 'symbol' });
-  const time = h('span', { class: 'mono', role: 'status' });
-  const book = h('div', { class: 'depth' });
-  const warned = new WarningList();
-  const requests = h('div');
-  const life = h('div', { 'aria-live': 'polite' });
-  main.replaceChildren(
-    h('h1', {}, 'Order book'),
-    h(
-      'div',
-      { class: 'tools' },
-      h('label', { for: 'symbol' }, 'Symbol ', symbol),
-      h('label', {}, 'Before record ', number),
-      time,
-    ),
-    slider,
-    warned.box,
-    h('div', { class: 'market book' }, book, h('div', {}, requests, life)),
-  );
-
-  await listSymbols(symbol, { name, facts, signal }).catch(() => {}); // the stream may have no symbols
+  const screen = new Screen(context);
+  const { symbol } = screen;
+  main.replaceChildren(h('h1', {}, 'Order book'), ...screen.parts);
+  if (hasRole(facts, 'sym')) await listSymbols(symbol, context);
+  if (params.has('symbol')) chooseSymbol(symbol, params.get('symbol'));
   symbol.parentElement.hidden = symbol.length === 0;
-
-  // follow shows what happened to an order.
-  const follow = async (order) => {
-    const response = await get(streamPath(name, `orders/${encodeURIComponent(order)}`), { partial: 1 }, signal);
-    const columns = [
-      { name: 'Time', mono: true },
-      { name: 'Event' },
-      { name: 'Price', num: true },
-      { name: 'Quantity', num: true },
-      { name: 'Record', num: true },
-    ];
-    life.replaceChildren(
-      h('h2', {}, `Order ${order}`),
-      h('p', {}, h('a', { href: address(name, 'order', { id: order }) }, 'Its story, with the fills in other streams')),
-      ...warnings(response),
-      table(
-        `Order ${order}`,
-        columns,
-        response.rows.map((e) => [timeCell(e.ts), e.event, ...[e.px, e.qty].map((n) => amountCell(e.event, n)), e.seq]),
-      ).box,
-    );
-  };
-  const failed = (err) => life.replaceChildren(notice(err.message, true));
-
-  let latest = 0; // a slider moves faster than books are made: the last one counts
-  const draw = async () => {
-    const turn = ++latest;
-    const at = Number(slider.value);
-    const where = symbol.value;
-    const selection = { to: at, where };
-    const readBook = (count, stop) => get(streamPath(name, 'book'), { to: at, levels: count, where, partial: 1 }, stop);
-    const saveBook = async ({ cancelled, say }) => {
-      const all = await readBook(allLevels, AbortSignal.any([signal, cancelled]));
-      saveRows('Levels', levels, all.rows.map(levelCells));
-      say(...warnings({ gaps: all.gaps }));
-    };
-    try {
-      const [b, r] = await Promise.all([
-        readBook(depth, signal),
-        get(streamPath(name, 'records'), { ...selection, last: before }, signal),
-      ]);
-      if (turn !== latest) return;
-      drawBook(book, b.rows, saveBook);
-      const lacking = b.gaps.length ? ['The book lacks the orders of the missing records.'] : [];
-      warned.set('book', { gaps: b.gaps, notes: [...lacking, ...b.notes] });
-      warned.set('records', r);
-      const newest = r.rows.at(-1);
-      time.textContent = newest ? full(newest.ts) : '';
-      drawRequests(requests, r.rows, { name, facts, signal, selection }, (order) => follow(order).catch(failed));
-    } catch (err) {
-      if (turn !== latest || signal.aborted) return;
-      warned.clear();
-      book.replaceChildren(notice(err.message, true));
-    }
-  };
-  slider.addEventListener('input', () => {
-    number.value = slider.value;
-  });
-  slider.addEventListener('change', draw);
-  number.addEventListener('change', () => {
-    slider.value = number.value;
-    draw();
-  });
-  symbol.addEventListener('change', draw);
-  await draw();
+  await Promise.all([screen.draw(), params.has('order') && screen.follow(params.get('order'))]);
 }
 
-const levelCells = (l) => [
+// A Screen shows the book of the symbol and before the record that the address names. Without a record, it shows the
+// book at the stream's end.
+class Screen {
+  symbol = h('select', { id: 'symbol', onchange: () => this.#changeSymbol() });
+  #slider = h('input', { type: 'range', id: 'at', 'aria-label': 'Before record' });
+  #number = h('input', { type: 'number', id: 'before', 'aria-label': 'Record number' });
+  #time = h('span', { class: 'mono', role: 'status' });
+  #book = h('div', { class: 'depth' });
+  #requests = h('div');
+  #life = h('div', { 'aria-live': 'polite' });
+  #warned = new WarningList();
+  #turns = new Map();
+
+  constructor({ name, facts, params, signal }) {
+    Object.assign(this, { name, facts, params, signal });
+    this.#slider.addEventListener('input', () => (this.#number.value = this.#slider.value));
+    for (const control of [this.#slider, this.#number]) {
+      control.addEventListener('change', () => {
+        params.update({ before: control.value || undefined });
+        this.draw();
+      });
+    }
+    const tools = h(
+      'div',
+      { class: 'tools' },
+      h('label', { for: 'symbol' }, 'Symbol ', this.symbol),
+      h('label', {}, 'Before record ', this.#number),
+      this.#time,
+    );
+    const panes = h('div', { class: 'market book' }, this.#book, h('div', {}, this.#requests, this.#life));
+    this.parts = [tools, this.#slider, this.#warned.box, panes];
+  }
+
+  // turn ends the previous requests for a part of the screen, and returns the signal of the next. A slider moves
+  // faster than books are made.
+  #turn(part) {
+    this.#turns.get(part)?.abort();
+    this.#turns.set(part, new AbortController());
+    return AbortSignal.any([this.signal, this.#turns.get(part).signal]);
+  }
+
+  #changeSymbol() {
+    this.#turn(this.#life);
+    this.#life.replaceChildren();
+    this.params.update({ order: undefined });
+    this.#clear();
+    this.draw();
+  }
+
+  #clear() {
+    this.#warned.clear();
+    for (const part of [this.#book, this.#requests, this.#time]) part.replaceChildren();
+  }
+
+  // settle returns the record that the book ends before, and makes the controls and the address say so.
+  async #settle(signal, options) {
+    const asked = this.params.get('before');
+    const wanted = Math.floor(parseFloat(asked));
+    const isStored = wanted <= Number(this.facts.next_seq);
+    if (!isStored) this.facts = await get(streamPath(this.name), {}, signal, options); // the stream may have grown
+    const [min, max] = [Number(this.facts.first_seq) + 1, Number(this.facts.next_seq)];
+    const at = Number.isNaN(wanted) ? max : Math.min(Math.max(wanted, min), max);
+    for (const control of [this.#slider, this.#number]) Object.assign(control, { min, max, value: at });
+    this.params.update({ before: Number.isNaN(wanted) ? undefined : at });
+    const note = `There is no book before record ${asked}. This is the nearest, before record ${at}.`;
+    this.#warned.set('range', { notes: wanted < min || wanted > max ? [note] : [] });
+    return at;
+  }
+
+  async draw() {
+    const { name, facts } = this;
+    const signal = this.#turn(this.#book);
+    const where = this.symbol.value;
+    // The previous book stays faintly for a moment, so that the screen does not jump with each step of the slider.
+    const options = { onFailure: () => this.#clear() };
+    this.#book.ariaBusy = this.#requests.ariaBusy = true;
+    this.params.update({ symbol: where || undefined });
+    try {
+      const selection = { to: await this.#settle(signal, options), where };
+      const readBook = (count, stop, more) =>
+        get(streamPath(name, 'book'), { ...selection, levels: count, partial: 1 }, stop, more);
+      const saveBook = async ({ cancelled, say }) => {
+        const { rows, gaps } = await readBook(allLevels, AbortSignal.any([this.signal, cancelled]));
+        const notes = noteColumns(rows);
+        saveRows('Levels', [...levels, ...notes], rows.map((l) => levelCells(l, notes)));
+        say(...warnings({ gaps }));
+      };
+      const [b, r] = await Promise.all([
+        readBook(depth, signal, options),
+        get(streamPath(name, 'records'), { ...selection, last: before }, signal, options),
+      ]);
+      drawBook(this.#book, b.rows, saveBook);
+      const lacking = b.gaps.length ? ['The book lacks the orders of the missing records.'] : [];
+      this.#warned.set('book', { gaps: b.gaps, notes: [...lacking, ...b.notes] });
+      this.#warned.set('records', r);
+      this.#time.textContent = full(r.rows.at(-1)?.ts);
+      const source = { name, facts, signal: this.signal, selection };
+      drawRequests(this.#requests, r.rows, source, (order) => this.follow(order));
+    } catch (err) {
+      if (signal.aborted) return;
+      this.#clear();
+      this.#book.replaceChildren(notice(err.message, true));
+    }
+    this.#book.ariaBusy = this.#requests.ariaBusy = null;
+  }
+
+  // follow shows what happened to an order.
+  async follow(order) {
+    const signal = this.#turn(this.#life);
+    const title = h('h2', {}, `Order ${order}`);
+    const href = address(this.name, 'order', { id: order });
+    const story = h('a', { href }, 'Its story, with the fills in other streams');
+    this.params.update({ order });
+    this.#life.replaceChildren(title, h('p', {}, story));
+    try {
+      const response = await get(streamPath(this.name, `orders/${encodeURIComponent(order)}`), { partial: 1 }, signal);
+      const notes = noteColumns(response.rows);
+      const amounts = (e) => [e.px, e.qty].map((n) => amountCell(e.event, n ?? ''));
+      const cells = (e) => [timeCell(e.ts), e.event, ...amounts(e), e.seq, ...notes.map(() => e.note)];
+      const events = table(`Order ${order}`, [...eventColumns, ...notes], response.rows.map(cells));
+      this.#life.append(...warnings(response), events.box);
+    } catch (err) {
+      if (!signal.aborted) this.#life.append(notice(err.message, true));
+    }
+  }
+}
+
+// levelCells takes the result of noteColumns.
+const levelCells = (l, notes) => [
   l.bid_orders,
   group(l.bid_qty ?? ''),
   h('span', { class: 'up' }, l.bid_px ?? ''),
   h('span', { class: 'down' }, l.ask_px ?? ''),
   group(l.ask_qty ?? ''),
   l.ask_orders,
+  ...notes.map(() => l.note),
 ];
 
 // drawBook shows the levels with bars for their quantities.
 function drawBook(box, rows, save) {
   const most = Math.max(...rows.flatMap((l) => [Number(l.bid_qty ?? 0), Number(l.ask_qty ?? 0)]), 1);
-  const t = table('Levels, the best first', levels, [], '', save);
+  const notes = noteColumns(rows);
+  const columns = [...levels, ...notes];
+  const t = table('Levels, the best first', columns, [], '', save);
   for (const l of rows) {
-    const line = row(levels, levelCells(l));
+    const line = row(columns, levelCells(l, notes));
     for (const [cell, qty, side] of [
       [1, l.bid_qty, 'left'],
       [4, l.ask_qty, 'right'],

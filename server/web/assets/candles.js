@@ -3,27 +3,54 @@
 import { get, streamPath } from './api.js';
 import { amount, decimalsOf, rounded, written } from './decimal.js';
 import { h } from './dom.js';
-import { chartTick, chartTime } from './time.js';
-import {
-  CandlestickSeries,
-  HistogramSeries,
-  LineSeries,
-  createChart,
-  createSeriesMarkers,
-} from './vendor/lightweight-charts.js';
+import { NoAnswer, retrying } from './retry.js';
+import { chartTick, chartTime, startOfDay } from './time.js';
 
 const candlesShown = 1440; // a day of minutes
 const candlesAround = 60; // on each side of a jump's time
-const refresh = 1000; // ms between requests
 const seconds = { s: 1, m: 60, h: 3600, d: 86400 };
 export const toSeconds = (every) => Number(every.slice(0, -1)) * seconds[every.at(-1)];
 
+const timeOf = (candle) => Date.parse(candle.ts) / 1000;
+const timeText = (ms) => (ms === undefined ? undefined : new Date(ms).toISOString());
+
+let failedLoads = 0; // a browser never loads a module from an address that has failed
+
+// library loads the charts on first use, because they are most of the page's bytes.
+function library(signal) {
+  const load = () =>
+    import(`./vendor/lightweight-charts.js?${failedLoads}`).catch((err) => {
+      failedLoads++;
+      throw err instanceof TypeError ? new NoAnswer() : err;
+    });
+  return retrying(load, signal);
+}
+
+// startOf returns the start of the candle that is some candles away from that of a time. Times are in ms.
+function startOf(every, time, away = 0) {
+  const step = toSeconds(every) * 1000;
+  const within = time + away * step;
+  const midnight = startOfDay(within);
+  return every === '1d' ? midnight : midnight + Math.floor((within - midnight) / step) * step;
+}
+
+// rangeOf returns the times of the newest candles, or of those on both sides of the time around. isCut says that the
+// chart lacks earlier ones.
+function rangeOf({ every, around, since: earliest }, facts) {
+  const time = Date.parse(around ?? facts.max_ts);
+  if (Number.isNaN(time)) return {};
+  const first = startOf(every, time, -candlesShown);
+  return {
+    since: earliest ? Math.max(first, Date.parse(earliest)) : first,
+    until: around && startOf(every, time, candlesAround),
+    isCut: first > Date.parse(earliest ?? facts.min_ts),
+  };
+}
+
 export class Chart {
-  constructor(name, signal, warnings, oldest) {
-    this.oldest = oldest;
+  constructor(name, signal, warnings) {
     this.warnings = warnings;
     this.name = name;
-    this.signal = signal;
     this.legend = h('div', { class: 'legend' });
     this.box = h(
       'div',
@@ -32,13 +59,13 @@ export class Chart {
     );
     this.rows = new Map(); // exact texts by time
     signal.addEventListener('abort', () => {
-      clearTimeout(this.timer);
       this.chart?.remove();
+      this.chart = undefined;
     });
   }
 
   // begin makes the chart in the colours of the page.
-  begin() {
+  begin({ CandlestickSeries, HistogramSeries, LineSeries, createChart, createSeriesMarkers }) {
     const style = getComputedStyle(document.body);
     const probe = h('span');
     this.box.append(probe);
@@ -46,7 +73,7 @@ export class Chart {
       probe.style.color = `var(--${name})`;
       return getComputedStyle(probe).color;
     };
-    const [text, line, up, down, accent] = ['text', 'line', 'up', 'down', 'accent'].map(color);
+    const [text, line, up, down, accent, warn] = ['text', 'line', 'up', 'down', 'accent', 'warn'].map(color);
     probe.remove();
     this.colors = { up, down, text };
     this.chart = createChart(this.box, {
@@ -77,6 +104,13 @@ export class Chart {
       priceLineVisible: false,
     });
     this.volume.priceScale().applyOptions({ scaleMargins: { top: 0.82, bottom: 0 } });
+    this.incomplete = this.chart.addSeries(HistogramSeries, {
+      color: faint(warn),
+      priceScaleId: 'incomplete',
+      lastValueVisible: false,
+      priceLineVisible: false,
+    });
+    this.incomplete.priceScale().applyOptions({ scaleMargins: { top: 0, bottom: 0 } });
     this.vwap = this.chart.addSeries(LineSeries, {
       color: accent,
       lineWidth: 1,
@@ -84,108 +118,127 @@ export class Chart {
       priceLineVisible: false,
       crosshairMarkerVisible: false,
     });
-    this.chart.subscribeCrosshairMove((at) => this.show(at.time));
+    this.chart.subscribeCrosshairMove((at) => this.rows.size && this.show(at.time));
   }
 
-  // load shows the last candles of a length and a condition, or why it can't.
-  async load(query) {
+  // clear removes all candles, and says why.
+  clear(reason) {
+    this.setRows([]);
+    this.markers?.setMarkers([]);
+    this.legend.textContent = reason;
+  }
+
+  // load shows the candles of a length and a condition, or why it can't. If the condition may select several
+  // symbols, query.by names their field.
+  async load(query, facts, signal) {
     this.query = query;
-    this.stale = false;
-    if (!this.chart) this.begin();
-    await this.fetch(query).catch((err) => {
-      if (!this.signal.aborted) this.legend.textContent = err.message;
-    });
+    this.isMixed = false;
+    const charts = await library(signal);
+    signal.throwIfAborted();
+    if (!this.chart) this.begin(charts);
+    await this.refresh(facts, -Infinity, signal);
   }
 
-  // fetch shows the newest candles, or those on both sides of the time query.around.
-  async fetch(query) {
-    const { every, where, around } = query;
-    const time = around ?? (await get(streamPath(this.name), {}, this.signal)).max_ts;
-    const step = toSeconds(every) * 1000;
-    const edge = (n) => time && new Date((Math.floor(Date.parse(time) / step) + n) * step).toISOString();
-    const range = { since: edge(-candlesShown), until: around && edge(candlesAround) };
-    const isCut = Date.parse(range.since) > Date.parse(query.since ?? this.oldest);
-    if (query.since > range.since) range.since = query.since;
-    const response = await get(streamPath(this.name, 'candles'), { every, where, running: 1, ...range }, this.signal);
-    if (this.query !== query) return; // another choice was made meanwhile
-    const rows = response.rows.filter((r) => r.close);
-    this.warnings.set('candles', response);
-    this.warnings.set('new candles', {});
-    this.warnings.set('range', { notes: isCut ? [cutNote(range.since)] : [] });
-    this.last = undefined;
-    this.marked = around && Date.parse(edge(0)) / 1000;
-    this.rows.clear();
-    const all = rows.map((r) => this.points(r));
-    const digits = rows.length ? Math.max(...rows.map((r) => (r.close.split('.')[1] ?? '').length)) : 2;
-    const priceFormat = { type: 'price', precision: digits, minMove: 10 ** -digits };
-    this.candles.applyOptions({ priceFormat });
-    this.vwap.applyOptions({ priceFormat });
-    this.candles.setData(all.map((p) => p.candle));
-    this.volume.setData(all.map((p) => p.volume));
-    this.vwap.setData(all.map((p) => p.vwap));
-    this.chart.timeScale().fitContent();
-    if (this.last >= this.marked)
-      this.chart.timeScale().setVisibleRange({ from: Date.parse(edge(-candlesAround)) / 1000, to: this.last });
-    const marker = { time: this.marked, position: 'aboveBar', shape: 'arrowDown', color: this.colors.text };
-    this.markers.setMarkers(this.rows.has(this.marked) ? [marker] : []);
+  // refresh shows the candles of a stream that has not changed before the time from, in ms.
+  async refresh(facts, from, signal) {
+    if (this.isMixed && from > -Infinity) return; // more trades cannot change that
+    const isFirst = !this.rows.size;
+    const { since, until, isCut } = rangeOf(this.query, facts);
+    try {
+      const rows = (await this.readLastDays(since, from, signal)) ?? (await this.readAll(since, until, signal));
+      const candles = rows.filter((r) => r.ts && (r.close || r.note));
+      this.isMixed = new Set(candles.map((r) => r[this.query.by])).size > 1;
+      if (this.isMixed) return this.clear('These trades have several symbols. Choose one to see its candles.');
+      this.setRows(candles);
+    } catch (err) {
+      signal.throwIfAborted();
+      return this.clear(err.message);
+    }
+    this.warnings.set('range', { notes: isCut ? [cutNote(since)] : [] });
+    if (isFirst) this.fit();
     this.show();
     performance.mark('ledger-candles');
   }
 
-  // points are what the series show of a candle.
+  read(since, until, signal) {
+    const { every, where, by } = this.query;
+    const params = { every, where, by, running: 1, partial: 1, since: timeText(since), until: timeText(until) };
+    return get(streamPath(this.name, 'candles'), params, signal);
+  }
+
+  async readAll(since, until, signal) {
+    const response = await this.read(since, until, signal);
+    this.warnings.set('candles', response);
+    this.warnings.set('new candles', {});
+    this.hasDoubts = response.rows.some((r) => r.note);
+    return response.rows;
+  }
+
+  // readLastDays reads only the days that have changed, because the earlier ones may be in an archive. It returns null
+  // if that is not enough: a doubt, or its end, can concern any day.
+  async readLastDays(since, from, signal) {
+    if (!this.rows.size || this.hasDoubts || !Number.isFinite(from)) return null;
+    const midnight = startOfDay(from);
+    if (midnight <= since) return null;
+    const response = await this.read(midnight, undefined, signal);
+    if (response.rows.some((r) => r.note)) return null;
+    this.warnings.set('new candles', response);
+    const isKept = (r) => since <= Date.parse(r.ts) && Date.parse(r.ts) < midnight;
+    return [...[...this.rows.values()].filter(isKept), ...response.rows];
+  }
+
+  setRows(rows) {
+    this.rows = new Map(rows.map((r) => [timeOf(r), r]));
+    this.last = rows.length ? timeOf(rows.at(-1)) : undefined;
+    if (!this.chart) return;
+    const digits = rows.length ? decimalsOf(rows.map((r) => r.close)) : 2;
+    const priceFormat = { type: 'price', precision: digits, minMove: 10 ** -digits };
+    const isLastKnown = Boolean(rows.at(-1)?.close);
+    this.candles.applyOptions({ priceFormat, lastValueVisible: isLastKnown, priceLineVisible: isLastKnown });
+    this.vwap.applyOptions({ priceFormat });
+    const all = rows.map((r) => this.points(r));
+    for (const series of ['candles', 'volume', 'vwap', 'incomplete']) this[series].setData(all.map((p) => p[series]));
+  }
+
+  // fit shows all candles, or those around the time of a jump, whose candle it marks.
+  fit() {
+    const { every, around } = this.query;
+    const edge = (away) => startOf(every, Date.parse(around), away) / 1000;
+    this.marked = around && edge(0);
+    this.chart.timeScale().fitContent();
+    if (this.last >= this.marked) this.chart.timeScale().setVisibleRange({ from: edge(-candlesAround), to: this.last });
+    const marker = { time: this.marked, position: 'aboveBar', shape: 'arrowDown', color: this.colors.text };
+    this.markers.setMarkers(this.rows.has(this.marked) ? [marker] : []);
+  }
+
+  // points are what the series show of a candle. An incomplete one is a band without prices.
   points(r) {
-    const time = Date.parse(r.ts) / 1000;
+    const time = timeOf(r);
+    const blank = { time };
+    if (!r.close) return { candles: blank, volume: blank, vwap: blank, incomplete: { time, value: 1 } };
     const [open, high, low, close, volume] = [r.open, r.high, r.low, r.close, r.volume].map(Number);
-    this.rows.set(time, r);
-    this.last = time;
     return {
-      candle: { time, open, high, low, close },
+      candles: { time, open, high, low, close },
       volume: { time, value: volume, color: faint(close >= open ? this.colors.up : this.colors.down) },
-      vwap: r.running_vwap ? { time, value: Number(r.running_vwap) } : { time },
+      vwap: r.running_vwap ? { time, value: Number(r.running_vwap) } : blank,
+      incomplete: blank,
     };
-  }
-
-  // changed is called when there are new records: soon the candles are asked for
-  // again, the last one and those after it, or all of them if a trade was amended.
-  changed(amended) {
-    this.stale ||= amended;
-    if (this.timer || !this.chart) return;
-    this.timer = setTimeout(async () => {
-      await this.update().catch(() => {}); // the tail shows that the server is gone
-      this.timer = 0;
-      if (this.stale && !this.signal.aborted) this.changed();
-    }, refresh);
-  }
-
-  async update() {
-    const query = this.query;
-    if (query.around) return;
-    if (!this.last || this.stale) return this.load(query);
-    const since = new Date(this.last * 1000).toISOString();
-    const response = await get(streamPath(this.name, 'candles'), { ...query, since, running: 1 }, this.signal);
-    if (query !== this.query || this.signal.aborted) return;
-    // A warning about earlier updates still holds.
-    if (response.gaps.length || response.notes.length) this.warnings.set('new candles', response);
-    for (const r of response.rows.filter((c) => c.close)) {
-      const p = this.points(r);
-      this.candles.update(p.candle);
-      this.volume.update(p.volume);
-      this.vwap.update(p.vwap);
-    }
-    this.show();
   }
 
   // show puts the exact numbers of a candle into the legend, of the last one if none
   // is pointed at.
   show(time) {
     const r = this.rows.get(time ?? this.marked) ?? this.rows.get(this.last);
-    const ohlc = r && `O ${r.open}  H ${r.high}  L ${r.low}  C ${r.close}  Vol ${r.volume}  Day’s VWAP ${vwapOf(r)}`;
-    this.legend.textContent = r ? `${chartTime(Date.parse(r.ts) / 1000)}  ${ohlc}` : 'No prices in this range';
+    this.legend.textContent = r ? `${chartTime(timeOf(r))}  ${inWords(r)}` : 'No prices in this range';
   }
 }
 
-const cutNote = (since) =>
-  `The chart begins at ${chartTime(Date.parse(since) / 1000)}. Longer candles reach further back.`;
+function inWords(r) {
+  if (!r.close) return `Incomplete: ${r.note}`;
+  return `O ${r.open}  H ${r.high}  L ${r.low}  C ${r.close}  Vol ${r.volume}  Day’s VWAP ${vwapOf(r)}`;
+}
+
+const cutNote = (since) => `The chart begins at ${chartTime(since / 1000)}. Longer candles reach further back.`;
 
 // vwapOf writes the day's average so far, with the decimals of a candle's prices.
 function vwapOf({ open, high, low, close, running_vwap: vwap }) {

@@ -1,7 +1,7 @@
 // The nodes of the server's cluster: which one leads, which are down, how far each is.
 
 import { get } from './api.js';
-import { badge, group, h, notice, row, table } from './dom.js';
+import { badge, group, h, notice, row, table, update } from './dom.js';
 
 const columns = [
   { name: 'Node' },
@@ -39,20 +39,18 @@ export class Nodes {
     this.told = h('div');
     this.list = table('Nodes of the cluster', columns, []);
     this.box = h('section', { 'aria-label': 'Cluster' }, h('h2', {}, 'Cluster'), this.told, this.list.box);
-    this.shown = {};
   }
 
   // update asks the server, and changes only what is different: what is selected or read
   // aloud stays as it is.
   async update(signal) {
     const c = await get('cluster', {}, signal).catch((err) => {
-      if (err.status === 401) throw err;
+      if (signal.aborted) throw err;
     });
     if (!c) return;
     this.addresses = c.members.map((m) => m.address).filter(Boolean).join();
-    this.put('told', this.told, [summary(c)]);
-    this.put(
-      'rows',
+    update(this.told, [summary(c)]);
+    update(
       this.list.body,
       c.members.map((m) =>
         row(columns, [
@@ -65,11 +63,5 @@ export class Nodes {
         ]),
       ),
     );
-  }
-
-  put(name, parent, children) {
-    const now = children.map((e) => e.outerHTML).join('');
-    if (now !== this.shown[name]) parent.replaceChildren(...children);
-    this.shown[name] = now;
   }
 }

@@ -39,11 +39,16 @@ export const isUnstated = (kind, value) => Number(value) === 0 && withoutAmounts
 // isTrade reports whether a record's price is that of a new trade. kind is its word, if the stream has kinds.
 export const isTrade = (record, kind) => !amendment(record) && [undefined, 'execute', 'print'].includes(kind);
 
+// numberedIDs are the roles and names of the fields that identify an order or a trade, also where they are numbers.
+export const numberedIDs = ['order', 'client', 'trade', 'taker', 'maker', 'taker_order', 'maker_order'];
+
 // isID reports whether a field of a schema holds IDs, which are text.
 export const isID = (field) => field.kind === 'uuid' || field.kind.startsWith('char');
 
-// amends reports whether a record corrects or voids an earlier trade: FlagCorrect or FlagBust.
-export const amends = (record) => (record.flags & 0x300) !== 0;
+// amendmentFlags are those of a record that corrects or voids an earlier trade: FlagCorrect and FlagBust.
+export const amendmentFlags = 0x300;
+
+const amends = (record) => (record.flags & amendmentFlags) !== 0;
 
 // amendment names what a record does to an earlier trade. Only a stream with trade IDs has these flags.
 export function amendment(record) {

@@ -1,8 +1,10 @@
 // Where the stream's consumers are, and how their lag changes.
 
-import { get, poll, streamPath } from './api.js';
-import { empty, group, h, rootOf, table } from './dom.js';
-import { axisStyle, library, seriesColor } from './plot.js';
+import { get, streamPath } from './api.js';
+import { empty, group, h, rootOf, row, table, update } from './dom.js';
+import { WarningList } from './form.js';
+import { axisStyle, library, seriesColor, timeAxis } from './plot.js';
+import { poll } from './retry.js';
 import { full } from './time.js';
 
 const columns = [
@@ -16,48 +18,41 @@ const columns = [
 ];
 const samplesMax = 600;
 
+const cells = (c) => [
+  c.consumer,
+  group(c.position),
+  group(c.lag),
+  c.lag_time,
+  c.hold === '0' ? '' : group(c.hold),
+  c.held_from && group(c.held_from),
+  full(c.committed_at),
+];
+
 export async function show(main, { name, facts, signal }) {
+  const warned = new WarningList();
+  const list = table('Consumers', columns, []);
+  const none = empty(
+    'No consumer has committed a position in this stream yet. An operator creates one with:',
+    `ledgerctl consumers ${rootOf(facts)}/${name} --name settlement --position 0`,
+  );
   const body = h('div');
   const plot = new LagPlot(signal);
-  main.replaceChildren(h('h1', {}, 'Consumers'), body, plot.box);
-  await poll(
-    1000,
-    async () => {
-      const { rows } = await get(streamPath(name, 'consumers'), {}, signal);
-      if (signal.aborted) return;
-      if (rows.length === 0) {
-        body.replaceChildren(
-          empty(
-            'No consumer has committed a position in this stream yet. An operator creates one with:',
-            `ledgerctl consumers ${rootOf(facts)}/${name} --name settlement --position 0`,
-          ),
-        );
-        return;
-      }
-      body.replaceChildren(
-        table(
-          'Consumers',
-          columns,
-          rows.map((c) => [
-            c.consumer,
-            group(c.position),
-            group(c.lag),
-            c.lag_time,
-            c.hold === '0' ? '' : group(c.hold),
-            c.held_from && group(c.held_from),
-            full(c.committed_at),
-          ]),
-        ).box,
-      );
-      await plot.add(rows);
-    },
-    signal,
-  );
+  main.replaceChildren(h('h1', {}, 'Consumers'), warned.box, body, plot.box);
+  const refresh = async () => {
+    const { rows, notes } = await get(streamPath(name, 'consumers'), {}, signal);
+    warned.set('consumers', { notes });
+    update(list.body, rows.map((c) => row(columns, cells(c))));
+    update(body, [rows.length ? list.box : none]);
+    if (rows.length) await plot.add(rows);
+    else plot.box.hidden = true;
+  };
+  await poll(1000, refresh, signal);
 }
 
 // A LagPlot draws the lags since the screen was opened.
 class LagPlot {
   constructor(signal) {
+    this.signal = signal;
     this.box = h('div', {
       class: 'lag',
       hidden: true,
@@ -85,14 +80,15 @@ class LagPlot {
     for (const r of rows) this.lags.get(r.consumer).push(r.lag);
     if (this.times.length > samplesMax) for (const list of [this.times, ...this.lags.values()]) list.shift();
     const data = [this.times, ...this.lags.values()];
-    if (this.plot) return this.plot.setData(data);
-    const uPlot = await library();
-    const axis = axisStyle();
+    const uPlot = await library(this.signal);
     this.box.hidden = false;
+    if (this.plot) return this.plot.setData(data);
+    const axis = axisStyle();
     this.plot = new uPlot(
       {
         width: this.box.clientWidth - 18,
         height: 240,
+        ...timeAxis(uPlot),
         axes: [axis, { ...axis, size: 80 }],
         scales: {
           x: { range: (u, lo, hi) => [Math.min(lo, hi - 60), hi] },

@@ -61,8 +61,8 @@ export function averages(column) {
   return (text) => short(text) && short(text) + '\u2007'.repeat(widest - tail(short(text)).length);
 }
 
-// quotient divides two decimals. It returns null if the second is 0.
-export const quotient = (a, b) => (amount(b) ? written((amount(a) * one) / amount(b)) : null);
+// quotient divides two decimals. It returns null if one is empty, or the second is 0.
+export const quotient = (a, b) => (amount(a) !== null && amount(b) ? written((amount(a) * one) / amount(b)) : null);
 
 // averagePrice weights the prices of fills by their quantities, and rounds to six places, or to those
 // of the prices if they have more.

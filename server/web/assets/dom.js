@@ -128,12 +128,6 @@ export async function copyLink({ target }) {
   }
 }
 
-// address returns the link to a screen of a stream.
-export function address(name, screen = '', params = {}) {
-  const search = new URLSearchParams(params).toString();
-  return `#/${encodeURIComponent(name)}${screen && `/${screen}`}${search && `?${search}`}`;
-}
-
 export function row(columns, cells) {
   return h(
     'tr',
@@ -143,6 +137,21 @@ export function row(columns, cells) {
     ),
   );
 }
+
+// update gives an element new children. It keeps those that are the same, and the same cells of a row, and with them
+// the focus and the selected text.
+export function update(parent, children) {
+  children.forEach((child, at) => {
+    const old = parent.children[at];
+    if (!old) parent.append(child);
+    else if (old.tagName === 'TR') update(old, [...child.children]);
+    else if (!old.isEqualNode(child)) old.replaceWith(child);
+  });
+  while (parent.children.length > children.length) parent.lastChild.remove();
+}
+
+// noteColumns returns the column that says why cells are empty, if some rows of a result have a note.
+export const noteColumns = (rows) => (rows.some((r) => r.note) ? [{ key: 'note', name: 'Note', kind: 'note' }] : []);
 
 export const button = (id, text, onclick) => h('button', { type: 'button', id, onclick }, text);
 

@@ -21,40 +21,27 @@ export function timeOf(name, text, near) {
   }
 }
 
-// remember puts parameters in the URL and the history without reloading the screen.
-export function remember(params) {
-  const text = new URLSearchParams(params).toString();
-  const hash = location.hash.split('?')[0] + (text && `?${text}`);
-  if (hash !== location.hash) history.pushState(null, '', hash);
-}
-
-// setParam changes one parameter of a screen, also in the URL, without an entry in the history.
-export function setParam(params, name, value) {
-  if (value) params.set(name, value);
-  else params.delete(name);
-  history.replaceState(null, '', `${location.hash.split('?')[0]}?${params}`);
-}
-
-// kept returns those of some parameters that the address has.
-export const kept = (params, ...names) => Object.fromEntries([...params].filter(([name]) => names.includes(name)));
-
-const none = '-'; // in place of a stream's name
+export const none = '-'; // in place of a stream's name
 
 // streamChoice offers other streams for a parameter. It selects the one that the address names, or else the one that
-// the user has last chosen for this stream. A choice applies at once.
+// the user has last chosen for this stream, which the address then names. A choice applies at once.
 export function streamChoice({ name, params }, id, names) {
   const key = `ledger.${id}.${name}`;
-  const wanted = params.get(id) ?? localStorage.getItem(key);
-  const option = (value, text = value) => h('option', { value, selected: value === wanted }, text);
+  const remembered = localStorage.getItem(key);
+  const wanted = params.get(id) || (names.includes(remembered) ? remembered : none);
+  params.update({ [id]: wanted });
+  // A link may name a stream that is not offered, and the server then says why.
+  const offered = [...new Set([none, ...names, wanted])];
+  const option = (value) => h('option', { value, selected: value === wanted }, value === none ? 'none' : value);
   const onchange = ({ target }) => {
     localStorage.setItem(key, target.value);
     target.form.requestSubmit();
   };
-  return h('select', { id, name: id, onchange }, option(none, 'none'), names.map((text) => option(text)));
+  return h('select', { id, name: id, onchange }, offered.map(option));
 }
 
 // chosenStream returns the stream in a value of streamChoice, or ''.
-export const chosenStream = (value = none) => (value === none ? '' : value);
+export const chosenStream = (value) => (!value || value === none ? '' : value);
 
 export function clearError(form) {
   for (const control of form.elements) control.removeAttribute('aria-invalid');
@@ -78,16 +65,20 @@ export function explain(err, form) {
   return box;
 }
 
-// runPeriodForm shows the result for a form with the times since and until, and passes later values to submit.
-export async function runPeriodForm(form, output, { facts, signal, failed }, { submit, result }) {
+// runPeriodForm shows the result for a form with the times since and until, and puts later values in the address,
+// beside the parameters that keeps names.
+export async function runPeriodForm(form, output, { facts, params, signal, reload }, { keeps, result }) {
+  const submit = (args) => {
+    params.push({ ...args, ...params.only(...keeps) });
+    reload();
+  };
   const withArgs = async (action) => {
     try {
       const args = values(form);
       for (const end of ['since', 'until']) args[end] &&= timeOf(end, args[end], facts.max_ts);
       await action(args);
     } catch (err) {
-      if (err.status === 401) failed(err);
-      else if (!signal.aborted) output.replaceChildren(explain(err, form));
+      if (!signal.aborted) output.replaceChildren(explain(err, form));
     }
   };
   form.addEventListener('submit', (e) => {
@@ -106,7 +97,7 @@ export const forDesk = (text) => text.replace(advice, '');
 const gapsShown = 5;
 
 // warnings returns notices for a response's missing records and notes.
-export function warnings({ gaps, notes = [] }) {
+export function warnings({ gaps = [], notes = [] }) {
   const lines = gaps
     .slice(0, gapsShown)
     .map((g) => `Records ${group(g.from)} to ${group(BigInt(g.to) - 1n)} are missing: ${g.reason}`);

@@ -1,7 +1,8 @@
 // The query screen's list of functions, and its example.
 
+import { address } from './address.js';
 import { isID } from './codes.js';
-import { address, facts as list, h } from './dom.js';
+import { facts as list, h } from './dom.js';
 import { fieldFor, holdsOf } from './roles.js';
 
 const functions = [

@@ -1,23 +1,21 @@
 // The blotter: the state of each order while it changes, with a link to its story.
 
-import { get, pause, poll, streamPath } from './api.js';
+import { address } from './address.js';
+import { get, streamPath } from './api.js';
 import { holdsExecutions, named } from './codes.js';
 import { aligned, amount, averages, written } from './decimal.js';
-import { address, badge, group, h, notice, saveRows } from './dom.js';
-import {
-  WarningList, chosenStream, field, forDesk, input, kept, runPeriodForm, setParam, streamChoice,
-} from './form.js';
+import { badge, group, h, notice, saveRows } from './dom.js';
+import { WarningList, chosenStream, field, forDesk, input, runPeriodForm, streamChoice } from './form.js';
 import { describeAll } from './order.js';
 import { pagedTable } from './paged.js';
 import { hasRole } from './roles.js';
 import { offerSorting, sorted } from './sorting.js';
 import { fillFieldsOf } from './story-source.js';
-import { clock, stamp } from './time.js';
+import { stamp } from './time.js';
+import { watch } from './watch.js';
 
 // The screen holds all orders, because an order or a filter of only the first ones would mislead.
 const answerMiB = 400;
-const checkEvery = 1000; // ms
-const restPerWork = 4; // so that a long list does not keep the server and the tab busy
 const columnsOf = (titles, traits) => Object.entries(titles).map(([key, name]) => ({ key, name, ...traits }));
 const allColumns = [
   ...columnsOf({ order: 'Order', client: 'Client order' }, { mono: true, kind: 'id' }),
@@ -33,8 +31,9 @@ const statusColours = { open: 'live', partial: 'live', filled: 'up', rejected: '
 // forBlotter is forDesk with this screen's way to name a stream of fills.
 const forBlotter = (note) => forDesk(note).replace(/name that too$/, 'choose it under “Fills in”');
 
-// writerOf returns a function that writes a column's cell. The first ID of an order leads to its story.
-function writerOf({ key, num, time }, rows, name) {
+// writerOf returns a function that writes a column's cell. The first ID of an order leads to its story, whose link
+// storyOf returns.
+function writerOf({ key, num, time }, rows, storyOf) {
   if (num) {
     const write = (key === 'avg_px' ? averages : aligned)(rows.map((r) => r[key]));
     return (r) => write(r[key]);
@@ -45,7 +44,7 @@ function writerOf({ key, num, time }, rows, name) {
   return (r) => {
     const text = named(key, r[key]);
     const isLink = text && key === (named('order', r.order) ? 'order' : 'client');
-    return isLink ? h('a', { href: address(name, 'order', { id: text }) }, text) : text;
+    return isLink ? h('a', { href: storyOf(text) }, text) : text;
   };
 }
 
@@ -73,7 +72,9 @@ class Blotter {
     const columns = allColumns.filter((column) => column.num || isUsed(column));
     if (columns.length !== this.#columns.length) this.#table = undefined;
     this.#columns = columns;
-    this.#writers = columns.map((column) => writerOf(column, rows, this.name));
+    const fills = chosenStream(this.params.get('fills')) || undefined; // so that the story counts the same fills
+    const storyOf = (id) => address(this.name, 'order', { id, fills });
+    this.#writers = columns.map((column) => writerOf(column, rows, storyOf));
     this.#listStatuses();
     this.#draw(false);
   }
@@ -92,7 +93,7 @@ class Blotter {
   }
 
   #filter() {
-    setParam(this.params, 'status', this.#status.value);
+    this.params.update({ status: this.#status.value || undefined, page: undefined });
     this.#draw(true);
   }
 
@@ -107,7 +108,8 @@ class Blotter {
     }
     if (this.#table) return this.#table.setRows(this.#shown, restart);
     const cells = (r) => this.#writers.map((write) => write(r));
-    this.#table = pagedTable('Orders', this.#columns, this.#shown, cells, () => this.#save(), 'cards');
+    const [columns, rows, save] = [this.#columns, this.#shown, () => this.#save()];
+    this.#table = pagedTable({ label: 'Orders', columns, rows, cells, save, params: this.params, boxKind: 'cards' });
     offerSorting(this.#table, this.#columns, this.params, () => this.#draw(true));
     this.#holder.replaceChildren(this.#table);
   }
@@ -122,54 +124,32 @@ class Blotter {
   }
 }
 
-// refresh reads the orders again whenever one of their streams has changed.
-function refresh(blotter, read, streams, { signal, failed }) {
-  const versionOf = (list) => JSON.stringify(list.map((facts) => [facts.id, facts.records, facts.next_seq]));
-  let version = versionOf(streams.map((s) => s.facts));
-  let checkedAt = new Date();
-  const check = async () => {
-    const began = new Date();
-    try {
-      const now = versionOf(await Promise.all(streams.map((s) => get(streamPath(s.name), {}, signal))));
-      if (now !== version) blotter.set(await read());
-      [version, checkedAt] = [now, began];
-      blotter.warned.set('refresh', {});
-    } catch (err) {
-      if (signal.aborted) return;
-      if (err.status === 401) return failed(err);
-      const note = `The list is that of ${clock(checkedAt.toISOString())}, and cannot be refreshed: ${err.message}`;
-      blotter.warned.set('refresh', { notes: [note] });
-    }
-    await pause((new Date() - began) * restPerWork, signal);
-  };
-  poll(checkEvery, check, signal);
-}
-
 async function orders(context, { show: shown, ...args }, candidates, form) {
-  const { name, signal } = context;
+  const { name, facts, signal } = context;
   const fills = candidates.find((s) => s.name === args.fills);
   const options = { ...args, fills: chosenStream(args.fills), open: shown === 'open' ? 1 : '', partial: 1 };
   if (fills) options.fill_field = fillFieldsOf(fills).join();
-  const read = () => get(streamPath(name, 'orders'), options, signal, answerMiB);
+  const read = () => get(streamPath(name, 'orders'), options, signal, { answerMiB });
   const blotter = new Blotter(context, shown === 'open' ? 'No order is known to be open.' : 'No order matches.');
   blotter.set(await read());
-  refresh(blotter, read, fills ? [context, fills] : [context], context);
+  watch(fills ? [facts, fills.facts] : [facts], async () => blotter.set(await read()), blotter.warned, signal);
   form.elements.apply.before(blotter.statusField);
   return blotter.parts;
 }
 
 // fillStreams returns the streams that may have the fills, unless this one has its own.
-async function fillStreams({ name, facts, signal }) {
+async function fillStreams({ name, facts, signal, onFailure }) {
   if (holdsExecutions(facts.schema.fields) || hasRole(facts, 'trade')) return [];
   const mayFit = (s) => s.name !== name && !holdsExecutions(s.fields) && fillFieldsOf(s).length;
-  return (await describeAll(signal)).filter(mayFit);
+  return (await describeAll(signal, onFailure)).filter(mayFit);
 }
 
 export async function show(main, context) {
-  const { name, params, reload } = context;
+  const { params } = context;
   const candidates = await fillStreams(context);
-  if (params.has('status') && !params.has('show')) params.set('show', 'all');
-  if (!params.has('sort')) params.set('sort', newestFirst);
+  if (params.has('status') && !params.has('show')) params.update({ show: 'all' });
+  if (!params.has('sort')) params.update({ sort: newestFirst });
+  const offersFills = candidates.length > 0 || Boolean(chosenStream(params.get('fills')));
   const shown = ['open', 'all'].map((text) => h('option', { selected: text === params.get('show') }, text));
   const form = h(
     'form',
@@ -178,13 +158,13 @@ export async function show(main, context) {
     field('Since ', input('since', params, 'e.g. 2026-10-12')),
     field('Until ', input('until', params, 'e.g. 16:00')),
     field('Show ', h('select', { id: 'show', name: 'show', onchange: () => form.requestSubmit() }, shown)),
-    candidates.length > 0 && field('Fills in ', streamChoice(context, 'fills', candidates.map((s) => s.name))),
+    offersFills && field('Fills in ', streamChoice(context, 'fills', candidates.map((s) => s.name))),
     h('button', { id: 'apply' }, 'Apply'),
   );
   const output = h('div', { id: 'result', class: 'tall' }, h('p', { class: 'faint', role: 'status' }, 'Loading…'));
   main.replaceChildren(h('h1', {}, 'Orders'), form, output);
   await runPeriodForm(form, output, context, {
-    submit: (args) => reload(address(name, 'orders', { ...args, ...kept(params, 'status', 'sort') })),
+    keeps: ['status', 'sort'],
     result: (args) => orders(context, args, candidates, form),
   });
 }

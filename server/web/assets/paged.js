@@ -1,28 +1,24 @@
 // A table that draws one page of its rows at a time.
 
-import { button, copyLink, downloadButton, group, h, row, table } from './dom.js';
+import { button, copyLink, downloadButton, group, h, row, table, update } from './dom.js';
 
 const pageRows = 200;
 
-// pagedTable returns the table with its tools. cells makes the cells of a row, and save downloads all rows. The
-// element's method setRows replaces the rows, and stays on the page unless it is told to restart.
-export function pagedTable(label, columns, rows, cells, save, boxKind = '') {
+// pagedTable returns the table with its tools, on the page that params name. cells makes the cells of a row, and save
+// downloads all rows. The element's method setRows replaces the rows, and stays on the page unless told to restart.
+export function pagedTable({ label, columns, rows, cells, save, params, boxKind = '' }) {
   const { box, body } = table(label, columns, [], `rows ${boxKind}`, false);
   const position = h('span', { id: 'position', role: 'status' });
   const previous = button('previous', 'Previous', () => turn(first - pageRows));
   const next = button('next', 'Next', () => turn(first + pageRows));
   const share = button('share', 'Copy link', copyLink);
   const tools = h('div', { class: 'tools' }, position, downloadButton(save, 'csv'), share);
-  let first = 0;
+  let first = (Math.max(1, parseInt(params.get('page')) || 1) - 1) * pageRows;
   function draw() {
-    while (first > 0 && first >= rows.length) first -= pageRows;
+    first = Math.min(first, (Math.ceil(rows.length / pageRows) - 1) * pageRows);
+    params.update({ page: first ? first / pageRows + 1 : undefined });
     const lines = rows.slice(first, first + pageRows).map((r) => row(columns, cells(r)));
-    // A line that stays keeps the focus and the selected text.
-    lines.forEach((line, at) => {
-      if (!body.rows[at]) body.append(line);
-      else if (!body.rows[at].isEqualNode(line)) body.rows[at].replaceWith(line);
-    });
-    while (body.rows.length > lines.length) body.lastChild.remove();
+    update(body, lines);
     const end = first + lines.length;
     const text = `Rows ${group(first + 1)}–${group(end)} of ${group(rows.length)}`;
     if (position.textContent !== text) position.textContent = text;

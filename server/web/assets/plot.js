@@ -1,6 +1,7 @@
-// Line and bar charts of points {ts, label, value}, whose values are exact strings or null.
+// Line and bar charts of points {ts, label, value, note}. A value is an exact string or null, and a note says why.
 
 import { group, h } from './dom.js';
+import { NoAnswer, retrying } from './retry.js';
 import { full, zone } from './time.js';
 
 const barsMax = 20;
@@ -22,15 +23,28 @@ export function axisStyle() {
 }
 
 // library loads uPlot, which is not a module, on first use.
-export async function library() {
+export async function library(signal) {
   const load = (tag, props) =>
-    new Promise((onload, onerror) => document.head.append(h(tag, { ...props, onload, onerror })));
+    new Promise((onload, fail) => {
+      const onerror = ({ target }) => {
+        target.remove();
+        fail(new NoAnswer());
+      };
+      document.head.append(h(tag, { ...props, onload, onerror }));
+    });
   if (!window.uPlot) {
-    await load('link', { rel: 'stylesheet', href: 'vendor/uplot.css' });
-    await load('script', { src: 'vendor/uplot.js' });
+    await retrying(() => load('link', { rel: 'stylesheet', href: 'vendor/uplot.css' }), signal);
+    await retrying(() => load('script', { src: 'vendor/uplot.js' }), signal);
   }
   return window.uPlot;
 }
+
+// timeAxis returns the options that write a plot's times in the page's zone.
+export const timeAxis = (uPlot) => ({
+  tzDate: (s) => uPlot.tzDate(new Date(s * 1000), zone),
+  fmtDate: (pattern) =>
+    uPlot.fmtDate(pattern.replace(/\{h\}(:\{mm\})?\{aa\}/, '{HH}:{mm}').replace('{M}/{D}/{YY}', '{YYYY}-{MM}-{DD}')),
+});
 
 const omitted = (shown, all) =>
   all > shown ? h('p', { class: 'faint' }, `The chart shows the first ${shown} of ${group(all)} groups.`) : '';
@@ -44,7 +58,8 @@ export function drawBars(box, points, label) {
     const bar = h('i', { class: numbers[i] < 0 && 'negative' });
     bar.style.marginLeft = `${(100 * (Math.min(numbers[i], 0) - low)) / span}%`;
     bar.style.width = `${(100 * Math.abs(numbers[i])) / span}%`;
-    return [h('span', { class: 'mono' }, label(p)), bar, h('span', { class: 'num' }, p.value)];
+    const value = p.note ? h('span', { class: 'warn', title: p.note }, 'incomplete') : p.value;
+    return [h('span', { class: 'mono' }, label(p)), bar, h('span', { class: 'num' }, value)];
   });
   box.replaceChildren(h('div', { class: 'bars' }, cells), omitted(barsMax, points.length));
 }
@@ -54,8 +69,8 @@ const seconds = (ts) => Math.floor(Date.parse(ts) / 1000) + Number(ts.match(/\.\
 
 // drawLines draws one line for each label. The points are in time order.
 export async function drawLines(box, title, points, signal) {
-  const uPlot = await library();
-  if (signal.aborted) return;
+  const uPlot = await library(signal);
+  if (signal.aborted || !points.length) return;
   const times = [...new Set(points.map((p) => p.ts))];
   const groups = Map.groupBy(points, (p) => p.label);
   const lines = [...groups].slice(0, palette.length).map(([label, list]) => {
@@ -71,9 +86,7 @@ export async function drawLines(box, title, points, signal) {
   };
   const options = {
     ...size(),
-    tzDate: (s) => uPlot.tzDate(new Date(s * 1000), zone),
-    fmtDate: (pattern) =>
-      uPlot.fmtDate(pattern.replace(/\{h\}(:\{mm\})?\{aa\}/, '{HH}:{mm}').replace('{M}/{D}/{YY}', '{YYYY}-{MM}-{DD}')),
+    ...timeAxis(uPlot),
     axes: [axisStyle(), { ...axisStyle(), ...vertical }],
     series: [
       { value: (u, v, s, i) => full(times.at(i ?? -1)) },

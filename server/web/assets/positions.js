@@ -1,10 +1,11 @@
 // Positions by account and symbol, and the net fills of one of them.
 
+import { address } from './address.js';
 import { get, streamPath } from './api.js';
 import { holdsExecutions } from './codes.js';
 import { aligned, amount, averages, quotient, sum, written } from './decimal.js';
-import { address, group, h, notice, partNote, saveRows, table } from './dom.js';
-import { chosenStream, field, forDesk, input, kept, runPeriodForm, streamChoice, warnings } from './form.js';
+import { group, h, noteColumns, notice, partNote, saveRows, table } from './dom.js';
+import { chosenStream, field, forDesk, input, none, runPeriodForm, streamChoice, warnings } from './form.js';
 import { describeAll } from './order.js';
 import { pagedTable } from './paged.js';
 import { seenBy } from './parties.js';
@@ -80,30 +81,30 @@ function totals(rows) {
 
 // positionTable shows positions in the order that the address names. target returns the link to a position's fills.
 function positionTable(rows, params, target) {
-  const columns = [...positionColumns, ...optionalColumns.filter(({ key }) => key in rows[0])];
+  const columns = [...positionColumns, ...optionalColumns.filter(({ key }) => key in rows[0]), ...noteColumns(rows)];
   const write = writers(columns, rows);
   const isLink = (column) => ['account', 'sym', 'trades'].includes(column.key);
-  const link = (p, text) => h('a', { href: target(p), title: 'Show the fills' }, text ?? 'none');
+  const link = (p, text) => (text === '' ? '' : h('a', { href: target(p), title: 'Show the fills' }, text ?? 'none'));
   const cells = (p) => columns.map((column, at) => (isLink(column) ? link(p, write[at](p)) : write[at](p)));
   const ordered = () => sorted(rows, columns, params.get('sort'));
   const save = () => saveRows('Positions', columns, ordered().map((p) => columns.map((c) => p[c.key])));
-  const list = pagedTable('Positions', columns, ordered(), cells, save, 'cards');
+  const list = pagedTable({ label: 'Positions', columns, rows: ordered(), cells, save, params, boxKind: 'cards' });
   offerSorting(list, columns, params, () => list.setRows(ordered(), true));
   return list;
 }
 
 // markStreams returns the names of the streams that can give marks.
-async function markStreams({ facts, signal }) {
+async function markStreams({ facts, signal, onFailure }) {
   const fits = (s) =>
     !s.error &&
     hasRole(s.facts, 'px') &&
     hasRole(s.facts, 'sym') === hasRole(facts, 'sym') &&
     holdsOf(s.facts).what !== 'orders';
-  return (await describeAll(signal)).filter(fits).map((s) => s.name);
+  return (await describeAll(signal, onFailure)).filter(fits).map((s) => s.name);
 }
 
 async function positions({ name, facts, params, signal }, args) {
-  const marksFrom = args.marks ? '' : chosenStream(args.marks_stream);
+  const marksFrom = chosenStream(args.marks_stream);
   const options = { ...args, carry: args.since && 1, marks_stream: marksFrom };
   const response = await get(streamPath(name, 'positions'), options, signal);
   // The server gives the average price only beside marks. With instruments, the cost is in other units.
@@ -111,12 +112,13 @@ async function positions({ name, facts, params, signal }, args) {
   if (!response.rows.length) return [...deskWarnings(response), notice('There are no fills.')];
   const fillsOf = await fillsFor({ name, facts, signal }, response.rows);
   const target = (p) =>
-    address(name, 'positions', { ...args, ...kept(params, 'sort'), fills: fillsOf(p), account: p.account ?? '' });
+    address(name, 'positions', { ...args, ...params.only('sort'), fills: fillsOf(p), account: p.account ?? '' });
   const units = args.instruments
     ? 'Cost and realised profit are in the currency of each instrument.'
     : 'Cost and realised profit are price times quantity. Without instruments, the total takes all as one currency.';
   const period = args.since ? ' Earlier positions are carried in, and Realised to Fills cover the period.' : '';
-  const marks = marksFrom ? ` Marks are the last prices in ${marksFrom}.` : '';
+  let marks = marksFrom ? ` Marks are the last prices in ${marksFrom}.` : '';
+  if (args.marks) marks = ' Marks are those under Own marks.';
   const meaning = h('p', { class: 'faint' }, units + period + marks);
   return [...deskWarnings(response), totals(response.rows), positionTable(response.rows, params, target), meaning];
 }
@@ -144,12 +146,14 @@ async function fills({ name, facts, params, signal }, args) {
   const cell = (r, column) => recordCell(name, r, column);
   const cells = (r) => all.map((column) => cell(r, column));
   const save = (download) => saveRecords({ name, signal, selection, label: 'Fills', columns: all, cell }, download);
-  const back = h('a', { href: address(name, 'positions', { ...args, ...kept(params, 'sort') }) }, 'All positions');
+  const back = h('a', { href: address(name, 'positions', { ...args, ...params.only('sort') }) }, 'All positions');
   return [
     h('p', {}, back, ' · ', h('span', { class: 'mono' }, where)),
     ...deskWarnings(response),
     response.complete ? '' : partNote(`the first ${group(fillsMax)} fills`),
-    rows.length ? pagedTable('Fills', all, rows, cells, save, 'cards') : notice('There are no fills.'),
+    rows.length
+      ? pagedTable({ label: 'Fills', columns: all, rows, cells, save, params, boxKind: 'cards' })
+      : notice('There are no fills.'),
   ];
 }
 
@@ -164,10 +168,13 @@ function tableInput(params, name, title, placeholder) {
 }
 
 export async function show(main, context) {
-  const { name, params, reload } = context;
+  const { params } = context;
   const output = h('div', { id: 'result' }, h('p', { class: 'faint', role: 'status' }, 'Loading…'));
   const methods = ['fifo', 'average'].map((m) => h('option', { selected: m === params.get('method') }, m));
-  const streams = await markStreams(context);
+  // There is one source of marks: own marks replace a stream, and the choice of a stream replaces them.
+  if (params.get('marks')) params.update({ marks_stream: none });
+  const marksStream = streamChoice(context, 'marks_stream', await markStreams(context));
+  marksStream.addEventListener('change', () => (form.elements.marks.value = ''), { capture: true });
   const form = h(
     'form',
     { class: 'tools period', 'aria-label': 'Fills to count' },
@@ -175,7 +182,7 @@ export async function show(main, context) {
     field('Since ', input('since', params, 'e.g. 2026-10-12')),
     field('Until ', input('until', params, 'e.g. 16:00')),
     field('Method ', h('select', { id: 'method', name: 'method' }, methods)),
-    field('Marks ', streamChoice(context, 'marks_stream', streams)),
+    field('Marks ', marksStream),
     h('button', { id: 'apply' }, 'Apply'),
     tableInput(params, 'instruments', 'Instruments', 'symbol,multiplier,currency\nESZ6,50,USD'),
     tableInput(params, 'marks', 'Own marks', 'symbol,price\nESZ6,5010'),
@@ -184,7 +191,7 @@ export async function show(main, context) {
   main.replaceChildren(h('h1', {}, chosen ? 'Net fills' : 'Positions'), form, output);
 
   await runPeriodForm(form, output, context, {
-    submit: (args) => reload(address(name, 'positions', { ...args, ...kept(params, 'fills', 'account', 'sort') })),
+    keeps: ['fills', 'account', 'sort'],
     result: (args) => (chosen ? fills : positions)(context, args),
   });
 }

@@ -2,7 +2,7 @@
 
 import { get, streamPath } from './api.js';
 import { h } from './dom.js';
-import { clearError, explain, field, input, remember, timeOf, values, warnings } from './form.js';
+import { clearError, explain, field, input, timeOf, values, warnings } from './form.js';
 import { functionHelp } from './functions.js';
 import { showResult } from './result.js';
 
@@ -27,12 +27,13 @@ const advanced = [
   ['asof_partial', 'Accept as-of gaps', 'true'],
   ['from', 'From sequence number', '0'],
   ['to', 'To (exclusive)', '1000'],
-  ['tz', 'Time zone of intervals', 'America/New_York'],
+  ['tz', 'Other time zone than the page’s', 'America/New_York'],
   ['offset', 'Day starts after', '17h'],
   ['session', 'Session', '09:30-16:00'],
   ['null', 'Null value', 'px=0'],
   ['amendments', 'Busts and corrections', 'apply'],
 ];
+const ofResult = ['chart', 'page']; // the parameters that the form does not have
 
 function queryForm(facts, params, ...tools) {
   const control = ([name, label, example, size]) => field(label, input(name, params, `e.g. ${example}`), size);
@@ -52,7 +53,7 @@ function queryForm(facts, params, ...tools) {
   );
 }
 
-export async function show(main, { name, facts, params, signal, failed }) {
+export async function show(main, { name, facts, params, signal }) {
   const cancel = h('button', { type: 'button', id: 'cancel', hidden: true }, 'Cancel');
   const status = h('span', { class: 'faint', role: 'status' });
   const form = queryForm(facts, params, cancel, status);
@@ -60,7 +61,6 @@ export async function show(main, { name, facts, params, signal, failed }) {
   main.replaceChildren(h('h1', {}, 'Query'), form, output, functionHelp(name, facts));
   form.elements.select.value ||= 'count()';
   let current = new AbortController();
-  let chart = params.get('chart');
 
   const reset = (text) => {
     current.abort();
@@ -77,23 +77,17 @@ export async function show(main, { name, facts, params, signal, failed }) {
     const start = performance.now();
     try {
       const args = { select: 'count()', ...values(form) };
-      const unknown = [...params.keys()].find((key) => key !== 'chart' && !form.elements.namedItem(key));
+      const unknown = params.names.find((key) => !ofResult.includes(key) && !form.elements.namedItem(key));
       if (unknown && !submitted) throw new RangeError(`The link has a parameter that this screen lacks: ${unknown}`);
       for (const end of ['since', 'until']) args[end] &&= timeOf(end, args[end], facts.max_ts);
-      const share = (column) => {
-        chart = column;
-        remember({ ...args, ...(chart && { chart }) });
-      };
-      if (submitted) share(chart);
+      if (submitted) params.push({ ...args, ...params.only('chart') });
       const response = await get(streamPath(name, 'query'), args, turn);
-      if (turn.aborted) return;
       status.textContent = `${Math.round(performance.now() - start)} ms`;
       cancel.hidden = true;
       output.replaceChildren(...warnings(response));
-      await showResult(output, response.rows, { name, facts, args, chart, onChart: share, signal: turn });
+      await showResult(output, response.rows, { name, facts, args, params, signal: turn });
     } catch (err) {
       if (turn.aborted) return;
-      if (err.status === 401) return failed(err);
       reset('');
       output.append(explain(err, form));
     }
@@ -103,5 +97,5 @@ export async function show(main, { name, facts, params, signal, failed }) {
     e.preventDefault();
     run(true);
   });
-  if (params.size) await run(false);
+  if (params.names.length) await run(false);
 }

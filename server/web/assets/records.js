@@ -1,7 +1,8 @@
 // The columns and cells of a table of records.
 
+import { address } from './address.js';
 import { amendment, flagNames, hasStandardFlags, isID, isText, isUnstated, totalsInWords } from './codes.js';
-import { address, badge, exact, h, shownAs } from './dom.js';
+import { badge, exact, h, shownAs } from './dom.js';
 import { codesOf, fieldFor, roleOf, shownFor, wordFor } from './roles.js';
 import { full } from './time.js';
 

@@ -6,7 +6,7 @@ import { trimmed } from './decimal.js';
 import { h, notice } from './dom.js';
 import { pagedTable } from './paged.js';
 import { drawBars, drawLines } from './plot.js';
-import { codesOf, shownFor } from './roles.js';
+import { codesOf, fieldFor, shownFor } from './roles.js';
 import { full } from './time.js';
 
 // pickedField returns the field of which a column holds one value, unless the column has an alias.
@@ -21,15 +21,19 @@ function fieldOf(column, select, facts) {
 
 const flagsText = (value) => (typeof value === 'number' ? flagNames(value).join(', ') || 'none' : value);
 
-// showResult appends the rows of the query args. chart names the column to draw; onChart reports a new choice.
-export async function showResult(output, rows, { name, facts, args, chart, onChart, signal }) {
+// showResult appends the rows of the query args. params name the page, and the column to draw.
+export async function showResult(output, rows, { name, facts, args, params, signal }) {
   if (!rows.length) return output.append(notice('The query returned no rows.'));
   const names = Object.keys(rows[0]);
   const by = (args.by ?? '').split(',').map((key) => key.trim()).filter(Boolean);
+  const symbol = fieldFor(facts, 'sym');
+  if (names.includes(symbol) && !by.includes(symbol)) by.push(symbol); // the server keeps prices of symbols apart
   const keys = args.every ? ['ts', ...by] : by;
   const isCoded = (n) => codesOf(facts, pickedField(n));
   const numeric = names.filter((n) => !keys.includes(n) && !isCoded(n) && rows.every((r) => isNumber(r[n] ?? 0)));
-  const columns = names.map((n) => ({ name: n, mono: true, num: numeric.includes(n), time: args.every && n === 'ts' }));
+  const columnOf = (n) => ({ name: n, mono: true, num: numeric.includes(n), time: args.every && n === 'ts' });
+  const hasNotes = names.at(-1) === 'note' && !keys.includes('note') && !numeric.includes('note');
+  const columns = names.map((n) => (hasNotes && n === 'note' ? { name: n, kind: 'note' } : columnOf(n)));
   const text = (r, n) => shownFor(facts, by.includes(n) ? n : pickedField(n), r[n]);
   const fields = names.map((n) => fieldOf(n, args.select, facts));
   const writerOf = ({ name: n, num, time }, at) => {
@@ -42,27 +46,30 @@ export async function showResult(output, rows, { name, facts, args, chart, onCha
   const cells = (r) => names.map((n) => writers.get(n)(r));
   const saved = (r) => names.map((n, i) => ({ value: text(r, n), isText: isText(fields[i], r[n]) }));
   const save = () => download(`${name}.csv`, names, [csvLines(rows.map(saved))]);
-  const panes = h('div', { class: 'pair' }, pagedTable('Result', columns, rows, cells, save));
+  const panes = h('div', { class: 'pair' }, pagedTable({ label: 'Result', columns, rows, cells, save, params }));
   output.append(panes);
   if (!keys.length || !numeric.length) return;
 
-  const choice = h('select', { id: 'chart' }, numeric.map((n) => h('option', { value: n, selected: n === chart }, n)));
+  const option = (n) => h('option', { value: n, selected: n === params.get('chart') }, n);
+  const choice = h('select', { id: 'chart' }, numeric.map(option));
   const plot = h('div', { class: 'plot' });
   panes.append(h('div', {}, h('div', { class: 'tools' }, h('label', {}, 'Chart of ', choice)), plot));
   const label = (r) => by.map((key) => writers.get(key)?.(r)).join(', ');
+  const noteOf = (r) => hasNotes && r.note;
+  const placed = rows.filter((r) => !args.every || r.ts); // a doubt that concerns no interval has a row without a time
   let drawn;
   const draw = async () => {
     drawn?.abort();
     drawn = new AbortController();
     const trim = trimmed(rows.map((r) => r[choice.value]));
     const shown = (value) => (typeof value === 'string' ? trim(value) : value);
-    const points = rows.map((r) => ({ ts: r.ts, label: label(r), value: shown(r[choice.value]) }));
+    const points = placed.map((r) => ({ ts: r.ts, label: label(r), value: shown(r[choice.value]), note: noteOf(r) }));
     if (args.every && !args.top) await drawLines(plot, choice.value, points, AbortSignal.any([signal, drawn.signal]));
     else drawBars(plot, points, (p) => (args.every ? `${full(p.ts)} ${p.label}` : p.label));
   };
   choice.addEventListener('change', () => {
-    onChart(choice.value);
-    draw();
+    params.push({ ...params.only(...params.names), chart: choice.value });
+    draw().catch((err) => signal.aborted || plot.replaceChildren(notice(err.message, true)));
   });
   await draw();
 }

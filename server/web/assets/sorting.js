@@ -2,7 +2,6 @@
 
 import { amount } from './decimal.js';
 import { h } from './dom.js';
-import { setParam } from './form.js';
 
 const byText = new Intl.Collator('en', { numeric: true }).compare;
 const byValue = (x, y) => Number(x > y) - Number(x < y);
@@ -27,7 +26,7 @@ export function offerSorting(element, columns, params, redraw) {
     });
   columns.forEach(({ key, name }, at) => {
     const onclick = () => {
-      setParam(params, 'sort', params.get('sort') === key ? `-${key}` : key);
+      params.update({ sort: params.get('sort') === key ? `-${key}` : key });
       mark();
       redraw();
     };

@@ -1,8 +1,10 @@
 // Where a stream's records are: segments to scale, what is gone, what retention
 // would drop now.
 
-import { get, poll, streamPath } from './api.js';
-import { badge, bytes, facts as list, group, h, key, partNote, row, saveRows, strip, table } from './dom.js';
+import { get, streamPath } from './api.js';
+import { badge, bytes, facts as list, group, h, key, partNote, row, saveRows, strip, table, update } from './dom.js';
+import { WarningList } from './form.js';
+import { poll } from './retry.js';
 import { full } from './time.js';
 
 const columns = [
@@ -38,20 +40,20 @@ const kinds = {
 };
 
 export async function show(main, { name, signal }) {
+  const warned = new WarningList();
   const body = h('div');
-  main.replaceChildren(h('h1', {}, 'Storage'), body);
-  await poll(
-    3000,
-    async () => {
-      const [f, segments, journals] = await Promise.all([
-        get(streamPath(name), {}, signal),
-        get(streamPath(name, 'segments'), {}, signal),
-        get(streamPath(name, 'journals'), {}, signal),
-      ]);
-      if (!signal.aborted) draw(body, f, segments, journals.rows);
-    },
-    signal,
-  );
+  const screen = new Screen();
+  main.replaceChildren(h('h1', {}, 'Storage'), warned.box, body);
+  const refresh = async () => {
+    const [f, segments, journals] = await Promise.all([
+      get(streamPath(name), {}, signal),
+      get(streamPath(name, 'segments'), {}, signal),
+      get(streamPath(name, 'journals'), {}, signal),
+    ]);
+    warned.set('facts', { notes: f.notes });
+    update(body, screen.parts(f, segments, journals.rows));
+  };
+  await poll(3000, refresh, signal);
 }
 
 export function ranges(segments) {
@@ -81,20 +83,18 @@ function within(times, part) {
   return found.up_to_us ? duration(found.up_to_us) : 'longer than 3.3 s';
 }
 
-// syncTable shows how many syncs took how long, with bars.
-function syncTable(times) {
+// syncRows show how many syncs took how long, with bars.
+function syncRows(times) {
   const most = Math.max(...times.map((t) => t.count));
-  const t = table('Sync times', syncColumns, [], 'short');
-  for (const { up_to_us: us, count } of times) {
+  return times.map(({ up_to_us: us, count }) => {
     const line = row(syncColumns, [us ? duration(us) : 'longer', group(count)]);
     line.cells[1].className += ' bar right';
     line.cells[1].style.setProperty('--part', `${(count / most) * 100}%`);
-    t.body.append(line);
-  }
-  return h('div', {}, h('h2', {}, 'How long syncs took'), t.box);
+    return line;
+  });
 }
 
-function draw(body, f, segments, journals) {
+function summary(f) {
   const retention =
     Object.entries(f.retention)
       .map(([rule, value]) => `${rule.replaceAll('_', '-')} ${value}`)
@@ -120,45 +120,51 @@ function draw(body, f, segments, journals) {
   const times = f.writer?.sync_times ?? [];
   if (times.length)
     info.push(['Half of the syncs within', within(times, 0.5)], ['99 % within', within(times, 0.99)]);
-  const newest = segments.rows.toReversed();
-  const scrolled = body.querySelector('.scroll')?.scrollTop ?? 0;
-  const cells = (s) => [
-    s.first_seq,
-    group(s.count),
-    s.drop ? badge(`drops: ${s.drop}`, 'warn') : s.state,
-    full(s.min_ts),
-    full(s.max_ts),
-    full(s.sealed_at),
-    bytes(s.bytes),
-    s.layout,
-    s.file || (s.state === 'tiered' ? 'in the bucket' : 'in memory'),
-  ];
-  const save = () => saveRows('Segments', columns, newest.map(cells));
-  const { box } = table('Segments', columns, newest.slice(0, rowsMax).map(cells), '', save);
-  body.replaceChildren(
-    list(info),
-    h('h2', {}, `${group(f.segments)} segments, by number`),
-    strip('Segments by sequence number', 0n, BigInt(f.next_seq), ranges(segments)),
-    key(kinds),
-    h(
-      'div',
-      { class: 'pair' },
-      h(
-        'div',
-        {},
-        h('h2', {}, 'Journals, where appends arrive'),
-        table(
-          'Journals',
-          journalColumns,
-          journals.map((j) => [j.file, journalStates[j.state] ?? j.state, j.first_seq, bytes(j.bytes)]),
-          'short',
-        ).box,
-      ),
-      times.length ? syncTable(times) : '',
-    ),
-    h('h2', {}, 'Segments, the newest first'),
-    newest.length > rowsMax ? partNote(`the newest ${rowsMax} of ${group(newest.length)}`) : '',
-    box,
-  );
-  box.scrollTop = scrolled;
+  return list(info);
+}
+
+const segmentCells = (s) => [
+  s.first_seq,
+  group(s.count),
+  s.drop ? badge(`drops: ${s.drop}`, 'warn') : s.state,
+  full(s.min_ts),
+  full(s.max_ts),
+  full(s.sealed_at),
+  bytes(s.bytes),
+  s.layout,
+  s.file || (s.state === 'tiered' ? 'in the bucket' : 'in memory'),
+];
+
+const journalCells = (j) => [j.file, journalStates[j.state] ?? j.state, j.first_seq, bytes(j.bytes)];
+
+// A Screen keeps its tables from one refresh to the next, and with them the focus and the scroll positions.
+class Screen {
+  #newest = [];
+  #segments = table('Segments', columns, [], '', () => saveRows('Segments', columns, this.#newest.map(segmentCells)));
+  #journals = table('Journals', journalColumns, [], 'short');
+  #syncs = table('Sync times', syncColumns, [], 'short');
+  #journalPart = h('div', {}, h('h2', {}, 'Journals, where appends arrive'), this.#journals.box);
+  #syncPart = h('div', {}, h('h2', {}, 'How long syncs took'), this.#syncs.box);
+  #pair = h('div', { class: 'pair' });
+
+  // parts refreshes the tables, and returns all parts of the screen. Each has the same place every time.
+  parts(f, segments, journals) {
+    const times = f.writer?.sync_times ?? [];
+    const newest = segments.rows.toReversed();
+    this.#newest = newest;
+    update(this.#segments.body, newest.slice(0, rowsMax).map((s) => row(columns, segmentCells(s))));
+    update(this.#journals.body, journals.map((j) => row(journalColumns, journalCells(j))));
+    update(this.#syncs.body, syncRows(times));
+    update(this.#pair, times.length ? [this.#journalPart, this.#syncPart] : [this.#journalPart]);
+    return [
+      summary(f),
+      h('h2', {}, `${group(f.segments)} segments, by number`),
+      strip('Segments by sequence number', 0n, BigInt(f.next_seq), ranges(segments)),
+      key(kinds),
+      this.#pair,
+      h('h2', {}, 'Segments, the newest first'),
+      h('div', {}, newest.length > rowsMax && partNote(`the newest ${rowsMax} of ${group(newest.length)}`)),
+      this.#segments.box,
+    ];
+  }
 }

@@ -43,10 +43,13 @@ function addParties(events, id) {
   }
 }
 
-// addChanges gives each event what it adds to the filled quantity. For an amendment, only the server knows that.
+// addChanges gives each event what it adds to the filled quantity. For an amendment, only the server knows that. The
+// change is null where the server leaves the total empty.
 function addChanges(events) {
   events.forEach((e, at) => {
-    if (isAmendment(e)) e.change = amount(e.filled) - amount(events[at - 1]?.filled ?? 0);
+    const [filled, before] = [e.filled, at ? events[at - 1].filled : 0].map(amount);
+    if (e.note) e.change = null;
+    else if (isAmendment(e)) e.change = before === null ? null : filled - before;
     else e.change = isExecution(e) ? amount(e.qty) : 0n;
   });
 }
@@ -62,20 +65,29 @@ function legsOf(events) {
   return [...legs.values()].map((leg) => ({ ...leg, ...totalOf(leg.fills) }));
 }
 
-const totalOf = (fills) => ({ filled: sum(fills.map((fill) => fill.qty)), price: averagePrice(fills) });
+function totalOf(fills) {
+  if (fills.some((fill) => fill.qty === null)) return { filled: null, price: null };
+  const isPriced = fills.every((fill) => fill.px !== null);
+  return { filled: sum(fills.map((fill) => fill.qty)), price: isPriced ? averagePrice(fills) : null };
+}
 
 // orderOf returns an order's state with its events.
 function orderOf(state, story, id) {
   const events = String(state.events).split(' ').map((at) => story.events[at]).filter(Boolean);
   addParties(events, id);
   let total = 0n;
-  for (const e of events) e.total = total += e.change;
+  for (const e of events) {
+    total = total === null || e.change === null ? null : total + e.change;
+    e.total = total;
+  }
   const notes = state.note?.split('; ') ?? [];
   const legs = legsOf(events);
   const party = (events.find(isRequest) ?? legs[0] ?? events[0])?.party;
   const [ordered, filled, open, average] = [state.qty, state.filled, state.open, state.avg_px].map(amount);
-  const decimals = Math.max(6, decimalsOf(events.map((e) => written(amount(e.px)))));
+  const decimals = Math.max(6, decimalsOf(events.map((e) => written(amount(e.px) ?? 0n))));
   const order = { id: state.order, events, party, notes, ordered, legs: notes.includes('filled in legs') ? legs : [] };
+  const isUndecided = total === null && !order.legs.length;
+  if (isUndecided) return { ...order, status: 'unknown', filled: null, open: null };
   if (story.counted.length && !story.unreadable.length) {
     return { ...order, status: state.status, filled, open, price: average && rounded(average, decimals) };
   }

@@ -2,7 +2,7 @@
 // fills, and joins each event with its record, which has the symbol, the side and the account.
 
 import { get, streamPath } from './api.js';
-import { holdsExecutions, literal } from './codes.js';
+import { holdsExecutions, isID, literal } from './codes.js';
 import { orderFields } from './parties.js';
 import { byRole, codesOf, fieldFor, holdsOf, statesThatItHolds } from './roles.js';
 
@@ -70,6 +70,29 @@ function hasOwnFills({ events }) {
   return events.some((e) => e.event === 'fill' && fits(e.record.sym));
 }
 
+// isJoinable reports whether the server can join two streams. It matches an ID only with an ID of the same kind.
+function isJoinable(orders, fills) {
+  const kindOf = (stream, name) => {
+    const field = stream.fields.find((f) => f.name === name);
+    return isID(field) ? field.kind : 'number';
+  };
+  const kind = kindOf(orders, fieldFor(orders.facts, 'order'));
+  return fillFieldsOf(fills).every((name) => kindOf(fills, name) === kind);
+}
+
+// namesAny reports whether a stream has a fill of one of some orders.
+async function namesAny(fills, ids) {
+  const named = fillFieldsOf(fills).map((field) => `${field} in [${ids.map(literal)}]`).join(' || ');
+  const onlyFills = holdsOf(fills.facts).fills;
+  const where = onlyFills ? `(${named}) && ${onlyFills}` : named;
+  try {
+    return (await get(streamPath(fills.name, 'records'), { where, limit: 1 }, fills.signal)).rows.length > 0;
+  } catch (err) {
+    if (err.status !== 400) throw err;
+    return false; // its fields cannot hold these IDs
+  }
+}
+
 // withFills looks for the fills in the other streams. Two of them often have the same fills, so only one counts.
 async function withFills(orders, others, id, alone) {
   const candidates = others.filter((s) => s.name !== orders.name && fillFieldsOf(s).length);
@@ -78,6 +101,10 @@ async function withFills(orders, others, id, alone) {
   const unreadable = others.filter((s) => s.error).map((s) => s.name);
   for (const fills of candidates) {
     try {
+      if (!isJoinable(orders, fills)) {
+        if (await namesAny(fills, [id])) unreadable.push(fills.name);
+        continue;
+      }
       const story = await read(orders, fills, id);
       const isFound = hasOwnFills(story);
       const hasOtherFills = !isFound && story.events.some((e) => e.event === 'fill');
@@ -85,7 +112,7 @@ async function withFills(orders, others, id, alone) {
       else if (hasOtherFills) unreadable.push(fills.name);
       else searched.push({ name: fills.name, ...story });
     } catch (err) {
-      if (!err.status || err.status === 401) throw err;
+      if (!err.status || orders.signal.aborted) throw err;
       unreadable.push(fills.name);
     }
   }
@@ -100,18 +127,14 @@ async function withFills(orders, others, id, alone) {
 // withNamesakes names the other streams with fills of an order of executions, which the server cannot merge with its
 // own. Without own fills, the filled quantity is then unknown.
 async function withNamesakes(orders, others, story) {
-  const ids = [...new Set(story.events.map((e) => e.order).filter(Boolean))].map(literal);
+  const ids = [...new Set(story.events.map((e) => e.order).filter(Boolean))];
   const uncounted = [];
   for (const fills of others.filter((s) => ids.length && s.name !== orders.name && fillFieldsOf(s).length)) {
-    const named = fillFieldsOf(fills).map((field) => `${field} in [${ids}]`).join(' || ');
-    const onlyFills = holdsOf(fills.facts).fills;
-    const where = onlyFills ? `(${named}) && ${onlyFills}` : named;
     try {
-      const { rows } = await get(streamPath(fills.name, 'records'), { where, limit: 1 }, orders.signal);
-      if (rows.length) uncounted.push(fills.name);
+      if (await namesAny(fills, ids)) uncounted.push(fills.name);
     } catch (err) {
-      if (!err.status || err.status === 401) throw err;
-      if (err.status !== 400) story.notes.push(`${fills.name} could not be searched for more fills.`);
+      if (!err.status || orders.signal.aborted) throw err;
+      story.notes.push(`${fills.name} could not be searched for more fills.`);
     }
   }
   const isElsewhere = uncounted.length && !story.events.some(isExecution);

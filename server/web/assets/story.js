@@ -1,8 +1,9 @@
 // An order's story in the words of a support desk: the answer first, then what it leaves out, then the events.
 
+import { address } from './address.js';
 import { isUnstated } from './codes.js';
 import { aligned, amount, grouped } from './decimal.js';
-import { address, exact, h, shownAs, table } from './dom.js';
+import { exact, h, noteColumns, shownAs, table } from './dom.js';
 import { forDesk, warnings } from './form.js';
 import { ordersOf } from './story-events.js';
 import { full } from './time.js';
@@ -10,12 +11,13 @@ import { full } from './time.js';
 const idTitles = { order: 'Order', client: 'Client order', exec: 'ExecID', partition: 'Partition', seq: 'Record' };
 const partyTitles = { sym: 'Symbol', side: 'Side', account: 'Account' };
 // The server's notes on what this screen shows by itself: several orders with one ID.
-const settledNotes = /orders have this id|count as one order|venues have records with this id/;
+const settledNotes = /orders have this id|count as one order|several symbols|venues have records with this id/;
 
 const number = (text) => grouped(amount(text));
 
 function inWords(e, status) {
-  const terms = Number(e.px) ? `${number(e.qty)} at ${number(e.px)}` : number(e.qty);
+  const quantity = number(e.qty) || 'an unknown quantity';
+  const terms = Number(e.px) ? `${quantity} at ${number(e.px)}` : quantity;
   const fill = e.ref ? `Fill ${e.ref}` : 'A fill';
   const words = {
     new: `Accepted for ${terms}`,
@@ -126,6 +128,7 @@ function eventTable({ events, filled, status }) {
     ...(filled === null ? [] : [{ name: 'Filled so far', num: true, cell: (e) => grouped(e.total) }]),
     ...parts.map((key) => ({ name: partyTitles[key], cell: (e) => e.party[key] })),
     ...ids.map((key) => ({ name: idTitles[key], mono: true, cell: (e) => e[key] })),
+    ...noteColumns(events).map((column) => ({ ...column, cell: (e) => e.note && forDesk(e.note) })),
   ];
   const rows = events.map((e) => columns.map((column) => column.cell(e)));
   return table('Order', columns, rows, 'story cards').box;

@@ -1,7 +1,11 @@
 // All streams at a glance.
 
-import { get, poll } from './api.js';
-import { badge, bytes, empty, group, h, notice, row, table } from './dom.js';
+import { address } from './address.js';
+import { get } from './api.js';
+import { Nodes } from './cluster.js';
+import { badge, bytes, empty, group, h, notice, row, table, update } from './dom.js';
+import { WarningList } from './form.js';
+import { poll } from './retry.js';
 import { full } from './time.js';
 
 const columns = [
@@ -20,12 +24,13 @@ const columns = [
 function state(s) {
   if (s.error) return badge('error', 'down');
   if (s.writer?.poisoned) return badge('disk failed', 'down');
+  if (s.problems) return h('a', { href: address(s.stream, 'verify') }, badge('failed verification', 'down'));
   if (s.quarantined) return badge(`${s.quarantined} quarantined`, 'warn');
   if (s.writer?.seal_errors) return badge('can’t seal', 'warn');
   return badge('ok', 'up');
 }
 
-export async function show(main, { signal, address }) {
+export async function show(main, { signal, onFailure }) {
   let nodes; // of the cluster, if there is one
   const before = new Map(); // what each stream's next number was, and when
   const rate = (s) => {
@@ -51,9 +56,10 @@ export async function show(main, { signal, address }) {
         ];
 
   const sets = h('p', { class: 'tools', id: 'sets' });
+  const warned = new WarningList();
   let list;
   const updateNodes = async () => {
-    if (!nodes) nodes = new (await import('./cluster.js')).Nodes();
+    if (!nodes) nodes = new Nodes();
     await nodes.update(signal);
   };
   // unconfirmed shows the cluster of a node that cannot list its streams yet.
@@ -66,9 +72,10 @@ export async function show(main, { signal, address }) {
   await poll(
     2000,
     async () => {
-      const answer = await get('streams', {}, signal).catch((err) => {
+      const options = list === undefined ? { onFailure } : {}; // a list that is shown stays
+      const answer = await get('streams', {}, signal, options).catch((err) => {
         if (err.code === 'stale') return unconfirmed(err);
-        if (!list || err.status === 401) throw err;
+        throw err;
       });
       if (!answer || signal.aborted) return;
       if (answer.cluster) {
@@ -104,17 +111,17 @@ export async function show(main, { signal, address }) {
           ...(answer.read_only
             ? [notice('This server reads next to the program that owns the streams.')]
             : []),
+          warned.box,
           sets,
           list.box,
           nodes?.box ?? '',
         );
       }
-      const focus = document.activeElement?.getAttribute('href');
-      list.body.replaceChildren(...streams.map((s) => row(columns, line(s))));
+      warned.set('streams', answer);
+      update(list.body, streams.map((s) => row(columns, line(s))));
       const links = (answer.sets ?? []).map((name) => h('a', { href: address(name, 'open') }, name));
-      sets.replaceChildren('Partitioned streams:', ...links);
+      update(sets, [h('span', {}, 'Partitioned streams:'), ...links]);
       sets.hidden = !links.length;
-      if (focus) main.querySelector(`a[href="${CSS.escape(focus)}"]`)?.focus();
     },
     signal,
   );

@@ -1,15 +1,16 @@
 // A stream's records as they come, next to the prices that they make.
 
 import { get, staleNote, streamPath, tail } from './api.js';
-import { amends, isID, isTrade } from './codes.js';
+import { isID, isTrade, numberedIDs } from './codes.js';
 import { appendCommand, button, empty, h, partNote, row, table } from './dom.js';
-import { clearError, explain, field, input, remember, timeOf, values, WarningList } from './form.js';
+import { clearError, explain, field, input, timeOf, values, WarningList } from './form.js';
 import { saveRecords } from './record-file.js';
 import { kindOf, recordCell, recordColumns } from './records.js';
-import { listSymbols } from './symbols.js';
+import { addSymbols, chooseSymbol, listSymbols } from './symbols.js';
 import { full, newestDay, timeCell } from './time.js';
 import { Chart, toSeconds } from './candles.js';
 import { fieldFor, hasRole, holdsOf } from './roles.js';
+import { changesSince, watch } from './watch.js';
 
 const lines = 100; // of the tape
 const drawEvery = 250; // ms: nobody reads faster, and drawing takes processors from a writer
@@ -20,24 +21,23 @@ const noMatch = 'No records match';
 const both = (a, b) => (a && b ? `(${a}) && ${b}` : a || b);
 
 export async function show(main, context) {
+  const { params } = context;
   const screen = new Screen(context);
   const { symbol, form } = screen;
   main.replaceChildren(h('h1', {}, screen.chart ? 'Tape and prices' : 'Tape'), form, ...screen.parts);
   if (form.contains(symbol)) {
     await listSymbols(symbol, context);
     symbol.append(h('option', { value: '' }, 'all'));
-    const chosen = context.params.get('symbol') ?? (screen.chart && !context.params.size ? symbol.value : '');
-    if (![...symbol.options].some((o) => o.value === chosen)) symbol.append(h('option', { value: chosen }, chosen));
-    symbol.value = chosen;
-    if (!context.params.has('symbol')) screen.suggested = chosen;
+    chooseSymbol(symbol, params.get('symbol') ?? (screen.chart && screen.isFirstPage ? symbol.value : ''));
+    if (screen.isFirstPage) screen.suggested = symbol.value;
   }
-  await screen.run(false);
+  await screen.run(false, Math.max(lines, parseInt(params.get('lines')) || 0));
 }
 
 // A Screen shows the records that its form selects: the newest ones, or those around a time.
 class Screen {
-  constructor({ name, facts, params, signal, failed }) {
-    Object.assign(this, { name, facts, signal, failed });
+  constructor({ name, facts, params, signal }) {
+    Object.assign(this, { name, facts, params, signal });
     const fields = facts.schema.fields ?? [];
     const has = (role) => hasRole(facts, role);
     const ids = fields.filter(isID).map((f) => f.name);
@@ -50,13 +50,13 @@ class Screen {
     const isOfVenue = isOfOrders && has('order') && hasNumber('kind') && hasNumber('venue_seq');
     const events = hasAmounts && (Boolean(fills) || isOfVenue);
     this.tape = new Tape(name, recordColumns(facts, market), (download) => this.save(download));
-    const numbered = ['order', 'trade', 'taker', 'maker', 'taker_order', 'maker_order'];
-    this.ids = [...ids, ...numbered.map((role) => fieldFor(facts, role))];
-    this.since = params.size ? undefined : newestDay(facts); // until the user asks for something
+    this.ids = [...ids, ...numberedIDs.map((role) => fieldFor(facts, role))];
+    this.isFirstPage = !params.names.length || params.get('days') === 'newest'; // until the user asks for something
+    this.since = this.isFirstPage ? newestDay(facts) : undefined;
     // A print is the execution of a hidden order.
     this.trades = events ? (fills ?? `${fieldFor(facts, 'kind')} in ["execute", "print"]`) : '';
     this.warnings = new WarningList();
-    this.chart = market || events ? new Chart(name, signal, this.warnings, facts.min_ts) : null;
+    this.chart = market || events ? new Chart(name, signal, this.warnings) : null;
     this.messages = h('div');
     this.waiting = empty(
       'This stream has no records yet. They show here as they arrive:',
@@ -75,10 +75,11 @@ class Screen {
     };
     const at = input('at', params, 'e.g. 14:30:05');
     this.symbol = h('select', { id: 'symbol', name: 'symbol', onchange: onsubmit });
+    const every = lengths.find((d) => d === params.get('every')) ?? length(this.facts);
     this.every = h(
       'select',
-      { id: 'every', onchange: (e) => (this.since ? onsubmit(e) : this.drawCandles()) },
-      lengths.map((d) => h('option', { value: d, selected: d === length(this.facts) }, d)),
+      { id: 'every', name: 'every', onchange: onsubmit },
+      lengths.map((d) => h('option', { value: d, selected: d === every }, d)),
     );
     this.pause = button('pause', 'Pause', () => (this.paused ? this.run(true) : this.setPaused(true)));
     this.pause.dataset.pause = '';
@@ -117,9 +118,10 @@ class Screen {
   // run applies the form, and ends the requests of the previous run.
   async run(submitted, limit = lines) {
     this.turn?.abort();
-    this.turn = new AbortController();
-    const signal = AbortSignal.any([this.signal, this.turn.signal]);
-    if (submitted) this.since = undefined;
+    const turn = new AbortController();
+    this.turn = turn;
+    const signal = AbortSignal.any([this.signal, turn.signal]);
+    if (submitted) Object.assign(this, { isFirstPage: false, since: undefined });
     // A symbol that the user did not choose must not hide the order that they look for.
     const seeksID = this.form.elements.where.value.split(/\W+/).some((word) => this.ids.includes(word));
     if (seeksID && this.symbol.value === this.suggested) this.symbol.value = this.suggested = '';
@@ -128,6 +130,9 @@ class Screen {
     this.where = both(args.where, args.symbol);
     this.messages.replaceChildren();
     this.warnings.clear();
+    // The previous selection must not pass for this one while the server is slow or away.
+    this.tape.replace([]);
+    this.chart?.clear('Loading…');
     clearError(this.form);
     this.setPaused(false);
     this.pause.hidden = Boolean(args.at);
@@ -135,19 +140,30 @@ class Screen {
     this.tape.table.box.classList.toggle('one', Boolean(args.symbol));
     try {
       args.at &&= timeOf('at', args.at, this.around ?? this.facts.max_ts);
-      if (submitted) remember({ ...(this.symbol.isConnected && { symbol: '' }), ...args });
-      // An empty range checks the filter alone, so that an error's position refers to what the user typed.
-      if (args.where) await this.records({ where: args.where, limit: 1, until: '0ns' }, signal);
+      this.remember(args, submitted);
+      // An empty range checks the filter alone and in UTC, so that an error's position refers to what the user typed.
+      if (args.where) await this.records({ where: args.where, limit: 1, until: '0ns', tz: 'UTC' }, signal);
       this.body.hidden = this.waiting.isConnected;
       await (args.at ? this.showAround(args.at, signal) : this.follow(args.where ? burstMax : lines, signal));
     } catch (err) {
       if (signal.aborted) return;
-      if (err.status === 401) return this.failed(err);
+      turn.abort();
       this.body.hidden = this.steps[0].disabled = this.steps[1].disabled = true;
       this.tape.replace([]);
       if (err.message.startsWith('since: ')) Object.assign(err, { input: 'at', message: err.message.slice(7) });
       this.messages.replaceChildren(explain(err, this.form));
     }
+  }
+
+  remember(args, submitted) {
+    const state = {
+      symbol: this.symbol.isConnected ? '' : undefined, // all, unless args have one
+      ...args,
+      lines: this.limit > lines ? this.limit : undefined,
+      days: this.isFirstPage ? 'newest' : undefined,
+    };
+    if (submitted) this.params.push(state);
+    else this.params.update(state);
   }
 
   get selection() {
@@ -165,9 +181,20 @@ class Screen {
     return saveRecords({ name, signal, selection, label: 'Records', columns, cell, newestFirst: true }, download);
   }
 
-  drawCandles() {
-    const { around, since } = this;
-    return this.chart?.load({ every: this.every.value, where: both(this.where, this.trades), around, since });
+  // keepUp draws the chart, and keeps it and the symbols up to date until the signal. It does not depend on the tail,
+  // which skips records in a burst and lacks those that the filter rejects, such as another symbol or a bust.
+  async keepUp(signal) {
+    const { name, around, since } = this;
+    const by = this.symbol.isConnected && !this.symbol.value ? fieldFor(this.facts, 'sym') : undefined;
+    const query = { every: this.every.value, where: both(this.where, this.trades), by, around, since };
+    await this.chart?.load(query, this.facts, signal);
+    const changed = async ([facts], [before]) => {
+      const { symbols, from } = await changesSince(before, facts, signal);
+      if (this.symbol.isConnected) await addSymbols(this.symbol, { name, facts, signal }, symbols);
+      if (!this.paused && !around) await this.chart?.refresh(facts, from, signal);
+      this.facts = facts;
+    };
+    await watch([this.facts], changed, this.warnings, signal);
   }
 
   arrived() {
@@ -194,7 +221,7 @@ class Screen {
     this.around = (after.rows[0] ?? before.rows.at(-1))?.ts;
     this.tape.note.textContent = after.rows.length ? `At ${full(this.around)}` : 'No records at or after this time';
     this.tape.mark(after.rows.length - 1);
-    await this.drawCandles();
+    await this.keepUp(signal);
   }
 
   // follow shows the newest records until the signal.
@@ -212,20 +239,20 @@ class Screen {
         this.replace(rows);
       } else if (kind === 'gap') this.tape.gap(data);
       else if (kind === 'stale') this.warnings.set('stale', { notes: [staleNote()] });
-      else if (kind === 'error') this.tape.gap({ reason: data.detail });
+      else if (kind === 'error') this.warnings.set('tail', { notes: [`No new records arrive: ${data.detail}`] });
+      else if (kind === 'open') this.warnings.set('tail', {});
       else if (kind === 'records' && data.rows.length) {
         this.arrived();
         this.tape.add(data.rows.filter((r) => !loaded.has(r.partition) || BigInt(r.seq) > loaded.get(r.partition)));
-        this.chart?.changed(data.rows.some(amends));
       }
     };
-    let queue = Promise.resolve(this.drawCandles());
+    let queue = Promise.resolve();
     const enqueue = (kind, data) => {
       queue = queue
         .then(() => handle(kind, data))
         .catch((err) => signal.aborted || this.tape.gap({ reason: err.message }));
     };
-    await tail(this.name, { latest, where: this.where }, enqueue, signal);
+    await Promise.all([tail(this.name, { latest, where: this.where }, enqueue, signal), this.keepUp(signal)]);
   }
 }
 

@@ -13,24 +13,33 @@ const zones = [
   'Asia/Tokyo',
 ];
 const local = Intl.DateTimeFormat().resolvedOptions().timeZone;
-export let zone = localStorage.getItem('ledger.zone') || 'UTC';
 const formats = new Map();
 
-// zonePicker fills the select with zones and calls changed when one is chosen.
-export function zonePicker(select, changed) {
-  const names = new Set([...zones, local, zone]);
-  for (const name of names) {
-    const o = document.createElement('option');
-    o.value = name;
-    o.textContent = name === local && name !== 'UTC' ? `${name} (here)` : name;
-    select.append(o);
+// zone is that of the page. A tab begins with the one that the user has last chosen, and an address can name another.
+export let zone = localStorage.getItem('ledger.zone') || 'UTC';
+
+// useZone makes a zone that of the page, and shows it in the select.
+export function useZone(name, select) {
+  try {
+    new Intl.DateTimeFormat('en', { timeZone: name });
+  } catch {
+    select.value = '';
+    throw new RangeError(`This browser does not know the time zone ${name}. Choose another.`);
   }
+  if (name !== zone) formats.clear();
+  zone = name;
+  if (![...select.options].some((o) => o.value === zone)) select.append(h('option', { value: zone }, zone));
+  select.value = zone;
+}
+
+// zonePicker fills the select with zones, and calls changed with the one that the user chooses.
+export function zonePicker(select, changed) {
+  const label = (name) => (name === local && name !== 'UTC' ? `${name} (here)` : name);
+  select.append(...[...new Set([...zones, local, zone])].map((name) => h('option', { value: name }, label(name))));
   select.value = zone;
   select.addEventListener('change', () => {
-    zone = select.value;
-    localStorage.setItem('ledger.zone', zone);
-    formats.clear();
-    changed();
+    localStorage.setItem('ledger.zone', select.value);
+    changed(select.value);
   });
 }
 
@@ -120,13 +129,20 @@ export function toUTC(text, near) {
   return `${new Date(ms).toISOString().slice(0, 19)}${digits}Z`;
 }
 
+// startOfDay returns when the zone's day of a time begins, both in ms.
+export function startOfDay(ms) {
+  const step = 15 * 60_000; // every zone's offset is a multiple of it, and a clock change can skip midnight
+  const date = day(ms);
+  let start = Math.floor(ms / step) * step;
+  while (day(start - 1) === date) start -= step;
+  return start;
+}
+
 // newestDay returns the start of the day of a stream's newest record, if there are earlier days. They may be in an
 // archive, which a screen reads only on request.
 export function newestDay({ min_ts: oldest, max_ts: newest }) {
   const end = Date.parse(newest);
   if (Number.isNaN(end)) return undefined;
-  const step = 15 * 60_000; // every zone's offset is a multiple of it, and a clock change can skip midnight
-  let start = Math.floor(end / step) * step;
-  while (day(start - 1) === day(end)) start -= step;
+  const start = startOfDay(end);
   return Date.parse(oldest) >= start ? undefined : new Date(start).toISOString();
 }

@@ -3,6 +3,7 @@
 import { get, streamPath, verify } from './api.js';
 import { badge, bytes, group, h, hasWriter, key, notice, strip, table } from './dom.js';
 import { ranges } from './storage.js';
+import { full } from './time.js';
 
 const columns = [
   { name: 'Kind' },
@@ -12,42 +13,53 @@ const columns = [
   { name: 'What is wrong' },
 ];
 
-export async function show(main, { name, signal }) {
-  const run = h('button', { type: 'button' }, 'Verify now');
+// lastResult returns the parts that show the latest verification, which the server keeps.
+async function lastResult(name, { at, report }, signal) {
+  const [segments, facts] = await Promise.all([
+    get(streamPath(name, 'segments'), {}, signal),
+    get(streamPath(name), {}, signal),
+  ]);
+  const [summary, ...details] = draw(name, report, segments, facts);
+  const notes = (report.notes ?? []).map((n) => h('p', {}, `Note: ${n.file ? `${n.file}: ` : ''}${n.detail}`));
+  return [h('h2', {}, `Verified at ${full(at)}`), summary, h('p', {}, evidenceLine(report)), ...notes, ...details];
+}
+
+export async function show(main, { name, signal, onFailure }) {
+  const readState = (options) => get(streamPath(name, 'verification'), {}, signal, options);
+  const { allowed, last } = await readState({ onFailure });
+  const run = h('button', { type: 'button', id: 'verify' }, 'Verify now');
   const result = h('div', { 'aria-live': 'polite' });
   main.replaceChildren(
     h('h1', {}, 'Verify'),
     h('p', {}, 'Checks every byte of the stream and changes nothing. The writer can keep running.'),
-    h('p', {}, run),
+    h('p', {}, allowed ? run : 'Starting a verification needs the role admin on this stream, which you lack.'),
     result,
   );
-  run.addEventListener('click', async () => {
+  // showResult shows the verification that find returns, or why it cannot.
+  const showResult = async (find) => {
     run.disabled = true;
-    const bar = h('progress', { max: 1, value: 0, 'aria-label': 'Checked' });
-    const done = h('span', { class: 'faint' });
-    result.replaceChildren(h('p', {}, bar, ' ', done));
     try {
-      const report = await verify(
-        name,
-        (n, total) => {
-          bar.max = total || 1;
-          bar.value = n;
-          done.textContent = `${bytes(n)} of ${bytes(total)}`;
-        },
-        signal,
-      );
-      const [segments, facts] = await Promise.all([
-        get(streamPath(name, 'segments'), {}, signal),
-        get(streamPath(name), {}, signal),
-      ]);
-      const [summary, ...details] = draw(name, report, segments, facts);
-      const notes = (report.notes ?? []).map((n) => h('p', {}, `Note: ${n.file ? `${n.file}: ` : ''}${n.detail}`));
-      result.replaceChildren(summary, h('p', {}, evidenceLine(report)), ...notes, ...details);
+      const found = await find();
+      result.replaceChildren(...(found ? await lastResult(name, found, signal) : []));
     } catch (err) {
       if (!signal.aborted) result.replaceChildren(notice(err.message, true));
     }
     run.disabled = false;
-  });
+  };
+  const verifyNow = async () => {
+    const bar = h('progress', { max: 1, value: 0, 'aria-label': 'Checked' });
+    const done = h('span', { class: 'faint' });
+    result.replaceChildren(h('p', {}, bar, ' ', done));
+    const progress = (n, total) => {
+      bar.max = total || 1;
+      bar.value = n;
+      done.textContent = `${bytes(n)} of ${bytes(total)}`;
+    };
+    await verify(name, progress, signal);
+    return (await readState()).last;
+  };
+  run.addEventListener('click', () => showResult(verifyNow));
+  await showResult(() => last);
 }
 
 function evidenceLine({ evidence, problems }) {

@@ -1,0 +1,72 @@
+// Keeping a screen up to date: noticing that its streams have changed, and finding out how.
+
+import { get, streamPath } from './api.js';
+import { amendmentFlags } from './codes.js';
+import { lastRetry, pause, poll } from './retry.js';
+import { fieldFor, hasRole, holdsOf } from './roles.js';
+import { clock } from './time.js';
+
+const checkEvery = 1000; // ms
+const restPerWork = 4; // so that a large result does not keep the server and the tab busy
+const longestRest = 60_000; // ms
+
+const versionOf = (facts) => [facts.id, facts.records, facts.first_seq, facts.next_seq].join();
+
+// watch calls changed with the new and the previous facts of some streams whenever one has changed, until the signal.
+// The facts that it begins with must be older than what the screen shows. warned is the screen's WarningList.
+export function watch(known, changed, warned, signal) {
+  let checkedAt = new Date();
+  const onFailure = (err) => {
+    const note = `The figures are those of ${clock(checkedAt.toISOString())}, and cannot be refreshed: ${err.message}`;
+    warned.set('refresh', { notes: [note] });
+  };
+  const check = async () => {
+    const [began, time] = [performance.now(), new Date()];
+    try {
+      const now = await Promise.all(known.map((facts) => get(streamPath(facts.stream), {}, signal, { onFailure })));
+      if (now.some((facts, at) => versionOf(facts) !== versionOf(known[at]))) await changed(now, known);
+      [known, checkedAt] = [now, time];
+      warned.set('refresh', { notes: now.flatMap((facts) => facts.notes) });
+    } catch (err) {
+      if (signal.aborted) return;
+      onFailure(err);
+    }
+    const work = performance.now() - Math.max(began, lastRetry);
+    await pause(Math.min(work * restPerWork, longestRest), signal);
+  };
+  return poll(checkEvery, check, signal);
+}
+
+// amendingIn returns a condition for the records that change an earlier trade, or ''.
+function amendingIn(facts) {
+  const conditions = [];
+  const hasFlags = facts.schema.fields?.some((f) => f.name === 'flags' && f.kind === 'u32');
+  if (hasFlags) conditions.push(`flags & ${amendmentFlags} != 0`);
+  if (holdsOf(facts).last_fills) conditions.push(`${fieldFor(facts, 'qty')} < 0`);
+  return conditions.join(' || ');
+}
+
+// changesSince looks at the records that a stream has got between two of its facts, whatever a screen's filter is. It
+// returns their symbols, and in from the time in ms before which nothing has changed.
+export async function changesSince(before, now, signal) {
+  const by = hasRole(now, 'sym') ? fieldFor(now, 'sym') : '';
+  const amending = amendingIn(now);
+  const select = amending ? `min(ts) as oldest, sum(if(${amending}, 1, 0)) as amending` : 'min(ts) as oldest';
+  const symbols = new Set();
+  let from = Infinity;
+  for (const [at, part] of (now.partitions ?? [now]).entries()) {
+    const old = (before.partitions ?? [before])[at];
+    const isContinued = part.id === old?.id && BigInt(part.next_seq) >= BigInt(old.next_seq);
+    if (!isContinued || part.first_seq !== old.first_seq) from = -Infinity;
+    if (!isContinued || versionOf(part) === versionOf(old)) continue;
+    // next_seq also counts records that readers could not see yet.
+    const seen = BigInt(old.first_seq) + BigInt(old.records);
+    const params = { select, by, from: seen, amendments: 'ignore', partial: 1 };
+    const { rows } = await get(streamPath(part.stream, 'query'), params, signal);
+    for (const row of rows.filter((r) => r.oldest)) {
+      if (by) symbols.add(row[by]);
+      from = Number(row.amending) ? -Infinity : Math.min(from, Date.parse(row.oldest));
+    }
+  }
+  return { symbols: [...symbols], from };
+}

@@ -1,0 +1,84 @@
+//go:build browser
+
+package web
+
+import (
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"example.com/ledger/server"
+)
+
+func TestPastedLinkSignsIn(t *testing.T) {
+	const renewed = "renewed-secret"
+	root := t.TempDir()
+	newStream(t, root, 10)
+	b := open(t, browser(t), serve(t, root), 1280)
+	var leaked atomic.Bool
+	b.site.intercept.Store(new(func(w http.ResponseWriter, r *http.Request, view http.Handler) {
+		if strings.Contains(r.RequestURI, "-secret") {
+			leaked.Store(true)
+		}
+		view.ServeHTTP(w, r)
+	}))
+	const isHidden = `![location.href, document.title, document.body.textContent, ...Object.values(sessionStorage)]
+		.join().includes('-secret')`
+	b.goTo("#/fills", tapeReady)
+	b.site.start(server.TokenAccess(renewed), renewed)
+	b.mentions("main [role=alert]", "Your sign-in has ended")
+	b.goTo("#token=wrong-secret", isHidden)
+	b.shows("main [role=alert]", "The server does not accept this token.")
+	b.submit("token", "€")
+	b.wait(`document.querySelector('#token').value === ''`)
+	b.goTo("#token="+renewed, isHidden)
+	b.shows("tbody a", "fills")
+	b.goTo("#/fills/storage?token="+renewed, isHidden+` && document.querySelector('.facts')`)
+	b.eval(`history.back()`)
+	b.wait(isHidden + ` && document.querySelector('tbody a')`)
+	if leaked.Load() {
+		t.Error("a request has a token in its address")
+	}
+}
+
+func TestRestartKeepsTheWatch(t *testing.T) {
+	b := market(t)
+	b.goTo("#/fills", tapeReady)
+	b.do(chromedp.Reload())
+	b.shows(tapePrices, "10")
+	b.site.cut()
+	b.shows("#state", noConnection)
+	b.site.start(server.TokenAccess(token), token)
+	b.site.away.Store(false)
+	b.fill("2026-10-12T21:00:30Z", "ACME", 12, 1)
+	b.shows(tapePrices, "12|10")
+	b.mentions(".legend", "C 12 ")
+	b.shows("#state", "")
+}
+
+// Each screen says why it asks for the token, and continues afterwards.
+func TestExpiredSignIn(t *testing.T) {
+	b := market(t)
+	for screen, ready := range map[string]string{
+		"#/": "tbody a", "#/fills": ".tape td", "#/fills/storage": ".facts", "#/fills/consumers": ".empty pre",
+		"#/orders/orders?fills=fills": ".rows td",
+	} {
+		isReady := `document.querySelector('` + ready + `')`
+		b.goTo(screen, isReady)
+		b.site.late.Add(int64(13 * time.Hour))
+		b.mentions("main [role=alert]", "Your sign-in has ended")
+		b.check("expired")
+		b.submit("token", token)
+		b.wait(isReady)
+	}
+	b.goTo("#/orders/book", `document.querySelector('.link')`)
+	b.site.late.Add(int64(13 * time.Hour))
+	b.pick("symbol", "BOLT")
+	b.mentions("main [role=alert]", "Your sign-in has ended")
+	b.submit("token", token)
+	b.shows(bookBids, "50")
+}

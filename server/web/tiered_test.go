@@ -1,0 +1,82 @@
+//go:build browser
+
+package web
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/retention"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+	"example.com/ledger/tier"
+)
+
+// tiered serves a fill on each of three days, of which the first two are only in a bucket.
+func tiered(t *testing.T) (s *site, bucket string) {
+	t.Helper()
+	root, bucket := t.TempDir(), filepath.Join(t.TempDir(), "bucket")
+	must(t, os.Mkdir(bucket, 0o750))
+	dir := filepath.Join(root, "fills")
+	create(t, dir, "fill", []shapes.Fill{})
+	w, err := stream.Open(dir, stream.OpenOptions{Tier: tier.Attend(tier.Options{})})
+	must(t, err)
+	d, err := dictionary.Of(w)
+	must(t, err)
+	_, err = d.Learn(dir, "sym", "ACME")
+	must(t, err)
+	settings := tier.Settings{URL: "file://" + filepath.ToSlash(bucket)}
+	_, err = w.Alter(stream.Change{Durability: new(stream.Commit), Tier: new(settings.String())})
+	must(t, err)
+	typed, err := stream.Bind[shapes.Fill](w)
+	must(t, err)
+	for day := range int32(3) {
+		ts := begin + int64(day)*int64(24*time.Hour)
+		_, _, err = typed.Append([]shapes.Fill{{TS: ts, Sym: 1, Px: 10 + day, Qty: 1}})
+		must(t, err, w.Seal())
+	}
+	uploader, _, err := tier.OpenStream(dir, tier.Options{})
+	must(t, err)
+	_, err = uploader.Upload(t.Context())
+	must(t, err)
+	_, err = w.Retain(retention.Policy{BeforeSeq: 2}, false)
+	must(t, err, w.Close())
+	return serve(t, root), bucket
+}
+
+func TestTieredStream(t *testing.T) {
+	s, _ := tiered(t)
+	b := open(t, browser(t), s, 1280)
+	b.goTo("#/fills", tapeReady)
+	b.shows(tapePrices, "12")
+	b.do(chromedp.Reload()) // which must not begin to read the bucket
+	b.shows(tapePrices, "12")
+	b.mentions("main form", "Apply includes earlier days")
+	b.choose("every", "1d")
+	b.shows(tapePrices, "12|11|10")
+	b.fill("2026-10-14T10:00:00Z", "ACME", 12, 1)
+	b.charts(flat("12 00:00", 10, 1, 10), flat("13 00:00", 11, 1, 11), flat("14 00:00", 12, 2, 12))
+	b.download("Records.csv")
+	b.shows(".saved", "Records saved: 4")
+	b.submit("at", "2026-10-12 09:00")
+	b.shows("tr[aria-current] td[data-label=Price]", "10")
+	b.goTo("#/fills/query?select=sum(px)", formReady)
+	b.shows(".rows td", "45")
+	b.goTo("#/fills/storage", "true")
+	b.mentions("[aria-label=Segments]", "in the bucket")
+	b.check("tiered")
+}
+
+// Without its bucket, a stream shows no figure that lacks the bucket's records.
+func TestTieredStreamWithoutItsBucket(t *testing.T) {
+	s, bucket := tiered(t)
+	must(t, os.RemoveAll(bucket))
+	b := open(t, browser(t), s, 1280)
+	b.goTo("#/fills/query?select=sum(px)", `document.querySelector('.notice.bad')`)
+	b.shows(".rows td", "")
+}

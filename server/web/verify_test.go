@@ -1,0 +1,35 @@
+//go:build browser
+
+package web
+
+import (
+	"testing"
+
+	"github.com/chromedp/chromedp"
+)
+
+func TestVerificationIsKept(t *testing.T) {
+	root := t.TempDir()
+	newStream(t, root, 8*capacity)
+	spoil(t, root)
+	s := serve(t, root)
+	b := open(t, browser(t), s, 1280)
+	b.shows("tbody .badge", "ok")
+	b.goTo("#/fills/verify", `document.querySelector('#verify')`)
+	b.do(chromedp.Click("#verify"))
+	b.shows(".notice .badge", "1 problem")
+	b.eval(`history.back()`)
+	b.shows("tbody .badge", "failed verification")
+	b.check("streams-corrupt")
+	b.eval(`document.querySelector('tbody .badge').click()`)
+	b.shows(".notice .badge", "1 problem")
+	b.mentions("[aria-label=Problems]", ".seg")
+}
+
+func TestVerifyNeedsARole(t *testing.T) {
+	b := open(t, browser(t), desk(t), 1280)
+	b.goTo("#/executions/verify", "true")
+	b.mentions("main", "needs the role admin")
+	b.shows("main button", "")
+	b.check("verify-reader")
+}

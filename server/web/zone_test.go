@@ -1,0 +1,49 @@
+//go:build browser
+
+package web
+
+import (
+	"path/filepath"
+	"testing"
+	"time"
+
+	"example.com/ledger/shapes"
+)
+
+func TestDayFollowsTheZone(t *testing.T) {
+	at := func(clock string) int64 {
+		ts, err := time.Parse(time.RFC3339, "2026-01-12T"+clock+":00-05:00")
+		must(t, err)
+		return ts.UnixNano()
+	}
+	root := t.TempDir()
+	create(t, filepath.Join(root, "fills"), "fill", []shapes.Fill{
+		{TS: at("15:00"), Px: 10, Qty: 100}, {TS: at("18:30"), Px: 20, Qty: 100}, {TS: at("19:30"), Px: 30, Qty: 100},
+	})
+	b := open(t, browser(t), serve(t, root), 1280)
+	b.goTo("#/fills", tapeReady)
+	b.mentions(".legend", "Day’s VWAP 30")
+	b.choose("zone", "America/New_York")
+	b.mentions(".legend", "Day’s VWAP 20")
+	b.shows(tapePrices, "30|20|10")
+	b.choose("every", "1d")
+	b.charts("2026-01-12 00:00 O 10 H 30 L 10 C 30 Vol 300 Day’s VWAP 20")
+
+	// The tape, its tail and the chart read a time in the filter alike.
+	b.submit("where", "ts >= 2026-01-12T19:00:00")
+	b.shows(tapePrices, "30")
+	b.post("fills", fillHeader+"2026-01-12T23:59:00Z,0,99,1,0,0,0,0\n2026-01-13T00:31:00Z,0,30,1,0,0,0,0\n")
+	b.shows(tapePrices, "30|30")
+	b.charts("2026-01-12 00:00 O 30 H 30 L 30 C 30 Vol 101 Day’s VWAP 30")
+
+	b.goTo("#/fills/query?every=1d", formReady)
+	b.shows(".rows td", "2026-01-12 00:00:00|5")
+	b.submit("tz", "UTC")
+	b.shows(".rows td", "2026-01-11 19:00:00|3|2026-01-12 19:00:00|2")
+
+	b.goTo("#/fills?every=1h&at=2026-01-12T20:00:00Z&zone=Asia/Kolkata", tapeReady) // whose hours begin at half past
+	b.mentions(".legend", "2026-01-13 01:00  O 10 ")
+	b.goTo("#/fills?zone=Mars", `document.querySelector('.notice')?.textContent.includes('time zone Mars')`)
+	b.choose("zone", "UTC")
+	b.wait(tapeReady)
+}
