@@ -202,6 +202,9 @@ func open(t *testing.T, browser context.Context, s *site, width int, options ...
 	watch := `window.violations = [];
 		addEventListener('securitypolicyviolation', (e) => {
 			violations.push([e.violatedDirective, e.blockedURI, e.sourceFile, e.lineNumber].join(' '));
+		});
+		addEventListener('hashchange', () => { // for goTo, before the page's own listener
+			window.previousScreen = document.querySelector('main').firstElementChild;
 		});`
 	if _, err := chromedp.Call(ctx, network.Enable, network.EnableParams{}); err != nil {
 		t.Fatal(err)
@@ -268,10 +271,7 @@ func (b *tab) goTo(fragment, ready string) {
 		window.previousScreen = null;
 		location.hash = fragment;
 		if (location.href === before) return resolve(true);
-		addEventListener('hashchange', () => {
-			window.previousScreen = document.querySelector('main').firstElementChild;
-			resolve(true);
-		}, { once: true, capture: true }); // before the page's own listener
+		addEventListener('hashchange', () => resolve(true), { once: true });
 	})`
 	value(b, chromedp.Evaluate[bool](fmt.Sprintf("(%s)(%q)", leave, fragment), chromedp.EvalAwaitPromise))
 	b.wait(`!window.previousScreen?.isConnected`)

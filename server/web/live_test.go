@@ -189,7 +189,7 @@ func TestChangesDuringANetworkCut(t *testing.T) {
 	b.goTo("#/orders/orders", `document.querySelector('.rows')`)
 	during(func() { b.choose("fills", "fills") }, ".rows")
 	b.shows("td[data-label=Filled]", "1|1|0")
-	during(func() { b.search("2") }, ".answer")
+	during(func() { b.goTo("#/orders/order?id=2", "true") }, ".answer")
 	b.mentions(".answer", "Open")
 	b.check("after-cuts")
 }
