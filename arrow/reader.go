@@ -10,7 +10,6 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
@@ -88,7 +87,7 @@ func NewReader(v *stream.Snapshot, o Options) (*Reader, error) {
 	if o.BatchRecords < 0 {
 		return nil, fmt.Errorf("%w: batches of %d records", stream.ErrOption, o.BatchRecords)
 	}
-	o.From = max(o.From, stream.Internal(access.Key{}).Start(v))
+	o.From = max(o.From, v.Start())
 	if o.To == 0 || o.To > v.End() {
 		o.To = v.End()
 	}

@@ -11,19 +11,12 @@ import (
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
-)
-
-var (
-	readInfo     = stream.Internal(access.Key{}).ReadInfo
-	adoptReplica = stream.Internal(access.Key{}).AdoptReplica
-	consumersIn  = stream.Internal(access.Key{}).Consumers
 )
 
 // adopt makes the streams below root a new cluster's. If it fails it may be called again.
@@ -83,7 +76,7 @@ func planAdoption(fsys disk.FS, root, name string) (p adoption, err error) {
 }
 
 func (p *adoption) add(fsys disk.FS, root, name string) error {
-	info, err := readInfo(fsys, partition.Path(root, name))
+	info, err := stream.ReadInfoOn(fsys, partition.Path(root, name))
 	if err != nil {
 		return err
 	}
@@ -152,11 +145,7 @@ func streamsIn(fsys disk.FS, root string) (names []string, err error) {
 
 func adoptStream(fsys disk.FS, root, name string, to *state.State) error {
 	dir := partition.Path(root, name)
-	info, first, next, producers, err := adoptReplica(fsys, dir)
-	if err != nil {
-		return err
-	}
-	consumers, err := consumersIn(fsys, dir, info.ID, next)
+	info, first, next, producers, consumers, err := stream.AdoptReplica(fsys, dir)
 	if err != nil {
 		return err
 	}

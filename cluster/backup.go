@@ -240,7 +240,7 @@ func (from backupSource) copyStream(ctx context.Context, fsys disk.FS, dest stri
 // versions that the log signs at its last record.
 func backupVersions(fsys disk.FS, dest string, st *state.Stream) *schema.History {
 	h := st.Versions()
-	info, err := readInfo(fsys, partition.Path(dest, st.Name))
+	info, err := stream.ReadInfoOn(fsys, partition.Path(dest, st.Name))
 	if err != nil || !info.Evidence { // WriteVersions reports the error
 		return h
 	}

@@ -112,7 +112,7 @@ func (from backupSource) checkCopies(fsys disk.FS, dest string, id identity, l *
 // checkCopy refuses a destination in which a stream or its set would be mixed with another one.
 func checkCopy(fsys disk.FS, dest string, st *state.Stream) error {
 	dir := partition.Path(dest, st.Name)
-	if info, err := readInfo(fsys, dir); err == nil && info.ID != st.StreamID() {
+	if info, err := stream.ReadInfoOn(fsys, dir); err == nil && info.ID != st.StreamID() {
 		return fmt.Errorf("%w: %s has another stream: back up to another directory", stream.ErrExists, dir)
 	}
 	name, index, _ := partition.SplitName(st.Name)

@@ -9,13 +9,10 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/backup"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
-
-var openReader = stream.Internal(access.Key{}).OpenReader
 
 // checkNoNode refuses a destination that is the directory of a node.
 func checkNoNode(dest string) error {
@@ -68,7 +65,7 @@ func checkNotNewer(fsys disk.FS, dest string, st *state.Stream) error {
 		return fmt.Errorf("%w: %s has records up to %d, and this backup only up to %d: "+
 			"back up a current node, or to another directory", stream.ErrExists, dir, end, st.Next)
 	}
-	if info, err := readInfo(fsys, dir); err == nil && !st.Removed && !st.Versions().Extends(info.Versions()) {
+	if info, err := stream.ReadInfoOn(fsys, dir); err == nil && !st.Removed && !st.Versions().Extends(info.Versions()) {
 		return fmt.Errorf("%w: %s has a schema version that this backup lacks: "+
 			"back up a current node, or to another directory", stream.ErrExists, dir)
 	}
@@ -77,7 +74,7 @@ func checkNotNewer(fsys disk.FS, dest string, st *state.Stream) error {
 
 // endOfCopy returns the end of the stream in dir, or 0 if it cannot be read.
 func endOfCopy(fsys disk.FS, dir string) uint64 {
-	r, err := openReader(fsys, dir)
+	r, err := stream.OpenReaderWith(dir, stream.ReadOptions{FS: fsys})
 	if err != nil {
 		return 0
 	}

@@ -11,18 +11,11 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/compaction"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/stream"
-)
-
-var (
-	baseID    = stream.Internal(access.Key{}).BaseID
-	planPass  = stream.Internal(access.Key{}).PlanPass
-	stageBase = stream.Internal(access.Key{}).StageBase
 )
 
 // opBuilt tells the leader which base file a node has built.
@@ -140,7 +133,7 @@ func (e *engine) startPass(ctx context.Context, l *listed, v passView,
 	if st == nil {
 		return false, "", fmt.Errorf("%w: %s", stream.ErrNotFound, l.name)
 	}
-	plan, ok, limited, err := planPass(st, v.kept, time.Now(), onlyIfDue)
+	plan, ok, limited, err := st.Replica().PlanPass(v.kept, time.Now(), onlyIfDue)
 	if limited {
 		heldBy = v.holder
 	}
@@ -192,11 +185,11 @@ func (e *engine) advancePass(l *listed) error {
 	case !v.Running || v.Reported(e.n.id.Node):
 		return nil
 	}
-	id, err := stageBase(e.ctx, st, v.Last.Plan)
+	id, err := st.Replica().StageBase(e.ctx, v.Last.Plan)
 	if errors.Is(err, stream.ErrCorrupt) || errors.Is(err, stream.ErrFault) {
 		e.checkBase(l.number) // a corrupt segment is replaced as usual
 	}
-	if errors.Is(err, stream.ErrRange) && baseID(st) != v.Last.After {
+	if errors.Is(err, stream.ErrRange) && st.Replica().BaseID() != v.Last.After {
 		return nil // the pass has ended, or this node has fetched a later base
 	}
 	if err != nil {

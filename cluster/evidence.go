@@ -189,7 +189,7 @@ func auditAdoption(fsys disk.FS, root string, o evidence.Options) error {
 }
 
 func signAdoption(fsys disk.FS, info stream.Info, o evidence.Options) error {
-	r, err := openReader(fsys, info.Dir)
+	r, err := stream.OpenReaderWith(info.Dir, stream.ReadOptions{FS: fsys})
 	if err != nil {
 		return err
 	}

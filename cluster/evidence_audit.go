@@ -10,12 +10,9 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
 )
-
-var infoWith = stream.Internal(access.Key{}).InfoWith
 
 // An audit is an administrative action whose intents are signed. The zero value is that of a stream without
 // evidence. The state refuses such an action unless propose has marked its command.
@@ -89,7 +86,7 @@ func (ks *keepers) alter(ctx context.Context, name, principal string, change str
 		for l := range ks.e.catalog.group(name) {
 			err := a.begin(ctx, ks.e, l, func(k *keeper) (stream.Action, error) {
 				old := k.Info()
-				after, err := infoWith(old, change)
+				after, err := old.With(change)
 				if err != nil || reflect.DeepEqual(old, after) {
 					return stream.Action{}, err
 				}
@@ -124,7 +121,7 @@ func (k *keeper) expiry(ctx context.Context, floor uint64) (stream.Action, error
 		return stream.Action{}, err
 	}
 	defer snap.Close()
-	stream.Internal(access.Key{}).SnapshotFor(ctx, snap)
+	snap.SetContext(ctx)
 	from, to := snap.Oldest(), stream.Seq(floor)
 	for _, err := range snap.Parts(from, to) {
 		gone, ok := errors.AsType[*stream.DroppedError](err)

@@ -9,11 +9,8 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/stream"
 )
-
-var emit = stream.Internal(access.Key{}).Emit
 
 // A turnLock is a mutex whose waiters can give up.
 type turnLock chan struct{}
@@ -198,7 +195,7 @@ func (k *keeper) leadershipEnded(err error) bool {
 // report logs a failure and passes it to Options.OnEvent.
 func (k *keeper) report(err error) {
 	if !k.leadershipEnded(err) {
-		emit(k.st, stream.Event{Kind: stream.EventEvidence, Err: err})
+		k.st.Replica().Emit(stream.Event{Kind: stream.EventEvidence, Err: err})
 	}
 }
 

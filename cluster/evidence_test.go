@@ -16,7 +16,6 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/restoring"
@@ -198,7 +197,7 @@ func TestEvidenceTamperedLeaderSignsNothing(t *testing.T) {
 	b.ok(err)
 	forged := filepath.Join(t.TempDir(), segment.Name(0))
 	forge(t, st.Info().ID, forged)
-	b.ok(stream.Internal(access.Key{}).ReplaceFile(st, forged))
+	b.ok(st.Replica().ReplaceFile(forged))
 
 	b.is(n.EnableEvidence(b.ctx, "orders", evidence.Start{}), evidence.ErrTampered)
 	b.await("the leader reports it", func() bool { return n.EvidenceStats("orders").Tampered && len(events) > 0 })

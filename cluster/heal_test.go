@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
@@ -18,8 +17,6 @@ import (
 	"example.com/ledger/stream"
 	verifying "example.com/ledger/verify"
 )
-
-var createReplica = stream.Internal(access.Key{}).CreateReplica
 
 // healBench is a cluster of three with a stream in some sealed files.
 func healBench(t *testing.T, rest time.Duration, layout segment.Layout) (b *bench, files []string) {
@@ -195,7 +192,7 @@ func TestMetaRots(t *testing.T) {
 // forge puts a valid sealed file with other records in the place of a stream's first one.
 func forge(t *testing.T, id [16]byte, path string) {
 	t.Helper()
-	other, err := createReplica(disk.OS(), filepath.Join(t.TempDir(), "orders"), id, time.Now(),
+	other, err := stream.CreateReplica(disk.OS(), filepath.Join(t.TempDir(), "orders"), id, time.Now(),
 		stream.Options{Schema: orders, Capacity: 64})
 	if err != nil {
 		t.Fatal(err)
@@ -305,7 +302,7 @@ func TestOtherSegments(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.stop(1)
-	other, err := createReplica(disk.OS(), filepath.Join(t.TempDir(), "orders"), st.Info().ID, time.Now(),
+	other, err := stream.CreateReplica(disk.OS(), filepath.Join(t.TempDir(), "orders"), st.Info().ID, time.Now(),
 		stream.Options{Schema: orders, Capacity: 32})
 	if err != nil {
 		t.Fatal(err)

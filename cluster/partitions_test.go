@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/engine/migrate"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/testkit/dictionarytest"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
@@ -71,7 +72,7 @@ func (b *bench) localSet(dir string, o stream.Options) {
 
 func (b *bench) info(dir string) stream.Info {
 	b.t.Helper()
-	info, err := readInfo(b.fs(0), dir)
+	info, err := stream.ReadInfoOn(b.fs(0), dir)
 	b.ok(err)
 	return info
 }
@@ -168,7 +169,7 @@ func TestSetReplicates(t *testing.T) {
 			b.equal(b.info(dir).Retention, policy)
 		}
 		dir := partition.Path(root, "fills@2")
-		consumers, err := consumersIn(b.fs(0), dir, b.info(dir).ID, 0)
+		consumers, err := streamdir.ReadConsumers(b.fs(0), dir, metafile.FormatID(b.info(dir).ID), nil)
 		b.ok(err)
 		b.equal(len(consumers) == 1 && consumers[0].Hold == 7, true)
 	}

@@ -9,7 +9,6 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
@@ -114,7 +113,7 @@ func (e *engine) retainOne(ctx context.Context, l *listed, r retainRequest) ([]r
 	if r.dryRun || len(chosen) == 0 {
 		return chosen, nil
 	}
-	stream.Internal(access.Key{}).SaveKeysAhead(st, chosen) // in the applier, this would delay every stream's appends
+	st.Replica().SaveKeysAhead(chosen) // in the applier, this would delay every stream's appends
 	return e.logDrops(ctx, l, st, r, chosen)
 }
 

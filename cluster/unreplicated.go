@@ -16,7 +16,7 @@ import (
 
 // isLocal reports whether dir holds a stream that no cluster replicates.
 func isLocal(fsys disk.FS, dir string) bool {
-	info, err := readInfo(fsys, dir)
+	info, err := stream.ReadInfoOn(fsys, dir)
 	return err == nil && info.Durability != stream.Replicated
 }
 

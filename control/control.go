@@ -18,7 +18,6 @@ import (
 	"errors"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/retention"
@@ -110,9 +109,8 @@ func carryOut(s *stream.Stream, r request) (a answer, err error) {
 // seal seals what is in memory, and returns which records that were.
 func seal(s *stream.Stream) (from, to stream.Seq, err error) {
 	// Before, because the seal may need the room. Afterwards, so that the caller can see what was dropped.
-	applyPolicy := stream.Internal(access.Key{}).ApplyPolicy
-	applyPolicy(s)
-	defer applyPolicy(s)
+	s.ApplyRetention()
+	defer s.ApplyRetention()
 	if from, err = firstUnsealed(s); err != nil {
 		return 0, 0, err
 	}

@@ -13,7 +13,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/descriptors/sockets"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
@@ -39,7 +38,7 @@ const (
 //
 // A writer that it opens applies the stream's retention policy only in Seal.
 func Open(ctx context.Context, dir string, o stream.OpenOptions) (*Stream, error) {
-	o = stream.Internal(access.Key{}).ForMaintenance(o)
+	o.Maintenance = true
 	for began := time.Now(); ; {
 		here, err := stream.Open(dir, o)
 		if err == nil {
@@ -119,7 +118,7 @@ func (s *Stream) do(r request) (answer, error) {
 		r.Version = version
 		here := s.here
 		if s.ctx != nil && s.ctx.Err() == nil { // one that has ended was for Open only
-			here = stream.Internal(access.Key{}).StreamFor(s.ctx, here)
+			here = here.WithContext(s.ctx)
 		}
 		return carryOut(here, r)
 	}

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/format/journal"
@@ -168,7 +167,7 @@ func (d *draft) outcomeOfReinstatement(intent Entry) EntryKind {
 	if d.l.src.Info().Tier == "" || len(intent.Ranges) == 0 {
 		return KindCancelled
 	}
-	first, known := stream.Internal(access.Key{}).BucketFirst(d.snap)
+	first, known := d.snap.BucketFirst()
 	switch {
 	case !known:
 		return ""
@@ -189,7 +188,7 @@ func (d *draft) expired() (end uint64, known bool) {
 	if d.l.src.Info().Tier == "" {
 		return 0, true
 	}
-	return stream.Internal(access.Key{}).BucketFirst(d.snap)
+	return d.snap.BucketFirst()
 }
 
 func (d *draft) tookEffect(index int64, intent Entry) bool {

@@ -33,7 +33,7 @@ type onDisk struct {
 func newOnDisk(t *testing.T, capacity int) onDisk {
 	s := onDisk{dir: filepath.Join(t.TempDir(), "fills")}
 	o := Options{Keys: []Key{venue}}
-	attach := func(opened *stream.Stream) (stream.Evidence, error) {
+	attach := func(opened *stream.Stream, _ func(), _ func(error)) (stream.Evidence, error) {
 		s.log = must(open(opened, o, Host{Writer: true}))
 		return foreground{s.log}, nil
 	}
@@ -158,7 +158,7 @@ func TestBackupKeepsEachHistoryWithItsEvidence(t *testing.T) {
 	earlier := s.checkpoint()
 	must(stream.Backup(t.Context(), s.dir, dest))
 
-	attach := func(opened *stream.Stream) (stream.Evidence, error) {
+	attach := func(opened *stream.Stream, _ func(), _ func(error)) (stream.Evidence, error) {
 		restored.log = must(open(opened, Options{Keys: []Key{venue}}, Host{Writer: true}))
 		return foreground{restored.log}, nil
 	}

@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/sim"
+	"example.com/ledger/internal/testkit/streamtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
@@ -74,7 +75,7 @@ func TestRecoveryKeepsCheckpoints(t *testing.T) {
 		if len(c.published) > 0 { // the rotation may have happened
 			r.o.Keys = []Key{successor, venue}
 		}
-		r.s = must(engine.Open(r.fs, dir, stream.OpenOptions{Evidence: r.attach}))
+		r.s = must(streamtest.Open(r.fs, dir, stream.OpenOptions{Evidence: r.attach}))
 		r.s = must(r.s.WithSchema(r.s.Schema()))
 		against := c.published[:min(4, len(c.published))] // those of the first key
 		if r.s.Info().Evidence {

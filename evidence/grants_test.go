@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/sim"
+	"example.com/ledger/internal/testkit/streamtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -136,7 +137,7 @@ type fakeBucket struct {
 	first *stream.Seq // nil: it cannot be reached
 }
 
-func (b *fakeBucket) View(stream.Seq) (stream.RemoteView, error) {
+func (b *fakeBucket) View(context.Context, stream.Seq) (stream.RemoteView, error) {
 	if b.first == nil {
 		return nil, syscall.ECONNREFUSED
 	}
@@ -156,8 +157,8 @@ func TestOutcomeOfAnExpiry(t *testing.T) {
 	for first, want := range map[stream.Seq]string{0: "delete cancelled", 100: "delete completed"} {
 		r, _ := signedRig(t, stream.Options{})
 		b := &fakeBucket{}
-		r.s = must(engine.Open(r.fs, dir, stream.OpenOptions{Evidence: r.attach,
-			Tier: func(*stream.Stream) (stream.Tier, error) { return b, nil }}))
+		r.s = must(streamtest.Open(r.fs, dir, stream.OpenOptions{Evidence: r.attach,
+			Tier: func(*stream.Stream, stream.Tier) (stream.Tier, error) { return b, nil }}))
 		must(r.s.Alter(stream.Change{Tier: new(`{"url":"file:///b"}`)}))
 		r.cancel(stream.Action{Kind: stream.ActionDelete, Reason: expiryReason, Ranges: []stream.Range{{To: 100}}})
 		if kinds := r.kinds(); !strings.HasSuffix(kinds, "delete") {

@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/sim"
+	"example.com/ledger/internal/testkit/streamtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -53,7 +54,7 @@ func TestWriterWithoutKey(t *testing.T) {
 	r := newRig(t, stream.Options{Capacity: 10})
 	c := r.enable()
 	check(r.s.Close())
-	r.s = must(engine.Open(r.fs, dir, stream.OpenOptions{}))
+	r.s = must(streamtest.Open(r.fs, dir, stream.OpenOptions{}))
 	r.append(25)
 	is(t, failure(r.s.Alter(stream.Change{Capacity: new(20)})), stream.ErrNoSigner, dir)
 	is(t, failure(r.s.Retain(retention.Policy{BeforeSeq: 20}, false)), stream.ErrNoSigner, "key")

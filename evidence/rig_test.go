@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/sim"
+	"example.com/ledger/internal/testkit/streamtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -74,7 +75,7 @@ func (a *memoryAnchor) Latest(context.Context, [16]byte) (Checkpoint, error) {
 // foreground is Serve without the background work, so that tests decide when to sign.
 type foreground struct{ *Log }
 
-func (f foreground) Begin(a stream.Action) (func(error), error) {
+func (f foreground) Begin(_ context.Context, a stream.Action) (func(error), error) {
 	return f.Log.Begin(context.Background(), a)
 }
 func (foreground) Sealed()                     {}
@@ -102,12 +103,12 @@ func newRig(t testing.TB, o stream.Options) *rig {
 	r.o = Options{Keys: []Key{venue}, Anchors: []Anchor{r.anchor}, Principal: "test",
 		Now: func() time.Time { return time.Unix(1e9, 0) }}
 	o.Evidence = r.attach
-	r.s = must(engine.Create(r.fs, dir, o))
+	r.s = must(streamtest.Create(r.fs, dir, o))
 	t.Cleanup(func() { _ = r.s.Close() })
 	return r
 }
 
-func (r *rig) attach(s *stream.Stream) (stream.Evidence, error) {
+func (r *rig) attach(s *stream.Stream, _ func(), _ func(error)) (stream.Evidence, error) {
 	r.log = must(open(s, r.o, Host{Writer: true}))
 	return foreground{r.log}, nil
 }
@@ -120,7 +121,7 @@ func (r *rig) checkpoint() Checkpoint { return must(r.log.Checkpoint(context.Bac
 func (r *rig) reopen(fsys disk.FS) {
 	_ = r.s.Close()
 	r.fs = fsys
-	r.s = must(engine.Open(fsys, dir, stream.OpenOptions{Evidence: r.attach}))
+	r.s = must(streamtest.Open(fsys, dir, stream.OpenOptions{Evidence: r.attach}))
 	r.s = must(r.s.WithSchema(r.s.Schema()))
 }
 
@@ -174,7 +175,7 @@ func writeDictionary(fsys disk.FS, id [16]byte, symbols []string, prices ...stri
 
 // reading calls f with the evidence of the stream on fsys, as another process sees it.
 func reading(fsys disk.FS, o Options, f func(*Log) error) error {
-	reader, err := engine.OpenReader(fsys, dir)
+	reader, err := streamtest.OpenReader(fsys, dir)
 	if err != nil {
 		return err
 	}

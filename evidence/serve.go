@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/stream"
 )
@@ -16,8 +15,8 @@ import (
 // Serve returns a value for stream.OpenOptions.Evidence. The writer then signs a checkpoint after each seal,
 // at each interval and when it closes, and anchors those of the last two. It records alterations and retention
 // in the audit log. Failures are a stream.EventEvidence and appear in Stats; appends never wait for any of this.
-func Serve(o Options) func(*stream.Stream) (stream.Evidence, error) {
-	return func(s *stream.Stream) (stream.Evidence, error) {
+func Serve(o Options) func(*stream.Stream, func(), func(error)) (stream.Evidence, error) {
+	return func(s *stream.Stream, signed func(), failed func(error)) (stream.Evidence, error) {
 		if len(o.Keys) == 0 {
 			return nil, fmt.Errorf("%w: none was given", ErrKey)
 		}
@@ -25,15 +24,13 @@ func Serve(o Options) func(*stream.Stream) (stream.Evidence, error) {
 		if err != nil {
 			return nil, err
 		}
-		engine := stream.Internal(access.Key{})
-		return run(l, s, func() { engine.Signed(s) },
-			func(err error) { engine.Emit(s, stream.Event{Kind: stream.EventEvidence, Err: err}) }), nil
+		return run(l, s, signed, failed), nil
 	}
 }
 
 // Of returns the Log with which Serve signs an open stream, or nil.
 func Of(s *stream.Stream) *Log {
-	if service, ok := stream.Internal(access.Key{}).Evidence(s).(*Service); ok {
+	if service, ok := s.Evidence().(*Service); ok {
 		return service.log
 	}
 	return nil
@@ -131,13 +128,8 @@ func (s *Service) note(ctx context.Context, step int, err error) {
 	}
 }
 
-// Begin implements stream.Evidence.
-func (s *Service) Begin(a stream.Action) (func(error), error) {
-	return s.BeginContext(context.Background(), a)
-}
-
-// BeginContext is Begin for one request. A wait for an anchor or a bucket ends with ctx, and does not hold up Close.
-func (s *Service) BeginContext(ctx context.Context, a stream.Action) (func(error), error) {
+// Begin implements stream.Evidence. A wait for an anchor or a bucket ends with ctx, and does not hold up Close.
+func (s *Service) Begin(ctx context.Context, a stream.Action) (func(error), error) {
 	ctx, cancel := wait.LimitOnce(ctx, s.ctx, patience/2, errClosing)
 	defer cancel()
 	done, err := s.log.Begin(ctx, a)

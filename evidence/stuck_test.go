@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/streamtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
@@ -67,12 +68,12 @@ func TestEnableDuringCloseLeavesNoSigner(t *testing.T) {
 	must(r.s.Alter(stream.Change{Tier: new(`{"url":"none"}`)}))
 	check(r.s.Close())
 	var running atomic.Int32
-	s := must(engine.Open(r.fs, dir, stream.OpenOptions{
-		Evidence: func(*stream.Stream) (stream.Evidence, error) {
+	s := must(streamtest.Open(r.fs, dir, stream.OpenOptions{
+		Evidence: func(*stream.Stream, func(), func(error)) (stream.Evidence, error) {
 			running.Add(1)
 			return counted{running: &running}, nil
 		},
-		Tier: func(s *stream.Stream) (stream.Tier, error) {
+		Tier: func(s *stream.Stream, _ stream.Tier) (stream.Tier, error) {
 			return closesSlowly{during: func() { must(s.Alter(stream.Change{Evidence: true})) }}, nil
 		}}))
 	check(s.Close())

@@ -113,7 +113,7 @@ func (r *rig) cancel(a stream.Action) {
 
 // altering returns the action that changes the schema.
 func (r *rig) altering(c schema.Change) stream.Action {
-	return stream.Action{Kind: stream.ActionAlter, After: must(engine.InfoWith(r.s.Info(), stream.Change{Schema: &c}))}
+	return stream.Action{Kind: stream.ActionAlter, After: must(r.s.Info().With(stream.Change{Schema: &c}))}
 }
 
 func (f *forgery) write(fsys disk.FS) {

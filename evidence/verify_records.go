@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -84,7 +83,7 @@ func (v *verifier) checkSegment(p stream.Part, g segment.Segment) error {
 			v.noteNumbers(x, g)
 		}
 	}
-	return v.found(stream.Internal(access.Key{}).CheckPart(v.ctx, p))
+	return v.found(p.Check(v.ctx))
 }
 
 // storedEnd returns the sequence number after the last stored subtree within the first size leaves.

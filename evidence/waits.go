@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/stream"
@@ -24,7 +23,7 @@ var (
 func (l *Log) snapshot(ctx context.Context) (*stream.Snapshot, error) {
 	snap, err := l.src.Snapshot()
 	if err == nil {
-		stream.Internal(access.Key{}).SnapshotFor(ctx, snap)
+		snap.SetContext(ctx)
 	}
 	return snap, err
 }
@@ -81,6 +80,6 @@ func (l *Log) bucketResponds(ctx context.Context) bool {
 	defer snap.Close()
 	for range snap.Parts(0, snap.End()) { //nolint:revive // it reads the list, and its errors are the caller's to find
 	}
-	stream.Internal(access.Key{}).BucketFirst(snap)
+	snap.BucketFirst()
 	return ctx.Err() == nil
 }

@@ -39,7 +39,7 @@ func TestCloseDoesNotWaitForAnAnchor(t *testing.T) {
 		r, anchor := newRig(t, stream.Options{}), &hangingAnchor{ended: t.Context().Done()}
 		r.enable()
 		r.o.Anchors = []Anchor{anchor}
-		service := must(Serve(r.o)(r.s)).(*Service)
+		service := must(Serve(r.o)(r.s, func() {}, nil)).(*Service)
 		must(service.log.Checkpoint(t.Context()))
 		anchor.hangs.Store(true)
 		r.append(10)

@@ -25,7 +25,6 @@ import (
 	"sync"
 
 	"example.com/ledger/internal/backup"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
@@ -172,7 +171,7 @@ func create(dir string, set settings, o stream.Options) error {
 func createOne(dir string, o stream.Options) error {
 	s, err := stream.Create(dir, o)
 	if errors.Is(err, stream.ErrExists) {
-		old, oerr := stream.Open(dir, stream.Internal(access.Key{}).ForMaintenance(stream.OpenOptions{}))
+		old, oerr := stream.Open(dir, stream.OpenOptions{Maintenance: true})
 		if errors.Is(oerr, stream.ErrNotFound) {
 			return err // it says what is there; with ErrNotFound, a caller would try again for ever
 		}

@@ -6,7 +6,6 @@ import (
 	"iter"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -105,15 +104,13 @@ func tail(ctx context.Context, parts []source, o TailOptions) iter.Seq2[Entry, e
 	}
 }
 
-var snapshotFor = stream.Internal(access.Key{}).SnapshotFor
-
 // consumersFor is p.Consumers, whose lag times may need the bucket, until ctx ends.
 func consumersFor(ctx context.Context, p source) ([]stream.ConsumerInfo, error) {
 	switch p := p.(type) {
 	case *stream.Stream:
-		return stream.Internal(access.Key{}).StreamFor(ctx, p).Consumers()
+		return p.WithContext(ctx).Consumers()
 	case *stream.Reader:
-		return stream.Internal(access.Key{}).ReaderFor(ctx, p).Consumers()
+		return p.WithContext(ctx).Consumers()
 	}
 	return p.Consumers()
 }
@@ -125,11 +122,11 @@ func begin(ctx context.Context, p source, i int, o TailOptions, h *head) (at str
 		return at, err
 	}
 	defer snap.Close()
-	snapshotFor(ctx, snap)
+	snap.SetContext(ctx)
 	if i < len(o.From) && o.From[i] != (stream.Position{}) {
 		at = o.From[i]
 	} else {
-		at, err = stream.Internal(access.Key{}).StartPosition(o.Start, snap)
+		at, err = o.Start.Position(snap)
 		if err != nil {
 			return at, err
 		}
@@ -179,7 +176,7 @@ func behind(ctx context.Context, p source, name string, o stream.ConsumeOptions)
 		return false, err
 	}
 	defer snap.Close()
-	snapshotFor(ctx, snap)
+	snap.SetContext(ctx)
 	if !o.Restart {
 		all, err := consumersFor(ctx, p)
 		for _, c := range all {

@@ -9,6 +9,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"example.com/ledger/internal/format/index"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -101,9 +102,9 @@ func (q *Query) flaggedParts(v *stream.Snapshot, where *tree, from, to uint64) i
 				break
 			}
 		}
-		for lo, hi := range streamAPI.FlaggedRanges(v, start, to, flags, amendmentBits) {
+		for lo, hi := range v.FlaggedRanges(start, to, flags, amendmentBits) {
 			for p := range outline(v, lo, hi) {
-				wanted := p.err != nil || p.Len() > 0 && !streamAPI.LacksFlags(p.Part, flags, amendmentBits)
+				wanted := p.err != nil || p.Len() > 0 && !index.LacksBits(p.Part, flags, amendmentBits)
 				if wanted && !yield(p) {
 					return
 				}
@@ -115,7 +116,7 @@ func (q *Query) flaggedParts(v *stream.Snapshot, where *tree, from, to uint64) i
 // outline is parts for a caller that may stop early.
 func outline(v *stream.Snapshot, from, to uint64) iter.Seq[part] {
 	return func(yield func(part) bool) {
-		for p, err := range streamAPI.Outline(v, stream.Seq(from), stream.Seq(to)) {
+		for p, err := range v.Outline(stream.Seq(from), stream.Seq(to)) {
 			next := part{err: within(err, from, to)}
 			if err == nil {
 				next = partOf(p)

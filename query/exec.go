@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/base/parallel"
+	"example.com/ledger/internal/format/index"
 	"example.com/ledger/stream"
 )
 
@@ -209,7 +210,8 @@ func (e *execution) list(w *worker, snapshot int, from, to uint64) error {
 	first, last := e.p.where.times()
 	lookup := indexLookup(q.v, e.p.where)
 	wanted := func(p stream.Part) bool { return w.enter(new(partOf(p))) }
-	listed := streamAPI.PartsWhere(q.v, stream.Seq(from), stream.Seq(to), first, last, lookup, &e.listed, wanted)
+	listed := streamAPI.PartsWhere(q.v, stream.Seq(from), stream.Seq(to),
+		index.Filter{First: first, Last: last, Lookup: lookup, Passed: &e.listed}, wanted)
 	for p, err := range listed {
 		if err != nil {
 			if err := e.miss(within(err, from, to), snapshot); err != nil {

@@ -161,5 +161,12 @@ func (f *Filter) lookupIn(v *stream.Snapshot) *index.Lookup {
 // WindowEnd returns where the first n segments of [from, to) end that neither times nor the index rule out.
 func (internalAPI) WindowEnd(f *Filter, v *stream.Snapshot, from, to stream.Seq, n int) stream.Seq {
 	first, last := f.t.times()
-	return streamAPI.CandidatesEnd(v, from, to, first, last, f.lookupIn(v), n)
+	filter := index.Filter{First: first, Last: last, Lookup: f.lookupIn(v), Uncounted: true}
+	for p, err := range streamAPI.PartsWhere(v, from, to, filter, nil) {
+		n--
+		if err == nil && n <= 0 {
+			return p.End
+		}
+	}
+	return to
 }

@@ -40,7 +40,8 @@ func parts(dst []part, v *stream.Snapshot, from, to uint64) []part {
 // candidateParts is parts without those that the times of a condition or its lookup, which may be nil, rule out.
 func candidateParts(dst []part, v *stream.Snapshot, from, to uint64, where *tree, lookup *index.Lookup) []part {
 	first, last := where.times()
-	for p, err := range streamAPI.PartsWhere(v, stream.Seq(from), stream.Seq(to), first, last, lookup, nil, nil) {
+	for p, err := range streamAPI.PartsWhere(v, stream.Seq(from), stream.Seq(to),
+		index.Filter{First: first, Last: last, Lookup: lookup}, nil) {
 		if err != nil {
 			dst = append(dst, part{err: within(err, from, to)})
 			continue
@@ -62,7 +63,16 @@ func (t *tree) times() (first, last int64) {
 // startByTime moves from past the segments that end before the times of a condition, and past the gaps among them.
 func startByTime(v *stream.Snapshot, from, to uint64, where *tree) uint64 {
 	first, _ := where.times()
-	return streamAPI.StartAt(v, from, to, first)
+	filter := index.Filter{First: first, Last: math.MaxInt64, Uncounted: true}
+	for p, err := range streamAPI.PartsWhere(v, stream.Seq(from), stream.Seq(to), filter, nil) {
+		if err == nil {
+			return uint64(p.First)
+		}
+		if !errors.Is(err, stream.ErrDropped) {
+			return from
+		}
+	}
+	return to
 }
 
 // unlisted returns how many records of [from, to) are neither in the parts nor in their gaps.

@@ -97,8 +97,8 @@ func (t *timeline) dayOf(ts int64) int64 {
 func (t *timeline) neverFalls(earliest int64) bool {
 	for _, q := range t.fills {
 		sorted, err := TimesSorted(q.v) // an error may concern records that the query does not need
-		hasInnerGap := streamAPI.GoneUntil(q.v, q.v.Oldest()) != math.MinInt64
-		if err != nil || !sorted || hasInnerGap || streamAPI.GoneUntil(q.v, 0) > earliest {
+		hasInnerGap := q.v.GoneUntil(q.v.Oldest()) != math.MinInt64
+		if err != nil || !sorted || hasInnerGap || q.v.GoneUntil(0) > earliest {
 			return false
 		}
 	}
@@ -256,7 +256,7 @@ func (c *course) nextFileEnd(from stream.Seq) stream.Seq {
 
 // addGap lets the latest time of dropped records stand for them, so that their neighbors keep their verdict.
 func (d *dayReader) addGap(v *stream.Snapshot, gap *stream.DroppedError) error {
-	latest := streamAPI.GoneUntil(v, gap.From)
+	latest := v.GoneUntil(gap.From)
 	withinToday := d.today.fills > 0 && d.dayOf(latest) == d.today.day
 	if latest == math.MinInt64 || withinToday {
 		return nil

@@ -12,15 +12,15 @@ import (
 
 	"pgregory.net/rapid"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/kernel"
 	"example.com/ledger/internal/testkit/sim"
+	"example.com/ledger/internal/testkit/streamtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
 
-var createOn = stream.Internal(access.Key{}).Create
+var createOn = streamtest.Create
 
 // fataler is what *testing.T and *rapid.T have in common here.
 type fataler interface {

@@ -76,7 +76,7 @@ func timesOf(all []*stream.Snapshot) (lo, hi int64, err error) {
 		if err != nil {
 			return lo, hi, err
 		}
-		tiered, err := streamAPI.TieredTotals(v)
+		tiered, err := v.TieredTotals()
 		if err != nil {
 			return lo, hi, err
 		}

@@ -12,7 +12,7 @@ import (
 // segments say so in their headers; of the others the times are read.
 func TimesSorted(v *stream.Snapshot) (bool, error) {
 	first, last := true, int64(0)
-	for p, err := range streamAPI.Outline(v, v.First(), v.End()) {
+	for p, err := range v.Outline(v.First(), v.End()) {
 		if errors.Is(err, stream.ErrDropped) {
 			continue
 		}

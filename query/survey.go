@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/format/index"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -35,7 +36,8 @@ func (q *Query) survey(where *tree) survey {
 			return survey{}
 		}
 		var list []part
-		for p, err := range streamAPI.PartsWhere(v, stream.Seq(from), stream.Seq(to), first, last, nil, nil, nil) {
+		for p, err := range streamAPI.PartsWhere(v, stream.Seq(from), stream.Seq(to),
+			index.Filter{First: first, Last: last}, nil) {
 			if err != nil || p.Remote() {
 				return survey{}
 			}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/format/index"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -71,7 +72,8 @@ func (n *node) checkTimes(ctx context.Context, snapshots []*stream.Snapshot) (no
 func areAllAfter(ctx context.Context, snapshots []*stream.Snapshot, ts int64) bool {
 	for _, v := range snapshots {
 		// Headers decide for sealed segments, because a check must not wait for a bucket.
-		for p, err := range streamAPI.PartsWhere(v, v.Oldest(), v.End(), math.MinInt64, ts-1, nil, nil, nil) {
+		for p, err := range streamAPI.PartsWhere(v, v.Oldest(), v.End(),
+			index.Filter{First: math.MinInt64, Last: ts - 1}, nil) {
 			if err != nil {
 				return false
 			}

@@ -17,7 +17,7 @@ func (x *execution) omitCutIntervals(ctx context.Context, q *query.Query) {
 	lastLacking, cause := int64(math.MinInt64), "retention has dropped some of their records"
 	for i, snap := range x.view.Snapshots {
 		if x.view.Start(i) > 0 {
-			lastLacking = max(lastLacking, streams.RetainedAfter(snap))
+			lastLacking = max(lastLacking, snap.RetainedAfter())
 		}
 	}
 	unit, interval := x.schema.Unit(), x.args.interval()

@@ -6,13 +6,10 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )
-
-var streams = stream.Internal(access.Key{})
 
 // A result that lacks records is an error, unless the argument partial is set. Queries differ only in where their
 // records begin: see history and retained.
@@ -41,12 +38,12 @@ func (x *execution) retained(ctx context.Context) (*query.Query, error) {
 		switch {
 		case x.args.has("from"):
 		case isTimeRange:
-			start = streams.StartSince(snap, since)
+			start = snap.StartSince(since)
 		default:
 			start = x.view.Start(i)
 		}
 		for _, d := range snap.Dropped() {
-			isOlder := streams.GoneBefore(snap, &d, since)
+			isOlder := snap.GoneBefore(&d, since)
 			isUnused := metafile.KindOf(d.Reason) == metafile.DropBefore
 			d.From, d.To = max(d.From, from), min(d.To, to)
 			switch gap := x.view.Locate(i, d); {

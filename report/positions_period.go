@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -222,7 +221,7 @@ func (x *execution) passReplacedGaps(q *query.Query) (failure func() error, _ er
 
 // goneUntil returns the latest time that the records of a gap may have had.
 func (x *execution) goneUntil(partition int, gap stream.DroppedError) int64 {
-	return stream.Internal(access.Key{}).GoneUntil(x.view.Snapshots[partition], gap.From)
+	return x.view.Snapshots[partition].GoneUntil(gap.From)
 }
 
 // passGaps is passReplacedGaps for the gaps that isReplaced accepts.

@@ -39,7 +39,7 @@ func (v *View) Close() {
 
 // Start returns where retention has left a partition. Unlike Snapshot.First, it does not hide records that were lost,
 // are missing without a reason, or are in another tier.
-func (v *View) Start(partition int) stream.Seq { return streams.Start(v.Snapshots[partition]) }
+func (v *View) Start(partition int) stream.Seq { return v.Snapshots[partition].Start() }
 
 // ends returns the next sequence number of each partition.
 func (v *View) ends() []stream.Seq {

@@ -8,7 +8,7 @@ import (
 // OpenIn is like Open, but accepts a file written in any schema version in h. id is the stream's ID. The tag in the
 // file's header selects the version, which File.Schema returns.
 func OpenIn(fsys disk.FS, path string, h *schema.History, id [16]byte) (*File, error) {
-	f, err := open(fsys, path)
+	f, err := open(disk.OrOS(fsys), path)
 	if err != nil {
 		return nil, err
 	}

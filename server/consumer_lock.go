@@ -6,7 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -14,8 +15,6 @@ import (
 
 // consumerLocksMax is how many consumer names a connection may hold. Each may cost a file descriptor.
 const consumerLocksMax = 4096
-
-var lockConsumer = stream.Internal(access.Key{}).LockConsumer
 
 // A consumerLock passes on the consumer requests of one wire handle or store.Consumer, and holds the name that
 // they lock. It can lock only once, so a holder that has lost its name is refused for good. See ADR 0053.
@@ -107,7 +106,7 @@ func (standalone) lockConsumer(h *Handle, name string, _ uint64) (free func(), e
 	if err != nil {
 		return nil, err
 	}
-	lock, err := lockConsumer(c)
+	lock, err := streamdir.LockConsumer(disk.OS(), h.Dir(), c.Name())
 	if err != nil {
 		return nil, err
 	}

@@ -5,16 +5,9 @@ import (
 	"errors"
 	"fmt"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
-)
-
-var (
-	consumerHeard  = stream.Internal(access.Key{}).ConsumerHeard
-	consumerMoves  = stream.Internal(access.Key{}).ConsumerMoves
-	consumerCommit = stream.Internal(access.Key{}).ConsumerCommit
 )
 
 // Consumer does something with a consumer of the stream for a principal, and returns where
@@ -60,14 +53,14 @@ func (standalone) consumer(_ context.Context, h *Handle, m *protocol.Commit,
 	if err := h.registry.checkIdentity(h.entry); err != nil {
 		return p, 0, err
 	}
-	c, err := consumerHeard(h.Dir(), m.Name, heard)
+	c, err := stream.ReopenConsumer(h.Dir(), m.Name, heard)
 	if err != nil {
 		return p, 0, err
 	}
 	switch m.Action {
 	case protocol.ActionPosition:
 	case protocol.ActionCommit:
-		err = consumerCommit(c, stream.Position{Seq: stream.Seq(m.Value), Horizon: stream.Seq(m.Horizon)})
+		err = c.CommitAt(stream.Position{Seq: stream.Seq(m.Value), Horizon: stream.Seq(m.Horizon)})
 	case protocol.ActionReset:
 		err = c.Reset(stream.Seq(m.Value))
 	case protocol.ActionHold:
@@ -77,7 +70,7 @@ func (standalone) consumer(_ context.Context, h *Handle, m *protocol.Commit,
 	default:
 		err = unknownAction(m.Action)
 	}
-	return c.Position(), consumerMoves(c), err
+	return c.Position(), c.Moves(), err
 }
 
 func (n clustered) consumer(ctx context.Context, h *Handle, m *protocol.Commit,

@@ -9,16 +9,16 @@ import (
 	"testing"
 
 	"example.com/ledger/client"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/streamtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
-var openOn = stream.Internal(access.Key{}).Open
+var openOn = streamtest.Open
 
 // A weakDisk is the system's, but the next sync of a journal fails when it is armed.
 type weakDisk struct {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"math"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/query"
@@ -64,7 +63,7 @@ type piece struct {
 func spanOf(ctx context.Context, n *stream.Snapshot, f *query.Filter,
 	from, to stream.Seq) (first, end stream.Seq, err error) {
 	var all []piece
-	for p, err := range stream.Internal(access.Key{}).Outline(n, from, to) {
+	for p, err := range n.Outline(from, to) {
 		var gone *stream.DroppedError
 		if errors.As(err, &gone) {
 			all = append(all, piece{stream.Part{First: max(from, gone.From), End: min(to, gone.To)}, true})

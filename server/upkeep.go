@@ -224,14 +224,14 @@ func (r *Registry) writer(name string) *stream.Stream {
 
 // tierOf returns OpenOptions.Tier for a writer. Unless the registry's options have their own, the writer
 // shares the upkeep's Worker, so that opening and closing it interrupts no upload and resets no counter.
-func (r *Registry) tierOf(name string) func(*stream.Stream) (stream.Tier, error) {
+func (r *Registry) tierOf(name string) func(*stream.Stream, stream.Tier) (stream.Tier, error) {
 	switch {
 	case r.o.Stream.Tier != nil:
 		return r.o.Stream.Tier
 	case r.upkeep == nil:
 		return tier.Attend(r.o.Tier)
 	}
-	return func(s *stream.Stream) (stream.Tier, error) {
+	return func(s *stream.Stream, _ stream.Tier) (stream.Tier, error) {
 		w := r.upkeep.setTier(r.upkeep.stream(name), s.Info())
 		if w == nil {
 			return nil, errors.New("the stream no longer has a bucket")

@@ -1,10 +1,10 @@
 package server
 
 import (
+	"context"
 	"errors"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/partition"
@@ -18,8 +18,6 @@ const (
 	briefRetryLocked = 2 * time.Second // after another writer had it
 	briefRetry       = time.Minute     // after a failure, or a recovery that may have left work undone
 )
-
-var openWriterOn = stream.Internal(access.Key{}).Open
 
 // openAndClose recovers a stream, and applies its policy unless it has a bucket: opening does both.
 func (u *upkeep) openAndClose(k *upkept, recovering bool) {
@@ -85,9 +83,9 @@ func planUnlessLocked(dir string) ([]retention.Dropped, error) {
 // confirmed is a stream.Tier that confirms segments that were found in the bucket just before.
 type confirmed []retention.Dropped
 
-func (c confirmed) attach(*stream.Stream) (stream.Tier, error) { return c, nil }
+func (c confirmed) attach(*stream.Stream, stream.Tier) (stream.Tier, error) { return c, nil }
 
-func (c confirmed) Confirm(chosen []retention.Dropped) (sure []retention.Dropped, err error) {
+func (c confirmed) Confirm(_ context.Context, chosen []retention.Dropped) (sure []retention.Dropped, err error) {
 	there := make(map[retention.Segment]bool, len(c))
 	for _, d := range c {
 		there[d.Segment] = true
@@ -100,13 +98,15 @@ func (c confirmed) Confirm(chosen []retention.Dropped) (sure []retention.Dropped
 	return sure, nil
 }
 
-func (confirmed) View(stream.Seq) (stream.RemoteView, error) { return nil, stream.ErrTiered }
-func (confirmed) Stats() stream.TierStats                    { return stream.TierStats{} }
-func (confirmed) Close() error                               { return nil }
+func (confirmed) View(context.Context, stream.Seq) (stream.RemoteView, error) {
+	return nil, stream.ErrTiered
+}
+func (confirmed) Stats() stream.TierStats { return stream.TierStats{} }
+func (confirmed) Close() error            { return nil }
 
 // withBriefWriter opens a closed stream, calls f and closes it. The registry's users wait meanwhile, and so do
 // other processes on Linux. It returns stream.ErrLocked at once if the stream is open, here or elsewhere.
-func (r *Registry) withBriefWriter(name string, withTier func(*stream.Stream) (stream.Tier, error),
+func (r *Registry) withBriefWriter(name string, withTier func(*stream.Stream, stream.Tier) (stream.Tier, error),
 	f func(*stream.Stream) error) error {
 	e := &entry{name: name, closing: true, ready: make(chan struct{}), gone: make(chan struct{})}
 	close(e.ready)
@@ -125,7 +125,8 @@ func (r *Registry) withBriefWriter(name string, withTier func(*stream.Stream) (s
 	}()
 	o := r.o.Stream
 	o.Control, o.Tier = nil, withTier
-	s, err := openWriterOn(disk.Briefly(), r.dir(name), o)
+	o.FS = disk.Briefly()
+	s, err := stream.Open(r.dir(name), o)
 	if err != nil {
 		return err
 	}

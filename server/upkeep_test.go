@@ -215,7 +215,7 @@ func TestUpkeepRecoversACrashedStream(t *testing.T) {
 
 // Uploads go on through an open and an idle close, and follow a change of the bucket.
 func TestUpkeepOfAStreamWithClients(t *testing.T) {
-	for name, own := range map[string]func(*stream.Stream) (stream.Tier, error){
+	for name, own := range map[string]func(*stream.Stream, stream.Tier) (stream.Tier, error){
 		"shared": nil, "own tier": tier.Serve(tier.Options{}),
 	} {
 		t.Run(name, func(t *testing.T) {

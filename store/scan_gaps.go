@@ -31,7 +31,7 @@ func (s *scanner) beginAtStart(v *report.View) {
 	for i, snap := range v.Snapshots {
 		start := v.Start(i)
 		if s.isTimeRange {
-			start = streams.StartSince(snap, s.since)
+			start = snap.StartSince(s.since)
 		} else if s.request.From == nil {
 			s.starts = append(s.starts, start)
 		}
@@ -47,7 +47,7 @@ func (s *scanner) lacks(snap *stream.Snapshot, partition int, gap *stream.Droppe
 		s.starts[partition] = max(s.starts[partition], gap.To)
 		return false
 	}
-	return !streams.GoneBefore(snap, gap, s.since)
+	return !snap.GoneBefore(gap, s.since)
 }
 
 // findUnconfirmed notes that acknowledged records may follow the end of the scan. A scan that follows waits for them.

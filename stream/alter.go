@@ -37,11 +37,13 @@ type Change struct {
 // Alter changes the settings of a stream that nobody has open for writing: it opens the
 // stream, calls Stream.Alter and closes it. It applies neither the old retention policy nor the new one.
 // Errors: those of both.
-func Alter(dir string, c Change, o OpenOptions) (Info, error) { return alterOn(disk.OS(), dir, c, o) }
+func Alter(dir string, c Change, o OpenOptions) (Info, error) {
+	return alterOn(disk.OrOS(o.FS), dir, c, o)
+}
 
 // alterOn is Alter on another disk, for the tests of this module.
 func alterOn(fsys disk.FS, dir string, c Change, o OpenOptions) (Info, error) {
-	o.maintenance = true
+	o.Maintenance = true
 	s, err := openOn(fsys, dir, o)
 	if err != nil {
 		return Info{}, err
@@ -73,7 +75,7 @@ func (s *Stream) Alter(c Change) (Info, error) {
 		s.obsoleteFiles.using.Lock()
 		defer s.obsoleteFiles.using.Unlock()
 	}
-	info, err := old.with(c)
+	info, err := old.With(c)
 	var done func(error)
 	if err == nil {
 		done, err = s.beginAlter(old, info)
@@ -271,8 +273,8 @@ func (s *Stream) spareFits(n, capacity int) bool {
 	return err == nil && e.Size == journal.Size(capacity, s.width)
 }
 
-// with returns the stream's facts with a change made to them.
-func (i Info) with(c Change) (Info, error) {
+// With returns the stream's facts with a change made to them.
+func (i Info) With(c Change) (Info, error) {
 	if c.Durability != nil {
 		i.Durability = *c.Durability
 		if i.Durability == Commit && c.SyncEvery == nil {

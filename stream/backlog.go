@@ -49,13 +49,13 @@ func (s *Stream) appendingFor(ctx context.Context) *Stream {
 	if !s.limitsLag.Load() {
 		return s
 	}
-	return internalAPI{}.StreamFor(ctx, s)
+	return s.WithContext(ctx)
 }
 
 // awaitConsumersLocked waits until the slowest named consumer is near enough for a new
 // segment. Under mu, which it releases meanwhile. The wait also ends with the handle's request.
 func (s *Stream) awaitConsumersLocked() error {
-	ctx := cmp.Or(s.ctx, context.Background())
+	ctx := orBackground(s.ctx)
 	for poll := backlogPollMin; ; poll = min(2*poll, backlogPollMax) {
 		end := s.appended
 		s.mu.Unlock()

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"context"
 	"errors"
 	"math/rand/v2"
 	"testing"
@@ -16,8 +17,8 @@ import (
 // snapshotRemote serves the segments of a snapshot as a bucket would.
 type snapshotRemote struct{ *Snapshot }
 
-func (r snapshotRemote) View(Seq) (RemoteView, error) { return r, nil }
-func (r snapshotRemote) Close()                       {}
+func (r snapshotRemote) View(context.Context, Seq) (RemoteView, error) { return r, nil }
+func (r snapshotRemote) Close()                                        {}
 
 func (r snapshotRemote) Find(seq Seq) (*segment.File, Seq, error) {
 	p, _ := r.find(uint64(seq), 0)

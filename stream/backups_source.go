@@ -105,7 +105,7 @@ func (b backupPart) Acquire() (segment.Segment, error) { return b.p.acquireStore
 func (b backupPart) Release()                          { b.p.Release() }
 
 func (b backupPart) Download() (image []byte, ok bool, err error) {
-	archive, ok := b.p.n.remote.view.(ArchiveView)
+	archive, ok := b.p.n.remote.view.(archiveView)
 	if !ok {
 		return nil, false, nil
 	}

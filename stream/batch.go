@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/base/lease"
+	"example.com/ledger/internal/format/index"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
@@ -141,7 +142,7 @@ func (p Part) each(yield func(Batch, error) bool) bool {
 func (snap *Snapshot) TimeRange(from, to int64) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
 		inRange := func(p Part) bool { return p.file.Header().MinTime < to }
-		filter := partFilter{first: from, last: to, catalogue: true, wanted: inRange}
+		filter := partFilter{Filter: index.Filter{First: from, Last: to}, catalogue: true, wanted: inRange}
 		for p, err := range snap.partsBy(snap.Oldest(), snap.End(), filter) {
 			if gap, ok := errors.AsType[*DroppedError](err); ok {
 				if gap.Is(ErrTiered) && !snap.startsBefore(gap.To, from) && !yield(Batch{}, err) {

@@ -148,7 +148,7 @@ func TestWrongCatalogueDeletesNothing(t *testing.T) {
 	defer snap.Close()
 	for p, err := range snap.Parts(99, 103) {
 		c.must(err)
-		err = internalAPI{}.CheckPart(t.Context(), p)
+		err = p.Check(t.Context())
 		if wrong := p.First == 100 || p.First == 101; errors.Is(err, ErrCorrupt) != wrong {
 			t.Errorf("segment %d: %v", p.First, err)
 		}

@@ -19,7 +19,7 @@ type stagedBase struct {
 }
 
 // BaseID identifies the stream's base file.
-func (internalAPI) BaseID(s *Stream) compaction.BaseID { return s.baseID() }
+func (r *Replica) BaseID() compaction.BaseID { return r.s.baseID() }
 
 func (s *Stream) baseID() compaction.BaseID {
 	s.mu.Lock()
@@ -29,8 +29,9 @@ func (s *Stream) baseID() compaction.BaseID {
 
 // PlanPass plans a replica's next compaction pass, over the records with seq < limit. ok is false if there is nothing
 // to do. The third result reports whether the limit has excluded any segments.
-func (internalAPI) PlanPass(s *Stream, limit uint64, now time.Time,
+func (r *Replica) PlanPass(limit uint64, now time.Time,
 	onlyIfDue bool) (plan compaction.Plan, ok, limited bool, _ error) {
+	s := r.s
 	if !onlyIfDue {
 		if err := s.awaitSealer(); err != nil {
 			return plan, false, false, err
@@ -46,7 +47,8 @@ func (internalAPI) PlanPass(s *Stream, limit uint64, now time.Time,
 }
 
 // StageBase builds the base file for a plan without committing it. If the file is already staged, it is reused.
-func (internalAPI) StageBase(ctx context.Context, s *Stream, plan compaction.Plan) (compaction.BaseID, error) {
+func (r *Replica) StageBase(ctx context.Context, plan compaction.Plan) (compaction.BaseID, error) {
+	s := r.s
 	s.compactor.passes.Lock()
 	defer s.compactor.passes.Unlock()
 	return s.stageBase(ctx, plan)
@@ -85,8 +87,9 @@ func (s *Stream) stageBase(ctx context.Context, plan compaction.Plan) (id compac
 // CommitBase completes a compaction pass that the cluster has agreed on, and builds the file first if necessary. It
 // does nothing if the stream has the agreed base file or a newer one. The error is ErrCorrupt if the replica's file
 // differs from the agreed file.
-func (internalAPI) CommitBase(ctx context.Context, s *Stream, plan compaction.Plan, agreed compaction.BaseID,
+func (r *Replica) CommitBase(ctx context.Context, plan compaction.Plan, agreed compaction.BaseID,
 	at time.Time) error {
+	s := r.s
 	s.compactor.passes.Lock()
 	defer s.compactor.passes.Unlock()
 	if !s.baseID().Before(agreed) {

@@ -5,13 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"iter"
 	"math"
-	"path/filepath"
 
-	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // A Start is where a consumer begins that has no position yet. The zero value is
@@ -70,9 +68,9 @@ func (s Start) In(n *Snapshot) (Seq, error) {
 	return n.withGapsBefore(n.oldestKept(), nil), nil
 }
 
-// position is In as a position. Only FromSeq continues an earlier read. Any other start is that of a reader
+// Position is In as a position. Only FromSeq continues an earlier read. Any other start is that of a reader
 // without records, which needs none of the tombstones that a base file omits.
-func (s Start) position(n *Snapshot) (Position, error) {
+func (s Start) Position(n *Snapshot) (Position, error) {
 	seq, err := s.In(n)
 	if err != nil || s.kind != startTime {
 		return n.Position(seq), err
@@ -190,7 +188,7 @@ func consume(ctx context.Context, from follower, name string, o ConsumeOptions, 
 	c, err := place.consumer(name)
 	if err == nil && !o.Shared {
 		var lock io.Closer
-		if lock, err = c.lock(); err == nil {
+		if lock, err = streamdir.LockConsumer(c.fsys, c.dir, c.Name()); err == nil {
 			defer lock.Close()
 			c, err = place.consumer(name) // who had the lock has moved it
 		}
@@ -295,33 +293,11 @@ func (c *Consumer) begin(ctx context.Context, from follower, at Start) error {
 	}
 	defer n.Close()
 	n.remote.ctx = ctx
-	p, err := at.position(n)
+	p, err := at.Position(n)
 	if err != nil {
 		return err
 	}
 	return c.reset(true, p)
-}
-
-// lockSuffix is that of the directory, next to a consumer's file, whose lock is the name's.
-const lockSuffix = ".lock"
-
-// lock makes the consumer's name exclusive until it is closed.
-func (c *Consumer) lock() (io.Closer, error) {
-	dir := filepath.Join(c.dir, metafile.Consumers, c.c.Name+lockSuffix)
-	l, err := c.fsys.Lock(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		if _, err = consumersFolder(c.fsys, c.dir); err == nil {
-			err = disk.MakeDirs(c.fsys, dir)
-		}
-		if err != nil {
-			return nil, err
-		}
-		l, err = c.fsys.Lock(dir)
-	}
-	if errors.Is(err, ErrLocked) {
-		return nil, fmt.Errorf("%w: %s", ErrConsumerBusy, c.c.Name)
-	}
-	return l, err
 }
 
 // A program on another machine has a consumer open over many requests, and each of them opens it
@@ -330,9 +306,9 @@ func (c *Consumer) lock() (io.Closer, error) {
 // unheard is the number of moves of a consumer that isn't there, or that a program hasn't heard of.
 const unheard = math.MaxUint64
 
-// consumerHeard is OpenConsumer for a program that last heard of the consumer when moves returned
+// ReopenConsumer is OpenConsumer for a program that last heard of the consumer when Moves returned
 // that: Commit is refused as if it had been open since.
-func consumerHeard(dir, name string, moves uint64) (*Consumer, error) {
+func ReopenConsumer(dir, name string, moves uint64) (*Consumer, error) {
 	c, err := OpenConsumer(dir, name)
 	if err == nil && moves != unheard {
 		c.known, c.c.Moves = true, min(c.c.Moves, moves)
@@ -340,8 +316,8 @@ func consumerHeard(dir, name string, moves uint64) (*Consumer, error) {
 	return c, err
 }
 
-// moves returns how often the position was set, not committed; unheard if there is no such consumer.
-func (c *Consumer) moves() uint64 {
+// Moves returns how often the position was set, not committed; math.MaxUint64 if there is no such consumer.
+func (c *Consumer) Moves() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.known {

@@ -125,10 +125,10 @@ func (c *Consumer) Held() uint64 {
 // is on disk. It goes forward only: below the position the error is ErrRange. It
 // is not compared with the stream's end. Where somebody has removed the consumer since it
 // was opened, the error is ErrConsumerRemoved.
-func (c *Consumer) Commit(next Seq) error { return c.commit(Position{Seq: next}) }
+func (c *Consumer) Commit(next Seq) error { return c.CommitAt(Position{Seq: next}) }
 
-// commit is Commit with a horizon. It ignores the stream and the lineage of p.
-func (c *Consumer) commit(p Position) error {
+// CommitAt is Commit with a horizon. It ignores the stream and the lineage of p.
+func (c *Consumer) CommitAt(p Position) error {
 	return c.change(false, func(m *metafile.Consumer, now metafile.Consumer, ls []metafile.Lineage) error {
 		return moveTo(m, now, p, metafile.Current(ls))
 	})
@@ -215,7 +215,7 @@ func (c *Consumer) change(again bool, f edit) error {
 	if err != nil {
 		return fmt.Errorf("ledger: consumer %s: %w", c.c.Name, err)
 	}
-	folder, err := consumersFolder(c.fsys, c.dir)
+	folder, err := streamdir.MakeConsumersFolder(c.fsys, c.dir)
 	if err != nil {
 		return err
 	}
@@ -264,20 +264,6 @@ func (c *Consumer) change(again bool, f edit) error {
 func (c *Consumer) setAside(name string) bool {
 	_, err := c.fsys.Stat(filepath.Join(c.dir, metafile.Quarantine, name+streamdir.ConsumerSuffix))
 	return err == nil
-}
-
-// consumersFolder makes the folder of the consumers. A link there leads out of the stream,
-// and is not followed.
-func consumersFolder(fsys disk.FS, dir string) (string, error) {
-	folder := filepath.Join(dir, metafile.Consumers)
-	if err := disk.MakeDirs(fsys, folder); err != nil {
-		return "", err
-	}
-	e, err := fsys.Stat(folder)
-	if err == nil && !e.Dir {
-		err = &CorruptError{Path: folder, Offset: -1, Detail: "not a directory"}
-	}
-	return folder, err
 }
 
 // lineages returns those of the stream, if it is still the one that was opened.
@@ -387,7 +373,7 @@ func (snap *Snapshot) consumers(fsys disk.FS, dir string, id [16]byte) ([]Consum
 		return nil, err
 	}
 	if st.FilesErr == nil { // otherwise the bucket may be unreachable
-		cold, err := snap.tieredTotals()
+		cold, err := snap.TieredTotals()
 		if err != nil {
 			return nil, err
 		}

@@ -85,7 +85,6 @@
 //
 // # Plumbing
 //
-// Programs need not use these names, which are exported for Ledger's other packages: [Internal],
-// [DropAction], [Action], [Evidence], [Tier], [Remote], [RemoteView], [ArchiveView],
-// [TierRequestTimes] and [Part].
+// Programs need not use these names, which are exported for Ledger's other packages: [Internal], [Replica] and its
+// functions, [Action], [Evidence], [Tier], [Remote], [RemoteView], [TierRequestTimes] and [Part].
 package stream

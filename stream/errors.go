@@ -46,7 +46,7 @@ var (
 	ErrBatchTooLarge = errors.New("ledger: batch too large")
 	// ErrDropped: the records are not there: retention, a loss or a repair took them, or
 	// the stream begins above them.
-	ErrDropped = errors.New("ledger: dropped")
+	ErrDropped = streamdir.ErrDropped
 	// ErrTiered matches a DroppedError for records that were moved to a bucket that this reader
 	// does not have. Set ReadOptions.Remote to read them.
 	ErrTiered = errors.New("ledger: records were moved to a bucket")
@@ -71,7 +71,7 @@ var (
 	ErrStreamChanged = errors.New("ledger: the stream in this directory was replaced; reopen it without a cursor")
 	// ErrConsumerBusy: another loop reads under this consumer's name, in this process or
 	// another, and its name is exclusive.
-	ErrConsumerBusy = errors.New("ledger: this consumer's name is in use")
+	ErrConsumerBusy = streamdir.ErrConsumerBusy
 	// ErrConsumerMoved: somebody has set the consumer's position since it was opened, an
 	// operator perhaps. Nothing was committed: open it again, and go on where it is.
 	ErrConsumerMoved = errors.New("ledger: the consumer's position was changed by another client")

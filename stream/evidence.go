@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"path/filepath"
 	"time"
 
@@ -26,7 +25,7 @@ const EventEvidence EventKind = "evidence"
 type Evidence interface {
 	// Begin durably records the intent to perform an action, and signs a checkpoint that covers the affected records.
 	// The caller performs the action only if err is nil, and then calls done with the action's error.
-	Begin(a Action) (done func(error), err error)
+	Begin(ctx context.Context, a Action) (done func(error), err error)
 	// Sealed announces a new sealed segment. It must not block.
 	Sealed()
 	// Stats returns the current statistics. It does not block.
@@ -93,7 +92,10 @@ func (s *Stream) startEvidence() {
 	if s.evidenceEnded || s.evidenceStart == nil || s.replica || !s.Info().Evidence {
 		return
 	}
-	e, err := s.evidenceStart(s.As(""))
+	own := s.As("")
+	signed := func() { own.applyPolicyUnasked(unlinkAtOnce) }
+	failed := func(err error) { own.emit(Event{Kind: EventEvidence, Err: err}) }
+	e, err := s.evidenceStart(own, signed, failed)
 	if err != nil {
 		s.emit(Event{Kind: EventEvidence, Err: err})
 		return
@@ -137,12 +139,12 @@ func (s *Stream) beginAction(a Action) (done func(error), err error) {
 		return nil, ErrNoSigner
 	}
 	a.Principal = s.principal
-	done, err = s.beginWith(*e, a)
+	done, err = (*e).Begin(orBackground(s.ctx), a)
 	// If the disk is full, delete the file that reserves space and retry, so that retention can still free the disk.
 	reserve := filepath.Join(s.dir, metafile.Reserve)
 	if a.Kind != ActionAlter && errors.Is(err, ErrNoSpace) && s.fsys.Remove(reserve) == nil {
 		if err = disk.SyncNames(s.fsys, s.dir); err == nil {
-			done, err = s.beginWith(*e, a)
+			done, err = (*e).Begin(orBackground(s.ctx), a)
 		}
 		if err != nil {
 			s.keepReserve()
@@ -173,8 +175,8 @@ func (s *Stream) beginAlter(old, info Info) (done func(error), err error) {
 	return s.beginAction(Action{Kind: ActionAlter, After: info})
 }
 
-// DropAction returns the Action that describes removing the chosen segments from the local disk.
-func DropAction(chosen []retention.Dropped, tiered bool) Action {
+// dropAction returns the Action that describes removing the chosen segments from the local disk.
+func dropAction(chosen []retention.Dropped, tiered bool) Action {
 	a := Action{Kind: ActionDelete}
 	if tiered {
 		a.Kind = ActionTier
@@ -190,47 +192,10 @@ func DropAction(chosen []retention.Dropped, tiered bool) Action {
 	return a
 }
 
-func (internalAPI) FS(s *Stream) disk.FS { return s.fsys }
-
-func (internalAPI) Emit(s *Stream, e Event) { s.emit(e) }
-
 // Evidence returns the signer that OpenOptions.Evidence created, or nil.
-func (internalAPI) Evidence(s *Stream) Evidence {
+func (s *Stream) Evidence() Evidence {
 	if e := s.evidence.Load(); e != nil {
 		return *e
 	}
 	return nil
-}
-
-func (internalAPI) Begin(s *Stream, a Action) (done func(error), err error) { return s.beginAction(a) }
-
-// InfoWith returns the settings that Alter would store.
-func (internalAPI) InfoWith(i Info, c Change) (Info, error) { return i.with(c) }
-
-// BucketFirst returns the first sequence number in the snapshot's bucket. ok is false if no bucket can be read.
-func (internalAPI) BucketFirst(snap *Snapshot) (first uint64, ok bool) {
-	if snap.remote.source == nil {
-		return 0, false
-	}
-	view, err := snap.remote.open(snap.v)
-	if err != nil {
-		return 0, false
-	}
-	first = uint64(view.First())
-	return first, first != math.MaxUint64
-}
-
-// CheckPart verifies the whole file of a part, including the min and max values that readers use to skip the file.
-func (internalAPI) CheckPart(ctx context.Context, p Part) error {
-	if p.file == nil {
-		return nil
-	}
-	f := p.n.remote.current(p.file)
-	if err := f.Check(ctx); err != nil {
-		return err
-	}
-	if err := p.checkCatalogues(f); err != nil {
-		return err
-	}
-	return p.n.checkIndex(ctx, f)
 }

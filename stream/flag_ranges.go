@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"sync/atomic"
 
+	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/journal"
 )
 
@@ -32,16 +33,9 @@ type flagQuestion struct {
 	mask     int64
 }
 
-// LacksFlags reports whether the part's min and max for field prove that no value has any bit of mask set.
-func (internalAPI) LacksFlags(p Part, field int, mask int64) bool {
-	lo, hi, ok := p.Bounds(field)
-	below := bits.TrailingZeros64(uint64(mask))
-	return ok && lo>>below == hi>>below && lo&mask == 0
-}
-
 // FlaggedRanges yields, in order, the subranges of [from, to) that may have a bit of mask set in field. It omits most
-// of the segments for which LacksFlags is true.
-func (internalAPI) FlaggedRanges(snap *Snapshot, from, to uint64, field int, mask int64) iter.Seq2[uint64, uint64] {
+// of the segments whose min and max prove that no value has such a bit.
+func (snap *Snapshot) FlaggedRanges(from, to uint64, field int, mask int64) iter.Seq2[uint64, uint64] {
 	return func(yield func(from, to uint64) bool) {
 		next, end := from, min(to, snap.end)
 		worthwhile := snap.base == nil && (len(snap.v.files) >= flagFilesMin || len(snap.v.drops) > 0)
@@ -72,8 +66,8 @@ func (snap *Snapshot) unflaggedIn(block journal.Range, field int, mask int64,
 		return known.ranges
 	}
 	var ranges []journal.Range
-	for p, err := range snap.outline(Seq(block.From), Seq(block.To)) {
-		if err != nil || !p.inIndexState() || !(internalAPI{}).LacksFlags(p, field, mask) {
+	for p, err := range snap.Outline(Seq(block.From), Seq(block.To)) {
+		if err != nil || !p.inIndexState() || !index.LacksBits(p, field, mask) {
 			continue
 		}
 		h := p.file.Header()

@@ -12,7 +12,7 @@ import (
 
 // GoneUntil returns the latest ts among the deleted or lost records with seq >= from, or math.MinInt64 if there are
 // none. Records that are in a bucket, or that compaction has superseded, do not count.
-func (internalAPI) GoneUntil(snap *Snapshot, from Seq) int64 {
+func (snap *Snapshot) GoneUntil(from Seq) int64 {
 	latest := int64(math.MinInt64)
 	for gap := range snap.goneFrom(from) {
 		latest = max(latest, snap.latestIn(gap))

@@ -70,6 +70,7 @@ func (s indexSource) Local(from, to uint64) bool {
 }
 
 // Index returns a view of the snapshot's index. The view is empty with ReadOptions.Recheck, which trusts no index.
+// It cannot be public, because the view takes the index's hashes, which are internal.
 func (internalAPI) Index(snap *Snapshot) index.View {
 	if snap.base != nil { // the snapshot was taken with Recheck (snap.base is not compaction's base file)
 		return index.View{}
@@ -85,7 +86,7 @@ type IndexStatus struct {
 }
 
 // IndexStatus returns the status of the snapshot's index. It does not contact the bucket.
-func (internalAPI) IndexStatus(snap *Snapshot) (status IndexStatus) {
+func (snap *Snapshot) IndexStatus() (status IndexStatus) {
 	place, history := snap.gone.indexPlace(), snap.Versions()
 	settings, _ := place.ReadSettings() // package verify reports unreadable settings
 	fields := settings.Fields(history)

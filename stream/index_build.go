@@ -55,7 +55,7 @@ func (r *Reader) buildIndex(ctx context.Context, o IndexOptions) (none IndexStat
 		return none, err
 	}
 	defer snap.Close()
-	internalAPI{}.SnapshotFor(ctx, snap)
+	snap.SetContext(ctx)
 	settings, err := o.save(place)
 	if err != nil {
 		return none, err
@@ -80,7 +80,7 @@ func (r *Reader) buildIndex(ctx context.Context, o IndexOptions) (none IndexStat
 		_, err = pass.add(b, 0, snap.end)
 	}
 	finished := b.Finish() // even after an error, to keep the work done so far
-	return internalAPI{}.IndexStatus(snap), cmp.Or(err, finished, pass.damage)
+	return snap.IndexStatus(), cmp.Or(err, finished, pass.damage)
 }
 
 func (o IndexOptions) check(s *schema.Schema) error {
@@ -146,7 +146,7 @@ func (x *indexPass) add(b *index.Builder, from, to uint64) (whole bool, _ error)
 	snap := x.snap
 	first := max(snap.First(), snap.Horizon())
 	whole = true
-	for p, err := range snap.outline(max(first, Seq(from)), min(snap.End(), Seq(to))) {
+	for p, err := range snap.Outline(max(first, Seq(from)), min(snap.End(), Seq(to))) {
 		if err == nil && b.Covered(uint64(p.First)) == uint64(p.First) {
 			err = p.addTo(b)
 		}

@@ -16,5 +16,8 @@ func ReadInfo(dir string) (Info, error) {
 	return info, nil
 }
 
+// ReadInfoOn is ReadInfo on the file system fsys: see OpenOptions.FS. Its errors do not repeat dir.
+func ReadInfoOn(fsys disk.FS, dir string) (Info, error) { return readInfo(disk.OrOS(fsys), dir) }
+
 // Exists reports whether the consumer has a stored position.
-func (c *Consumer) Exists() bool { return c.moves() != unheard }
+func (c *Consumer) Exists() bool { return c.Moves() != unheard }

@@ -54,7 +54,8 @@ func (s *Stream) lockKeys() error {
 	return err
 }
 
-// DeclareKeys makes all later drops save the unique keys of the records that are inside the time window w.
+// DeclareKeys makes all later drops save the unique keys of the records that are inside the time window w. It
+// cannot be public, because a window binds all later writers, and only the store's check for duplicates uses the keys.
 func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error {
 	if err := s.lockKeys(); err != nil {
 		return err
@@ -83,7 +84,8 @@ func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error {
 
 // SaveKeysAhead saves the unique keys of segments that are about to be dropped. Saving is the slow part of a drop, so
 // call this first if the drop will block appends. Errors are ignored, because the drop tries again.
-func (internalAPI) SaveKeysAhead(s *Stream, chosen []retention.Dropped) {
+func (r *Replica) SaveKeysAhead(chosen []retention.Dropped) {
+	s := r.s
 	if s.lockKeys() != nil {
 		return
 	}
@@ -148,7 +150,7 @@ func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 	defer s.startMergingKeys() // the merge also removes key files that a failure leaves behind
 	for _, r := range f.Rules {
 		// Record in r which earlier drops saved no keys, before drops.json merges their ranges with this drop's range.
-		snap.countAllUnsaved(r)
+		snap.savedKeys().CountAllUnsaved(r)
 		if err := snap.addKeys(r, chosen, r.Expired(s.keys.now)); err != nil {
 			return err
 		}

@@ -58,7 +58,7 @@ func (q keyedQueue) drop() (saved int, gone int64) {
 	snap, err := q.s.Snapshot()
 	q.ok(err)
 	defer snap.Close()
-	gaps, err := internalAPI{}.MissingKeys(snap, "id", 0)
+	gaps, err := internalAPI{}.SavedKeys(snap).Missing("id", 0)
 	q.ok(err)
 	place := q.s.gone.keyPlace()
 	f, err := place.Read()
@@ -210,7 +210,7 @@ func TestSavedKeysDoNotKeepADiskFull(t *testing.T) {
 		distance uint64
 		want     bool
 	}{{99, 1, true}, {100, 1, false}, {99, 2, false}} {
-		if _, found := (internalAPI{}).FirstWithoutKeys(snap, c.after, c.distance); found != c.want {
+		if _, found := (internalAPI{}).SavedKeys(snap).FirstWithoutKeys(c.after, c.distance); found != c.want {
 			t.Errorf("%+v: %v", c, found)
 		}
 	}
@@ -221,7 +221,7 @@ func TestSavedKeysAheadSpareTheDrop(t *testing.T) {
 		q := newKeyedQueue(t)
 		chosen, err := q.s.Retain(retention.Policy{BeforeSeq: 1}, true)
 		q.ok(err)
-		internalAPI{}.SaveKeysAhead(q.s, chosen)
+		(&Replica{q.s}).SaveKeysAhead(chosen)
 		if lengthened {
 			q.ok(internalAPI{}.DeclareKeys(q.s, savedkeys.Window{Fields: "id", Span: 60}))
 		}

@@ -23,7 +23,7 @@ import (
 // if it is not there. When it returns, the empty stream is on disk. Other files
 // in dir are left alone, and an interrupted Remove is finished.
 // Errors: ErrOption, ErrExists, ErrLocked, ErrNoSpace.
-func Create(dir string, o Options) (*Stream, error) { return createOn(disk.OS(), dir, o) }
+func Create(dir string, o Options) (*Stream, error) { return createOn(disk.OrOS(o.FS), dir, o) }
 
 // createOn is Create on another disk, for the tests of this module.
 func createOn(fsys disk.FS, dir string, o Options) (*Stream, error) {
@@ -148,7 +148,7 @@ func inUse(fsys disk.FS, path string) (bool, error) {
 // records are not there the error is ErrCorrupt with their range, and nothing
 // is changed. Errors: ErrNotFound, ErrLocked, ErrCorrupt, ErrVersion,
 // ErrSchemaMismatch, ErrDurabilityMismatch.
-func Open(dir string, o OpenOptions) (*Stream, error) { return openOn(disk.OS(), dir, o) }
+func Open(dir string, o OpenOptions) (*Stream, error) { return openOn(disk.OrOS(o.FS), dir, o) }
 
 // openOn is Open on another disk, for the tests of this module.
 func openOn(fsys disk.FS, dir string, o OpenOptions) (*Stream, error) {
@@ -289,7 +289,7 @@ func newStream(fsys disk.FS, info Info, o OpenOptions) *Stream {
 	s := &Stream{engine: &engine{fsys: fsys, dir: info.Dir, now: orNow(o.Now),
 		writeStallTimeout: o.WriteStallTimeout,
 		onSync:            o.OnSync,
-		id:                info.ID, maintenance: o.maintenance,
+		id:                info.ID, maintenance: o.Maintenance,
 		commit: info.Durability == Commit, replica: info.Durability == Replicated}}
 	s.setBacklog(cmp.Or(o.Backlog, info.Backlog))
 	s.useInfoLocked(info)

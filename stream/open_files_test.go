@@ -163,7 +163,7 @@ func TestWindowsReplacesSegmentThatWasRead(t *testing.T) {
 		noError(t, snap.Close())
 		content := must[[]byte](t)(streamdir.Read(w.fsys, filepath.Join("/s", segment.Name(0)), 1<<20))
 		noError(t, disk.Make(w.fsys, "/s/healed.tmp", true, disk.Content(content)))
-		noError(t, w.s.replaceFile("/s/healed.tmp"))
+		noError(t, (&Replica{w.s}).ReplaceFile("/s/healed.tmp"))
 		w.read(0, 5)
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"math"
 	"time"
 
+	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
@@ -109,16 +110,18 @@ type Options struct {
 	// not call the stream, which would wait for itself.
 	OnSync func(took time.Duration)
 
-	Control func(*Stream) (io.Closer, error) // as in OpenOptions; not stored
-	Tier    func(*Stream) (Tier, error)      // as in OpenOptions; not stored
+	Control func(*Stream) (io.Closer, error)  // as in OpenOptions; not stored
+	Tier    func(*Stream, Tier) (Tier, error) // as in OpenOptions; not stored
 
-	Evidence func(*Stream) (Evidence, error) // as in OpenOptions; not stored
+	Evidence func(*Stream, func(), func(error)) (Evidence, error) // as in OpenOptions; not stored
 
 	// History, if not nil, gives the new stream all schema versions of another one. Schema must be one of them.
 	History *schema.History
 
 	// Meanings states how queries read the fields. With nil they go by the fields' names.
 	Meanings *schema.Meanings
+
+	FS disk.FS // as in OpenOptions; not stored
 
 	replica *[16]byte // the id of a replicated stream: see replica.go
 }
@@ -158,16 +161,23 @@ type OpenOptions struct {
 	// altered. What it returns keeps the bucket up to date, confirms what retention drops,
 	// and shows snapshots what was dropped. tier.Serve makes one. Without it retention drops
 	// nothing of a tiered stream. Where it fails the stream is open all the same, and there
-	// is an EventNoTier.
-	Tier func(*Stream) (Tier, error)
+	// is an EventNoTier. last is the Tier that an Alter has closed, or nil; its successor continues the counters.
+	Tier func(s *Stream, last Tier) (Tier, error)
 
 	// Evidence, if not nil, is called once a stream with tamper evidence is open, or when that is enabled.
 	// evidence.Serve makes one. Without it such a stream accepts appends, but signs nothing, and Alter and
 	// retention fail with ErrNoSigner. If it fails, the stream stays open and there is an EventEvidence.
-	Evidence func(*Stream) (Evidence, error)
+	// The signer calls signed after each checkpoint, which lets retention run, and failed to report an EventEvidence.
+	Evidence func(s *Stream, signed func(), failed func(error)) (Evidence, error)
 
-	replica     bool // the caller is package cluster
-	maintenance bool // the standing policy is not applied: see retain_periodic.go
+	// Maintenance keeps the writer from applying the stored retention policy by itself, so that an operator can
+	// correct a wrong policy before it deletes records.
+	Maintenance bool
+
+	// FS is the file system. Other modules leave it nil, which is the operating system's.
+	FS disk.FS
+
+	replica bool // the caller is package cluster
 }
 
 // Info describes a stream.

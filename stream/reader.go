@@ -72,7 +72,7 @@ func OpenReader(dir string) (*Reader, error) { return OpenReaderWith(dir, ReadOp
 // OpenReaderWith is OpenReader with a choice of where its snapshots and tails end,
 // and how they check.
 func OpenReaderWith(dir string, o ReadOptions) (*Reader, error) {
-	r, err := openReaderOn(disk.OS(), dir)
+	r, err := openReaderOn(disk.OrOS(o.FS), dir)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,9 @@
 package stream
 
-import "example.com/ledger/schema"
+import (
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/schema"
+)
 
 // ReadOptions are what a reader chooses. The zero value shows all that is published,
 // and trusts the check of a column for at most a minute.
@@ -22,6 +25,8 @@ type ReadOptions struct {
 	// sooner, and the writer need not wake them, but each keeps a processor core busy until its loop ends.
 	// At most GOMAXPROCS-1 tails of a process spin, but at least one. Those that begin later sleep.
 	Spin bool
+	// FS is the file system on which OpenReaderWith finds the stream: see OpenOptions.FS.
+	FS disk.FS
 }
 
 // A Bound is where snapshots and tails end.

@@ -15,8 +15,9 @@ import (
 // disk because they are there. Package tier has one.
 type Remote interface {
 	// View returns what is there now, and at least what was there when the records below
-	// need were dropped here. Any number of goroutines may call it.
-	View(need Seq) (RemoteView, error)
+	// need were dropped here. Any number of goroutines may call it. The waits of the
+	// call and of the view end with ctx, which is context.Background() if no request waits for them.
+	View(ctx context.Context, need Seq) (RemoteView, error)
 }
 
 // A RemoteView is a frozen view of a Remote. A snapshot holds one, and closes it when it is
@@ -32,8 +33,8 @@ type RemoteView interface {
 	Close()
 }
 
-// An ArchiveView is a RemoteView that knows its history and can return whole files.
-type ArchiveView interface {
+// An archiveView is a RemoteView that knows its history and can return whole files.
+type archiveView interface {
 	RemoteView
 	// Start is the first sequence number that was ever stored. Records from there to First have expired.
 	Start() (Seq, error)
@@ -72,7 +73,7 @@ func (r *remoteHalf) open(v *version) (RemoteView, error) {
 			need = Seq(d.To)
 		}
 	}
-	view, err := r.ask(need)
+	view, err := r.source.View(orBackground(r.ctx), need)
 	if err != nil {
 		return nil, fmt.Errorf("records that aren't on this disk: %w", err)
 	}
@@ -105,6 +106,9 @@ func (snap *Snapshot) withRemote(r Remote) *Snapshot {
 	snap.first = uint64(snap.Oldest())
 	return snap
 }
+
+// SetContext makes the snapshot's waits for a bucket end with ctx. No other goroutine may be using the snapshot.
+func (snap *Snapshot) SetContext(ctx context.Context) { snap.remote.ctx = ctx }
 
 // onlyLocal makes a snapshot that nobody else uses show what is on this disk: figures are of
 // that, and wait for no network.
@@ -182,4 +186,17 @@ func explainAbsence(view RemoteView, d *DroppedError, seq Seq) (err error) {
 			Detail: "dropped locally after upload, and now missing from the bucket"}
 	}
 	return d
+}
+
+// BucketFirst returns the first sequence number in the snapshot's bucket. ok is false if no bucket can be read.
+func (snap *Snapshot) BucketFirst() (first uint64, ok bool) {
+	if snap.remote.source == nil {
+		return 0, false
+	}
+	view, err := snap.remote.open(snap.v)
+	if err != nil {
+		return 0, false
+	}
+	first = uint64(view.First())
+	return first, first != math.MaxUint64
 }

@@ -187,8 +187,8 @@ func (p Part) checkCatalogues(actual *segment.File) error {
 	return nil
 }
 
-// tieredTotals returns the totals of the segments in TieredSegments. It uses the catalogue where possible.
-func (snap *Snapshot) tieredTotals() (sum catalogue.Totals, _ error) {
+// TieredTotals returns the totals of the segments in TieredSegments. It uses the catalogue where possible.
+func (snap *Snapshot) TieredTotals() (sum catalogue.Totals, _ error) {
 	for _, r := range snap.Tiered() {
 		end := min(uint64(r.To), snap.end)
 		for seq := uint64(r.From); seq < end; {
@@ -211,5 +211,3 @@ func (snap *Snapshot) tieredTotals() (sum catalogue.Totals, _ error) {
 	}
 	return sum, nil
 }
-
-func (internalAPI) TieredTotals(snap *Snapshot) (catalogue.Totals, error) { return snap.tieredTotals() }

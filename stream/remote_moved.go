@@ -37,7 +37,8 @@ func (r *remoteHalf) follow(f *segment.File, reason error) error {
 		return ErrClosed
 	}
 	h := f.Header()
-	view, err := r.ask(Seq(h.End())) // open a new view of the bucket: the snapshot's view may predate the upload
+	// Open a new view of the bucket: the snapshot's view may predate the upload.
+	view, err := r.source.View(orBackground(r.ctx), Seq(h.End()))
 	if err != nil {
 		return fmt.Errorf("%s has moved to the bucket: %w", f.Path(), err)
 	}

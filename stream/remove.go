@@ -191,7 +191,7 @@ func removeLocks(fsys disk.FS, consumers string) error {
 		return nil
 	}
 	for _, e := range entries {
-		if _, ok := strings.CutSuffix(e.Name, lockSuffix); ok && e.Dir && err == nil {
+		if _, ok := strings.CutSuffix(e.Name, streamdir.ConsumerLockSuffix); ok && e.Dir && err == nil {
 			_, err = removeFolder(fsys, filepath.Join(consumers, e.Name))
 		}
 	}

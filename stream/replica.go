@@ -25,29 +25,48 @@ import (
 //
 // Whoever else opens it for writing gets ErrReplicated.
 
-// createReplica is Create for a replica, whose id and time of creation are the log's.
-func createReplica(fsys disk.FS, dir string, id [16]byte, at time.Time, o Options) (*Stream, error) {
+// A Replica has the operations by which a cluster makes the replicas of a stream alike. Programs do not need it.
+type Replica struct{ s *Stream }
+
+// Replica returns nil unless the stream is from CreateReplica or OpenReplica.
+func (s *Stream) Replica() *Replica {
+	if !s.replica {
+		return nil
+	}
+	return &Replica{s}
+}
+
+// Emit reports an event of the cluster among the stream's own events.
+func (r *Replica) Emit(e Event) { r.s.emit(e) }
+
+// RemoveReplica is Remove for a replica.
+func RemoveReplica(fsys disk.FS, dir string) error { return removeOn(disk.OrOS(fsys), dir, true) }
+
+// CreateReplica is Create for a replica, whose id and time of creation are the log's.
+func CreateReplica(fsys disk.FS, dir string, id [16]byte, at time.Time, o Options) (*Stream, error) {
 	o.Durability, o.replica = Replicated, &id
 	o.Now = func() time.Time { return at }
-	return createOn(fsys, dir, o)
+	return createOn(disk.OrOS(fsys), dir, o)
 }
 
-// openReplica is Open for a replica.
-func openReplica(fsys disk.FS, dir string, o OpenOptions) (*Stream, error) {
+// OpenReplica is Open for a replica.
+func OpenReplica(fsys disk.FS, dir string, o OpenOptions) (*Stream, error) {
 	o.replica = true
-	return openOn(fsys, dir, o)
+	return openOn(disk.OrOS(fsys), dir, o)
 }
 
-// betweenSegments reports whether the next record begins a segment.
-func (s *Stream) betweenSegments() bool {
+// BetweenSegments reports whether the next record begins a segment.
+func (r *Replica) BetweenSegments() bool {
+	s := r.s
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.active == nil || s.active.n == 0
 }
 
-// dropReplica drops the sealed segments in [from, to), as the log says at a time. What is gone
+// Drop drops the sealed segments in [from, to), as the log says at a time. What is gone
 // already stays so.
-func (s *Stream) dropReplica(from, to uint64, reason string, tiered bool, at time.Time) error {
+func (r *Replica) Drop(from, to uint64, reason string, tiered bool, at time.Time) error {
+	s := r.s
 	if err := s.awaitSealer(); err != nil {
 		return err
 	}
@@ -76,15 +95,17 @@ func (s *Stream) dropReplica(from, to uint64, reason string, tiered bool, at tim
 	return s.deleteObsolete()
 }
 
-// adoptReplica makes an ordinary stream a replica, which has all in sealed files, and returns what
+// AdoptReplica makes an ordinary stream a replica, which has all in sealed files, and returns what
 // its log has to know. If it fails it may be called again.
-func adoptReplica(fsys disk.FS, dir string) (info Info, first, next uint64, producers []byte, err error) {
+func AdoptReplica(fsys disk.FS, dir string) (info Info, first, next uint64, producers []byte,
+	readers []ConsumerInfo, err error) {
+	fsys = disk.OrOS(fsys)
 	if info, err = readInfo(fsys, dir); err != nil {
-		return info, 0, 0, nil, err
+		return info, 0, 0, nil, nil, err
 	}
-	s, err := openOn(fsys, dir, OpenOptions{replica: info.Durability == Replicated, maintenance: true})
+	s, err := openOn(fsys, dir, OpenOptions{replica: info.Durability == Replicated, Maintenance: true})
 	if err != nil {
-		return info, 0, 0, nil, err
+		return info, 0, 0, nil, nil, err
 	}
 	err = s.Seal()
 	if err == nil && info.Durability != Replicated {
@@ -104,12 +125,16 @@ func adoptReplica(fsys disk.FS, dir string) (info Info, first, next uint64, prod
 	}
 	info, next = s.Info(), s.appended
 	first = s.versions.present.Load().first(next)
-	return info, first, next, producers, errors.Join(err, s.Close())
+	if err == nil {
+		readers, err = s.listConsumers()
+	}
+	return info, first, next, producers, readers, errors.Join(err, s.Close())
 }
 
-// replaceFile puts the sealed file tmp, which is in the stream's directory and was checked, in the
+// ReplaceFile puts the sealed file tmp, which is in the stream's directory and was checked, in the
 // place of the one with the same records. Snapshots that are open keep the old one.
-func (s *Stream) replaceFile(tmp string) error {
+func (r *Replica) ReplaceFile(tmp string) error {
+	s := r.s
 	history := s.newestInfo().Versions()
 	f, err := segment.OpenIn(s.fsys, tmp, history, s.id)
 	if err != nil {
@@ -156,9 +181,10 @@ func (s *Stream) replaceFile(tmp string) error {
 	return nil
 }
 
-// restoreMeta writes stream.json and drops.json again where they are damaged or gone: the stream knows what they
+// RestoreMeta writes stream.json and drops.json again where they are damaged or gone: the stream knows what they
 // had. It reports whether it did.
-func (s *Stream) restoreMeta() (restored bool, err error) {
+func (r *Replica) RestoreMeta() (restored bool, err error) {
+	s := r.s
 	s.alters.Lock()
 	defer s.alters.Unlock()
 	s.obsoleteFiles.using.Lock() // no file is dropped meanwhile

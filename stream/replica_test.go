@@ -93,7 +93,7 @@ func replicaLife(t *testing.T, rng *rand.Rand, capacity int, log []logged, cuts 
 	t.Helper()
 	d := sim.New()
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	s, err := createReplica(d.FS(), "/s", [16]byte{1, 2}, at, Options{Schema: stampSchema, Capacity: capacity})
+	s, err := CreateReplica(d.FS(), "/s", [16]byte{1, 2}, at, Options{Schema: stampSchema, Capacity: capacity})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func replicaLife(t *testing.T, rng *rand.Rand, capacity int, log []logged, cuts 
 		} else {
 			d = d.Kill()
 		}
-		if s, err = openReplica(d.FS(), "/s", OpenOptions{}); err != nil {
+		if s, err = OpenReplica(d.FS(), "/s", OpenOptions{}); err != nil {
 			t.Fatalf("operation %d: %v", i, err)
 		}
 		if end := uint64(s.Cursors().Appended); end < synced || end > appended || len(s.Report().Lost) > 0 {
@@ -164,7 +164,7 @@ func sealedFiles(t *testing.T, fsys disk.FS, dir string) map[string][]byte {
 // TestReplicaRefused: nobody makes a replica of a stream, or writes to one.
 func TestReplicaRefused(t *testing.T) {
 	d := sim.New()
-	s, err := createReplica(d.FS(), "/s", [16]byte{1}, time.Unix(0, 0), Options{Schema: stampSchema})
+	s, err := CreateReplica(d.FS(), "/s", [16]byte{1}, time.Unix(0, 0), Options{Schema: stampSchema})
 	if err != nil {
 		t.Fatal(err)
 	}

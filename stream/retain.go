@@ -97,7 +97,7 @@ func (s *Stream) retainInTurn(p retention.Policy, dryRun bool, sure []retention.
 		return nil, err
 	}
 	tiered := s.Info().Tier != ""
-	done, err := s.beginAction(DropAction(chosen, tiered))
+	done, err := s.beginAction(dropAction(chosen, tiered))
 	if err != nil {
 		return nil, err
 	}

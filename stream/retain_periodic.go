@@ -42,7 +42,7 @@ func (s *Stream) retainPeriodically() {
 		if info.Tier != "" {
 			continue
 		}
-		due, err := s.droppable(info.Retention)
+		due, err := s.Droppable(info.Retention)
 		if len(due) > 0 {
 			err = s.retainByPolicy(unlinkLater)
 		}
@@ -66,9 +66,9 @@ func (s *Stream) retrySeal() {
 	}
 }
 
-// droppable returns the segments that the policy p selects and that no consumer holds. It is suitable for polling
+// Droppable returns the segments that the policy p selects and that no consumer holds. It is suitable for polling
 // because, unlike a dry run, it emits no event and does not ask the bucket.
-func (s *Stream) droppable(p retention.Policy) ([]retention.Dropped, error) {
+func (s *Stream) Droppable(p retention.Policy) ([]retention.Dropped, error) {
 	if p.IsZero() {
 		return nil, nil
 	}
@@ -82,10 +82,6 @@ func (s *Stream) droppable(p retention.Policy) ([]retention.Dropped, error) {
 	}
 	from, _, holds := held(readers)
 	return slices.DeleteFunc(chosen, func(d retention.Dropped) bool { return holds && d.End > from }), nil
-}
-
-func (internalAPI) Droppable(s *Stream, p retention.Policy) ([]retention.Dropped, error) {
-	return s.droppable(p)
 }
 
 func (s *Stream) applyPolicyUnasked(how unlinking) {
@@ -153,14 +149,6 @@ func (s *Stream) suspendPolicy() (resume func()) {
 	return func() { s.policyChanging.Store(false) }
 }
 
-// ForMaintenance returns options for a writer that never applies the retention policy automatically.
-func (internalAPI) ForMaintenance(o OpenOptions) OpenOptions {
-	o.maintenance = true
-	return o
-}
-
-// ApplyPolicy applies the stream's retention policy now.
-func (internalAPI) ApplyPolicy(s *Stream) { s.applyPolicy(unlinkAside) }
-
-// Signed tells the engine that a signed checkpoint covers its sealed segments, so that retention can run.
-func (internalAPI) Signed(s *Stream) { s.applyPolicyUnasked(unlinkAtOnce) }
+// ApplyRetention applies the stored retention policy now, also with OpenOptions.Maintenance. A failure is an
+// EventRetained. It does nothing on a tiered stream, whose Tier applies the policy.
+func (s *Stream) ApplyRetention() { s.applyPolicy(unlinkAside) }

@@ -26,9 +26,10 @@ func (s *Stream) beginSession(d *dirState) {
 	s.sessions = s.sessions.Begin(d.plan.Next, rand.Uint32())
 }
 
-// showSessions gives a replica the cluster's list of writer sessions, before the records with seq < end are appended. A
+// ShowSessions gives a replica the cluster's list of writer sessions, before the records with seq < end are appended. A
 // reader's position names a session, and the reader checks it against this list to detect a rollback.
-func (s *Stream) showSessions(sessions metafile.Sessions, end uint64) {
+func (r *Replica) ShowSessions(sessions metafile.Sessions, end uint64) {
+	s := r.s
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	// If s.appended > end, as can happen after a restart, the list is older than the replica's records. Ignore that

@@ -9,9 +9,7 @@ import (
 
 // Start returns where a read without a range begins. Only retention, expiry and Options.FirstSeq move that place, so a
 // read from there reports the records that were lost since, which First and Oldest hide.
-func (internalAPI) Start(snap *Snapshot) Seq { return snap.start() }
-
-func (snap *Snapshot) start() Seq {
+func (snap *Snapshot) Start() Seq {
 	var start, end Seq // end is that of the gaps without a record between them
 	for _, d := range snap.Dropped() {
 		if d.From > end || d.Is(ErrTiered) {
@@ -30,10 +28,8 @@ func (snap *Snapshot) start() Seq {
 
 // StartSince is Start for a read of the records with ts >= since. If retention has dropped such records, the read
 // begins with those, and so reports them as a gap.
-func (internalAPI) StartSince(snap *Snapshot, since int64) Seq { return snap.startSince(since) }
-
-func (snap *Snapshot) startSince(since int64) Seq {
-	start := snap.start()
+func (snap *Snapshot) StartSince(since int64) Seq {
+	start := snap.Start()
 	mayReach := func(d metafile.Drop) bool {
 		return d.Reason != metafile.ReasonBefore && d.From < uint64(start) && snap.latestTimeOf(d) >= since
 	}
@@ -52,8 +48,8 @@ func (snap *Snapshot) startSince(since int64) Seq {
 }
 
 // RetainedAfter returns the latest ts of the records that were dropped before Start, or math.MinInt64.
-func (internalAPI) RetainedAfter(snap *Snapshot) int64 {
-	latest, start := int64(math.MinInt64), snap.start()
+func (snap *Snapshot) RetainedAfter() int64 {
+	latest, start := int64(math.MinInt64), snap.Start()
 	for _, gap := range snap.Dropped() {
 		if gap.To <= start && gap.Reason != metafile.ReasonBefore {
 			latest = max(latest, snap.latestIn(&gap))
@@ -64,7 +60,7 @@ func (internalAPI) RetainedAfter(snap *Snapshot) int64 {
 
 // GoneBefore reports whether all records of a gap are older than since, so that a read from then on lacks
 // nothing. The times of the records around a gap do not tell that, because records may be out of order.
-func (internalAPI) GoneBefore(snap *Snapshot, gap *DroppedError, since int64) bool {
+func (snap *Snapshot) GoneBefore(gap *DroppedError, since int64) bool {
 	return slices.ContainsFunc(snap.v.drops, func(d metafile.Drop) bool {
 		isSame := d.From <= uint64(gap.From) && uint64(gap.To) <= d.To
 		return isSame && snap.latestTimeOf(d) < since
@@ -82,12 +78,12 @@ func (snap *Snapshot) latestTimeOf(d metafile.Drop) int64 {
 // withGapsBefore moves the first record of a new consumer back over the gaps directly before it that the consumer
 // must hear of. since is the consumer's first time, or nil if it begins with the oldest record.
 func (snap *Snapshot) withGapsBefore(seq Seq, since *int64) Seq {
-	start := snap.start()
+	start := snap.Start()
 	if since != nil {
-		start = snap.startSince(*since)
+		start = snap.StartSince(*since)
 	}
 	for _, d := range slices.Backward(snap.Dropped()) {
-		isOlder := since != nil && internalAPI{}.GoneBefore(snap, &d, *since)
+		isOlder := since != nil && snap.GoneBefore(&d, *since)
 		if d.To == seq && d.To > start && !isOlder {
 			seq = d.From
 		}

@@ -210,7 +210,7 @@ func (st *Stats) consumersOf(n *Snapshot, fsys disk.FS, dir string, id [16]byte)
 // timeFrom is the time of the first readable record from seq on or, if a file has it, the
 // smallest there, without reading its values. ok is false where there is none.
 func (snap *Snapshot) timeFrom(seq Seq) (t int64, ok bool) {
-	for p, err := range snap.outline(max(seq, snap.First()), snap.End()) {
+	for p, err := range snap.Outline(max(seq, snap.First()), snap.End()) {
 		switch {
 		case err != nil:
 		case p.inBase:
@@ -226,7 +226,7 @@ func (snap *Snapshot) timeFrom(seq Seq) (t int64, ok bool) {
 
 // unreadableAt reports whether the next record from seq on exists but cannot be read.
 func (snap *Snapshot) unreadableAt(seq Seq) bool {
-	for _, err := range snap.outline(max(seq, snap.Oldest()), snap.End()) {
+	for _, err := range snap.Outline(max(seq, snap.Oldest()), snap.End()) {
 		if errors.Is(err, ErrTiered) || !errors.Is(err, ErrDropped) {
 			return err != nil
 		}

@@ -108,14 +108,14 @@ type engine struct {
 	session   uint64
 	sessions  metafile.Sessions
 
-	tierStart func(*Stream) (Tier, error) // see OpenOptions
+	tierStart func(*Stream, Tier) (Tier, error) // see OpenOptions
 	tier      atomic.Pointer[Tier]
 	lastTier  atomic.Pointer[Tier] // of earlier settings; its successor continues the counters
 
 	maintenance    bool        // see OpenOptions
 	policyChanging atomic.Bool // see suspendPolicy
 
-	evidenceStart    func(*Stream) (Evidence, error) // see OpenOptions
+	evidenceStart    func(*Stream, func(), func(error)) (Evidence, error) // see OpenOptions
 	evidence         atomic.Pointer[Evidence]
 	stoppingEvidence sync.Mutex
 	startingEvidence sync.Mutex // also guards evidenceEnded

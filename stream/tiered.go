@@ -2,6 +2,7 @@ package stream
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -30,7 +31,7 @@ type Tier interface {
 	Remote
 	// Confirm returns those of the chosen segments that are in the bucket for certain.
 	// Nothing else is dropped. It may take its time.
-	Confirm(chosen []retention.Dropped) ([]retention.Dropped, error)
+	Confirm(ctx context.Context, chosen []retention.Dropped) ([]retention.Dropped, error)
 	// Stats returns the figures, without asking the bucket.
 	Stats() TierStats
 	// Close ends the work in the background, and returns when it has ended.
@@ -75,7 +76,11 @@ func (s *Stream) startTier() {
 	if s.tierStart == nil || s.Info().Tier == "" {
 		return
 	}
-	t, err := s.tierStart(s)
+	var last Tier
+	if t := s.lastTier.Load(); t != nil {
+		last = *t
+	}
+	t, err := s.tierStart(s, last)
 	if err != nil {
 		s.emit(Event{Kind: EventNoTier, Err: err})
 		return
@@ -89,14 +94,6 @@ func (s *Stream) stopTier() {
 		_ = (*t).Close() // what it didn't upload is uploaded the next time
 		s.lastTier.Store(t)
 	}
-}
-
-// LastTier returns the Tier that a change of the settings has stopped, or nil.
-func (internalAPI) LastTier(s *Stream) Tier {
-	if t := s.lastTier.Load(); t != nil {
-		return *t
-	}
-	return nil
 }
 
 // remoteOf is where a snapshot finds what isn't here.
@@ -118,7 +115,7 @@ func (s *Stream) retainTiered(p retention.Policy, dryRun bool) ([]retention.Drop
 	}
 	var sure []retention.Dropped
 	if t := s.tier.Load(); t != nil {
-		if sure, err = s.confirmWith(*t, chosen); err != nil {
+		if sure, err = (*t).Confirm(orBackground(s.ctx), chosen); err != nil {
 			return nil, fmt.Errorf("nothing is dropped that isn't confirmed: %w", err)
 		}
 	}

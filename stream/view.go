@@ -1,6 +1,8 @@
 package stream
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 
 	"example.com/ledger/schema"
@@ -74,6 +76,20 @@ func (s *Stream) WithSchema(version *schema.Schema) (*Stream, error) {
 	}
 	return &Stream{engine: s.engine, view: v, spin: s.spin, principal: s.principal, ctx: s.ctx}, nil
 }
+
+// WithContext returns another handle of the same open stream. The waits of the handle and of its snapshots for a
+// bucket, an anchor or a slow consumer end with ctx.
+func (s *Stream) WithContext(ctx context.Context) *Stream {
+	return &Stream{engine: s.engine, view: s.view, principal: s.principal, ctx: ctx}
+}
+
+// WithContext is Stream.WithContext for a reader.
+func (r *Reader) WithContext(ctx context.Context) *Reader {
+	return &Reader{readerState: r.readerState, view: r.view, ctx: ctx}
+}
+
+// orBackground returns the context for a hook. ctx is that of a handle or snapshot, and nil if it has none.
+func orBackground(ctx context.Context) context.Context { return cmp.Or(ctx, context.Background()) }
 
 // newestInfo is like Info, but reports the stream's newest schema instead of the handle's schema.
 func (s *Stream) newestInfo() Info {

@@ -149,7 +149,7 @@ func benchScan(b *testing.B, tr *Tier) {
 	if _, err := snap.Get(nil, snap.End()-1); err != nil {
 		b.Fatal(err)
 	}
-	if _, err := remote.View(0); err != nil {
+	if _, err := remote.View(b.Context(), 0); err != nil {
 		b.Fatal(err)
 	}
 	b.StartTimer()

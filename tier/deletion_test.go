@@ -16,6 +16,7 @@ import (
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
+	"example.com/ledger/internal/testkit/streamtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -95,16 +96,14 @@ func (s *scene) tier() *Tier {
 }
 
 func (s *scene) index(o stream.IndexOptions) error {
-	engine := stream.Internal(access.Key{})
-	r, err := engine.OpenReader(s.fsys, s.at)
-	noError(s.t, err)
-	defer r.Close()
 	cache, err := OpenCache(s.t.TempDir(), 0)
 	noError(s.t, err)
 	defer cache.Close()
 	remote := s.tier().NewReader(s.t.Context(), cache)
 	defer remote.Close()
-	engine.SetRemote(r, remote)
+	r, err := stream.OpenReaderWith(s.at, stream.ReadOptions{FS: s.fsys, Remote: remote})
+	noError(s.t, err)
+	defer r.Close()
 	return errorOf(r.BuildIndex(s.t.Context(), o))
 }
 
@@ -119,7 +118,7 @@ func (s *scene) indexed() uint64 {
 }
 
 func (s *scene) withWriter(f func(*stream.Stream) error) error {
-	w, err := stream.Internal(access.Key{}).Open(s.fsys, s.at, attach(s.t, s.tier()))
+	w, err := streamtest.Open(s.fsys, s.at, attach(s.t, s.tier()))
 	if err != nil {
 		return err
 	}

@@ -70,10 +70,9 @@ func (t *Tier) compareEvidence(root *manifest, s *source) error {
 
 // sign records an intent with the writer's signer, or else with Options.Evidence.
 func (t *Tier) sign(ctx context.Context, a stream.Action) (func(error), error) {
-	engine := stream.Internal(access.Key{})
 	if t.o.writer != nil {
-		if s := t.o.writer.Load(); s != nil && engine.Evidence(s) != nil {
-			return engine.Begin(s, a)
+		if s := t.o.writer.Load(); s != nil && s.Evidence() != nil {
+			return stream.Internal(access.Key{}).Begin(s, a)
 		}
 	}
 	if len(t.o.Evidence.Keys) == 0 {

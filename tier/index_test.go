@@ -321,7 +321,7 @@ func TestIndexIsBuiltInTheBackground(t *testing.T) {
 	snap, err := s.Snapshot()
 	noError(t, err)
 	defer snap.Close()
-	poll.Until(t, "the index", func() bool { return stream.Internal(access.Key{}).IndexStatus(snap).Records == 10 })
+	poll.Until(t, "the index", func() bool { return snap.IndexStatus().Records == 10 })
 }
 
 func TestForgedIndexIsFound(t *testing.T) {
@@ -340,7 +340,7 @@ func TestForgedIndexIsFound(t *testing.T) {
 		noError(t, err, unreadable)
 		noError(t, b.Add(index.SegmentOf(h), g.Slice(0, 1)), b.Finish())
 		p.Release()
-		if err := stream.Internal(access.Key{}).CheckPart(t.Context(), p); !errors.Is(err, stream.ErrCorrupt) {
+		if err := p.Check(t.Context()); !errors.Is(err, stream.ErrCorrupt) {
 			t.Errorf("the check of signed records: %v", err)
 		}
 	}

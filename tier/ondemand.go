@@ -47,10 +47,9 @@ func (nothing) Close() {}
 
 // View is for package stream. A stream without a bucket has nothing there. Errors: ErrNone, those
 // of requests.
-func (r *Remote) View(need stream.Seq) (stream.RemoteView, error) { return r.ViewContext(r.ctx, need) }
-
-// ViewContext is View for one request. Its waits, and those of the view, also end with ctx.
-func (r *Remote) ViewContext(ctx context.Context, need stream.Seq) (stream.RemoteView, error) {
+// Its waits, and those of the view, end with ctx and with the context of the Remote.
+func (r *Remote) View(ctx context.Context, need stream.Seq) (stream.RemoteView, error) {
+	ctx = requestOr(ctx, r.ctx)
 	m, err := streamdir.ReadIdentity(disk.OS(), r.dir)
 	key := m.ID + m.Tier
 	reader, closed := r.readerOf(key)
@@ -66,7 +65,7 @@ func (r *Remote) ViewContext(ctx context.Context, need stream.Seq) (stream.Remot
 			return nil, err
 		}
 	}
-	view, err := reader.ViewContext(ctx, need)
+	view, err := reader.View(ctx, need)
 	if need == 0 && errors.Is(err, ErrNone) { // nothing was uploaded or moved yet
 		return nothing{}, nil
 	}
@@ -143,4 +142,13 @@ func (r *Remote) Close() error {
 	}
 	r.closed, r.opened = true, nil
 	return errors.Join(errs...)
+}
+
+// requestOr returns the context of a request. Without a request it returns own, whose values then say whom to tell of a
+// long wait.
+func requestOr(request, own context.Context) context.Context {
+	if request == context.Background() {
+		return own
+	}
+	return request
 }

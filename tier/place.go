@@ -74,7 +74,7 @@ func (t *Tier) noteBucket() {
 
 // noteRestored records in a restored stream that the bucket of its settings is not empty.
 func noteRestored(fsys disk.FS, dir string) {
-	if info, err := stream.Internal(access.Key{}).ReadInfo(fsys, dir); err == nil && info.Tier != "" {
+	if info, err := stream.ReadInfoOn(fsys, dir); err == nil && info.Tier != "" {
 		newProgress(info).writeOn(fsys, dir, bucketFile)
 	}
 }

@@ -42,7 +42,7 @@ type attached struct {
 	t *Tier
 }
 
-func (a *attached) Confirm(chosen []retention.Dropped) ([]retention.Dropped, error) {
+func (a *attached) Confirm(_ context.Context, chosen []retention.Dropped) ([]retention.Dropped, error) {
 	return a.t.Confirm(context.Background(), chosen)
 }
 
@@ -56,7 +56,7 @@ func attach(t testing.TB, tr *Tier) stream.OpenOptions {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	return stream.OpenOptions{Tier: func(*stream.Stream) (stream.Tier, error) {
+	return stream.OpenOptions{Tier: func(*stream.Stream, stream.Tier) (stream.Tier, error) {
 		return &attached{tr.NewReader(context.Background(), c), tr}, nil
 	}}
 }

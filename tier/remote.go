@@ -44,10 +44,9 @@ func (t *Tier) NewReader(ctx context.Context, c *Cache) *Reader {
 
 // View returns what the newest root lists. It asks for that root where the known one may be
 // too old: see stream.Remote.
-func (r *Reader) View(need stream.Seq) (stream.RemoteView, error) { return r.ViewContext(r.ctx, need) }
-
-// ViewContext is View for one request. Its waits, and those of the view, also end with ctx.
-func (r *Reader) ViewContext(ctx context.Context, need stream.Seq) (stream.RemoteView, error) {
+// Its waits, and those of the view, end with ctx and with the context of the Reader.
+func (r *Reader) View(ctx context.Context, need stream.Seq) (stream.RemoteView, error) {
+	ctx = requestOr(ctx, r.ctx)
 	ctx, cancel := wait.Either(ctx, r.ctx)
 	v := r.recent(need)
 	if v != nil {
@@ -233,15 +232,13 @@ func (v *remoteView) Find(seq stream.Seq) (f *segment.File, next stream.Seq, err
 	return f, 0, err
 }
 
-var _ stream.ArchiveView = (*remoteView)(nil)
-
-// Start implements stream.ArchiveView.
+// Start returns the first sequence number that was ever stored. Package stream looks for this method.
 func (v *remoteView) Start() (stream.Seq, error) {
 	start, err := v.r.t.store.start(v.ctx, v.v.Load().root)
 	return stream.Seq(start), v.r.t.failed("read", err)
 }
 
-// ReadSegment implements stream.ArchiveView. It bypasses the cache.
+// ReadSegment returns a verified file for a backup, which looks for this method. It bypasses the cache.
 func (v *remoteView) ReadSegment(first stream.Seq) ([]byte, error) {
 	e, ok, err := v.at(uint64(first))
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/engine/replays"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/snapshotlog"
@@ -171,6 +170,6 @@ func (t *Tier) snapshotsKeptFrom(ctx context.Context, root *manifest) (from uint
 	if err != nil {
 		return 0, errors.Join(err, r.Close())
 	}
-	from, err = stream.Internal(access.Key{}).ReplayKeepsFrom(snap, stream.Seq(root.first()), stream.Seq(root.End))
+	from, err = snapshotlog.KeepsFrom(snap, stream.Seq(root.first()), stream.Seq(root.End))
 	return from, errors.Join(err, snap.Close(), r.Close())
 }

@@ -319,8 +319,8 @@ func TestServe(t *testing.T) {
 	}
 	settings := Settings{URL: "file://" + home}
 	dir := newStream(t, 16)
-	s, err := stream.Open(dir, stream.OpenOptions{Tier: func(s *stream.Stream) (stream.Tier, error) {
-		return newHost(s, Options{}, time.Millisecond)
+	s, err := stream.Open(dir, stream.OpenOptions{Tier: func(s *stream.Stream, _ stream.Tier) (stream.Tier, error) {
+		return newHost(s, nil, Options{}, time.Millisecond)
 	}})
 	if err != nil {
 		t.Fatal(err)

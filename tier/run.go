@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
@@ -14,8 +13,6 @@ import (
 
 // hostPoll is how often a host looks for work.
 const hostPoll = time.Second
-
-var droppable = stream.Internal(access.Key{}).Droppable
 
 // A host is what an open stream has of its bucket.
 type host struct {
@@ -32,23 +29,23 @@ type host struct {
 // Serve is for OpenOptions.Tier of package stream: it keeps the bucket up to date as long as the
 // stream is open. It uploads what is sealed, drops by the stream's retention what the bucket has
 // for certain, and lets old records expire there. Errors are logged, and tried again.
-func Serve(o Options) func(*stream.Stream) (stream.Tier, error) {
-	return func(s *stream.Stream) (stream.Tier, error) { return newHost(s, o, workEvery) }
+func Serve(o Options) func(*stream.Stream, stream.Tier) (stream.Tier, error) {
+	return func(s *stream.Stream, last stream.Tier) (stream.Tier, error) { return newHost(s, last, o, workEvery) }
 }
 
 // Attend is Serve without work in the background, for a program that has the stream open for a
 // moment: it confirms what is dropped, and shows what was.
-func Attend(o Options) func(*stream.Stream) (stream.Tier, error) {
-	return func(s *stream.Stream) (stream.Tier, error) { return newHost(s, o, 0) }
+func Attend(o Options) func(*stream.Stream, stream.Tier) (stream.Tier, error) {
+	return func(s *stream.Stream, last stream.Tier) (stream.Tier, error) { return newHost(s, last, o, 0) }
 }
 
 // newHost returns a host with its own Worker, which uploads at most every so often, or never if every is 0.
-func newHost(s *stream.Stream, o Options, every time.Duration) (*host, error) {
+func newHost(s *stream.Stream, last stream.Tier, o Options, every time.Duration) (*host, error) {
 	w := newWorker(s.Info(), o, new(Buckets), every)
 	if w.invalid != nil {
 		return nil, w.invalid
 	}
-	if last, ok := stream.Internal(access.Key{}).LastTier(s).(*host); ok {
+	if last, ok := last.(*host); ok {
 		w.Succeed(last.Worker)
 	}
 	h := w.attach(s)
@@ -78,20 +75,12 @@ func (w *Worker) attach(s *stream.Stream) *host {
 }
 
 // View implements stream.Remote.
-func (h *host) View(need stream.Seq) (stream.RemoteView, error) { return h.remote.View(need) }
-
-// ViewContext is Remote.ViewContext.
-func (h *host) ViewContext(ctx context.Context, need stream.Seq) (stream.RemoteView, error) {
-	return h.remote.ViewContext(ctx, need)
+func (h *host) View(ctx context.Context, need stream.Seq) (stream.RemoteView, error) {
+	return h.remote.View(ctx, need)
 }
 
-// Confirm is Tier.Confirm.
-func (h *host) Confirm(chosen []retention.Dropped) ([]retention.Dropped, error) {
-	return h.ConfirmContext(h.ctx, chosen)
-}
-
-// ConfirmContext is Confirm for one request. A bucket that cannot be opened now is tried again at the next call.
-func (h *host) ConfirmContext(ctx context.Context, chosen []retention.Dropped) ([]retention.Dropped, error) {
+// Confirm implements stream.Tier. A bucket that cannot be opened now is tried again at the next call.
+func (h *host) Confirm(ctx context.Context, chosen []retention.Dropped) ([]retention.Dropped, error) {
 	ctx, cancel := wait.Either(ctx, h.ctx)
 	defer cancel()
 	// An upload keeps the Tier's turn for as long as it waits for the bucket itself.
@@ -141,7 +130,7 @@ func (h *host) turn() error {
 		err = h.Upload(h.ctx)
 	}
 	p := h.s.Info().Retention
-	chosen, chooseErr := droppable(h.s, p)
+	chosen, chooseErr := h.s.Droppable(p)
 	if chooseErr != nil && h.dropAllowed() || len(chosen) > 0 && h.DropDue(stream.Seq(chosen[0].End)) {
 		err = errors.Join(err, h.Drop(h.ctx, func(*Tier) ([]retention.Dropped, error) { return h.s.Retain(p, false) }))
 	}

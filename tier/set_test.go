@@ -19,7 +19,7 @@ func TestHostRecordsSet(t *testing.T) {
 	}
 	s := set.Partition(1)
 	_, err = s.Alter(stream.Change{Tier: new(Settings{URL: "file://" + filepath.ToSlash(t.TempDir())}.String())})
-	h, herr := newHost(s, Options{}, 0)
+	h, herr := newHost(s, nil, Options{}, 0)
 	if err != nil || herr != nil {
 		t.Fatal(err, herr)
 	}

@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/catalogue"
+	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
@@ -102,13 +103,13 @@ func (h *history) checkLocalWork() {
 	h.t.Helper()
 	snap, requests := h.snapshot(), h.m.Requests()
 	defer snap.Close()
-	totals, err := stream.Internal(access.Key{}).TieredTotals(snap)
+	totals, err := snap.TieredTotals()
 	if err != nil || int(totals.Records) != h.end-4-h.floor || totals.MinTime != int64(h.floor)*1000 {
 		h.t.Fatalf("%+v, %v; want [%d, %d)", totals, err, h.floor, h.end-4)
 	}
 	found := 0
-	parts := stream.Internal(access.Key{}).PartsWhere(snap, 0, snap.End(), int64(h.end-4)*1000, math.MaxInt64, nil, nil,
-		func(stream.Part) bool { return true })
+	parts := stream.Internal(access.Key{}).PartsWhere(snap, 0, snap.End(),
+		index.Filter{First: int64(h.end-4) * 1000, Last: math.MaxInt64}, func(stream.Part) bool { return true })
 	for p, err := range parts {
 		if !errors.Is(err, stream.ErrDropped) {
 			noError(h.t, err)
@@ -126,7 +127,7 @@ func (h *history) checkRecords() {
 	snap := h.snapshot()
 	defer snap.Close()
 	next := h.floor
-	for p, err := range stream.Internal(access.Key{}).Outline(snap, 0, snap.End()) {
+	for p, err := range snap.Outline(0, snap.End()) {
 		var g segment.Segment
 		if err == nil {
 			g, err = p.Acquire()

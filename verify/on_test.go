@@ -1,12 +1,9 @@
 package verify_test
 
-import (
-	"example.com/ledger/internal/base/access"
-	"example.com/ledger/stream"
-)
+import "example.com/ledger/internal/testkit/streamtest"
 
 // The engine on a model disk.
 var (
-	createOn = stream.Internal(access.Key{}).Create
-	openOn   = stream.Internal(access.Key{}).Open
+	createOn = streamtest.Create
+	openOn   = streamtest.Open
 )

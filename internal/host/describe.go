@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/format/catalogue"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/snapshotlog"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
@@ -37,12 +38,12 @@ func Describe(ctx context.Context, v View) (store.Description, error) {
 	if err != nil {
 		return store.Description{}, err
 	}
-	streams.SnapshotFor(brief, snap) // v may wrap another view
+	snap.SetContext(brief) // v may wrap another view
 	stats, err := v.Stats()
 	d := store.Description{ID: v.Info().ID, Config: store.ConfigOf(v.Info()), Stats: stats, Evidence: v.Info().Evidence}
 	d.Config.FirstSeq = stats.StartSeq
 	d.DirectoryBytes = DirectoryBytes(v.Info().Dir)
-	if index := streams.IndexStatus(snap); index.Fields != nil {
+	if index := snap.IndexStatus(); index.Fields != nil {
 		d.Index = &index
 	}
 	if err == nil && stats.FilesErr == nil {
@@ -111,7 +112,7 @@ func addTiered(d *store.Description, first stream.Seq, records uint64) {
 // missingPrefix reports records before the first segment that were never dropped.
 func missingPrefix(snap *stream.Snapshot) error {
 	view := report.View{Snapshots: partition.Snapshot{snap}}
-	for _, err := range streams.Outline(snap, view.Start(0), snap.First()) {
+	for _, err := range snap.Outline(view.Start(0), snap.First()) {
 		if errors.Is(err, stream.ErrCorrupt) {
 			return err
 		}
@@ -127,7 +128,7 @@ type bucketFacts struct {
 
 // readBucket reads the catalogue, or else asks the bucket, and closes the snapshot.
 func readBucket(v View, snap *stream.Snapshot) (found bucketFacts, err error) {
-	if found.totals, err = streams.TieredTotals(snap); err == nil {
+	if found.totals, err = snap.TieredTotals(); err == nil {
 		found.consumers, _ = v.Consumers() // Stats.ConsumersErr reports unreadable ones
 	}
 	return found, errors.Join(err, snap.Close())
@@ -155,7 +156,7 @@ func PlanRetention(v View, p retention.Policy, now time.Time) ([]retention.Dropp
 	}
 	list, listErr := snap.Segments()
 	consumers, err := v.Consumers()
-	held, keptErr := streams.ReplayKeepsFrom(snap, snap.First(), snap.End())
+	held, keptErr := snapshotlog.KeepsFrom(snap, snap.First(), snap.End())
 	if err = errors.Join(listErr, err, keptErr, snap.Close()); err != nil {
 		return nil, err
 	}

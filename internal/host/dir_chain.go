@@ -54,7 +54,7 @@ func (w *DirWriter) appendFirst(ctx context.Context, s Session, chain []Batch) i
 	b.Err = w.admit(b.Rows, &b.Options)
 	if b.Err == nil {
 		a := &b.Appended
-		a.First, a.End, a.Repeated, b.Err = streams.AppendUnflushedFor(ctx, w.Stream, b.Rows, &b.Options)
+		a.First, a.End, a.Repeated, b.Err = streams.AppendFor(ctx, w.Stream, b.Rows, &b.Options, false)
 	}
 	return 1
 }

@@ -26,7 +26,7 @@ func (w *DirWriter) Append(ctx context.Context, rows []byte, o stream.AppendOpti
 	if err := w.admit(rows, &o); err != nil {
 		return a, err
 	}
-	a.First, a.End, a.Repeated, err = streams.AppendFor(ctx, w.Stream, rows, &o)
+	a.First, a.End, a.Repeated, err = streams.AppendFor(ctx, w.Stream, rows, &o, true)
 	return a, err
 }
 
@@ -88,7 +88,7 @@ func (w *DirWriter) strayTo(route func(record []byte) int, rows []byte) int {
 
 // Acknowledge implements Writer.
 func (w *DirWriter) Acknowledge(end stream.Seq) (durable stream.Seq, err error) {
-	if w.Stream.Cursors().Durable < end && streams.Commits(w.Stream) {
+	if w.Stream.Cursors().Published < end { // only a Commit stream holds records back, until they are durable
 		// The engine ends this wait: its sync returns, or the stream is poisoned.
 		err = w.Stream.WaitDurable(context.Background(), end)
 	}

@@ -162,7 +162,9 @@ func Create(dir string, c store.Config) (err error) {
 		err = partition.CreateClosed(dir, o)
 	default:
 		var created *stream.Stream
-		created, err = streams.Create(disk.Briefly(), dir, c.StreamOptions())
+		o := c.StreamOptions()
+		o.FS = disk.Briefly()
+		created, err = stream.Create(dir, o)
 		if err == nil {
 			return created.Close()
 		}

@@ -43,11 +43,12 @@ func (g *guard) read(ctx context.Context, w Writer, p *Guarded, from, to stream.
 		return err
 	}
 	defer snap.Close()
-	if local, before := streams.KeysAfterBucket(snap, p.savedFields(), p.Rule.ExpiredBy(key.Now())); local > from {
+	local, before := streams.SavedKeys(snap).AfterBucket(p.savedFields(), p.Rule.ExpiredBy(key.Now()))
+	if stream.Seq(local) > from {
 		g.table.Bypass(before)
-		from = min(local, to)
+		from = min(stream.Seq(local), to)
 	}
-	for part, err := range streams.Outline(snap, from, to) {
+	for part, err := range snap.Outline(from, to) {
 		if errors.Is(err, stream.ErrDropped) && !errors.Is(err, stream.ErrTiered) {
 			gone, err := p.goneUntil(snap, from)
 			if err != nil {
@@ -72,7 +73,7 @@ func (g *guard) read(ctx context.Context, w Writer, p *Guarded, from, to stream.
 
 // goneUntil returns the latest ts of the keys from a record on that are lost, or were dropped without being saved.
 func (p *Guarded) goneUntil(snap *stream.Snapshot, from stream.Seq) (int64, error) {
-	gaps, err := streams.MissingKeys(snap, p.savedFields(), from)
+	gaps, err := streams.SavedKeys(snap).Missing(p.savedFields(), uint64(from))
 	return gaps.Latest(), err
 }
 
@@ -150,8 +151,8 @@ func (r *guardedRecords) source(ctx context.Context, after int64) (viewSource, u
 
 // first returns where a search for the records after a time begins.
 func (r *guardedRecords) first(snap *stream.Snapshot, after int64) stream.Seq {
-	local, _ := streams.KeysAfterBucket(snap, r.p.savedFields(), after)
-	return max(local, r.p.guard.first)
+	local, _ := streams.SavedKeys(snap).AfterBucket(r.p.savedFields(), after)
+	return max(stream.Seq(local), r.p.guard.first)
 }
 
 func (r *guardedRecords) GoneUntil(ctx context.Context, after int64) (int64, error) {

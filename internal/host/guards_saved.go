@@ -58,8 +58,8 @@ func (p *Guarded) takeOverUnsaved(w Writer) error {
 		return err
 	}
 	after := savedkeys.Window{Span: p.Rule.Window}.Expired(p.key.Now())
-	if first, found := streams.FirstWithoutKeys(snap, after, smallestTable); found {
-		p.known = min(p.known, first)
+	if first, found := streams.SavedKeys(snap).FirstWithoutKeys(after, smallestTable); found {
+		p.known = min(p.known, stream.Seq(first))
 	}
 	p.reviewed, p.reviewedTerm = true, p.guard.term
 	return snap.Close()

@@ -6,8 +6,8 @@ import (
 	"io"
 	"sync"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -97,7 +97,7 @@ func (c *consumer) Lock(context.Context) error {
 		return nil
 	}
 	return c.with(true, func(open *stream.Consumer) (err error) {
-		c.lock, err = stream.Internal(access.Key{}).LockConsumer(open)
+		c.lock, err = streamdir.LockConsumer(disk.OS(), c.log.info.Dir, open.Name())
 		return err
 	})
 }
@@ -106,7 +106,7 @@ func (c *consumer) Lock(context.Context) error {
 func (c *consumer) Moves() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return stream.Internal(access.Key{}).ConsumerMoves(c.open)
+	return c.open.Moves()
 }
 
 // Unlock implements store.Consumer.

@@ -92,9 +92,9 @@ type Part interface {
 // Tiering connects streams to their buckets. Package tiering implements it.
 type Tiering interface {
 	// Serve is stream.OpenOptions.Tier for a writer that stays open and uploads.
-	Serve(log *slog.Logger) func(*stream.Stream) (stream.Tier, error)
+	Serve(log *slog.Logger) func(*stream.Stream, stream.Tier) (stream.Tier, error)
 	// Attend is the same for a writer that is opened for one operation.
-	Attend() func(*stream.Stream) (stream.Tier, error)
+	Attend() func(*stream.Stream, stream.Tier) (stream.Tier, error)
 	// Remote returns the bucket of the stream in dir, which is not contacted until it is read. It ends with ctx.
 	Remote(ctx context.Context, dir string) Remote
 	// Confirm returns the part of a retention plan that the stream's bucket has.

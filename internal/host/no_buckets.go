@@ -28,11 +28,13 @@ func (b *Directory) checkTier(dir, tier string) error {
 }
 
 // Serve implements Tiering.
-func (n NoBuckets) Serve(*slog.Logger) func(*stream.Stream) (stream.Tier, error) { return n.Attend() }
+func (n NoBuckets) Serve(*slog.Logger) func(*stream.Stream, stream.Tier) (stream.Tier, error) {
+	return n.Attend()
+}
 
 // Attend implements Tiering.
-func (NoBuckets) Attend() func(*stream.Stream) (stream.Tier, error) {
-	return func(*stream.Stream) (stream.Tier, error) { return nil, errNoBuckets }
+func (NoBuckets) Attend() func(*stream.Stream, stream.Tier) (stream.Tier, error) {
+	return func(*stream.Stream, stream.Tier) (stream.Tier, error) { return nil, errNoBuckets }
 }
 
 // Remote implements Tiering. Without a Remote, reading a record that has moved to a bucket is stream.ErrTiered.

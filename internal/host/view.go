@@ -25,9 +25,9 @@ var streams = stream.Internal(access.Key{})
 func For[V View](ctx context.Context, v V) V {
 	switch handle := any(v).(type) {
 	case *stream.Stream:
-		return any(streams.StreamFor(ctx, handle)).(V)
+		return any(handle.WithContext(ctx)).(V)
 	case *stream.Reader:
-		return any(streams.ReaderFor(ctx, handle)).(V)
+		return any(handle.WithContext(ctx)).(V)
 	}
 	return v
 }

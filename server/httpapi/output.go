@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/listing"
@@ -213,7 +212,7 @@ func (c *call) knownGaps(within store.Cursor, since *int64) (gaps []stream.Dropp
 	defer v.Close()
 	for i, snap := range v.Snapshots {
 		for _, d := range snap.Dropped() {
-			if since != nil && stream.Internal(access.Key{}).GoneBefore(snap, &d, *since) {
+			if since != nil && snap.GoneBefore(&d, *since) {
 				continue
 			}
 			if i < len(within) {

@@ -17,18 +17,14 @@ import (
 // A silentTier confirms everything, and then answers no read.
 type silentTier struct{ asked func() }
 
-func (silentTier) View(stream.Seq) (stream.RemoteView, error) {
-	return nil, errors.New("a read without its request's context")
-}
-
-func (s silentTier) ViewContext(ctx context.Context, _ stream.Seq) (stream.RemoteView, error) {
+func (s silentTier) View(ctx context.Context, _ stream.Seq) (stream.RemoteView, error) {
 	defer wait.Begin(ctx)()
 	s.asked()
 	<-ctx.Done()
 	return nil, wait.Interrupted(ctx, "the bucket")
 }
 
-func (silentTier) Confirm(chosen []retention.Dropped) ([]retention.Dropped, error) {
+func (silentTier) Confirm(_ context.Context, chosen []retention.Dropped) ([]retention.Dropped, error) {
 	return chosen, nil
 }
 func (silentTier) Stats() stream.TierStats { return stream.TierStats{} }
@@ -39,7 +35,7 @@ func TestCloseEndsRequestsThatWaitForABucket(t *testing.T) {
 	t.Parallel()
 	var a *api
 	root := newRoot(t, 3*capacity)
-	o := stream.OpenOptions{Tier: func(*stream.Stream) (stream.Tier, error) {
+	o := stream.OpenOptions{Tier: func(*stream.Stream, stream.Tier) (stream.Tier, error) {
 		return silentTier{asked: func() { a.h.Close() }}, nil
 	}}
 	s, err := stream.Open(filepath.Join(root, "trades"), o)

@@ -10,17 +10,11 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/basefile"
 	"example.com/ledger/internal/format/compaction"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
-)
-
-var (
-	baseID     = stream.Internal(access.Key{}).BaseID
-	commitBase = stream.Internal(access.Key{}).CommitBase
 )
 
 // CommitPass completes the pass that a quorum has just agreed on. If this node cannot build the same file,
@@ -30,7 +24,7 @@ func (s *Store) CommitPass(ctx context.Context, of *state.Stream, at time.Time) 
 	if st == nil {
 		return fmt.Errorf("%w: stream %d isn't open", ErrDiverged, of.Number)
 	}
-	err := commitBase(ctx, st, of.Passes.Last.Plan, of.Passes.Base, at)
+	err := st.Replica().CommitBase(ctx, of.Passes.Last.Plan, of.Passes.Base, at)
 	for _, bad := range []error{stream.ErrCorrupt, stream.ErrFault, stream.ErrRange, stream.ErrDropped} {
 		if errors.Is(err, bad) {
 			return &BadError{Name: of.Name, From: of.First, Err: err}
@@ -45,12 +39,12 @@ func (s *Store) CheckBase(number uint32) (size int64, _ *BadError) {
 	if st == nil {
 		return 0, nil
 	}
-	id, dir := baseID(st), st.Info().Dir
+	id, dir := st.Replica().BaseID(), st.Info().Dir
 	if id.Horizon == 0 {
 		return 0, nil
 	}
 	size, err := checkBase(s.fsys, filepath.Join(dir, basefile.Name(id.Horizon, id.Checksum)), id)
-	lost := errors.Is(err, fs.ErrNotExist) && baseID(st) == id && s.Stream(number) == st
+	lost := errors.Is(err, fs.ErrNotExist) && st.Replica().BaseID() == id && s.Stream(number) == st
 	if lost || errors.Is(err, stream.ErrCorrupt) || errors.Is(err, stream.ErrFault) {
 		return 0, &BadError{Name: s.NameOf(dir), From: id.Horizon - 1, Err: err}
 	}

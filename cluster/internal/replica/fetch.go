@@ -178,7 +178,7 @@ func (s *Store) Fetch(ctx context.Context, from Source, want *state.Stream) erro
 	}
 	damaged, gone := errors.Is(err, stream.ErrCorrupt), errors.Is(err, stream.ErrNotFound)
 	if _, err := s.idOf(want.Name); errors.Is(err, stream.ErrCorrupt) { // nobody knows what its files are
-		if err := removeStream(s.fsys, s.Dir(want.Name)); err != nil {
+		if err := stream.RemoveReplica(s.fsys, s.Dir(want.Name)); err != nil {
 			return err
 		}
 		damaged, gone = false, true

@@ -10,16 +10,10 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
-)
-
-var (
-	replaceFile = stream.Internal(access.Key{}).ReplaceFile
-	restoreMeta = stream.Internal(access.Key{}).RestoreMeta
 )
 
 var sumTable = crc64.MakeTable(crc64.ECMA)
@@ -86,7 +80,7 @@ func (s *Store) Others(of *state.Stream) (firsts []uint64) {
 // those streams.
 func (s *Store) RestoreMeta() (dirs []string, err error) {
 	for _, st := range s.all() {
-		restored, rerr := restoreMeta(st)
+		restored, rerr := st.Replica().RestoreMeta()
 		if restored {
 			dirs = append(dirs, st.Info().Dir)
 		}
@@ -184,7 +178,7 @@ func (s *Store) Replace(ctx context.Context, from Source, number uint32, h segme
 		err = s.check(ctx, st, tmp, h, sum)
 	}
 	if err == nil {
-		err = replaceFile(st, tmp)
+		err = st.Replica().ReplaceFile(tmp)
 	}
 	if err != nil {
 		_ = s.fsys.Remove(tmp)

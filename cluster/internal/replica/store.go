@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
@@ -25,15 +24,6 @@ import (
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
-)
-
-var (
-	createStream = stream.Internal(access.Key{}).CreateReplica
-	openStream   = stream.Internal(access.Key{}).OpenReplica
-	dropSegments = stream.Internal(access.Key{}).DropReplica
-	between      = stream.Internal(access.Key{}).BetweenSegments
-	removeStream = stream.Internal(access.Key{}).RemoveReplica
-	showSessions = stream.Internal(access.Key{}).ShowSessions
 )
 
 var (
@@ -133,14 +123,14 @@ func (s *Store) Open(want *state.Stream) error {
 		_ = st.Close()
 		return fmt.Errorf("%w: %s ends at %d, and the checkpoint has it up to %d", ErrBehind, want.Name, end, want.Next)
 	}
-	if baseID(st).Before(want.Passes.Base) {
+	if st.Replica().BaseID().Before(want.Passes.Base) {
 		_ = st.Close()
 		return fmt.Errorf("%w: %s lacks the base file at %d", ErrBehind, want.Name, want.Passes.Base.Horizon)
 	}
 	if err := s.put(want.Number, st); err != nil {
 		return err
 	}
-	showSessions(st, want.Terms, want.Next)
+	st.Replica().ShowSessions(want.Terms, want.Next)
 	if err := s.Sidecars(want); err != nil {
 		return err
 	}
@@ -186,7 +176,7 @@ func (s *Store) Alter(want *state.Stream) error {
 // it keeps its own: it came from another node for a checkpoint that this one doesn't have, and the
 // log will come to it.
 func alter(st *stream.Stream, capacity int, at uint64) error {
-	if st.Info().Capacity == capacity || uint64(st.Cursors().Appended) > at && !between(st) {
+	if st.Info().Capacity == capacity || uint64(st.Cursors().Appended) > at && !st.Replica().BetweenSegments() {
 		return nil
 	}
 	_, err := st.Alter(stream.Change{Capacity: &capacity})
@@ -247,7 +237,7 @@ func (s *Store) Create(want *state.Stream) error {
 	if err != nil {
 		return err
 	}
-	st, err := createStream(s.fsys, s.Dir(want.Name), want.StreamID(), want.CreatedAt, stream.Options{
+	st, err := stream.CreateReplica(s.fsys, s.Dir(want.Name), want.StreamID(), want.CreatedAt, stream.Options{
 		Schema: want.Schema, History: want.Schemas, Capacity: want.Capacity, Layout: layout, Compaction: want.Compaction,
 		FirstSeq: stream.Seq(want.First), Logger: s.o.Logger, OnEvent: s.o.OnEvent, OnSync: s.o.OnSync,
 		Meanings: want.Meanings})
@@ -265,7 +255,8 @@ func (s *Store) Create(want *state.Stream) error {
 			}
 			return s.Create(want)
 		}
-		if err := removeStream(s.fsys, s.Dir(want.Name)); err != nil { // it is damaged, and the log has all of it
+		// The stream is damaged, and the log has all of it.
+		if err := stream.RemoveReplica(s.fsys, s.Dir(want.Name)); err != nil {
 			return err
 		}
 		return s.Create(want)
@@ -375,7 +366,7 @@ func (s *Store) Seal(number uint32, at uint64) error {
 
 // Drop drops sealed segments, as the log says.
 func (s *Store) Drop(number uint32, d state.Dropped, at time.Time) error {
-	return dropSegments(s.Stream(number), d.From, d.To, d.Reason, d.Tier != 0, at)
+	return s.Stream(number).Replica().Drop(d.From, d.To, d.Reason, d.Tier != 0, at)
 }
 
 // Remove deletes a stream that the log has removed, if it is still there. It is to be called when
@@ -394,13 +385,13 @@ func (s *Store) remove(gone *state.Stream) error {
 	s.mu.Unlock()
 	if st == nil { // or another one with its name is there
 		var err error
-		if st, err = openStream(s.fsys, s.Dir(gone.Name), s.o); err != nil {
+		if st, err = stream.OpenReplica(s.fsys, s.Dir(gone.Name), s.o); err != nil {
 			held, unread := s.Holds(gone)
 			if unread != nil {
 				return unread
 			}
 			if errors.Is(err, stream.ErrNotFound) || held { // damaged: nobody needs it
-				err = removeStream(s.fsys, s.Dir(gone.Name)) // what an interrupted removal left
+				err = stream.RemoveReplica(s.fsys, s.Dir(gone.Name)) // what an interrupted removal left
 				if disk.Exhausted(err) {
 					return err
 				}
@@ -412,7 +403,7 @@ func (s *Store) remove(gone *state.Stream) error {
 	if err := st.Close(); err != nil || !mine {
 		return err
 	}
-	return removeStream(s.fsys, s.Dir(gone.Name))
+	return stream.RemoveReplica(s.fsys, s.Dir(gone.Name))
 }
 
 // BeginLineage says, for readers, that the numbers from the stream's end on may have been other

@@ -42,7 +42,7 @@ func (s *Store) Apply(want *state.Stream, c command.Command, first uint64) error
 		}
 	}
 	if st := s.Stream(want.Number); st != nil {
-		showSessions(st, want.Terms, want.Next)
+		st.Replica().ShowSessions(want.Terms, want.Next)
 	}
 	return s.appendIn(want.Number, want.Schema, first, rows)
 }
@@ -102,7 +102,7 @@ func addVersions(st *stream.Stream, want *schema.History) error {
 // openTrimmed opens a stream. If it has lost the records before a schema version, it forgets that version, so
 // that the records are stored in their own version when they arrive again.
 func (s *Store) openTrimmed(name string) (*stream.Stream, error) {
-	st, err := openStream(s.fsys, s.Dir(name), s.o)
+	st, err := stream.OpenReplica(s.fsys, s.Dir(name), s.o)
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +116,7 @@ func (s *Store) openTrimmed(name string) (*stream.Stream, error) {
 	if err := s.WriteVersions(name, h.Prefix(h.At(end))); err != nil {
 		return nil, err
 	}
-	return openStream(s.fsys, s.Dir(name), s.o)
+	return stream.OpenReplica(s.fsys, s.Dir(name), s.o)
 }
 
 // settingsOf reads the stream.json of a stream.

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"math"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -27,7 +26,7 @@ func newKnown(k *keys, r *stream.Reader) (*known, error) {
 		return nil, err
 	}
 	w := &known{keys: k, snap: snap, lo: 1}
-	for p, err := range stream.Internal(access.Key{}).Outline(snap, 0, snap.End()) {
+	for p, err := range snap.Outline(0, snap.End()) {
 		var dropped *stream.DroppedError
 		switch {
 		case errors.As(err, &dropped):

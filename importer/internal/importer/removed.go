@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
@@ -92,7 +91,7 @@ func latestDropped(ctx context.Context, part *store.Stream, stats stream.Stats) 
 		return 0, err
 	}
 	defer v.Close()
-	return stream.Internal(access.Key{}).RetainedAfter(v.Snapshots[0]), nil
+	return v.Snapshots[0].RetainedAfter(), nil
 }
 
 // mayBeRemoved returns the error of a row that the stream lacks, but may have had.

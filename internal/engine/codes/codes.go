@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"sync"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
@@ -73,7 +72,7 @@ func withSnapshot(ctx context.Context, dir string, bucket stream.Remote,
 	if err != nil {
 		return errors.Join(err, r.Close())
 	}
-	snap, err := stream.Internal(access.Key{}).ReaderFor(ctx, stored).Snapshot()
+	snap, err := stored.WithContext(ctx).Snapshot()
 	if err == nil {
 		err = errors.Join(f(stored.Info(), snap), snap.Close())
 	}

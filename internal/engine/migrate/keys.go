@@ -43,7 +43,7 @@ func (x *spreading) carryKeys() error {
 			declared = []string{""}
 		}
 		for _, fields := range declared {
-			gaps, err := stream.Internal(access.Key{}).MissingKeys(x.from[i], fields, 0)
+			gaps, err := stream.Internal(access.Key{}).SavedKeys(x.from[i]).Missing(fields, 0)
 			if err != nil {
 				return err
 			}

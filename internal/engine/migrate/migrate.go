@@ -22,7 +22,6 @@ import (
 	"time"
 
 	"example.com/ledger/internal/backup"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
@@ -33,10 +32,6 @@ import (
 )
 
 // What this package needs of the engine, on any disk.
-var (
-	openReader = stream.Internal(access.Key{}).OpenReader
-	setRemote  = stream.Internal(access.Key{}).SetRemote
-)
 
 // Options are what is different in the new stream. The zero value changes nothing.
 //
@@ -121,7 +116,7 @@ type migration struct {
 func runOn(ctx context.Context, fsys disk.FS, dir, dest string, o Options) (Report, error) {
 	m := &migration{ctx: ctx, fsys: fsys, dir: dir, dest: filepath.Clean(dest), o: o,
 		have: make(map[uint64]*segment.File), fresh: make(map[uint64]bool)}
-	r, err := openReader(fsys, dir)
+	r, err := stream.OpenReaderWith(dir, stream.ReadOptions{FS: fsys})
 	if err != nil {
 		return m.report, err
 	}
@@ -179,8 +174,16 @@ func snapshot(fsys disk.FS, r *stream.Reader, o Options) (*stream.Snapshot, erro
 	if err = errors.Join(err, local.Close()); err != nil {
 		return nil, err
 	}
-	setRemote(r, o.Remote(r.Info().Dir))
-	whole, err := r.Snapshot()
+	dir := r.Info().Dir
+	withBucket, err := stream.OpenReaderWith(dir, stream.ReadOptions{FS: fsys, Remote: o.Remote(dir)})
+	if err != nil {
+		return nil, err
+	}
+	defer withBucket.Close()
+	if withBucket.Info().ID != r.Info().ID {
+		return nil, fmt.Errorf("%w: %s", stream.ErrStreamChanged, dir)
+	}
+	whole, err := withBucket.Snapshot()
 	if err != nil {
 		return nil, err
 	}
@@ -393,7 +396,7 @@ func (m *migration) finish() error {
 	if err := m.remove(metafile.MigrationFile); err != nil {
 		return err
 	}
-	r, err := openReader(m.fsys, m.dest)
+	r, err := stream.OpenReaderWith(m.dest, stream.ReadOptions{FS: m.fsys})
 	if err != nil {
 		return err
 	}

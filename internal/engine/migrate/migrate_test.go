@@ -12,11 +12,11 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/jsonfile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/sim"
+	"example.com/ledger/internal/testkit/streamtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -24,7 +24,7 @@ import (
 	"example.com/ledger/verify"
 )
 
-var createOn = stream.Internal(access.Key{}).Create
+var createOn = streamtest.Create
 
 func fields(t testing.TB, unit schema.Unit, list ...string) *schema.Schema {
 	t.Helper()
@@ -65,7 +65,7 @@ func appendRows(t testing.TB, s *stream.Stream, n int) {
 // texts prints what a stream has, a line for each record.
 func texts(t testing.TB, fsys disk.FS, dir string) (lines []string) {
 	t.Helper()
-	r, err := openReader(fsys, dir)
+	r, err := stream.OpenReaderWith(dir, stream.ReadOptions{FS: fsys})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -325,7 +325,7 @@ func TestInterrupted(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r, err := openReader(d.FS(), "/new"); err == nil { // then it is complete
+		if r, err := stream.OpenReaderWith("/new", stream.ReadOptions{FS: d.FS()}); err == nil { // then it is complete
 			_ = r.Close()
 			if got := len(texts(t, d.FS(), "/new")); got != 11 && got != 16 {
 				t.Fatalf("after a cut at operation %d there is a stream of %d records", cut, got)
@@ -347,7 +347,7 @@ func TestInterrupted(t *testing.T) {
 	}
 }
 
-var openOn = stream.Internal(access.Key{}).Open
+var openOn = streamtest.Open
 
 // TestAppendTime: where the engine sets the times it goes on doing so, and a producer's batch that
 // is sent again is known though its times are others.

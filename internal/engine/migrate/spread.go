@@ -54,7 +54,7 @@ func spreadOn(ctx context.Context, fsys disk.FS, from, to []string, by Rule, o O
 	x := &spreading{ctx: ctx, fsys: fsys, by: by, o: o}
 	defer func() { err = errors.Join(err, x.close()) }()
 	for _, dir := range from {
-		r, err := openReader(fsys, dir)
+		r, err := stream.OpenReaderWith(dir, stream.ReadOptions{FS: fsys})
 		if err != nil {
 			return nil, err
 		}

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"context"
 	"errors"
 	"path/filepath"
 	"testing"
@@ -16,10 +17,14 @@ var errBucketRead = errors.New("the bucket was read")
 // offlineTier confirms every upload and fails every read.
 type offlineTier struct{}
 
-func (offlineTier) View(stream.Seq) (stream.RemoteView, error)                 { return nil, errBucketRead }
-func (offlineTier) Confirm(d []retention.Dropped) ([]retention.Dropped, error) { return d, nil }
-func (offlineTier) Stats() stream.TierStats                                    { return stream.TierStats{} }
-func (offlineTier) Close() error                                               { return nil }
+func (offlineTier) View(context.Context, stream.Seq) (stream.RemoteView, error) {
+	return nil, errBucketRead
+}
+func (offlineTier) Confirm(_ context.Context, d []retention.Dropped) ([]retention.Dropped, error) {
+	return d, nil
+}
+func (offlineTier) Stats() stream.TierStats { return stream.TierStats{} }
+func (offlineTier) Close() error            { return nil }
 
 // beforeMkdir calls a function when a migration creates its destination.
 type beforeMkdir struct {
@@ -35,7 +40,7 @@ func TestTieredMeanwhile(t *testing.T) {
 	for _, spread := range []bool{false, true} {
 		dir, dest := t.TempDir(), filepath.Join(t.TempDir(), "new")
 		s, err := stream.Create(dir, stream.Options{Schema: sch, Capacity: 8,
-			Tier: func(*stream.Stream) (stream.Tier, error) { return offlineTier{}, nil }})
+			Tier: func(*stream.Stream, stream.Tier) (stream.Tier, error) { return offlineTier{}, nil }})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,14 +10,11 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/snapshotlog"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
-
-var streams = stream.Internal(access.Key{})
 
 // A Log is a plain stream or one partition.
 type Log struct {
@@ -139,7 +136,7 @@ func (s *Survey) End(l *Log) (end uint64, err error) {
 
 func (s *Survey) newestCommit(l *Log) (newest snapshotlog.Commit, found bool) {
 	_ = s.Read(l, func(snap *stream.Snapshot) error { // after an error nothing is found
-		for record, err := range streams.ReplayRecords(snap, snap.Oldest(), snap.End()) {
+		for record, err := range snapshotlog.Records(snap, snap.Oldest(), snap.End()) {
 			if err != nil {
 				return err
 			}

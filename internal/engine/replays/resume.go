@@ -41,7 +41,7 @@ func (s *Survey) HasUsableSnapshot(r Replay, input Extent) (usable bool, err err
 	}
 	err = s.Read(r.Snapshots, func(snap *stream.Snapshot) error {
 		var discarded []uint64
-		for record, err := range streams.ReplayRecords(snap, snap.Oldest(), snap.End()) {
+		for record, err := range snapshotlog.Records(snap, snap.Oldest(), snap.End()) {
 			if err != nil {
 				return err
 			}

@@ -18,10 +18,11 @@ type Survey struct {
 
 // NewSurvey returns that for a key's fields. Without any, no saved key counts.
 func NewSurvey(snap *stream.Snapshot, fields []string, after int64) (s Survey, err error) {
-	streams := stream.Internal(access.Key{})
+	saved := stream.Internal(access.Key{}).SavedKeys(snap)
 	original := Original(snap.Versions(), fields)
-	s.From, s.Before = streams.KeysAfterBucket(snap, original, after)
-	s.Gaps, err = streams.MissingKeys(snap, original, s.From)
+	from, before := saved.AfterBucket(original, after)
+	s.From, s.Before = stream.Seq(from), before
+	s.Gaps, err = saved.Missing(original, from)
 	return s, err
 }
 

@@ -96,7 +96,7 @@ func (f *file) skip(ctx context.Context, gap stream.DroppedError) error {
 	}
 	r := f.tier.NewReader(ctx, nil) // only the manifest is read, so it needs no cache
 	defer r.Close()
-	view, err := r.View(gap.To)
+	view, err := r.View(ctx, gap.To)
 	if err != nil {
 		return err
 	}

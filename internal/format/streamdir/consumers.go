@@ -3,6 +3,7 @@ package streamdir
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"path/filepath"
 	"strings"
@@ -73,4 +74,40 @@ func ReadConsumers(fsys disk.FS, dir, id string, lineages []metafile.Lineage) (a
 		}
 	}
 	return all, errors.Join(errs...)
+}
+
+// ConsumerLockSuffix ends the name of the folder whose lock makes a consumer exclusive.
+const ConsumerLockSuffix = ".lock"
+
+// LockConsumer makes a consumer's name exclusive until the lock is closed.
+func LockConsumer(fsys disk.FS, dir, name string) (io.Closer, error) {
+	folder := filepath.Join(dir, metafile.Consumers, name+ConsumerLockSuffix)
+	l, err := fsys.Lock(folder)
+	if errors.Is(err, fs.ErrNotExist) {
+		if _, err = MakeConsumersFolder(fsys, dir); err == nil {
+			err = disk.MakeDirs(fsys, folder)
+		}
+		if err != nil {
+			return nil, err
+		}
+		l, err = fsys.Lock(folder)
+	}
+	if errors.Is(err, disk.ErrLocked) {
+		return nil, fmt.Errorf("%w: %s", ErrConsumerBusy, name)
+	}
+	return l, err
+}
+
+// MakeConsumersFolder makes the folder of the consumers. A link there leads out of the stream,
+// and is not followed.
+func MakeConsumersFolder(fsys disk.FS, dir string) (string, error) {
+	folder := filepath.Join(dir, metafile.Consumers)
+	if err := disk.MakeDirs(fsys, folder); err != nil {
+		return "", err
+	}
+	e, err := fsys.Stat(folder)
+	if err == nil && !e.Dir {
+		err = &disk.CorruptError{Path: folder, Offset: -1, Detail: "not a directory"}
+	}
+	return folder, err
 }

@@ -14,5 +14,7 @@ var (
 	ErrOption       = errors.New("ledger: bad option")
 	ErrName         = errors.New("ledger: invalid stream name")
 	ErrConsumerName = disk.Sentinel("ledger: invalid consumer name", ErrName)
+	ErrConsumerBusy = errors.New("ledger: this consumer's name is in use")
+	ErrDropped      = errors.New("ledger: dropped")
 	ErrCompacted    = errors.New("ledger: compaction removed tombstones that this reader has not seen")
 )

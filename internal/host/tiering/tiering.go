@@ -16,12 +16,14 @@ import (
 type Buckets struct{}
 
 // Serve implements host.Tiering.
-func (Buckets) Serve(log *slog.Logger) func(*stream.Stream) (stream.Tier, error) {
+func (Buckets) Serve(log *slog.Logger) func(*stream.Stream, stream.Tier) (stream.Tier, error) {
 	return tier.Serve(tier.Options{Logger: log})
 }
 
 // Attend implements host.Tiering.
-func (Buckets) Attend() func(*stream.Stream) (stream.Tier, error) { return tier.Attend(tier.Options{}) }
+func (Buckets) Attend() func(*stream.Stream, stream.Tier) (stream.Tier, error) {
+	return tier.Attend(tier.Options{})
+}
 
 // Remote implements host.Tiering.
 func (Buckets) Remote(ctx context.Context, dir string) host.Remote {

@@ -18,6 +18,7 @@ import (
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/sim"
+	"example.com/ledger/internal/testkit/streamtest"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -83,7 +84,7 @@ func (m *machine) start() {
 		return
 	}
 	for _, dir := range m.dirs {
-		w := must(engine.Open(m.disk.FS(), dir, stream.OpenOptions{}))
+		w := must(streamtest.Open(m.disk.FS(), dir, stream.OpenOptions{}))
 		engine.AwaitIdle(w)
 		m.writers = append(m.writers, w)
 	}
@@ -300,7 +301,7 @@ func (c content) lacks(held values) bool {
 
 func readContent(t *testing.T, fsys disk.FS, dir string) content {
 	t.Helper()
-	r := must(engine.OpenReader(fsys, dir))
+	r := must(streamtest.OpenReader(fsys, dir))
 	snap := must(r.Snapshot())
 	defer func() { check(t, errors.Join(snap.Close(), r.Close())) }()
 	c := content{values: values{}, end: snap.End()}

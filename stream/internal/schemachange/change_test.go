@@ -10,11 +10,11 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/internal/testkit/sim"
+	"example.com/ledger/internal/testkit/streamtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -187,12 +187,11 @@ func TestAppendsAndTailsDuringSchemaChanges(t *testing.T) {
 
 // A power loss during Alter leaves the old or the new schema. With the new one, no record is lost.
 func TestSchemaChangeCrashImages(t *testing.T) {
-	internal := stream.Internal(access.Key{})
 	for _, durability := range []stream.Durability{stream.Commit, stream.Sealed, stream.Os} {
 		rng := rand.New(rand.NewPCG(uint64(durability), 1))
 		d, first := sim.New(), parseSchema(t, "a:i8", "b:u16")
 		m := schematest.New(first)
-		s, err := internal.Create(d.FS(), "/s", stream.Options{Schema: first, Capacity: 8, Durability: durability})
+		s, err := streamtest.Create(d.FS(), "/s", stream.Options{Schema: first, Capacity: 8, Durability: durability})
 		succeed(t, err)
 		for range 3 {
 			for range 3 {
@@ -229,7 +228,7 @@ func imagesDuring(d *sim.Disk, from *rand.Rand, f func()) []*sim.Disk {
 
 func checkCrashImage(t *testing.T, image *sim.Disk, m *schematest.Model, durable, done bool) {
 	t.Helper()
-	s, err := stream.Internal(access.Key{}).Open(image.FS(), "/s", stream.OpenOptions{})
+	s, err := streamtest.Open(image.FS(), "/s", stream.OpenOptions{})
 	if err != nil {
 		t.Fatalf("%v\n%v", err, image)
 	}

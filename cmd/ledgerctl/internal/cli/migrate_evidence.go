@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -99,7 +98,7 @@ func (a *app) signMigration(ctx context.Context, sources []string, dest string, 
 }
 
 func (a *app) startEvidence(ctx context.Context, dir string, start evidence.Start) error {
-	o := stream.Internal(access.Key{}).ForMaintenance(stream.OpenOptions{Tier: tier.Attend(tier.Options{})})
+	o := stream.OpenOptions{Tier: tier.Attend(tier.Options{}), Maintenance: true}
 	s, err := stream.Open(dir, o)
 	if err != nil {
 		return err

@@ -73,7 +73,7 @@ func recordsBefore(ctx context.Context, dir string, cutoff int64) (records uint6
 			return err
 		}
 		defer func() { _ = snap.Close() }() // it was only read
-		for p, err := range stream.Internal(access.Key{}).Outline(snap, snap.First(), snap.End()) {
+		for p, err := range snap.Outline(snap.First(), snap.End()) {
 			if errors.Is(err, stream.ErrDropped) {
 				continue
 			}

@@ -19,6 +19,7 @@ import (
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/remote/tierapi"
+	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
 
@@ -49,7 +50,7 @@ type saved struct {
 // readCopy reads the stream in dir, of the backup in root. listed is the time of the backup, if that is known.
 func readCopy(fsys disk.FS, root, dir string, listed time.Time) (*saved, error) {
 	c := &saved{source: root, dir: dir, older: within(dir, filepath.Join(root, backup.Older))}
-	r, err := engine.OpenReader(fsys, dir)
+	r, err := stream.OpenReaderWith(dir, stream.ReadOptions{FS: fsys})
 	if err != nil {
 		return nil, err
 	}
