@@ -68,7 +68,7 @@ func (s *Stream) Alter(c Change) (Info, error) {
 	defer s.alters.Unlock()
 	old := s.newestInfo()
 	if c.Retention != nil || c.Tier != nil {
-		resume := s.suspendPolicy()
+		resume := s.retainer.suspend()
 		defer resume()
 	}
 	if c.Evidence && !old.Evidence { // no drop that bypassed the audit log may still be under way
@@ -100,11 +100,11 @@ func (s *Stream) Alter(c Change) (Info, error) {
 		s.saveSchemas(info.Versions())
 	}
 	if info.Tier != old.Tier {
-		s.stopTier()
-		s.startTier()
+		s.attached.tier.stop()
+		s.attached.tier.start(s)
 	}
 	if info.Evidence != old.Evidence {
-		s.startEvidence()
+		s.attached.signer.start(s)
 	}
 	return info, nil
 }
@@ -115,7 +115,7 @@ func (s *Stream) SetRetention(p retention.Policy) error {
 	if _, err := s.Alter(Change{Retention: &p}); err != nil {
 		return err
 	}
-	s.applyPolicy(unlinkAside)
+	s.retainer.apply(s, unlinkAside)
 	return nil
 }
 
@@ -133,7 +133,7 @@ func (s *Stream) alterLightly(info Info) error {
 		s.info.Meanings = info.Meanings
 		s.show(s.versions.files())
 	}
-	s.startTicksLocked()
+	s.syncTicker.followSettingsLocked()
 	return nil
 }
 
@@ -263,7 +263,7 @@ func (s *Stream) renewRingLocked(info Info) error {
 	s.show(s.versions.files())
 	s.commit = info.Durability == Commit
 	s.appendedAt.Store(s.appended)
-	s.startTicksLocked()
+	s.syncTicker.followSettingsLocked()
 	return nil
 }
 

@@ -95,7 +95,7 @@ func (s *Stream) awaitConsumersLocked() error {
 		s.mu.Unlock()
 		select {
 		case <-ctx.Done():
-		case <-s.ticks.stop: // Close
+		case <-s.closing: // Close
 		case <-time.After(poll):
 		}
 		s.mu.Lock()

@@ -65,10 +65,11 @@ func (b *base) acquire(id [16]byte) (*basefile.Image, error) {
 var errBaseMissing = errors.New("no such file")
 
 // switchBaseLocked switches to the base file that s.drops names. It returns the deferred cleanup of the old file.
-func (s *Stream) switchBaseLocked() []obsolete {
-	old := s.compactor.base
-	s.compactor.base = nextBase(old, s.fsys, s.dir, s.drops.Base, s.versions.next())
-	if old == nil || old == s.compactor.base {
+func (c *compactor) switchBaseLocked() []obsolete {
+	s := c.s
+	old := c.base
+	c.base = nextBase(old, s.fsys, s.dir, s.drops.Base, s.versions.next())
+	if old == nil || old == c.base {
 		return nil
 	}
 	return []obsolete{{born: old.born, free: func() { s.obsoleteFiles.add(old.file) }}}

@@ -90,9 +90,9 @@ func filesIn(files []sealed, r journal.Range) []sealed {
 	return files[from:max(from, to)]
 }
 
-// A cataloguer keeps the catalogue of an open stream up to date. It runs apart from the sealer, so appends never wait.
+// A cataloguer is the job that keeps the catalogue up to date. It runs apart from the sealer, so appends never wait.
 type cataloguer struct {
-	due chan struct{} // capacity 1; signals that there may be work
+	job
 
 	mu      sync.Mutex
 	groups  []journal.Range // the sequence ranges of the up-to-date groups of cached headers, in order
@@ -107,33 +107,24 @@ func (c *cataloguer) resume(found *localCatalogue, files []sealed) {
 	c.wake()
 }
 
-func (c *cataloguer) wake() {
-	select {
-	case c.due <- struct{}{}:
-	default:
-	}
-}
-
 // catalogueEvery is the number of seals after which the cataloguer looks for work.
 const catalogueEvery = 16
 
-// catalogueInBackground updates the catalogue until the stream is closed. Close does a last update, so that short-lived
+// run updates the catalogue until the stream is closed. Close does a last update, so that short-lived
 // writers maintain the catalogue too.
-func (s *Stream) catalogueInBackground() {
+func (c *cataloguer) run() {
 	for {
-		select {
-		case <-s.ticks.stop:
+		if _, err := c.next(nil); err != nil {
 			return
-		case <-s.cataloguer.due:
-			s.updateCatalogue()
 		}
+		c.update()
 	}
 }
 
-// updateCatalogue writes missing groups, and removes groups whose segments are gone. Errors are ignored: the catalogue
+// update writes missing groups, and removes groups whose segments are gone. Errors are ignored: the catalogue
 // is only a cache, and the next call tries again.
-func (s *Stream) updateCatalogue() {
-	c := &s.cataloguer
+func (c *cataloguer) update() {
+	s := c.s
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	files := s.versions.files()
@@ -148,7 +139,7 @@ func (s *Stream) updateCatalogue() {
 		c.unswept = false
 	}
 	for _, group := range missingGroups(files, c.groups) {
-		if s.writeGroup(group) != nil {
+		if c.writeGroup(group) != nil {
 			break
 		}
 		c.groups = append(c.groups, journal.Range{From: group[0].first, To: group[len(group)-1].end})
@@ -174,7 +165,8 @@ func missingGroups(files []sealed, existing []journal.Range) (groups [][]sealed)
 }
 
 // writeGroup writes a catalogue group for the files, from their current headers on disk.
-func (s *Stream) writeGroup(files []sealed) error {
+func (c *cataloguer) writeGroup(files []sealed) error {
+	s := c.s
 	entries := make([]catalogue.Entry, len(files))
 	for i, f := range files {
 		entries[i].Header = f.Header()     // a placeholder that matches no file, in case the file cannot be read

@@ -1,13 +1,11 @@
 package stream
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
@@ -22,8 +20,8 @@ import (
 //
 // It also indexes the segments that this writer has sealed, for at most 10 seconds.
 func (s *Stream) Close() error {
-	s.stopEvidence()
-	s.stopTier()
+	s.attached.signer.stop(s)
+	s.attached.tier.stop()
 	s.mu.Lock()
 	if s.closed {
 		s.mu.Unlock()
@@ -31,11 +29,11 @@ func (s *Stream) Close() error {
 	}
 	s.closed = true
 	s.room.Broadcast()
-	close(s.ticks.stop)
-	close(s.obsoleteFiles.stop)
+	s.stopJobs()
 	indexTime := closeIndexTime
+	var indexing sync.WaitGroup
 	if len(s.unsyncedFiles) > closeIndexEarlier { // their syncs leave the processor idle
-		s.ticks.done.Go(func() { indexTime -= s.finishIndex(indexTime) })
+		indexing.Go(func() { indexTime -= s.indexer.finish(indexTime) })
 	}
 	err := s.settleLocked()
 	if err == nil {
@@ -44,22 +42,23 @@ func (s *Stream) Close() error {
 	s.settled = true
 	s.stopWork()
 	s.mu.Unlock()
-	if s.control != nil { // while the lock is held: its files are still this writer's
-		_ = s.control.Close() // nobody's records depend on it
+	if s.attached.control != nil { // while the lock is held: its files are still this writer's
+		_ = s.attached.control.Close() // nobody's records depend on it
 	}
-	s.ticks.done.Wait()
+	s.awaitJobs()
+	indexing.Wait()
 	<-s.group.done
 	<-s.ring.done
 	<-s.sealer.done
-	s.deleteObsoleteOrReport() // sooner than the background would
-	<-s.obsoleteFiles.done
+	s.obsoleteFiles.deleteOrReport() // sooner than the background would
+	s.obsoleteFiles.wait()
 	s.obsoleteFiles.asked.Lock() // a Retain that was under way has ended
 	defer s.obsoleteFiles.asked.Unlock()
 	s.obsoleteFiles.using.Lock()
 	defer s.obsoleteFiles.using.Unlock()
 	s.keys.await()
 	s.keys.changes.Add(1)
-	s.obsoleteFiles.end(s.deleteLate)
+	s.obsoleteFiles.end()
 	if err == nil && !s.savedProducers.Empty() && !s.savedProducers.Changed() {
 		s.mu.Lock()
 		err = s.noteNumbered()
@@ -67,8 +66,8 @@ func (s *Stream) Close() error {
 	}
 	s.wake.all()
 	if err == nil {
-		s.updateCatalogue()
-		s.finishIndex(indexTime)
+		s.cataloguer.update()
+		s.indexer.finish(indexTime)
 	}
 	s.closeFiles()
 	disk.Unpin(s.fsys)
@@ -227,46 +226,3 @@ func (s *Stream) notifyReaders() {
 // while nothing is appended. It is a hint: one who can't be told finds out at the
 // next segment. Under mu.
 func (s *Stream) showChange() { showChangeIn(s.page) }
-
-// ticks are the syncs of SyncEvery.
-type ticks struct {
-	stop  chan struct{}      // closed by Close
-	done  sync.WaitGroup     // the goroutine, if there is one, and that of periodic retention
-	end   context.CancelFunc // ends it; nil if there is none
-	every time.Duration
-}
-
-// startTicksLocked lets the stream be synced as often as its settings say.
-func (s *Stream) startTicksLocked() {
-	t := &s.ticks
-	if s.info.SyncEvery == t.every || s.closed {
-		return
-	}
-	if t.end != nil {
-		t.end()
-		t.end = nil
-	}
-	if t.every = s.info.SyncEvery; t.every > 0 {
-		ctx, cancel := context.WithCancel(context.Background())
-		t.end = cancel
-		every := t.every
-		t.done.Go(func() { s.syncEvery(ctx, every) })
-	}
-}
-
-func (s *Stream) syncEvery(ctx context.Context, every time.Duration) {
-	t := time.NewTicker(every)
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-s.ticks.stop:
-			return
-		case <-t.C:
-			if err := s.Sync(); err != nil {
-				return // poisoned, as every append says, or closed
-			}
-		}
-	}
-}

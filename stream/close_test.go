@@ -45,7 +45,7 @@ func TestCloseWaitsForRetain(t *testing.T) {
 	retained := started(func() { dropped, err = s.Retain(retention.Policy{BeforeSeq: 8}, false) })
 	await(t, at, "Retain to write drops.json")
 	closed := started(func() { cerr = s.Close() })
-	await(t, s.obsoleteFiles.done, "Close to stop the background")
+	await(t, *s.obsoleteFiles.done.Load(), "Close to stop the background")
 	poll.Until(t, "Close waits for Retain", func() bool {
 		waits := poll.BlockedOnMutex("stream.(*Stream).Close")
 		select {

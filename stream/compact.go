@@ -27,11 +27,13 @@ type CompactReport struct {
 	HeldBy string `json:"held_by,omitempty"`
 }
 
+// A compactor is the job that merges sealed segments into the base file.
 type compactor struct {
-	passes sync.Mutex    // serializes compaction passes; lock it before obsoleteFiles.using
-	sealed chan struct{} // capacity 1; signals that a segment was sealed
-	base   *base         // guarded by Stream.mu; nil before the first pass
-	staged *stagedBase   // a replica's built but uncommitted base file, or nil; guarded by compactor.passes
+	job
+
+	passes sync.Mutex  // serializes compaction passes; lock it before obsoleteFiles.using
+	base   *base       // guarded by Stream.mu; nil before the first pass
+	staged *stagedBase // a replica's built but uncommitted base file, or nil; guarded by compactor.passes
 }
 
 type passPlan struct {
@@ -55,7 +57,7 @@ func (s *Stream) Compact(ctx context.Context) (CompactReport, error) {
 	if err := s.awaitSealer(); err != nil {
 		return CompactReport{}, err
 	}
-	report, err := s.compact(ctx, false)
+	report, err := s.compactor.compact(ctx, false)
 	if err != nil {
 		err = fmt.Errorf("ledger: compact %s: %w", s.dir, err)
 	}
@@ -63,15 +65,16 @@ func (s *Stream) Compact(ctx context.Context) (CompactReport, error) {
 }
 
 // compact runs compaction passes until it has merged all segments that were eligible at the time of the call.
-func (s *Stream) compact(ctx context.Context, onlyIfDue bool) (report CompactReport, err error) {
-	s.compactor.passes.Lock()
-	defer s.compactor.passes.Unlock()
+func (c *compactor) compact(ctx context.Context, onlyIfDue bool) (report CompactReport, err error) {
+	s := c.s
+	c.passes.Lock()
+	defer c.passes.Unlock()
 	for end := s.published.Load(); ; report.Passes++ {
-		limit, holder, err := s.heldFrom()
+		limit, holder, err := c.heldFrom()
 		if err != nil {
 			return report, err
 		}
-		next, err := s.planPass(min(limit, end), s.now())
+		next, err := c.planPass(min(limit, end), s.now())
 		if err != nil {
 			return report, err
 		}
@@ -81,11 +84,11 @@ func (s *Stream) compact(ctx context.Context, onlyIfDue bool) (report CompactRep
 		if !next.useful || onlyIfDue && !next.due || report.Passes > 0 && next.horizon == uint64(next.old.Horizon) {
 			return report, next.blocked
 		}
-		header, err := s.buildBase(ctx, next.passPlan)
+		header, err := c.buildBase(ctx, next.passPlan)
 		if err != nil {
 			return report, err
 		}
-		segments, err := s.commitBase(header, s.now().UTC())
+		segments, err := c.commitBase(header, s.now().UTC())
 		if err != nil {
 			return report, err
 		}
@@ -95,8 +98,8 @@ func (s *Stream) compact(ctx context.Context, onlyIfDue bool) (report CompactRep
 }
 
 // heldFrom returns the lowest sequence number that a consumer holds (seqEnd if none does), and that consumer's name.
-func (s *Stream) heldFrom() (from uint64, name string, err error) {
-	list, err := s.listConsumers()
+func (c *compactor) heldFrom() (from uint64, name string, err error) {
+	list, err := c.s.listConsumers()
 	from, name, ok := held(list)
 	if !ok {
 		from = seqEnd
@@ -116,7 +119,8 @@ type nextPass struct {
 }
 
 // planPass plans a compaction pass that covers only records with sequence numbers below limit.
-func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error) {
+func (c *compactor) planPass(limit uint64, now time.Time) (next nextPass, err error) {
+	s := c.s
 	s.mu.Lock()
 	err, named, settings := s.usable(), s.drops.Base, s.info.Compaction
 	s.mu.Unlock()
@@ -185,42 +189,37 @@ func baseOf(h basefile.Header) Base {
 	}
 }
 
-// noteSealed wakes the background compaction. It does not block.
-func (c *compactor) noteSealed() {
-	select {
-	case c.sealed <- struct{}{}:
-	default:
-	}
-}
-
-// compactInBackground runs compaction passes as they become due, until the stream is closed. Before it returns, it
+// run runs compaction passes as they become due, until the stream is closed. Before it returns, it
 // waits for any running pass, so that Close does not unlock the directory during a pass.
-func (s *Stream) compactInBackground() {
+func (c *compactor) run() {
+	s := c.s
 	settings := s.Info().Compaction
 	if settings.IsZero() {
 		return
 	}
 	defer func() {
-		<-s.ticks.stop
-		s.compactor.passes.Lock()
-		defer s.compactor.passes.Unlock()
+		<-c.closing
+		c.passes.Lock()
+		defer c.passes.Unlock()
 	}()
-	wait, sealed := retainInterval, s.compactor.sealed
+	var err error
 	for !settings.Manual && !s.replica {
-		select {
-		case <-s.ticks.stop:
+		if c.awaitTurn(err != nil) != nil {
 			return
-		case <-sealed:
-		case <-time.After(wait): // even without a seal, tombstones can expire and consumers' holds can end
 		}
-		wait, sealed = retainInterval, s.compactor.sealed
-		_, err := s.compact(context.Background(), true)
+		_, err = c.compact(context.Background(), true)
 		if errors.Is(err, ErrClosed) || errors.Is(err, ErrPoisoned) {
 			return
 		}
 		s.noteOutcome(jobCompact, failure(EventCompacted, "compaction failed and will be retried", err))
-		if err != nil {
-			wait, sealed = retainRetry, nil
-		}
 	}
+}
+
+// awaitTurn waits until the next pass may be due. After a failure, a seal does not end the wait.
+func (c *compactor) awaitTurn(afterFailure bool) error {
+	if afterFailure {
+		return c.sleep(retainRetry)
+	}
+	_, err := c.next(time.After(retainInterval)) // even without a seal, tombstones can expire and holds can end
+	return err
 }

@@ -27,7 +27,8 @@ type baseBuilder struct {
 
 // buildBase writes a base file and makes it durable. The file is not part of the stream until commitBase. The caller
 // holds compactor.passes.
-func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Header, err error) {
+func (c *compactor) buildBase(ctx context.Context, plan passPlan) (h basefile.Header, err error) {
+	s := c.s
 	info := s.Info()
 	versions := info.Versions()
 	rule, err := info.Compaction.rule(versions)
@@ -49,14 +50,14 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	}
 	defer func() { err = errors.Join(err, snap.Close()) }()
 	first := snap.compactsFrom()
-	b := &baseBuilder{ctx: ctx, stop: s.ticks.stop, snap: snap, pass: compaction.NewPass(rule, snap.s, first)}
+	b := &baseBuilder{ctx: ctx, stop: s.closing, snap: snap, pass: compaction.NewPass(rule, snap.s, first)}
 	horizon, err := b.index(first, plan)
 	if err != nil {
 		return h, err
 	}
 	if versions.At(horizon) != version { // b.index hit its memory limit in an older schema version, so start again
 		plan.horizon, b.pass = horizon, nil
-		return s.buildBase(ctx, plan)
+		return c.buildBase(ctx, plan)
 	}
 	h = basefile.Header{ID: s.id, Tag: snap.s.Tag(s.id), Width: snap.s.Width(), From: first, Horizon: horizon}
 	if old := snap.v.base; old != nil {
@@ -79,10 +80,11 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	if err != nil {
 		return h, err
 	}
-	return h, s.placeBase(temp, h.Name())
+	return h, c.placeBase(temp, h.Name())
 }
 
-func (s *Stream) placeBase(temp, name string) error {
+func (c *compactor) placeBase(temp, name string) error {
+	s := c.s
 	_, err := streamdir.Vacate(s.fsys, s.dir, name, streamdir.Regular)
 	if err == nil {
 		err = s.fsys.Rename(filepath.Join(s.dir, temp), filepath.Join(s.dir, name))
@@ -185,7 +187,8 @@ func (b *baseBuilder) write(out *basefile.Writer, first, expired uint64) (basefi
 
 // commitBase records a finished base file in drops.json, and retires the files that it replaces. It returns the number
 // of segments retired. The caller holds compactor.passes.
-func (s *Stream) commitBase(h basefile.Header, at time.Time) (segments int, _ error) {
+func (c *compactor) commitBase(h basefile.Header, at time.Time) (segments int, _ error) {
+	s := c.s
 	s.obsoleteFiles.using.Lock()
 	defer s.obsoleteFiles.using.Unlock()
 	s.mu.Lock()
@@ -208,5 +211,5 @@ func (s *Stream) commitBase(h basefile.Header, at time.Time) (segments int, _ er
 		return 0, err
 	}
 	s.emit(Event{Kind: EventCompacted, From: Seq(h.From), To: Seq(h.Horizon), Bytes: h.Size()})
-	return len(gone), s.deleteObsolete()
+	return len(gone), s.obsoleteFiles.deleteAll()
 }

@@ -19,9 +19,10 @@ type stagedBase struct {
 }
 
 // BaseID identifies the stream's base file.
-func (r *Replica) BaseID() compaction.BaseID { return r.s.baseID() }
+func (r *Replica) BaseID() compaction.BaseID { return r.s.compactor.baseID() }
 
-func (s *Stream) baseID() compaction.BaseID {
+func (c *compactor) baseID() compaction.BaseID {
+	s := c.s
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return compaction.IDOf(s.drops.Base)
@@ -37,8 +38,9 @@ func (r *Replica) PlanPass(limit uint64, now time.Time,
 			return plan, false, false, err
 		}
 	}
-	after := s.baseID() // read before planning, so that the cluster rejects the plan if another pass ends first
-	next, err := s.planPass(limit, now)
+	// Read before planning, so that the cluster rejects the plan if another pass ends first.
+	after := s.compactor.baseID()
+	next, err := s.compactor.planPass(limit, now)
 	if err != nil || !next.useful || onlyIfDue && !next.due {
 		return plan, false, next.limited, errors.Join(err, next.blocked)
 	}
@@ -51,18 +53,18 @@ func (r *Replica) StageBase(ctx context.Context, plan compaction.Plan) (compacti
 	s := r.s
 	s.compactor.passes.Lock()
 	defer s.compactor.passes.Unlock()
-	return s.stageBase(ctx, plan)
+	return s.compactor.stageBase(ctx, plan)
 }
 
-func (s *Stream) stageBase(ctx context.Context, plan compaction.Plan) (id compaction.BaseID, _ error) {
+func (c *compactor) stageBase(ctx context.Context, plan compaction.Plan) (id compaction.BaseID, _ error) {
+	s := c.s
 	if err := s.awaitSealer(); err != nil {
 		return id, err
 	}
-	if now := s.baseID(); now != plan.After {
+	if now := c.baseID(); now != plan.After {
 		return id, fmt.Errorf("%w: the pass follows the base at %d, and the stream has another at %d",
 			ErrRange, plan.After.Horizon, now.Horizon)
 	}
-	c := &s.compactor
 	if c.staged != nil && c.staged.plan != plan {
 		err := s.fsys.Remove(filepath.Join(s.dir, c.staged.header.Name()))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -71,7 +73,8 @@ func (s *Stream) stageBase(ctx context.Context, plan compaction.Plan) (id compac
 		c.staged = nil
 	}
 	if c.staged == nil {
-		h, err := s.buildBase(ctx, passPlan{horizon: plan.Horizon, expired: plan.Expired, nulls: plan.Nulls, exact: true})
+		pass := passPlan{horizon: plan.Horizon, expired: plan.Expired, nulls: plan.Nulls, exact: true}
+		h, err := c.buildBase(ctx, pass)
 		if err != nil {
 			return id, err
 		}
@@ -92,10 +95,10 @@ func (r *Replica) CommitBase(ctx context.Context, plan compaction.Plan, agreed c
 	s := r.s
 	s.compactor.passes.Lock()
 	defer s.compactor.passes.Unlock()
-	if !s.baseID().Before(agreed) {
+	if !s.compactor.baseID().Before(agreed) {
 		return nil
 	}
-	built, err := s.stageBase(ctx, plan)
+	built, err := s.compactor.stageBase(ctx, plan)
 	if err != nil {
 		return err
 	}
@@ -105,6 +108,6 @@ func (r *Replica) CommitBase(ctx context.Context, plan compaction.Plan, agreed c
 			To: header.Horizon, Detail: "differs from the base file that a quorum built"}
 	}
 	s.compactor.staged = nil
-	_, err = s.commitBase(header, at.UTC())
+	_, err = s.compactor.commitBase(header, at.UTC())
 	return err
 }

@@ -67,7 +67,7 @@ type events struct {
 	mu        sync.Mutex
 	queue     []Event
 	delivered chan struct{} // closed when deliver ends; nil while it does not run
-	failing   map[job]bool
+	failing   map[jobName]bool
 
 	logged map[warning]time.Time // when each was last logged; only deliver uses these two
 	open   map[string]bool       // the jobs whose failure was logged, and its end not yet

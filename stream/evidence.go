@@ -86,47 +86,16 @@ func (i Info) CheckEvidence() error {
 	return nil
 }
 
-func (s *Stream) startEvidence() {
-	s.startingEvidence.Lock()
-	defer s.startingEvidence.Unlock()
-	if s.evidenceEnded || s.evidenceStart == nil || s.replica || !s.Info().Evidence {
-		return
-	}
-	own := s.As("")
-	signed := func() { own.applyPolicyUnasked(unlinkAtOnce) }
-	failed := func(err error) { own.emit(Event{Kind: EventEvidence, Err: err}) }
-	e, err := s.evidenceStart(own, signed, failed)
-	if err != nil {
-		s.emit(Event{Kind: EventEvidence, Err: err})
-		return
-	}
-	s.evidence.Store(&e)
-}
-
-// stopEvidence stops the signer, and keeps a concurrent Alter from starting it again. The caller must not hold mu.
-func (s *Stream) stopEvidence() {
-	s.startingEvidence.Lock()
-	s.evidenceEnded = true
-	s.startingEvidence.Unlock()
-	s.stoppingEvidence.Lock()
-	defer s.stoppingEvidence.Unlock()
-	if e := s.evidence.Load(); e != nil {
-		if err := (*e).Close(); err != nil { // not fatal: the records are safe, and the next writer signs them
-			s.emit(Event{Kind: EventEvidence, Err: err})
-		}
-		s.evidence.Store(nil)
-	}
-}
-
 // beginAction records an action in the audit log, if the stream has tamper evidence. For a replica, the cluster has
 // already recorded the action.
 func (s *Stream) beginAction(a Action) (done func(error), err error) {
 	if s.replica || !s.Info().Evidence {
 		return func(error) {}, nil
 	}
-	s.startingEvidence.Lock() // wait for startEvidence, whose new signer may already have triggered retention
-	e, closing := s.evidence.Load(), s.evidenceEnded
-	s.startingEvidence.Unlock()
+	signer := &s.attached.signer
+	signer.starting.Lock() // wait for start, whose new signer may already have triggered retention
+	e, closing := signer.current.Load(), signer.ended
+	signer.starting.Unlock()
 	if e == nil && closing {
 		return nil, ErrClosed
 	}
@@ -194,7 +163,7 @@ func dropAction(chosen []retention.Dropped, tiered bool) Action {
 
 // Evidence returns the signer that OpenOptions.Evidence created, or nil.
 func (s *Stream) Evidence() Evidence {
-	if e := s.evidence.Load(); e != nil {
+	if e := s.attached.signer.current.Load(); e != nil {
 		return *e
 	}
 	return nil

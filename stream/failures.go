@@ -10,27 +10,27 @@ import (
 // Background work has no caller to return an error to. So each failure emits an event, as does the first success after
 // a failure. The event hook gets every event, but the log gets at most one warning of each kind per repeatEvery.
 
-type job string
+type jobName string
 
 const (
-	jobSeal    job = "sealing"
-	jobJournal job = "preparing a write-ahead log"
-	jobRetain  job = "retention"
-	jobCompact job = "compaction"
-	jobIndex   job = "indexing"
-	jobKeys    job = "merging the saved keys"
+	jobSeal    jobName = "sealing"
+	jobJournal jobName = "preparing a write-ahead log"
+	jobRetain  jobName = "retention"
+	jobCompact jobName = "compaction"
+	jobIndex   jobName = "indexing"
+	jobKeys    jobName = "merging the saved keys"
 )
 
 // repeatEvery is the least time between two equal warnings in the log.
 const repeatEvery = time.Minute
 
 // noteOutcome records the result of job j. It emits v if v.Err is set, and EventResumed on a success after a failure.
-func (s *Stream) noteOutcome(j job, v Event) {
+func (s *Stream) noteOutcome(j jobName, v Event) {
 	e := &s.events
 	e.mu.Lock()
 	wasFailing := e.failing[j]
 	if e.failing == nil && v.Err != nil {
-		e.failing = map[job]bool{}
+		e.failing = map[jobName]bool{}
 	}
 	if wasFailing || v.Err != nil {
 		e.failing[j] = v.Err != nil

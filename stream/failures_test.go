@@ -45,7 +45,7 @@ func (l *warningLog) take(text string) int {
 }
 
 func TestLastingFailuresRepeatAndEnd(t *testing.T) {
-	for j, file := range map[job]string{jobSeal: ".seg", jobRetain: metafile.DropsFile} {
+	for j, file := range map[jobName]string{jobSeal: ".seg", jobRetain: metafile.DropsFile} {
 		synctest.Test(t, func(t *testing.T) {
 			var log warningLog
 			var broken atomic.Bool

@@ -11,10 +11,10 @@ func (s *Stream) awaitIdle() {
 		s.room.Wait()
 	}
 	s.mu.Unlock()
-	s.deleteObsoleteOrReport()
+	s.obsoleteFiles.deleteOrReport()
 	s.keys.await()
-	s.updateCatalogue()
-	_ = s.updateIndex(0, 0, func() error { return nil }) // ignore errors: the index is only a cache
+	s.cataloguer.update()
+	_ = s.indexer.update(0, 0, func() error { return nil }) // ignore errors: the index is only a cache
 	s.events.awaitDelivered()
 }
 

@@ -12,12 +12,12 @@ import (
 	"example.com/ledger/internal/format/index"
 )
 
-// An indexer updates an open stream's index. It reads only local segments, and never blocks appends or retention.
+// An indexer is the job that updates the index. It reads only local segments, and never blocks appends or retention.
 type indexer struct {
-	due     chan struct{} // capacity 1; signals that there may be work
-	pending atomic.Bool   // an update was requested and has not run yet
-	changed atomic.Bool   // this writer has sealed or dropped segments, so Close must update the index
-	recent  uint64        // Close indexes the segments from this sequence number on
+	job
+	pending atomic.Bool // an update was requested and has not run yet
+	changed atomic.Bool // this writer has sealed or dropped segments, so Close must update the index
+	recent  uint64      // Close indexes the segments from this sequence number on
 
 	mu sync.Mutex // serializes updates
 }
@@ -39,59 +39,45 @@ const (
 func (x *indexer) resume(files []sealed) {
 	if len(files) > 0 {
 		x.recent = files[max(0, len(files)-closeIndexEarlier)].first
-		x.wake()
+		x.request()
 	}
 }
 
 func (x *indexer) noteChange() {
 	x.changed.Store(true)
+	x.request()
+}
+
+func (x *indexer) request() {
+	x.pending.Store(true)
 	x.wake()
 }
 
-func (x *indexer) wake() {
-	x.pending.Store(true)
-	select {
-	case x.due <- struct{}{}:
-	default:
-	}
-}
-
-// indexInBackground updates the index until the stream is closed. After a failure, it retries at the next seal.
-func (s *Stream) indexInBackground() {
+// run updates the index until the stream is closed. After a failure, it retries at the next seal.
+func (x *indexer) run() {
 	for {
-		select {
-		case <-s.ticks.stop:
-			return
-		case <-s.indexer.due:
-		}
-		if s.rest(indexDelay) != nil {
+		if _, err := x.next(nil); err != nil {
 			return
 		}
-		err := s.updateIndex(0, 0, s.indexPace())
+		if x.sleep(indexDelay) != nil {
+			return
+		}
+		err := x.update(0, 0, x.pace())
 		switch {
 		case errors.Is(err, ErrClosed):
 			return
 		case errors.Is(err, ErrLocked):
-			s.indexer.wake()
+			x.request()
 		default:
-			s.noteOutcome(jobIndex, failure(EventIndexed, "the index is not up to date, so lookups scan more", err))
+			x.s.noteOutcome(jobIndex, failure(EventIndexed, "the index is not up to date, so lookups scan more", err))
 		}
 	}
 }
 
-// rest sleeps for d. It returns ErrClosed early if the stream is closed.
-func (s *Stream) rest(d time.Duration) error {
-	select {
-	case <-s.ticks.stop:
-		return ErrClosed
-	case <-time.After(d):
-		return nil
-	}
-}
-
-// indexPace returns the Builder.Pause function for background indexing. It sleeps while segments are being sealed, to
+// pace returns the Builder.Pause function for background indexing. It sleeps while segments are being sealed, to
 // leave the processors to a burst of appends.
-func (s *Stream) indexPace() func() error {
+func (x *indexer) pace() func() error {
+	s := x.s
 	began, version := time.Now(), s.versions.next()
 	return func() error {
 		worked := time.Since(began)
@@ -103,19 +89,19 @@ func (s *Stream) indexPace() func() error {
 			pause = min(indexRest*worked, time.Second)
 		}
 		version = s.versions.next()
-		err := s.rest(pause)
+		err := x.sleep(pause)
 		began = time.Now()
 		return err
 	}
 }
 
-// finishIndex updates the index during Close, so that a stream with only short-lived writers gets an index too.
-func (s *Stream) finishIndex(limit time.Duration) (took time.Duration) {
-	if !s.indexer.changed.Load() {
+// finish updates the index during Close, so that a stream with only short-lived writers gets an index too.
+func (x *indexer) finish(limit time.Duration) (took time.Duration) {
+	if !x.changed.Load() {
 		return 0
 	}
 	began := time.Now()
-	_ = s.updateIndex(s.indexer.recent, closeMergeMax, func() error { // ignore errors: the index is only a cache
+	_ = x.update(x.recent, closeMergeMax, func() error { // ignore errors: the index is only a cache
 		if time.Since(began) > limit {
 			return ErrClosed
 		}
@@ -124,21 +110,22 @@ func (s *Stream) finishIndex(limit time.Duration) (took time.Duration) {
 	return time.Since(began)
 }
 
-// updateIndex indexes the local segments that have records with seq >= from. It does nothing if no update is pending.
-func (s *Stream) updateIndex(from, mergeMax uint64, pause func() error) error {
-	s.indexer.mu.Lock()
-	defer s.indexer.mu.Unlock()
-	if !s.indexer.pending.Swap(false) {
+// update indexes the local segments that have records with seq >= from. It does nothing if no update is pending.
+func (x *indexer) update(from, mergeMax uint64, pause func() error) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if !x.pending.Swap(false) {
 		return nil
 	}
-	err := s.extendIndex(from, mergeMax, pause)
+	err := x.extend(from, mergeMax, pause)
 	if err != nil {
-		s.indexer.pending.Store(true)
+		x.pending.Store(true)
 	}
 	return err
 }
 
-func (s *Stream) extendIndex(from, mergeMax uint64, pause func() error) error {
+func (x *indexer) extend(from, mergeMax uint64, pause func() error) error {
+	s := x.s
 	s.mu.Lock()
 	info, lowDisk, closing := s.info, s.lowDisk, s.closed
 	s.mu.Unlock()
@@ -169,7 +156,7 @@ func (s *Stream) extendIndex(from, mergeMax uint64, pause func() error) error {
 			continue
 		}
 		from = files[i].end
-		if err := s.indexFile(b, files[i]); err != nil && !unindexable(err) {
+		if err := x.addFile(b, files[i]); err != nil && !unindexable(err) {
 			return err
 		}
 		if err := b.Step(); err != nil {
@@ -188,8 +175,9 @@ func chooseFields(b *index.Builder, info Info) error {
 	return nil
 }
 
-// indexFile adds a segment to the index. It mmaps the file separately, so that readers' mappings are not affected.
-func (s *Stream) indexFile(b *index.Builder, listed sealed) error {
+// addFile adds a segment to the index. It mmaps the file separately, so that readers' mappings are not affected.
+func (x *indexer) addFile(b *index.Builder, listed sealed) error {
+	s := x.s
 	if disk.KeepsOpenFiles(s.fsys) { // this system cannot delete an open file, so make retention wait
 		defer s.versions.acquire().release()
 	}

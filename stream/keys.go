@@ -16,6 +16,8 @@ import (
 // A keySaver saves the unique keys of records that the writer drops, so that duplicates are still detected. The keys
 // are stored in immutable files, called runs, which keys.json lists.
 type keySaver struct {
+	job // merges the runs
+
 	changes atomic.Uint64 // incremented at each write of keys.json, and when the writer closes
 	longest atomic.Int64  // the longest deduplication time window that a producer has declared
 	rules   atomic.Int64  // the number of unique-key rules in keys.json when it was last read
@@ -24,87 +26,92 @@ type keySaver struct {
 	declared []savedkeys.Window // deduplication windows declared since Open; kept in case keys.json is lost
 	ahead    journal.Ranges     // records whose keys SaveKeysAhead has already saved
 	now      int64              // current time for key expiry: min(newest sealed ts, clock) at the last drop
-	merging  chan struct{}      // closed when mergeKeys ends; nil while no merge runs
-	corrupt  []uint64           // the IDs of the key files that are corrupt and cannot be merged
+	merging  bool
+	corrupt  []uint64 // the IDs of the key files that are corrupt and cannot be merged
 }
 
 func (g *gapLookup) keyPlace() savedkeys.Place {
 	return savedkeys.Place{FS: g.fsys, Dir: g.dir, Stream: g.id}
 }
 
-// writeKeys replaces keys.json. The caller holds keys.mu.
-func (s *Stream) writeKeys(f *savedkeys.File) error {
+// write replaces keys.json. The caller holds keys.mu.
+func (k *keySaver) write(f *savedkeys.File) error {
+	s := k.s
 	err := s.gone.keyPlace().Write(f)
-	s.keys.changes.Add(1) // even after an error, because the file may have been replaced
+	k.changes.Add(1) // even after an error, because the file may have been replaced
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.showChange()
 	return err
 }
 
-// lockKeys locks keys.mu, or returns an error if the stream is closed or poisoned. Close waits for that lock.
-func (s *Stream) lockKeys() error {
-	s.keys.mu.Lock()
+// lock locks keys.mu, or returns an error if the stream is closed or poisoned. Close waits for that lock.
+func (k *keySaver) lock() error {
+	s := k.s
+	k.mu.Lock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	err := s.usable()
 	if err != nil {
-		s.keys.mu.Unlock()
+		k.mu.Unlock()
 	}
 	return err
 }
 
 // DeclareKeys makes all later drops save the unique keys of the records that are inside the time window w. It
 // cannot be public, because a window binds all later writers, and only the store's check for duplicates uses the keys.
-func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error {
-	if err := s.lockKeys(); err != nil {
+func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error { return s.keys.declare(w) }
+
+func (k *keySaver) declare(w savedkeys.Window) error {
+	if err := k.lock(); err != nil {
 		return err
 	}
-	defer s.keys.mu.Unlock()
-	f, err := s.gone.keyPlace().ReadOwn()
+	defer k.mu.Unlock()
+	f, err := k.s.gone.keyPlace().ReadOwn()
 	if err != nil {
 		return err
 	}
-	s.keys.longest.Store(max(s.keys.longest.Load(), w.Span))
-	s.keys.declared = append(slices.DeleteFunc(s.keys.declared, w.Covers), w)
+	k.longest.Store(max(k.longest.Load(), w.Span))
+	k.declared = append(slices.DeleteFunc(k.declared, w.Covers), w)
 	defer func() { // reserve space for future drops afterwards, so that the reserve cannot crowd out keys.json
-		s.keys.rules.Store(int64(len(f.Rules)))
-		s.keepReserve()
+		k.rules.Store(int64(len(f.Rules)))
+		k.s.keepReserve()
 	}()
 	if r := f.Rule(w.Fields); r != nil && r.Covers(w) {
 		if f.IsOld() {
-			_ = s.writeKeys(f) // upgrade the format; on failure, the old format works, and the next drop retries
+			_ = k.write(f) // upgrade the format; on failure, the old format works, and the next drop retries
 		}
 		return nil
 	}
 	f.Declare(w)
-	s.keys.ahead = nil
-	return s.writeKeys(f)
+	k.ahead = nil
+	return k.write(f)
 }
 
 // SaveKeysAhead saves the unique keys of segments that are about to be dropped. Saving is the slow part of a drop, so
 // call this first if the drop will block appends. Errors are ignored, because the drop tries again.
-func (r *Replica) SaveKeysAhead(chosen []retention.Dropped) {
-	s := r.s
-	if s.lockKeys() != nil {
+func (r *Replica) SaveKeysAhead(chosen []retention.Dropped) { r.s.keys.saveAhead(chosen) }
+
+func (k *keySaver) saveAhead(chosen []retention.Dropped) {
+	if k.lock() != nil {
 		return
 	}
-	defer s.keys.mu.Unlock()
-	if s.saveKeys(chosen, s.now()) != nil {
+	defer k.mu.Unlock()
+	if k.save(chosen, k.s.now()) != nil {
 		return
 	}
 	for _, d := range chosen {
-		s.keys.ahead = s.keys.ahead.Add(d.First, d.End)
+		k.ahead = k.ahead.Add(d.First, d.End)
 	}
 }
 
-func (s *Stream) saveKeysInTurn(chosen []retention.Dropped, at time.Time) error {
-	s.keys.mu.Lock()
-	defer s.keys.mu.Unlock()
-	return s.saveKeys(chosen, at)
+func (k *keySaver) saveInTurn(chosen []retention.Dropped, at time.Time) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.save(chosen, at)
 }
 
-// saveKeys saves the unique keys of the chosen segments. The caller holds keys.mu.
+// save saves the unique keys of the chosen segments. The caller holds keys.mu.
 //
 // Every key in a deduplication window must be in a segment or in a key file (run) that keys.json lists. So the order
 // is: write the runs, replace keys.json, and only then record the drop in drops.json. A crash after the first step
@@ -112,24 +119,25 @@ func (s *Stream) saveKeysInTurn(chosen []retention.Dropped, at time.Time) error 
 // harmless: either copy catches a duplicate, and when the next drop saves the same run again, Rule.Add lists it once.
 //
 // If the keys cannot be saved, recordDrop decides whether the drop goes ahead, and then records their loss.
-func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
-	isSaved := func(d retention.Dropped) bool { return s.keys.ahead.Covers(d.First, d.End) }
+func (k *keySaver) save(chosen []retention.Dropped, at time.Time) error {
+	s := k.s
+	isSaved := func(d retention.Dropped) bool { return k.ahead.Covers(d.First, d.End) }
 	chosen = slices.DeleteFunc(slices.Clone(chosen), isSaved)
 	if len(chosen) == 0 {
 		return nil
 	}
 	read := s.gone.keyPlace().Read
-	if len(s.keys.declared) > 0 { // keys are in use, so use ReadOwn, which also detects a lost keys.json
+	if len(k.declared) > 0 { // keys are in use, so use ReadOwn, which also detects a lost keys.json
 		read = s.gone.keyPlace().ReadOwn
 	}
 	f, err := read()
 	if err != nil {
 		return err
 	}
-	for _, w := range s.keys.declared {
+	for _, w := range k.declared {
 		f.Declare(w)
 	}
-	s.keys.rules.Store(int64(len(f.Rules)))
+	k.rules.Store(int64(len(f.Rules)))
 	if len(f.Rules) == 0 {
 		return nil
 	}
@@ -146,16 +154,16 @@ func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 	for _, file := range snap.v.files {
 		now = max(now, file.Header().MaxTime)
 	}
-	s.keys.now = min(now, timeIn(at, snap.s.Unit()))
-	defer s.startMergingKeys() // the merge also removes key files that a failure leaves behind
+	k.now = min(now, timeIn(at, snap.s.Unit()))
+	defer k.startMerging() // the merge also removes key files that a failure leaves behind
 	for _, r := range f.Rules {
 		// Record in r which earlier drops saved no keys, before drops.json merges their ranges with this drop's range.
 		snap.savedKeys().CountAllUnsaved(r)
-		if err := snap.addKeys(r, chosen, r.Expired(s.keys.now)); err != nil {
+		if err := snap.addKeys(r, chosen, r.Expired(k.now)); err != nil {
 			return err
 		}
 	}
-	return s.writeKeys(f)
+	return k.write(f)
 }
 
 // addKeys adds the keys of the chosen segments to the rule r, and discards keys with ts <= expired.
@@ -223,12 +231,12 @@ func (snap *Snapshot) eachKey(fields []schema.Member, of retention.Segment, visi
 
 // windowRecords estimates how many records a duplicate check (Unique) has to cover. It counts the records of the sealed
 // segments that overlap the longest time window of any check. That window ends at ts = end, or now if that is earlier.
-func (s *Stream) windowRecords(snap *Snapshot, end int64) (n uint64) {
-	w := savedkeys.Window{Span: s.keys.longest.Load()}
+func (k *keySaver) windowRecords(snap *Snapshot, end int64) (n uint64) {
+	w := savedkeys.Window{Span: k.longest.Load()}
 	if w.Span == 0 {
 		return 0
 	}
-	start := w.Before(min(end, timeIn(s.now(), snap.s.Unit())))
+	start := w.Before(min(end, timeIn(k.s.now(), snap.s.Unit())))
 	for _, file := range snap.v.files {
 		if h := file.Header(); h.MaxTime > start {
 			n += h.Count

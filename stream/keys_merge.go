@@ -7,21 +7,20 @@ import (
 	"example.com/ledger/internal/format/savedkeys"
 )
 
-// startMergingKeys merges the files of saved keys in a goroutine, so that no drop waits. The caller holds keys.mu.
-func (s *Stream) startMergingKeys() {
-	k := &s.keys
-	if k.merging != nil {
+// startMerging merges the files of saved keys in a goroutine, so that no drop waits. The caller holds keys.mu.
+func (k *keySaver) startMerging() {
+	if k.merging {
 		return
 	}
-	k.merging = make(chan struct{})
-	go func() {
+	k.merging = true
+	k.start(func() {
 		k.mu.Lock()
 		defer k.mu.Unlock()
-		err := s.mergeKeys()
-		s.noteOutcome(jobKeys, failure(EventRetained, "the saved keys could not be merged; the next drop retries", err))
-		close(k.merging)
-		k.merging = nil
-	}()
+		err := k.merge()
+		outcome := failure(EventRetained, "the saved keys could not be merged; the next drop retries", err)
+		k.s.noteOutcome(jobKeys, outcome)
+		k.merging = false
+	})
 }
 
 // await blocks until no merge of key files is running. Close waits for the merge instead of cancelling it, because
@@ -30,14 +29,14 @@ func (k *keySaver) await() {
 	k.mu.Lock()
 	merging := k.merging
 	k.mu.Unlock()
-	if merging != nil {
-		<-merging
+	if merging {
+		k.wait()
 	}
 }
 
-// mergeKeys merges the key files that are due, and removes files that keys.json omits. The caller holds keys.mu.
-func (s *Stream) mergeKeys() error {
-	place := s.gone.keyPlace()
+// merge merges the key files that are due, and removes files that keys.json omits. The caller holds keys.mu.
+func (k *keySaver) merge() error {
+	place := k.s.gone.keyPlace()
 	for {
 		f, err := place.Read()
 		if err != nil || f.Unreadable || f.IsZero() {
@@ -46,21 +45,22 @@ func (s *Stream) mergeKeys() error {
 		if err := place.Sweep(f); err != nil {
 			return err
 		}
-		window, runs := s.dueKeys(f)
+		window, runs := k.dueRuns(f)
 		if runs == nil {
 			return nil
 		}
-		if err := s.mergeRuns(window, runs); err != nil {
+		if err := k.mergeRuns(window, runs); err != nil {
 			return err
 		}
 	}
 }
 
-// dueKeys returns the next key files (runs) to merge, or nil. It skips a merge that would leave little free disk space.
-func (s *Stream) dueKeys(f *savedkeys.File) (savedkeys.Window, []savedkeys.Run) {
-	isCorrupt := func(run savedkeys.Run) bool { return slices.Contains(s.keys.corrupt, run.ID) }
+// dueRuns returns the next key files (runs) to merge, or nil. It skips a merge that would leave little free disk space.
+func (k *keySaver) dueRuns(f *savedkeys.File) (savedkeys.Window, []savedkeys.Run) {
+	s := k.s
+	isCorrupt := func(run savedkeys.Run) bool { return slices.Contains(k.corrupt, run.ID) }
 	for _, r := range f.Rules {
-		runs := savedkeys.Due(slices.DeleteFunc(r.Runs, isCorrupt), r.Window, s.keys.now)
+		runs := savedkeys.Due(slices.DeleteFunc(r.Runs, isCorrupt), r.Window, k.now)
 		if runs == nil {
 			continue
 		}
@@ -84,19 +84,19 @@ func (s *Stream) dueKeys(f *savedkeys.File) (savedkeys.Window, []savedkeys.Run) 
 //
 // Replacing keys.json is the commit point. A crash before it leaves the merged run unlisted, and a crash after it
 // leaves the inputs unlisted. The next sweep removes all unlisted runs, including a result that was not used.
-func (s *Stream) mergeRuns(w savedkeys.Window, runs []savedkeys.Run) error {
-	place, expired, gone := s.gone.keyPlace(), w.Expired(s.keys.now), int64(savedkeys.Never)
-	s.keys.mu.Unlock()
-	merged, err := place.Merge(place, runs, func(k savedkeys.Key) (savedkeys.Key, bool) {
-		if k.Time <= expired {
-			gone = max(gone, k.Time)
+func (k *keySaver) mergeRuns(w savedkeys.Window, runs []savedkeys.Run) error {
+	place, expired, gone := k.s.gone.keyPlace(), w.Expired(k.now), int64(savedkeys.Never)
+	k.mu.Unlock()
+	merged, err := place.Merge(place, runs, func(key savedkeys.Key) (savedkeys.Key, bool) {
+		if key.Time <= expired {
+			gone = max(gone, key.Time)
 		}
-		return k, k.Time > expired
+		return key, key.Time > expired
 	})
-	s.keys.mu.Lock()
+	k.mu.Lock()
 	for _, run := range runs {
 		if errors.Is(err, ErrCorrupt) && errors.Is(place.Check(run), ErrCorrupt) {
-			s.keys.corrupt = append(s.keys.corrupt, run.ID)
+			k.corrupt = append(k.corrupt, run.ID)
 		}
 	}
 	if err != nil {
@@ -113,5 +113,5 @@ func (s *Stream) mergeRuns(w savedkeys.Window, runs []savedkeys.Run) error {
 	r.Remove(runs...)
 	r.Add(merged)
 	r.Gaps.Gone = max(r.Gaps.Gone, gone)
-	return s.writeKeys(f)
+	return k.write(f)
 }

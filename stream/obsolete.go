@@ -18,38 +18,33 @@ type retiredFile interface {
 	Evict() bool
 }
 
-// obsoleteFiles queues dropped files for unlinking, once no snapshot uses them.
+// obsoleteFiles is the job that unlinks dropped files, once no snapshot uses them.
 type obsoleteFiles struct {
+	job
+
 	asked    sync.Mutex // held during a caller's retention request; lock it before obsoleteFiles.using
 	using    sync.Mutex // serializes retention runs
 	unsynced int        // background unlinks since the last directory sync; guarded by obsoleteFiles.using
 
 	mu    sync.Mutex
-	files []retiredFile     // the queue of files to unlink
-	late  func(retiredFile) // unlinks a file after the stream is closed; nil until then
-
-	work chan struct{} // capacity 1; signals that files are queued
-	stop chan struct{}
-	done chan struct{}
+	files []retiredFile // the queue of files to unlink
+	ended bool          // the stream is closed
 }
 
 // add queues a file that no snapshot can use any more. It does not wait for the background goroutine, because it may be
 // called from any goroutine that closes a snapshot.
 func (o *obsoleteFiles) add(f retiredFile) {
 	o.mu.Lock()
-	late := o.late
-	if late == nil {
+	ended := o.ended
+	if !ended {
 		o.files = append(o.files, f)
 	}
 	o.mu.Unlock()
-	if late != nil {
-		late(f)
+	if ended {
+		o.deleteLate(f)
 		return
 	}
-	select {
-	case o.work <- struct{}{}:
-	default:
-	}
+	o.wake()
 }
 
 // postpone queues f again for a later attempt, because a reader has the file open.
@@ -76,53 +71,50 @@ func (o *obsoleteFiles) take(most int) []retiredFile {
 	return files
 }
 
-// end shuts the queue down. Files that are queued now, or added afterwards, are passed to the given function instead.
-func (o *obsoleteFiles) end(late func(retiredFile)) {
+// end shuts the queue down. Files that are queued now, or added afterwards, go to deleteLate instead.
+func (o *obsoleteFiles) end() {
 	o.mu.Lock()
-	o.late = late
+	o.ended = true
 	files := o.files
 	o.files = nil
 	o.mu.Unlock()
 	for _, f := range files {
-		late(f)
+		o.deleteLate(f)
 	}
 }
 
-// deleteObsoleteFiles is the background goroutine that unlinks files after their last snapshot is closed.
-func (s *Stream) deleteObsoleteFiles() {
-	defer close(s.obsoleteFiles.done)
+// run is the background goroutine that unlinks files after their last snapshot is closed.
+func (o *obsoleteFiles) run() {
 	var retry <-chan time.Time
-	if disk.KeepsOpenFiles(s.fsys) { // open files cannot be unlinked, and nothing signals a reader's close, so poll
+	if disk.KeepsOpenFiles(o.s.fsys) { // open files cannot be unlinked, and nothing signals a reader's close, so poll
 		retry = time.Tick(retainInterval)
 	}
 	for {
-		select {
-		case <-s.obsoleteFiles.stop:
+		if _, err := o.next(retry); err != nil {
 			return
-		case <-s.obsoleteFiles.work:
-		case <-retry:
 		}
-		s.reportUndeleted(s.deleteObsoletePaced())
+		o.report(o.deletePaced())
 	}
 }
 
-// deleteObsoleteOrReport locks obsoleteFiles.using, unlinks the queued files, and reports a failure as an event.
-func (s *Stream) deleteObsoleteOrReport() {
-	s.obsoleteFiles.using.Lock()
-	defer s.obsoleteFiles.using.Unlock()
-	s.reportUndeleted(s.deleteObsolete())
+// deleteOrReport locks obsoleteFiles.using, unlinks the queued files, and reports a failure as an event.
+func (o *obsoleteFiles) deleteOrReport() {
+	o.using.Lock()
+	defer o.using.Unlock()
+	o.report(o.deleteAll())
 }
 
-func (s *Stream) reportUndeleted(err error) {
+func (o *obsoleteFiles) report(err error) {
 	if err != nil {
-		s.emit(Event{Kind: EventRetained,
+		o.s.emit(Event{Kind: EventRetained,
 			Err: fmt.Errorf("retired files stay until the next open: %w", err)})
 	}
 }
 
 // deleteLate unlinks a dropped file whose last snapshot outlived the stream. Another writer or stream may own the
 // directory by then, so f is unlinked only if drops.json shows it as dropped. The next Open unlinks any leftover.
-func (s *Stream) deleteLate(f retiredFile) {
+func (o *obsoleteFiles) deleteLate(f retiredFile) {
+	s := o.s
 	var dropped bool
 	if g, isSegment := f.(*segment.File); isSegment {
 		dropped = errors.Is(s.gone.of(g.Header()), ErrDropped)
@@ -135,34 +127,33 @@ func (s *Stream) deleteLate(f retiredFile) {
 	}
 }
 
-// deleteObsolete unlinks the queued files, which no snapshot uses any more. If an unlink fails, the next Open retries
+// deleteAll unlinks the queued files, which no snapshot uses any more. If an unlink fails, the next Open retries
 // it, because drops.json lists the file's records as dropped. The caller holds obsoleteFiles.using.
-func (s *Stream) deleteObsolete() error {
-	files := s.obsoleteFiles.take(math.MaxInt)
-	err := s.unlink(files)
-	return errors.Join(err, s.syncUnlinks(len(files)))
+func (o *obsoleteFiles) deleteAll() error {
+	files := o.take(math.MaxInt)
+	err := o.unlink(files)
+	return errors.Join(err, o.syncUnlinks(len(files)))
 }
 
-// deleteObsoleteAside is like deleteObsolete, but releases obsoleteFiles.using while it unlinks, so that the sealer is
+// deleteAside is like deleteAll, but releases obsoleteFiles.using while it unlinks, so that the sealer is
 // not blocked. The caller also holds obsoleteFiles.asked.
-func (s *Stream) deleteObsoleteAside() error {
-	files := s.obsoleteFiles.take(math.MaxInt)
-	s.obsoleteFiles.using.Unlock()
-	err := s.unlink(files)
-	s.obsoleteFiles.using.Lock()
-	return errors.Join(err, s.syncUnlinks(len(files)))
+func (o *obsoleteFiles) deleteAside() error {
+	files := o.take(math.MaxInt)
+	o.using.Unlock()
+	err := o.unlink(files)
+	o.using.Lock()
+	return errors.Join(err, o.syncUnlinks(len(files)))
 }
 
-// deleteObsoletePaced unlinks the queued files slowly, in the background. It releases obsoleteFiles.using after each
+// deletePaced unlinks the queued files slowly, in the background. It releases obsoleteFiles.using after each
 // file, so that the sealer hardly waits, and a caller that needs space at once can unlink the remaining files.
-func (s *Stream) deleteObsoletePaced() error {
-	o := &s.obsoleteFiles
+func (o *obsoleteFiles) deletePaced() error {
 	var errs []error
 	for range o.count() {
 		disk.Pace(disk.PieceBytes)
 		o.using.Lock()
 		next := o.take(1)
-		errs = append(errs, s.unlink(next))
+		errs = append(errs, o.unlink(next))
 		o.unsynced += len(next)
 		o.using.Unlock()
 		if len(next) == 0 {
@@ -171,16 +162,16 @@ func (s *Stream) deleteObsoletePaced() error {
 	}
 	o.using.Lock()
 	defer o.using.Unlock()
-	return errors.Join(append(errs, s.syncUnlinks(0))...)
+	return errors.Join(append(errs, o.syncUnlinks(0))...)
 }
 
-func (s *Stream) unlink(files []retiredFile) error {
+func (o *obsoleteFiles) unlink(files []retiredFile) error {
 	var errs []error
 	for _, f := range files {
 		f.Evict()
-		err := s.fsys.Remove(f.Path())
+		err := o.s.fsys.Remove(f.Path())
 		if errors.Is(err, disk.ErrInUse) {
-			s.obsoleteFiles.postpone(f)
+			o.postpone(f)
 		} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			errs = append(errs, err)
 		}
@@ -190,11 +181,12 @@ func (s *Stream) unlink(files []retiredFile) error {
 
 // syncUnlinks syncs the directory if files were unlinked since the last sync, by the background goroutine or by the
 // caller. The argument is the number of files that the caller unlinked. The caller holds obsoleteFiles.using.
-func (s *Stream) syncUnlinks(own int) error {
-	if own+s.obsoleteFiles.unsynced == 0 {
+func (o *obsoleteFiles) syncUnlinks(own int) error {
+	s := o.s
+	if own+o.unsynced == 0 {
 		return nil
 	}
-	s.obsoleteFiles.unsynced = 0
+	o.unsynced = 0
 	err := s.fsys.SyncDir(s.dir)
 	if err != nil {
 		s.mu.Lock()

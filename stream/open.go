@@ -186,20 +186,16 @@ func open(fsys disk.FS, dir string, lock io.Closer, created bool, o OpenOptions)
 	go s.sealSegments()
 	go s.makeJournals()
 	go s.syncer()
-	go s.deleteObsoleteFiles()
-	s.ticks.done.Go(s.retainPeriodically)
-	s.ticks.done.Go(s.compactInBackground)
-	s.ticks.done.Go(s.catalogueInBackground)
-	s.ticks.done.Go(s.indexInBackground)
+	s.startJobs()
 	s.mu.Lock()
-	s.startTicksLocked()
+	s.syncTicker.followSettingsLocked()
 	s.startRingLocked()
 	s.kickSealer()
 	s.applyPolicyLocked(true)
 	s.mu.Unlock()
-	s.tierStart, s.evidenceStart = o.Tier, o.Evidence
-	s.startEvidence() // first: the others may drop records
-	s.startTier()
+	s.attached.tier.open, s.attached.signer.open = o.Tier, o.Evidence
+	s.attached.signer.start(s) // first: the others may drop records
+	s.attached.tier.start(s)
 	s.startControl(o.Control)
 	return s, nil
 }
@@ -215,7 +211,7 @@ func (s *Stream) startControl(start func(*Stream) (io.Closer, error)) {
 		s.emit(Event{Kind: EventNoControl, Err: err})
 		return
 	}
-	s.control = c
+	s.attached.control = c
 }
 
 // recoverStream is Open without what runs in the background.
@@ -289,21 +285,16 @@ func newStream(fsys disk.FS, info Info, o OpenOptions) *Stream {
 	s := &Stream{engine: &engine{fsys: fsys, dir: info.Dir, now: orNow(o.Now),
 		writeStallTimeout: o.WriteStallTimeout,
 		onSync:            o.OnSync,
-		id:                info.ID, maintenance: o.Maintenance,
-		commit: info.Durability == Commit, replica: info.Durability == Replicated}}
+		id:                info.ID,
+		commit:            info.Durability == Commit, replica: info.Durability == Replicated}}
 	s.setBacklog(cmp.Or(o.Backlog, info.Backlog))
 	s.useInfoLocked(info)
 	s.gone = gapLookup{fsys, info.Dir, info.ID, info.compactionKey()}
-	s.compactor.sealed = make(chan struct{}, 1)
-	s.indexer.due = make(chan struct{}, 1)
-	s.cataloguer.due = make(chan struct{}, 1)
+	s.initJobs(s, o)
 	s.events.log, s.events.hook = log, o.OnEvent
 	s.versions.leaked = func() { s.emit(Event{Kind: EventLeaked}) }
 	s.room, s.idle = sync.NewCond(&s.mu), sync.NewCond(&s.mu)
 	s.group.work, s.ring.maker, s.sealer.work = sync.NewCond(&s.mu), sync.NewCond(&s.mu), sync.NewCond(&s.mu)
 	s.group.done, s.ring.done, s.sealer.done = make(chan struct{}), make(chan struct{}), make(chan struct{})
-	s.ticks.stop = make(chan struct{})
-	s.obsoleteFiles.work, s.obsoleteFiles.stop, s.obsoleteFiles.done = make(chan struct{}, 1),
-		make(chan struct{}), make(chan struct{})
 	return s
 }

@@ -273,7 +273,7 @@ func (s *Stream) prepareFreeJournal(v *dirState, keep *journal.Scan) (int, error
 	}
 	taken, err := s.takeReserveAsJournal(v, n, size)
 	if err == nil && !taken {
-		err = s.createJournal(n, s.ticks.stop)
+		err = s.createJournal(n, s.closing)
 	}
 	if err == nil {
 		v.sizes[n] = size

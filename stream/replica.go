@@ -92,7 +92,7 @@ func (r *Replica) Drop(from, to uint64, reason string, tiered bool, at time.Time
 	if len(readers) > 0 {
 		s.noteUnread(chosen, readers)
 	}
-	return s.deleteObsolete()
+	return s.obsoleteFiles.deleteAll()
 }
 
 // AdoptReplica makes an ordinary stream a replica, which has all in sealed files, and returns what

@@ -74,7 +74,7 @@ func (s *Stream) retain(p retention.Policy, dryRun bool, sure []retention.Droppe
 	if err != nil || dryRun {
 		return dropped, err
 	}
-	return dropped, s.deleteObsoleteAside()
+	return dropped, s.obsoleteFiles.deleteAside()
 }
 
 // retainInTurn is retain without the unlinking, for a caller that holds obsoleteFiles.using.
@@ -187,18 +187,18 @@ func (s *Stream) facts() ([]retention.Segment, retention.Totals) {
 
 // drop names the segments in drops.json and removes them from the current version.
 func (s *Stream) drop(chosen []retention.Dropped, tiered bool, at time.Time) error {
-	err := s.saveKeysInTurn(chosen, at)
+	err := s.keys.saveInTurn(chosen, at)
 	if !errors.Is(err, ErrNoSpace) {
 		return s.recordDrop(chosen, tiered, at, err)
 	}
 	// The disk is full. The reserve has room for the keys of one segment, whose file then makes room for the next.
 	for i := range chosen {
 		one := chosen[i : i+1]
-		err := withReserve(s.fsys, s.dir, func() error { return s.saveKeysInTurn(one, at) })
+		err := withReserve(s.fsys, s.dir, func() error { return s.keys.saveInTurn(one, at) })
 		if err := s.recordDrop(one, tiered, at, err); err != nil {
 			return err
 		}
-		if err := s.deleteObsolete(); err != nil {
+		if err := s.obsoleteFiles.deleteAll(); err != nil {
 			return err
 		}
 	}
@@ -264,7 +264,7 @@ func lowDiskBelow(info Info) int64 {
 }
 
 // applyPolicyLocked applies the standing policy. Under mu, which it releases meanwhile. Unless a caller
-// waits, or the next segment may need the space, it leaves the files to deleteObsoleteFiles.
+// waits, or the next segment may need the space, it leaves the files to obsoleteFiles.run.
 func (s *Stream) applyPolicyLocked(isAwaited bool) {
 	signed, least := s.info.Evidence, lowDiskBelow(s.info)
 	s.mu.Unlock()
@@ -274,10 +274,10 @@ func (s *Stream) applyPolicyLocked(isAwaited bool) {
 	if isAwaited || isLow {
 		how = unlinkAtOnce
 	}
-	s.compactor.noteSealed()
+	s.compactor.wake()
 	if !signed {
-		s.applyPolicyUnasked(how)
-	} else if e := s.evidence.Load(); e != nil {
+		s.retainer.applyUnasked(s, how)
+	} else if e := s.attached.signer.current.Load(); e != nil {
 		(*e).Sealed() // it applies the policy after its checkpoint, so the sealer does not wait for that
 	}
 }

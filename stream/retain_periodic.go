@@ -7,6 +7,7 @@ package stream
 import (
 	"errors"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"example.com/ledger/retention"
@@ -18,25 +19,32 @@ const (
 	retainRetry    = time.Minute
 )
 
-// retainPeriodically applies the retention policy on a timer, because segments age and consumers release them even
+// A retainer is the job that applies the stored retention policy. Where a method takes a handle, the audit log
+// attributes the drop to that handle's principal.
+type retainer struct {
+	job
+	maintenance bool        // see OpenOptions
+	suspended   atomic.Bool // see suspend
+}
+
+// run applies the retention policy on a timer, because segments age and consumers release them even
 // while nothing is appended. A tiered stream leaves retention to its Tier, and a replica to its cluster.
-func (s *Stream) retainPeriodically() {
-	if s.replica || s.maintenance {
+func (r *retainer) run() {
+	s := r.s
+	if s.replica || r.maintenance {
 		return
 	}
 	timer := time.NewTimer(retainInterval)
 	defer timer.Stop()
 	retried := time.Now()
 	for {
-		select {
-		case <-s.ticks.stop:
+		if _, err := r.next(timer.C); err != nil {
 			return
-		case <-timer.C:
 		}
 		timer.Reset(retainInterval)
 		if time.Since(retried) >= retainRetry {
 			retried = time.Now()
-			s.retrySeal()
+			r.retrySeal()
 		}
 		info := s.Info()
 		if info.Tier != "" {
@@ -44,7 +52,7 @@ func (s *Stream) retainPeriodically() {
 		}
 		due, err := s.Droppable(info.Retention)
 		if len(due) > 0 {
-			err = s.retainByPolicy(unlinkLater)
+			err = r.retain(s, unlinkLater)
 		}
 		if errors.Is(err, ErrClosed) || errors.Is(err, ErrPoisoned) {
 			return
@@ -57,7 +65,8 @@ func (s *Stream) retainPeriodically() {
 }
 
 // retrySeal retries a failed seal. Otherwise the retry would wait for the next full segment, which may take long.
-func (s *Stream) retrySeal() {
+func (r *retainer) retrySeal() {
+	s := r.s
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.sealer.err != nil && !s.altering && s.usable() == nil {
@@ -84,9 +93,9 @@ func (s *Stream) Droppable(p retention.Policy) ([]retention.Dropped, error) {
 	return slices.DeleteFunc(chosen, func(d retention.Dropped) bool { return holds && d.End > from }), nil
 }
 
-func (s *Stream) applyPolicyUnasked(how unlinking) {
-	if !s.maintenance {
-		s.applyPolicy(how)
+func (r *retainer) applyUnasked(s *Stream, how unlinking) {
+	if !r.maintenance {
+		r.apply(s, how)
 	}
 }
 
@@ -99,56 +108,56 @@ const (
 	unlinkAside                   // now, as Retain does: the sealer can continue while the files are unlinked
 )
 
-// applyPolicy applies the stream's retention policy, and reports a failure as an event.
-func (s *Stream) applyPolicy(how unlinking) {
-	if s.ownPolicy().IsZero() { // return early, so that the sealer does not wait needlessly for obsoleteFiles.using
+// apply applies the stream's retention policy, and reports a failure as an event.
+func (r *retainer) apply(s *Stream, how unlinking) {
+	if r.ownPolicy().IsZero() { // return early, so that the sealer does not wait needlessly for obsoleteFiles.using
 		return
 	}
-	if err := s.retainByPolicy(how); !errors.Is(err, ErrClosed) {
+	if err := r.retain(s, how); !errors.Is(err, ErrClosed) {
 		s.noteOutcome(jobRetain, failure(EventRetained, "retention failed and will be retried after the next seal", err))
 	}
 }
 
 // ownPolicy returns the retention policy that the engine itself must apply now. It is zero for a replica, whose drops
 // come from the cluster's log, for a tiered stream, and while the policy is being changed.
-func (s *Stream) ownPolicy() retention.Policy {
-	if s.replica || s.policyChanging.Load() {
+func (r *retainer) ownPolicy() retention.Policy {
+	if r.s.replica || r.suspended.Load() {
 		return retention.Policy{}
 	}
-	info := s.Info()
+	info := r.s.Info()
 	if info.Tier != "" {
 		return retention.Policy{}
 	}
 	return info.Retention
 }
 
-// retainByPolicy runs retention. It reads the policy under obsoleteFiles.using, so it never applies a replaced policy.
-func (s *Stream) retainByPolicy(how unlinking) error {
+// retain runs retention. It reads the policy under obsoleteFiles.using, so it never applies a replaced policy.
+func (r *retainer) retain(s *Stream, how unlinking) error {
 	if how == unlinkAside {
 		s.obsoleteFiles.asked.Lock()
 		defer s.obsoleteFiles.asked.Unlock()
 	}
 	s.obsoleteFiles.using.Lock()
 	defer s.obsoleteFiles.using.Unlock()
-	_, err := s.retainInTurn(s.ownPolicy(), false, nil)
+	_, err := s.retainInTurn(r.ownPolicy(), false, nil)
 	if err != nil || how == unlinkLater {
 		return err
 	}
 	if how == unlinkAside {
-		return s.deleteObsoleteAside()
+		return s.obsoleteFiles.deleteAside()
 	}
-	return s.deleteObsolete()
+	return s.obsoleteFiles.deleteAll()
 }
 
-// suspendPolicy waits for a running drop, and stops policy-driven drops until resume is called. An Alter that changes
+// suspend waits for a running drop, and stops policy-driven drops until resume is called. An Alter that changes
 // the policy may also seal a segment, and that seal must not apply the old policy.
-func (s *Stream) suspendPolicy() (resume func()) {
-	s.obsoleteFiles.using.Lock()
-	defer s.obsoleteFiles.using.Unlock()
-	s.policyChanging.Store(true)
-	return func() { s.policyChanging.Store(false) }
+func (r *retainer) suspend() (resume func()) {
+	r.s.obsoleteFiles.using.Lock()
+	defer r.s.obsoleteFiles.using.Unlock()
+	r.suspended.Store(true)
+	return func() { r.suspended.Store(false) }
 }
 
 // ApplyRetention applies the stored retention policy now, also with OpenOptions.Maintenance. A failure is an
 // EventRetained. It does nothing on a tiered stream, whose Tier applies the policy.
-func (s *Stream) ApplyRetention() { s.applyPolicy(unlinkAside) }
+func (s *Stream) ApplyRetention() { s.retainer.apply(s, unlinkAside) }

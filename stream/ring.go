@@ -290,7 +290,7 @@ func (s *Stream) newJournal(n int) (*journal.Journal, error) {
 	if s.ring.spare[n] {
 		return s.openJournal(n)
 	}
-	if err := s.createJournal(n, s.ticks.stop); err != nil { // Close waits for it
+	if err := s.createJournal(n, s.closing); err != nil { // Close waits for it
 		return nil, err
 	}
 	return s.openJournal(n)
@@ -404,7 +404,7 @@ func (s *Stream) show(files []sealed, gone ...obsolete) {
 	for i, m := range s.live { // readers get their own, because grow replaces the writer's rows
 		mems[i] = &memtable{first: m.first, rows: m.rows}
 	}
-	gone = append(gone, s.switchBaseLocked()...)
+	gone = append(gone, s.compactor.switchBaseLocked()...)
 	s.versions.install(&version{files: files, mems: mems, drops: s.drops.Ranges, sessions: s.sessions,
 		lineages: s.drops.Lineages, stored: s.schema, history: s.info.History, base: s.compactor.base,
 		meanings: s.info.Meanings}, gone...)

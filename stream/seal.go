@@ -205,8 +205,8 @@ func (s *Stream) replaceLocked(m *memtable, f *segment.File, synced bool) {
 // created, it fails with ErrNoSpace, and appends continue in the active segment.
 func (s *Stream) Seal() error {
 	err := s.sealActive()
-	if err == nil && !s.ownPolicy().IsZero() {
-		s.deleteObsoleteOrReport() // what the policy has dropped meanwhile
+	if err == nil && !s.retainer.ownPolicy().IsZero() {
+		s.obsoleteFiles.deleteOrReport() // what the policy has dropped meanwhile
 	}
 	return err
 }

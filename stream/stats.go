@@ -106,10 +106,10 @@ func (s *Stream) Stats() (Stats, error) {
 	s.mu.Unlock()
 	st.FileSyncs, st.DirSyncs = disk.Syncs(s.fsys)
 	st.Snapshots, st.Leaked = int(s.versions.snapshots()), leaked.Load()
-	if t := s.tier.Load(); t != nil {
+	if t := s.attached.tier.current.Load(); t != nil {
 		st.Tier = new((*t).Stats())
 	}
-	if e := s.evidence.Load(); e != nil {
+	if e := s.attached.signer.current.Load(); e != nil {
 		st.Evidence = new((*e).Stats())
 	}
 	n, err := s.Snapshot()
@@ -121,7 +121,7 @@ func (s *Stream) Stats() (Stats, error) {
 	if err := st.add(n); err != nil {
 		return Stats{}, err
 	}
-	st.UniqueWindow = s.windowRecords(n, st.MaxTime)
+	st.UniqueWindow = s.keys.windowRecords(n, st.MaxTime)
 	if waits { // readers of a Commit stream don't see these yet
 		st.DurableLag = since(max(newest, st.MaxTime), oldest)
 	}

@@ -35,7 +35,6 @@ type engine struct {
 	fsys              disk.FS
 	dir               string
 	lock              io.Closer
-	control           io.Closer // answers requests for maintenance; nil without
 	events            events
 	now               func() time.Time
 	writeStallTimeout time.Duration // see OpenOptions
@@ -93,12 +92,8 @@ type engine struct {
 	ring   ring
 	sealer sealer
 
-	ticks         ticks
-	obsoleteFiles obsoleteFiles
-	keys          keySaver
-	compactor     compactor
-	cataloguer    cataloguer
-	indexer       indexer
+	jobs
+	attached attachments
 
 	page      disk.Mapping // the cursors page
 	pageMark  disk.File    // shows readers that this writer lives; nil if the system cannot
@@ -107,19 +102,6 @@ type engine struct {
 	bell      *bell.Bell   // in the page
 	session   uint64
 	sessions  metafile.Sessions
-
-	tierStart func(*Stream, Tier) (Tier, error) // see OpenOptions
-	tier      atomic.Pointer[Tier]
-	lastTier  atomic.Pointer[Tier] // of earlier settings; its successor continues the counters
-
-	maintenance    bool        // see OpenOptions
-	policyChanging atomic.Bool // see suspendPolicy
-
-	evidenceStart    func(*Stream, func(), func(error)) (Evidence, error) // see OpenOptions
-	evidence         atomic.Pointer[Evidence]
-	stoppingEvidence sync.Mutex
-	startingEvidence sync.Mutex // also guards evidenceEnded
-	evidenceEnded    bool
 
 	alters   sync.Mutex // one Alter at a time; taken before mu
 	altering bool       // appends that need a segment wait for Alter

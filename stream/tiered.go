@@ -71,34 +71,9 @@ type TierRequests struct {
 var TierRequestTimes = [...]time.Duration{10 * time.Millisecond, 30 * time.Millisecond, 100 * time.Millisecond,
 	300 * time.Millisecond, time.Second, 3 * time.Second, 10 * time.Second, 30 * time.Second}
 
-// startTier begins to work for a tiered stream, where the opener wants that.
-func (s *Stream) startTier() {
-	if s.tierStart == nil || s.Info().Tier == "" {
-		return
-	}
-	var last Tier
-	if t := s.lastTier.Load(); t != nil {
-		last = *t
-	}
-	t, err := s.tierStart(s, last)
-	if err != nil {
-		s.emit(Event{Kind: EventNoTier, Err: err})
-		return
-	}
-	s.tier.Store(&t)
-}
-
-// stopTier ends what startTier began. mu must not be held: the Tier calls the stream.
-func (s *Stream) stopTier() {
-	if t := s.tier.Swap(nil); t != nil {
-		_ = (*t).Close() // what it didn't upload is uploaded the next time
-		s.lastTier.Store(t)
-	}
-}
-
 // remoteOf is where a snapshot finds what isn't here.
 func (s *Stream) remoteOf(o ReadOptions) Remote {
-	if t := s.tier.Load(); o.Remote == nil && t != nil {
+	if t := s.attached.tier.current.Load(); o.Remote == nil && t != nil {
 		return *t
 	}
 	return o.Remote
@@ -114,7 +89,7 @@ func (s *Stream) retainTiered(p retention.Policy, dryRun bool) ([]retention.Drop
 		return chosen, nil
 	}
 	var sure []retention.Dropped
-	if t := s.tier.Load(); t != nil {
+	if t := s.attached.tier.current.Load(); t != nil {
 		if sure, err = (*t).Confirm(orBackground(s.ctx), chosen); err != nil {
 			return nil, fmt.Errorf("nothing is dropped that isn't confirmed: %w", err)
 		}
