@@ -236,7 +236,7 @@ func (d *dirState) readSegments(ctx context.Context, fsys disk.FS, before *dirSt
 		err  error
 	}
 	var kept []*segmentFile
-	err := parallel.Ordered(ctx, runtime.GOMAXPROCS(0), len(d.segments), func(_ parallel.Worker, i int) outcome {
+	err := parallel.Ordered(ctx, runtime.GOMAXPROCS(0), len(d.segments), func(_, i int) outcome {
 		return outcome{d.segments[i], d.readSegment(ctx, fsys, d.segments[i], before)}
 	}, func(o outcome) error {
 		switch {

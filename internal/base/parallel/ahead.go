@@ -43,6 +43,28 @@ func StartAhead(ctx context.Context, workers, n, window int, task func(worker, i
 	return a
 }
 
+// aheadPerWorker is how many results of each worker Ordered lets wait for their turn.
+const aheadPerWorker = 2
+
+// Ordered is the loop over an Ahead for tasks that return their results. It passes each result to use, in order and on
+// the caller's goroutine. It ends with the first error of use, so a task reports its own error in its result.
+func Ordered[T any](ctx context.Context, workers, n int, task func(worker, i int) T, use func(T) error) error {
+	results := make([]T, aheadPerWorker*max(1, workers))
+	a := StartAhead(ctx, workers, n, len(results), func(worker, i int) { results[i%len(results)] = task(worker, i) })
+	defer a.Stop()
+	for i := range n {
+		GiveWay()
+		a.Await(i)
+		var none T
+		result := results[i%len(results)]
+		results[i%len(results)] = none
+		if err := use(result); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Await returns when task i has finished. Call it with ascending numbers. It passes on the panic of a helper.
 func (a *Ahead) Await(i int) {
 	window := len(a.done)

@@ -32,7 +32,7 @@ func TestOrderedUsesResultsInOrder(t *testing.T) {
 	for _, workers := range []int{1, 2, 16} {
 		var got []int
 		var begun atomic.Int64
-		err := Ordered(t.Context(), workers, 1000, func(_ Worker, i int) int {
+		err := Ordered(t.Context(), workers, 1000, func(_, i int) int {
 			begun.Add(1)
 			runtime.Gosched()
 			return i
@@ -76,7 +76,7 @@ func TestPanicReachesTheCaller(t *testing.T) {
 			t.Errorf("recovered %s", got)
 		}
 	}()
-	_ = Ordered(t.Context(), 4, 100, func(_ Worker, i int) int {
+	_ = Ordered(t.Context(), 4, 100, func(_, i int) int {
 		if i == 7 {
 			panic("task 7")
 		}

@@ -193,9 +193,9 @@ func (w *Writer) flush() error {
 	rows := w.group
 	w.group = 0
 	w.file.beginGroup(rows)
-	encode := func(own parallel.Worker, i int) outcome {
+	encode := func(worker, i int) outcome {
 		c := &w.columns[i]
-		encoded, err := w.workers[own.Index].encoder.encode(c, rows)
+		encoded, err := w.workers[worker].encoder.encode(c, rows)
 		if err != nil {
 			return outcome{err: fmt.Errorf("parquet: column %s: %w", c.Field.Name, err)}
 		}

@@ -82,10 +82,10 @@ func InPieces(w RowWriter, workers, n int, write func(worker, piece int, w RowWr
 		text *bytes.Buffer
 		err  error
 	}
-	return parallel.Ordered(context.Background(), workers, n, func(worker parallel.Worker, i int) piece {
+	return parallel.Ordered(context.Background(), workers, n, func(worker, i int) piece {
 		text := pieceBuffers.Get().(*bytes.Buffer)
 		text.Reset()
-		return piece{text, write(worker.Index, i, whole.piece(text))}
+		return piece{text, write(worker, i, whole.piece(text))}
 	}, func(p piece) error {
 		defer pieceBuffers.Put(p.text)
 		if p.text.Len() == 0 {
