@@ -83,6 +83,22 @@
 //
 // docs/spec/format.md specifies every byte, and docs/reference/guarantees.md lists each promise with its test.
 //
+// # Reading the source
+//
+// The engine is these files, in this order:
+//
+//  1. options.go and stream.go: the settings, and the state that all handles of a writer share.
+//  2. append.go, ring.go and group.go: an append, the WAL files, and the group commit.
+//  3. seal.go and version.go: a full segment becomes a file, and the new list of segments is published.
+//  4. snapshot.go, parts.go and batch.go: reading.
+//  5. open.go, dirstate.go, recover.go, rebuild.go and close.go: the life of a writer.
+//  6. reader.go, tail.go and tail_reader.go: reading beside the writer.
+//  7. producer.go, consumer.go and retain.go: repeated batches, positions and retention.
+//
+// The rest is optional. jobs.go lists the background jobs, each of which is a type of its own, and attachments.go
+// has the hooks for buckets and tamper evidence. replica.go serves a cluster. backups.go has only the entries to
+// package internal/backup.
+//
 // # Plumbing
 //
 // Programs need not use these names, which are exported for Ledger's other packages: [Internal], [Replica] and its
