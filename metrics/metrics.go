@@ -33,14 +33,15 @@ type Collector struct {
 	syncs *prometheus.HistogramVec
 
 	mu      sync.Mutex
-	sources map[string]source
+	sources map[string]Source
 	stores  []directory // it only grows
+	roots   []string    // likewise
 }
 
 var _ prometheus.Collector = (*Collector)(nil)
 
-// A source is what a stream and a reader have in common.
-type source = interface {
+// A Source is what a stream and a reader have in common.
+type Source interface {
 	Info() stream.Info
 	Schema() *schema.Schema
 	Stats() (stream.Stats, error)
@@ -53,7 +54,7 @@ var syncBuckets = prometheus.ExponentialBuckets(25e-6, 2, 18) // to 3.3 s
 // NewCollector returns a Collector of no streams.
 func NewCollector() *Collector {
 	return &Collector{
-		sources: make(map[string]source),
+		sources: make(map[string]Source),
 		syncs: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "ledger_sync_duration_seconds",
 			Help:    "How long syncs of journals took, where the program measures them.",
@@ -65,13 +66,14 @@ func NewCollector() *Collector {
 // Add shows a stream under a name, which is the value of the label "stream". It
 // panics if there is one of that name. Remove it before it is closed:
 // afterwards it shows what it was last.
-func (c *Collector) Add(name string, s *stream.Stream) { c.add(name, s) }
+func (c *Collector) Add(name string, s *stream.Stream) { c.AddSource(name, s) }
 
 // AddReader shows what a reader knows of a stream that another process writes:
 // sizes, sequence numbers and consumers, but nothing of the writer's own work.
-func (c *Collector) AddReader(name string, r *stream.Reader) { c.add(name, r) }
+func (c *Collector) AddReader(name string, r *stream.Reader) { c.AddSource(name, r) }
 
-func (c *Collector) add(name string, s source) {
+// AddSource is Add for the figures of a stream that the caller keeps, as a server does.
+func (c *Collector) AddSource(name string, s Source) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if _, ok := c.sources[name]; ok {
@@ -120,23 +122,27 @@ func (c *Collector) Describe(ch chan<- *prometheus.Desc) {
 	ch <- identity
 	ch <- leaked
 	ch <- goroutines
+	ch <- freeBytes
+	ch <- backupTime
 	c.syncs.Describe(ch)
 }
 
 // Collect is for the registry.
 func (c *Collector) Collect(ch chan<- prometheus.Metric) {
 	c.mu.Lock()
-	sources, stores := maps.Clone(c.sources), c.stores
+	sources, stores, roots := maps.Clone(c.sources), c.stores, c.roots
 	c.mu.Unlock()
 	var lost int64
+	infos := map[string]stream.Info{}
 	for name, s := range sources {
-		lost = max(lost, collect(ch, name, s))
+		lost, infos[name] = max(lost, collect(ch, name, s)), s.Info()
 	}
 	for _, d := range stores {
 		for name, s := range d.Writers() {
-			lost = max(lost, collect(ch, name, s))
+			lost, infos[name] = max(lost, collect(ch, name, s)), s.Info()
 		}
 	}
+	collectStorage(ch, roots, infos)
 	ch <- prometheus.MustNewConstMetric(leaked, prometheus.CounterValue, float64(lost))
 	ch <- prometheus.MustNewConstMetric(goroutines, prometheus.GaugeValue, float64(runtime.NumGoroutine()))
 	c.syncs.Collect(ch)
@@ -144,7 +150,7 @@ func (c *Collector) Collect(ch chan<- prometheus.Metric) {
 
 // collect sends a stream's metrics. It returns the process's count of snapshots
 // that nobody closed.
-func collect(ch chan<- prometheus.Metric, name string, s source) (lost int64) {
+func collect(ch chan<- prometheus.Metric, name string, s Source) (lost int64) {
 	info := s.Info()
 	st, err := s.Stats()
 	ok := err == nil && st.FilesErr == nil && st.ConsumersErr == nil
@@ -188,7 +194,7 @@ func collect(ch chan<- prometheus.Metric, name string, s source) (lost int64) {
 }
 
 // writes reports whether this process is the one to write a stream. No other knows of its appends or its signer.
-func writes(s source) bool {
+func writes(s Source) bool {
 	if served, ok := s.(interface{ ReadOnly() bool }); ok {
 		return !served.ReadOnly()
 	}

@@ -11,25 +11,22 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/metrics"
 	"example.com/ledger/server"
 )
-
-var addSource = metrics.Internal(access.Key{}).Add
 
 var process = sync.OnceValue(processMetrics)
 
 // metrics answers with the figures of the streams that the caller may read. A scrape takes no writer's lock.
 func (c *call) metrics() error {
 	collector := metrics.NewCollector()
+	collector.AddDirectory(c.h.registry.Root())
 	syncs := &dto.MetricFamily{Name: proto.String("ledger_sync_duration_seconds"),
 		Help: proto.String("How long syncs of journals took, or on a node those of the Raft log."),
 		Type: dto.MetricType_HISTOGRAM.Enum()}
 	readOnly := c.h.registry.ReadOnly()
-	streams := c.readableFigures()
-	for name, figures := range streams {
-		addSource(collector, name, servedFigures{figures, readOnly})
+	for name, figures := range c.readableFigures() {
+		collector.AddSource(name, servedFigures{figures, readOnly})
 		if !readOnly {
 			syncs.Metric = append(syncs.Metric, syncMetric(name, figures.SyncTimes()))
 		}
@@ -38,7 +35,7 @@ func (c *call) metrics() error {
 	now := c.h.registry.Cluster()
 	err := errors.Join(registry.Register(collector), registry.Register(clusterMetrics{now}),
 		registry.Register(peerMetrics{now}), registry.Register(certificateMetrics(c.h.o.Certificates)),
-		registry.Register(c.h.serverMetrics(streams)))
+		registry.Register(c.h.serverMetrics()))
 	if err != nil {
 		return err
 	}

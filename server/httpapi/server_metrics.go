@@ -3,18 +3,13 @@ package httpapi
 import (
 	"crypto/x509"
 	"maps"
-	"path/filepath"
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"example.com/ledger"
-	"example.com/ledger/internal/backup/backuplog"
-	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/base/logqueue"
-	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/server"
 )
 
 // alertedReasons are reported from the start, because Prometheus sees no increase in the first sample of a series.
@@ -69,7 +64,7 @@ func (s *scrape) add(kind prometheus.ValueType, name string, labels prometheus.L
 }
 
 // serverMetrics returns those that a standalone server and a node have alike.
-func (h *Handler) serverMetrics(streams map[string]server.Figures) scrape {
+func (h *Handler) serverMetrics() scrape {
 	var s scrape
 	a := h.registry.Activity()
 	s.addTraffic("wire", a.Requests, a.Refusals)
@@ -79,11 +74,6 @@ func (h *Handler) serverMetrics(streams map[string]server.Figures) scrape {
 	s.addLane("lookups", a.LookupsRunning, a.LookupsWaiting)
 	s.add(prometheus.CounterValue, "ledger_server_dropped_log_lines_total", nil, float64(logqueue.Dropped()),
 		"Lines of the log that were lost because standard error was not read in time, or failed.")
-	if free, err := disk.OS().Free(h.registry.Root()); err == nil {
-		s.add(prometheus.GaugeValue, "ledger_server_free_bytes", nil, float64(free),
-			"Free bytes on the disk of the served directory.")
-	}
-	s.addBackups(h.registry.Root(), streams)
 	return s
 }
 
@@ -108,25 +98,6 @@ func (s *scrape) addLane(lane string, running, waiting int) {
 		"Scans and queries that have a slot. The lane lookups is that of producers.")
 	s.add(prometheus.GaugeValue, "ledger_server_waiting_scans", labels, float64(waiting),
 		"Scans and queries that wait for a slot.")
-}
-
-// addBackups reads what backups, which are other processes, have noted in the served directory.
-func (s *scrape) addBackups(root string, streams map[string]server.Figures) {
-	ofNode := backuplog.Last(filepath.Join(root, metafile.NodeDir))
-	for name, figures := range streams {
-		info := figures.Info()
-		if info.Dir == "" { // it is unreadable, which has its own alert
-			continue
-		}
-		last := backuplog.Last(filepath.Join(info.Dir, metafile.Consumers))
-		if ofNode.After(last) && ofNode.After(info.CreatedAt) {
-			last = ofNode
-		}
-		if !last.IsZero() {
-			s.add(prometheus.GaugeValue, "ledger_server_backup_timestamp_seconds", prometheus.Labels{"stream": name},
-				float64(last.Unix()), "When the last successful backup of the stream from this directory ended.")
-		}
-	}
 }
 
 // processMetrics returns the version, which shows how far an upgrade has come, and the usual metrics of a Go process.
