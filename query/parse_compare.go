@@ -120,6 +120,9 @@ func (c *comparand) value() error {
 	case f.unit != 0 && t.kind == tokWord && isDayWord(t.text) && !c.isName(t) && !more:
 		t.kind = tokValue
 		c.next()
+	case !more && c.isTruth(f, t):
+		t.kind, t.text = tokValue, truthValues[strings.ToLower(t.text)]
+		c.next()
 	case c.takesAnyWord && t.kind == tokWord:
 		c.next()
 	case !more && (t.kind == tokValue || t.kind == tokString || c.isBareWord(f, t)):
@@ -129,6 +132,17 @@ func (c *comparand) value() error {
 	}
 	c.right = append(c.right, &expr{op: xNumber, tok: t})
 	return nil
+}
+
+var truthValues = map[string]string{"false": "0", "true": "1"}
+
+// isTruth reports whether a token is true or false for a field that can hold a bool.
+func (c *comparand) isTruth(f scopedField, t token) bool {
+	if !t.word("true") && !t.word("false") {
+		return false
+	}
+	isInteger := f.name != "" && f.id >= 0 && f.scale == 0 && f.unit == 0 && !f.kind.IsID()
+	return isInteger && !f.hasTexts() && !c.isName(t)
 }
 
 // computed reads a right side that is more than a literal.

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"math/big"
 	"os"
 
 	"example.com/ledger/retention"
@@ -19,6 +20,9 @@ import (
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
 )
+
+// priceScale is the number of decimals of a price: 10000 means 100.00.
+const priceScale = 2
 
 func main() {
 	if len(os.Args) != 2 {
@@ -43,7 +47,7 @@ func run(dir string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(out, "VWAP of times [500, 700):", schema.FormatDecimal(price, 2))
+	fmt.Fprintln(out, "VWAP of times [500, 700):", schema.FormatDecimal(price, priceScale))
 
 	dropped, err := s.Retain(retention.Policy{KeepRecords: 500}, false) // unlinks whole files
 	if err != nil {
@@ -63,7 +67,11 @@ func run(dir string, out io.Writer) error {
 
 // write appends 1,000 fills. The stream rolls after every 300, so the last 100 are only in the write-ahead log.
 func write(dir string) (err error) {
-	s, err := stream.Create(dir, stream.Options{Schema: shapes.FillSchema(), Capacity: 300, Durability: stream.Commit})
+	fields, err := shapes.Scaled("fill", priceScale, 0)
+	if err != nil {
+		return err
+	}
+	s, err := stream.Create(dir, stream.Options{Schema: fields, Capacity: 300, Durability: stream.Commit})
 	if err != nil {
 		return err
 	}
@@ -85,14 +93,14 @@ func write(dir string) (err error) {
 	return nil
 }
 
-// vwap returns the average price in cents, rounded down, of the fills with from <= ts < to.
+// vwap returns the average price in the steps of px, rounded down, of the fills with from <= ts < to.
 func vwap(s *stream.Stream, from, to int64) (int64, error) {
 	snapshot, err := s.Snapshot()
 	if err != nil {
 		return 0, err
 	}
 	defer snapshot.Close()
-	var value, volume int64
+	var value, volume big.Int // with eight decimals each, a single price times a quantity overflows an int64
 	for batch, err := range snapshot.TimeRange(from, to) { // skips other segments by their headers
 		if err != nil {
 			return 0, err
@@ -103,12 +111,13 @@ func vwap(s *stream.Stream, from, to int64) (int64, error) {
 			return 0, err
 		}
 		for i := range batch.Len() {
-			value += int64(px.At(i)) * int64(qty.At(i))
-			volume += int64(qty.At(i))
+			price, size := big.NewInt(int64(px.At(i))), big.NewInt(int64(qty.At(i)))
+			value.Add(&value, price.Mul(price, size))
+			volume.Add(&volume, size)
 		}
 	}
-	if volume == 0 {
+	if volume.Sign() == 0 {
 		return 0, errors.New("no fills in the range")
 	}
-	return value / volume, nil
+	return value.Div(&value, &volume).Int64(), nil
 }

@@ -68,9 +68,9 @@ func (r *Row) Span(n int64, u schema.Unit) {
 	r.Text(SpanText(n, u))
 }
 
-// SpanText formats n units, or the longest duration if it is longer.
+// SpanText formats n units roughly, or the longest duration if it is longer.
 func SpanText(n int64, u schema.Unit) string {
-	return units.FormatDuration(timemath.Duration(n, u.PerSecond()))
+	return units.FormatRoughly(timemath.Duration(n, u.PerSecond()))
 }
 
 // SegmentColumns returns the columns that Segment fills.

@@ -113,3 +113,13 @@ func FormatDuration(d time.Duration) string {
 	}
 	return string(b)
 }
+
+// FormatRoughly is FormatDuration for a duration that was measured. It keeps the largest unit and the next: 6h29m.
+func FormatRoughly(d time.Duration) string {
+	for i, u := range durationUnits[1 : len(durationUnits)-1] {
+		if d >= u.size {
+			return FormatDuration(d.Truncate(durationUnits[i+2].size))
+		}
+	}
+	return FormatDuration(d)
+}
