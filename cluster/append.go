@@ -273,7 +273,8 @@ func (n *Node) define(ctx context.Context, name string, o StreamOptions) (*engin
 	}
 	e, err := n.leading(ctx)
 	if err == nil && d.Meanings != nil {
-		err = n.requireLevel(ctx, state.LevelMeanings, "meanings")
+		level, what := state.LevelToState(d.Meanings)
+		err = n.requireLevel(ctx, level, what)
 	}
 	if err == nil && !o.Compaction.IsZero() { // an older release would ignore the setting
 		err = n.requireLevel(ctx, state.LevelChanges, "compacted streams")

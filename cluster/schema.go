@@ -64,7 +64,8 @@ func (p Pinned) AlterSchemaWith(ctx context.Context, c schema.Change, o AlterOpt
 		}
 	}
 	if o.Meanings != nil {
-		if err := n.requireLevel(ctx, state.LevelMeanings, "meanings"); err != nil {
+		level, what := state.LevelToState(o.Meanings)
+		if err := n.requireLevel(ctx, level, what); err != nil {
 			return err
 		}
 	}

@@ -65,7 +65,7 @@ func (q *Query) Bars(ctx context.Context, o BarOptions) (iter.Seq[Bar], error) {
 	if len(b.keys) > 0 {
 		b.groups = keytable.New(len(b.keys), nil, b.q.budget)
 	}
-	trades, err := b.q.amended(ctx, o.Amendments, slices.Concat(fields, q.by), nil)
+	trades, _, err := b.q.amendedTrades(ctx, o.Amendments, slices.Concat(fields, q.by), q.by)
 	if err == nil {
 		err = trades.eachRows(ctx, fields, b.add)
 	}

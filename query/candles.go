@@ -94,7 +94,7 @@ func (q *Query) CandlesSeq(ctx context.Context, o CandleOptions) (iter.Seq[Candl
 		return nil, err
 	}
 	q = q.trades().oneBudget().priced(o.Price, o.Other)
-	q, err = q.amended(ctx, o.Amendments, append([]string{o.Price, o.Other, o.Quantity}, q.by...), nil)
+	q, _, err = q.amendedTrades(ctx, o.Amendments, append([]string{o.Price, o.Other, o.Quantity}, q.by...), q.by)
 	if err != nil {
 		return nil, err
 	}

@@ -24,7 +24,7 @@ type LifecycleOptions struct {
 	Price      string // in both; "" is "px"
 	Quantity   string // in both; "" is "qty"
 	// OnMissing is called for each range of either journal that was dropped. nil
-	// makes them an error, ErrIncomplete: they may hold records of the order.
+	// makes them an error, ErrIncomplete, unless they all precede the stored entry of the order.
 	OnMissing func(*stream.DroppedError)
 	// Amendments configures busts and corrections. nil selects the defaults.
 	Amendments *AmendmentOptions
@@ -52,6 +52,10 @@ type Event struct {
 	Record   []byte
 	Order    int // tells apart the orders that share the ID
 
+	// Report is set if each record is the state of an order with its last fill: new, fill, bust, replace, pending,
+	// cancel, reject, expire, or status if nothing has changed. Without a fill, Price and Quantity are the order's.
+	Report string
+
 	// Amendment is set if the event is a bust or correction, with LifecycleOptions.History.
 	Amendment *Amendment
 	trade     recordPlace // that it amends
@@ -66,7 +70,7 @@ const eventsMax = 1 << 20
 // stay in the order of their numbers; at the same time a request comes before a
 // fill. fills may be nil. Both are queries, as From returns them, and may be of several
 // snapshots. Streams with different units are ErrInvalid, and records that were dropped
-// from either are ErrIncomplete.
+// from either are ErrIncomplete, unless the order was entered after them.
 //
 // If fills has nothing about the order, Filled counts the executions in the stream of orders,
 // hidden ones included. Busts and corrections apply: see AmendmentOptions.
@@ -87,6 +91,22 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 	if fills != nil {
 		fills = fills.withNames(o.FillDictionary)
 	}
+	var gap *stream.DroppedError
+	if o.OnMissing == nil {
+		o.OnMissing = func(d *stream.DroppedError) { gap = cmp.Or(gap, new(*d)) }
+	}
+	events, err := findEvents(ctx, orders, fills, order, o)
+	if err != nil {
+		return nil, err
+	}
+	if gap != nil && !gapsPrecede(orders, fills, events) {
+		return nil, incomplete(gap)
+	}
+	orders.nameReports(events)
+	return events, nil
+}
+
+func findEvents(ctx context.Context, orders, fills *Query, order uint64, o LifecycleOptions) ([]Event, error) {
 	if orders.holdsExecutions() {
 		if fills != nil {
 			return nil, fmt.Errorf("%w: a stream of executions has its own fills", ErrInvalid)
@@ -125,14 +145,15 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 	return s.run(ctx)
 }
 
-// partyFields returns the usual fields in which a fill names its orders.
-func (q *Query) partyFields() (fields []string, _ error) {
-	for _, name := range []string{"taker", "maker", "taker_order", "maker_order"} {
+// partyFields returns the fields in which a fill names its orders.
+func (q *Query) partyFields() ([]string, error) {
+	fields := q.resolver().OrderFields()
+	for _, name := range []string{"taker", "maker", roles.TakerOrder, roles.MakerOrder} {
+		if slices.Contains(fields, q.role(name).Name) {
+			continue
+		}
 		if err := q.checkRole(name, "--fill-field"); err != nil {
 			return nil, err
-		}
-		if hasField(q.s, name) {
-			fields = append(fields, name)
 		}
 	}
 	return fields, nil

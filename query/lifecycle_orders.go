@@ -237,8 +237,9 @@ func (s *requestSearch) events(ctx context.Context) ([]Event, error) {
 		return mergeEvents(s.orders, asked, nil), nil
 	}
 	ofFills := s.naming(s.o.FillDictionary, s.fillFields)
-	if !s.ids[0].inline && namesBySeq(ctx, s.orders, s.fills, s.orderFields[0], s.fillFields, s.o.FillDictionary) {
-		ofFills, err = seqsOfOrder(ctx, s.orders, named, s.fills.s, s.fillFields)
+	naming, err := findNaming(ctx, s.orders, s.fills, s.orderFields[0], s.fillFields, roles.Unstated)
+	if err == nil && naming.bySeq {
+		ofFills, err = seqsOfOrder(ctx, s.orders, named, s.fills, s.fillFields, nil)
 	}
 	var done []Event
 	if err == nil {

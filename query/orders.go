@@ -9,6 +9,7 @@ import (
 	"math"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
@@ -31,6 +32,11 @@ type OrderOptions struct {
 	InParts bool
 	// Events, if not nil, selects the orders with these events, which come from Lifecycle with the History option.
 	Events []Event
+	// From, if not nil, stands for the records before it, which may have been dropped. The list then lacks the orders
+	// that were closed by then. The snapshots are changed for that, as by stream.Snapshot.Substitute.
+	From *OrderCheckpoint
+	// OnEnd, if not nil, gets all open orders, whatever the filter selects. With Until, it causes ErrInvalid.
+	OnEnd func(*OrderCheckpoint)
 
 	// stateTerms are the conditions of a parsed filter that test the status, or the filled or open quantity.
 	stateTerms []*node
@@ -88,14 +94,14 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 	if fills != nil {
 		fills = fills.withNames(o.FillDictionary)
 	}
-	err := r.openSources(ctx, fills)
-	if err == nil {
-		err = r.bindSelection(ctx)
+	if err := r.learnNaming(ctx, fills); err != nil {
+		return nil, err
 	}
-	if err == nil {
-		err = r.findSuspects(ctx)
+	r.areGapsEarlier = o.Events != nil && gapsPrecede(r.q, fills, o.Events)
+	if err := r.passCheckpoints(ctx, fills); err != nil {
+		return nil, err
 	}
-	if err != nil {
+	if err := r.prepare(ctx, fills); err != nil {
 		return nil, err
 	}
 	list, err := r.listAtOnce(ctx)
@@ -103,6 +109,65 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 		return r.listInParts(ctx)
 	}
 	return list, err
+}
+
+// learnNaming finds out how the fills name their orders. fills may be nil.
+func (r *orderRun) learnNaming(ctx context.Context, fills *Query) (err error) {
+	if fills == nil {
+		return nil
+	}
+	known := cmp.Or(r.o.From, new(OrderCheckpoint)).saved.Naming
+	r.fillNaming, err = findNaming(ctx, r.q, fills, r.q.field(roles.Order), r.o.FillFields, known)
+	if err == nil && r.bySeq && r.q.several != nil {
+		err = errSeqsInSet
+	}
+	if err != nil {
+		return fmt.Errorf("fills: %w", err)
+	}
+	return nil
+}
+
+// passCheckpoints takes OrderOptions.From, and calls OrderOptions.OnEnd.
+func (r *orderRun) passCheckpoints(ctx context.Context, fills *Query) error {
+	if r.o.From == nil && r.o.OnEnd == nil {
+		return nil
+	}
+	if r.o.Events != nil || (r.o.OnEnd != nil && r.o.Until != nil) {
+		return fmt.Errorf("%w: checkpoints cannot be combined with Events, nor OnEnd with Until", ErrInvalid)
+	}
+	ends, err := r.describeEnds(ctx, fills)
+	if err != nil {
+		return err
+	}
+	if from := r.o.From; from != nil {
+		if err := r.checkOpening(fills, ends); err != nil {
+			return err
+		}
+		if err := r.resume(fills); err != nil {
+			return err
+		}
+		ends.Latest = max(ends.Latest, from.saved.Latest)
+		ends.Partial, ends.LacksStarts = from.saved.Partial, from.saved.LacksStarts
+	}
+	if r.o.OnEnd == nil {
+		return nil
+	}
+	c, err := r.checkpoint(ctx, fills, ends)
+	if err == nil {
+		r.o.OnEnd(c)
+	}
+	return err
+}
+
+// prepare does all that precedes the passes.
+func (r *orderRun) prepare(ctx context.Context, fills *Query) error {
+	if err := r.openSources(ctx, fills); err != nil {
+		return err
+	}
+	if err := r.bindSelection(ctx); err != nil {
+		return err
+	}
+	return r.findSuspects(ctx)
 }
 
 // listAtOnce replays all orders, or those that may be open. After an error, their memory is free again.
@@ -173,6 +238,10 @@ type orderRun struct {
 	isSearch     bool // the run only groups records into orders, for Lifecycle
 	isUnordered  bool // a pass has failed with errReportsUnordered, so later passes sort the records by time
 
+	opening        *orderOpening // may be nil
+	keepsRecords   bool          // each order lists its records, for a checkpoint
+	areGapsEarlier bool          // no missing record concerns the orders of OrderOptions.Events
+
 	// These two fields select the orders of a list of doubts. nil selects all.
 	concerns  *tree                // holds for some record of each such order
 	concerned map[recordPlace]bool // those records, among the records of the pass
@@ -209,8 +278,18 @@ func (r *orderRun) take(ctx context.Context, e *orderEvent) error {
 	if s == nil {
 		return err
 	}
+	if r.opening != nil {
+		r.rare(s)
+		if !r.opening.mark(s, e) {
+			return nil
+		}
+	}
+	if r.keepsRecords {
+		r.keepRecord(s, e)
+	}
 	if e.isFill {
 		r.fillCounts.matched++
+		r.compareFill(s, e)
 	}
 	isMatch := r.matches == nil || r.isAmong(r.matches, e)
 	if r.concerned != nil {
@@ -239,6 +318,29 @@ func (r *orderRun) take(ctx context.Context, e *orderEvent) error {
 	}
 	s.isSelected = s.isSelected || isMatch
 	return r.apply(s, e)
+}
+
+// keepRecord adds the record of an event to those of its order, with its busts and corrections.
+func (r *orderRun) keepRecord(s *orderState, e *orderEvent) {
+	more := r.rare(s)
+	before := cap(more.records)
+	more.records = append(more.records, e.eventPlace)
+	for net := e.net; net != nil; net = net.before {
+		more.records = append(more.records, eventPlace{net.recordPlace, e.isFill})
+	}
+	r.uncharged += int64(cap(more.records)-before) * footprint[eventPlace]()
+}
+
+// compareFill leaves an order undecided if a fill that names it has another symbol or side.
+func (r *orderRun) compareFill(s *orderState, e *orderEvent) {
+	if !s.hasStart || e.flags&shapes.FlagHidden != 0 {
+		return
+	}
+	hasSymbols := r.own.members[ofSymbol].Name != "" && r.fills.members[ofSymbol].Name != ""
+	hasOtherSymbol := r.bySeq && hasSymbols && e.sym != s.sym
+	if hasOtherSymbol || (r.sidesAgree && e.isOppositeTo(s)) {
+		s.unsure |= unsureStatus | unsureFilled | unsureByFill
+	}
 }
 
 // finish computes the final state of each order after the last record, and adds a note to orders that share an ID.

@@ -18,6 +18,8 @@ type sessionDays struct {
 	previous     uint32 // the day with records before the last
 	hasPaused    bool   // an hour without records lies between those two days, so a session has ended
 	hasOnlyFills bool   // the session reports nothing but fills, so a cancellation would go unseen
+
+	witnesses []recordPlace // the records that show the days, which a checkpoint keeps
 }
 
 // learnDays reads a session's last active days from the stream, and caches them in r.days.
@@ -26,12 +28,14 @@ func (r *orderRun) learnDays(ctx context.Context, session int64) error {
 		return nil
 	}
 	day := r.own.members[ofDay].Name
+	var witnesses []recordPlace
 	lastDay := func(p Pred) (uint32, error) {
 		q := r.upToEnd(r.q).Where(Eq(r.own.members[ofSource].Name, session)).Where(p).Reverse().Limit(1)
 		for rows, err := range q.storedRows(ctx, day) {
 			if err != nil {
 				return 0, err
 			}
+			witnesses = append(witnesses, recordPlace{rows.Stream(0), rows.Seq(0)})
 			return uint32(rows.Bits(0)[0]), nil
 		}
 		return 0, nil
@@ -58,13 +62,15 @@ func (r *orderRun) learnDays(ctx context.Context, session int64) error {
 	if days.previous, err = lastDay(Lt(day, days.last)); err != nil {
 		return err
 	}
-	days.hasPaused, err = r.pausesBetween(ctx, session, days.previous, days.last)
+	days.witnesses = witnesses
+	days.hasPaused, err = r.pausesBetween(ctx, session, &days)
 	r.days[session] = days
 	return err
 }
 
-// pausesBetween reports whether a session has no record for an hour between two days.
-func (r *orderRun) pausesBetween(ctx context.Context, session int64, earlier, later uint32) (bool, error) {
+// pausesBetween reports whether a session has no record for an hour between its last two days.
+func (r *orderRun) pausesBetween(ctx context.Context, session int64, days *sessionDays) (bool, error) {
+	earlier, later := days.previous, days.last
 	if earlier == 0 {
 		return false, nil
 	}
@@ -80,6 +86,7 @@ func (r *orderRun) pausesBetween(ctx context.Context, session int64, earlier, la
 				return false, err
 			}
 			times[i] = rows.Bits(0)[0]
+			days.witnesses = append(days.witnesses, recordPlace{rows.Stream(0), rows.Seq(0)})
 		}
 	}
 	return times[1]-times[0] >= secondsPerHour*r.perSecond, nil

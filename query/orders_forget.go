@@ -60,6 +60,7 @@ func (t *orderTable) recycle(s *orderState) {
 	if s.more == nil {
 		return
 	}
+	t.uncharged -= int64(cap(s.more.records)) * footprint[eventPlace]()
 	if s.more.stateHistory != nil {
 		t.uncharged -= s.more.charged
 	}

@@ -9,12 +9,12 @@ import (
 func (r *orderRun) list() *OrderList {
 	l := &OrderList{Notes: map[string]int{}}
 	selectsAll := !r.o.Open && r.o.Since == nil && len(r.tests) == 0 && r.matches == nil
-	if selectsAll || r.fillCounts.matched == 0 {
+	if r.opening == nil && (selectsAll || r.fillCounts.matched == 0) { // an opening lacks the closed orders
 		l.Strays = r.fillCounts.strays + len(r.strays)
 	}
 	for s := range r.all {
 		_, open := r.statusOf(s)
-		isExcluded := r.o.Open && open == 0
+		isExcluded := (r.o.Open && open == 0) || r.opening.hides(s)
 		s.isSelected = !isExcluded && r.selects(s)
 		if !s.isSelected {
 			continue
@@ -97,6 +97,9 @@ func (r *orderRun) describe(o *Order, s *orderState) *Order {
 	o.Notes = o.Notes[:0]
 	if s.notes&notesPrinted != 0 {
 		o.Notes = slices.AppendSeq(o.Notes, s.notes.all)
+	}
+	if s.unsure&unsureByFill != 0 {
+		o.Notes = append(o.Notes, "contradicting fill")
 	}
 	if r.o.Events != nil {
 		o.Events = slices.Compact(slices.Sorted(slices.Values(r.rare(s).events)))

@@ -20,6 +20,7 @@ type nameColumn struct {
 	table     int      // the field's ID table: ofIDs or ofClients
 	at, words int      // the index of the ID's first 64-bit word in orderSource.fields, and the word count
 	ids       []uint32 // for each row of the current batch, the index of its ID in the table (nameID - 1)
+	isOfMaker bool     // the field is a fill's, and names the order that has rested
 	isEmpty   bool     // the field is empty in all rows of the current batch
 	hasShort  bool     // a row of the current batch may have a placeholder ID, such as NONE
 }
@@ -84,6 +85,7 @@ func (s *orderSource) addName(m schema.Member, table int) error {
 		t.words = max(t.words, n.words)
 	}
 	n.table, n.ids = table, make([]uint32, rowsWindow)
+	n.isOfMaker = s == s.run.fills && s.q.resolver().IsOfMaker(m.Name)
 	s.names = append(s.names, n)
 	return nil
 }

@@ -23,7 +23,7 @@ func (r *orderRun) withClears(p Pred) Pred {
 // fillsOf returns a predicate for the fills of the orders in c. The predicate "named" selects those orders' records.
 func (r *orderRun) fillsOf(ctx context.Context, c *candidates, named Pred) (Pred, error) {
 	if r.bySeq {
-		return seqsOfOrder(ctx, r.q, named, r.fills.q.s, r.o.FillFields)
+		return seqsOfOrder(ctx, r.q, named, r.fills.q, r.o.FillFields, r.opening.part(eventPlace{}))
 	}
 	return r.fills.naming(c), nil
 }

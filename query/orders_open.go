@@ -257,6 +257,9 @@ func (r *orderRun) forget(keep func(*orderState) bool) error {
 
 // isClosed reports whether an order would be closed if the records ended here.
 func (r *orderRun) isClosed(s *orderState) bool {
+	if r.opening != nil && r.opening.isWhole && r.opening.hides(s) {
+		return true
+	}
 	if s.notes&markUnsureID != 0 && r.forgetting.candidates == nil { // the records may mix two orders, one still open
 		return false
 	}

@@ -212,7 +212,9 @@ func (x *eventSorter) takeAll(ctx context.Context, r *orderRun, period *orderSou
 
 // rows scans the source's records, and sets s.hasGap when the scan skips dropped records.
 func (s *orderSource) rows(ctx context.Context, fields ...string) iter.Seq2[*Rows, error] {
-	if s.run.o.OnMissing != nil {
+	if s.run.areGapsEarlier {
+		s.q.OnMissing(func(*stream.DroppedError) {})
+	} else if s.run.o.OnMissing != nil {
 		s.q.OnMissing(func(d *stream.DroppedError) {
 			s.hasGap = s.afterGaps == nil
 			if s.onMissing != nil {

@@ -96,8 +96,7 @@ func (s *orderSource) bindStates(q *Query) error {
 	s.fields = append(s.fields, status.Name)
 	s.states.status = q.codeColumn(roles.Status, &s.fields, len(s.fields)-1)
 	for _, v := range s.states.status.Values {
-		word := roles.Fold(v.Text)
-		s.states.isRequest = append(s.states.isRequest, word == "pendingcancel" || word == "pendingreplace")
+		s.states.isRequest = append(s.states.isRequest, isRequestWord(v.Text))
 	}
 	return nil
 }

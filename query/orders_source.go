@@ -21,7 +21,7 @@ type orderEvent struct {
 	ts, px, qty          int64
 	account, sym, source int64
 	fixrecord.Totals                  // CumQty, LeavesQty and so on, if the execution report stores them
-	entrySeq             stream.Seq   // the sequence number by which a fill names its order; see orderRules.bySeq
+	entrySeq             stream.Seq   // the sequence number by which fills name an order: see fillNaming
 	net                  *netFill     // the fill after its bust or correction; nil if it has none
 	report               *stateReport // the order state in the record, if any; valid until the next batch
 	order, client, prior nameID
@@ -103,22 +103,17 @@ func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
 	if r.own, err = r.newSource(r.q, Pred{}, r.o.OrderDictionary); err != nil {
 		return err
 	}
-	order, amendments := r.q.role(roles.Order), r.o.Amendments
+	amendments := r.o.Amendments
 	if fills != nil {
 		if r.fills, err = r.newSource(fills, fills.trades().pred, r.o.FillDictionary); err != nil {
 			return fmt.Errorf("fills: %w", err)
-		}
-		r.bySeq = !order.Kind.IsID() && namesBySeq(ctx, r.q, fills, order.Name, r.o.FillFields, r.o.FillDictionary)
-		if r.bySeq && r.q.several != nil {
-			return fmt.Errorf("fills: %w", errSeqsInSet)
 		}
 	}
 	if err := r.bindNames(ctx); err != nil {
 		return err
 	}
 	if r.hasKinds && !r.isReports {
-		trades := oneOf(r.own.kind.Codes, uint8(shapes.Execute), shapes.KindFilled, shapes.KindLeft)
-		r.tradesInOrders, err = r.hasRecord(ctx, trades)
+		r.tradesInOrders, err = r.hasRecord(ctx, r.isTradeRecord())
 	}
 	r.fillsApart, r.isFeed = fills != nil, r.q.hasRole(roles.Trade) && r.hasKinds
 	traded := cmp.Or(fills, r.q)
@@ -135,6 +130,10 @@ func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
 		return err
 	}
 	return r.own.findAmendments(ctx, amendments)
+}
+
+func (r *orderRun) isTradeRecord() Pred {
+	return oneOf(r.own.kind.Codes, uint8(shapes.Execute), shapes.KindFilled, shapes.KindLeft)
 }
 
 // quantityScale returns the largest number of decimals among the quantity fields of both streams. fills may be nil.
@@ -302,6 +301,9 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 			continue
 		}
 		s.name(e, rows, i)
+		if s.run.bySeq {
+			e.entrySeq = s.run.opening.part(e.eventPlace).original(e.seq)
+		}
 		if s.ref.words > 0 && rows.vals[s.ref.at][i] != 0 {
 			s.readTotals(e, rows, i)
 		}
@@ -371,18 +373,24 @@ func (s *orderSource) readTotals(e *orderEvent, rows *Rows, i int) {
 	e.Read(ref[:], s.run.qtyScale)
 }
 
-// appendParties appends one copy of the fill e for each order that it refers to, such as the maker and the taker.
+// appendParties appends one copy of the fill e for each order that it refers to, such as the maker and the taker. Each
+// has the side that its order should have.
 func (s *orderSource) appendParties(events []orderEvent, e orderEvent, rows *Rows, i int) []orderEvent {
+	ofTaker := e.side
 	for k := range s.names {
 		n := &s.names[k]
 		previous := e.order
 		e.order, e.entrySeq = n.id(rows, i), stream.Seq(rows.vals[n.at][i])
 		// A sequence number of 0 usually means no order. But a visible trade always has a maker, so a maker of 0
 		// refers to record 0.
-		isFirstOrder := n.Name == "maker" && e.flags&shapes.FlagHidden == 0
+		isFirstOrder := n.isOfMaker && e.flags&shapes.FlagHidden == 0
 		isNamed := e.order != 0 && e.order != previous
 		if s.run.bySeq {
 			isNamed = e.entrySeq != 0 || isFirstOrder
+		}
+		e.side = ofTaker
+		if n.isOfMaker && ofTaker <= shapes.Sell {
+			e.side = ofTaker.Opposite()
 		}
 		if isNamed {
 			events = append(events, e)

@@ -111,7 +111,8 @@ type unsureCells uint8
 const (
 	unsureStatus unsureCells = 1 << iota // and the open quantity
 	unsureFilled
-	unsureTerms // the price and the quantity
+	unsureTerms  // the price and the quantity
+	unsureByFill // the cause is a fill that contradicts the order
 )
 
 // rareOrderState has the fields that most orders do not need.
@@ -127,7 +128,9 @@ type rareOrderState struct {
 	former           []tableName     // the IDs that the order has given up in a replacement, or lost to other orders
 	report           stateReport     // the order's merged state, if the records have state fields
 	sinceReport      int64           // the quantity filled in the stream of fills since the last state record
-	matched          uint64          // bit i is set if a record of the order is in orderRun.alternatives[i]
+	records          []eventPlace    // see orderRun.keepsRecords
+	opening          openingMarks
+	matched          uint64 // bit i is set if a record of the order is in orderRun.alternatives[i]
 }
 
 func (t *orderTable) rare(s *orderState) *rareOrderState {
@@ -335,6 +338,8 @@ func (t *orderTable) merge(s, other *orderState) *orderState {
 		t.rare(s).captured.add(more.captured)
 		s.more.copied.add(more.copied)
 		s.more.matched |= more.matched
+		s.more.opening |= more.opening
+		s.more.records = append(s.more.records, more.records...)
 		s.more.events = append(s.more.events, more.events...)
 		s.more.amended = append(s.more.amended, more.amended...)
 		s.more.former = append(s.more.former, more.former...)

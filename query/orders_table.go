@@ -65,8 +65,8 @@ type orderRules struct {
 	isFeed         bool // the stream is a venue's market data feed, which reports every fill
 	tradesInOrders bool // the stream of orders has trade records, which reduce the open quantities
 	fillsApart     bool // the fills are in a separate stream
-	bySeq          bool // the stream of fills refers to orders by sequence number, not by ID
 	hasLastFills   bool // each state record also holds the fill that caused it
+	fillNaming
 
 	// How field values are interpreted.
 	hasSides       bool  // the stream has a field for the side
@@ -344,7 +344,7 @@ func (t *orderTable) orderOf(e *orderEvent) (*orderState, error) {
 	}
 	s := t.orderOfRequest(e)
 	if t.bySeq && e.kind != shapes.Cancel {
-		mark := orderMark{at: int64(e.seq)} // a trade with no order gets a mark too, because a fill can refer to it
+		mark := orderMark{at: int64(e.entrySeq)} // a trade with no order gets a mark too, because a fill can refer to it
 		if s != nil {
 			mark.order = s.number
 		}

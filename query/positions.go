@@ -29,7 +29,7 @@ const (
 )
 
 // PositionOptions configures Positions. The zero value takes px, qty, side and
-// sym, or fields with their usual names, and the accounts of taker_acct and maker_acct.
+// sym, or fields with their usual names, and the accounts of the taker and the maker, or of the buyer and the seller.
 // A stream without accounts is the one account 0.
 type PositionOptions struct {
 	Price      string // "" is "px"
@@ -40,6 +40,8 @@ type PositionOptions struct {
 	Maker      string // the account that rested, which gets the other side; "" is "maker_acct" if there is one
 	Fee        string // the field with the taker's fee, negative for a rebate, or a sum such as "fee-rebate"; "" is none
 	Method     CostMethod
+	// Accounts, if not nil, selects the positions by their Account, whichever party that was.
+	Accounts func(account uint64) bool
 	// ByTime books each position's fills in the order of ts. Equal times count by sequence number, or in
 	// reverse where the records are stored newest first, which does not depend on the query's condition.
 	// Fills that are out of order are sorted in memory.
@@ -111,10 +113,15 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 		return nil, q.err
 	}
 	q = q.withNames(o.Dictionary)
-	onlyAccount := q.role("taker_acct").Name == "" && q.checkRole("taker_acct", "") == nil && q.hasRole(roles.Account)
-	if o.Taker == "" && !q.resolver().IsOneAccount() && (q.holdsExecutions() || onlyAccount) {
-		o.Taker = cmp.Or(q.role("account").Name, "account")
+	o, err := q.withParties(o)
+	if err != nil {
+		return nil, err
 	}
+	list, err := q.allPositions(ctx, o)
+	return ofAccounts(list, o.Accounts), err
+}
+
+func (q *Query) allPositions(ctx context.Context, o PositionOptions) (iter.Seq[Position], error) {
 	fills := q.trades().valued(defaultTo(o.Quantity, q.field(roles.Quantity)))
 	if !o.Unpriced {
 		fills = fills.valued(defaultTo(o.Price, q.field(roles.Price)))
@@ -196,7 +203,12 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 		return nil, err
 	}
 	qty, err := lookup(q.s, p.fields[1], 0)
-	if o.Side == "" && qty.kind.Signed() && q.signIsSide() {
+	p.empty.isTakerBuyer = q.areBuyerAndSeller(o)
+	if p.empty.isTakerBuyer && o.Fee != "" {
+		return nil, fmt.Errorf("%w: fees are the taker's, and these trades name a buyer and a seller", ErrInvalid)
+	}
+	isSigned := o.Side == "" && qty.kind.Signed() && q.signIsSide()
+	if isSigned || p.empty.isTakerBuyer {
 		p.empty.bySign, p.fields[2] = true, p.fields[1]
 	}
 	if err = cmp.Or(err, q.err); err != nil {
@@ -209,7 +221,10 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 		a.takerMask, p.fields[3] = 0, p.fields[1]
 	}
 	a.instrument = q.optional(&p.fields, o.Instrument, "sym")
-	a.maker = q.optional(&p.fields, o.Maker, "maker_acct")
+	a.maker = -1
+	if o.Maker != "" || !q.resolver().IsGuessed(roles.Maker) { // another usual name counts only beside its taker
+		a.maker = q.optional(&p.fields, o.Maker, roles.Maker)
+	}
 	isOfVenue := a.maker >= 0 || hasField(q.s, "venue_seq")
 	a.isFeed = isOfVenue && a.takerMask != 0 && !q.holdsExecutions() && q.holdsOrderEvents()
 	if o.ByTime {
@@ -304,6 +319,8 @@ type accounts struct {
 	makers     []int64     // of the current run
 	fees       *feeBook    // may be nil
 
+	isTakerBuyer bool // and the maker is the seller, so each trade has both, even if an account is 0
+
 	names          Dictionary // nil unless the symbols may be those of a FIX import
 	symbolField    string
 	secondCurrency map[uint64]bool // see keepSecondCurrencies
@@ -343,8 +360,8 @@ func (a *accounts) add(r *Rows) error {
 		if a.instrument >= 0 {
 			instrument = r.vals[a.instrument][i]
 		}
-		taker, hasMaker := r.vals[3][i]&a.takerMask, makers != nil && makers[i] != 0
-		if taker != 0 || (!hasMaker && !a.isFeed) {
+		taker, hasMaker := r.vals[3][i]&a.takerMask, a.isTakerBuyer || (makers != nil && makers[i] != 0)
+		if taker != 0 || a.isTakerBuyer || (!hasMaker && !a.isFeed) {
 			b.add(taker, instrument, px[i], signed, a.fees.of(r, i))
 		}
 		if hasMaker && signed != 0 {

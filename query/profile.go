@@ -90,9 +90,12 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 	}
 	sub, keys, tick := q.trades().valued(px).oneBudget(), len(q.by), max(1, o.Tick)
 	sub.by = by
-	sub, err = sub.amended(ctx, o.Amendments, append([]string{qty}, by...), nil)
+	sub, pairs, err := sub.amendedTrades(ctx, o.Amendments, append([]string{qty}, by...), q.by)
 	if err != nil {
 		return nil, err
+	}
+	if pairs > 0 && o.Side != "" {
+		return nil, errBothSides
 	}
 	volume := Sum(qty)
 	if o.Absolute {

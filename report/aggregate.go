@@ -163,6 +163,9 @@ func aggregate(ctx context.Context, x *execution) error {
 	} else if err := x.checkSummedOrders(ctx); err != nil {
 		return err
 	}
+	if q, err = x.oncePerTrade(ctx, q); err != nil {
+		return err
+	}
 	if x.args.has("top") || x.args.has("having") { // most groups do not become rows
 		q.MaxGroups(math.MaxInt32)
 	}

@@ -8,7 +8,6 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
@@ -98,15 +97,15 @@ func book(ctx context.Context, x *execution) (err error) {
 	if err == nil && x.args.has("opening") {
 		o.From, err = query.ParseBookCheckpoint([]byte(x.args["opening"]), x.memory)
 	}
+	if err == nil {
+		err = x.settleRecords(ctx, &o)
+	}
 	if err == nil && x.args.flag("quotes") {
 		err = quotes(ctx, x, o)
 	} else if err == nil {
 		err = bookLevels(ctx, x, o)
 	}
-	if errors.Is(err, query.ErrCheckpoint) {
-		return fmt.Errorf("%w cannot be used%s", ErrState, wording.Detail(err, query.ErrCheckpoint))
-	}
-	return err
+	return explainCheckpoint(err)
 }
 
 func bookLevels(ctx context.Context, x *execution, o query.BookOptions) error {

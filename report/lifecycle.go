@@ -36,6 +36,8 @@ and the order is followed through its replacements. There is no FILLS. With
 --history lists each fill as it was first reported, and then the events bust and
 correct. An order whose only records are busted fills is always listed so.
 
+Records that were dropped before the order's entry do not matter.
+
 --order-field and --fill-field name other fields that hold the id.
 
 --where selects among the records of ORDERS, as in 'venue == 2' if several
@@ -78,6 +80,17 @@ venues use the same id.
 // usualFillFields are those that package query looks for in a stream of fills.
 var usualFillFields = []string{"taker", "maker", "taker_order", "maker_order"}
 
+// fillFields returns the fields in which a stream of fills names its orders, also under a new name.
+func (x *execution) fillFields(fills *stream.Snapshot) []string {
+	fields := x.rolesOf(fills).OrderFields()
+	for _, usual := range []string{"taker", "maker"} {
+		if name := roleName(fills, usual); name != "" && name != usual && !slices.Contains(fields, name) {
+			fields = append(fields, name)
+		}
+	}
+	return fields
+}
+
 // setIDFields sets the fields that hold the order's id. fills may be nil.
 func (x *execution) setIDFields(o *query.LifecycleOptions, fills *stream.Snapshot) error {
 	o.OrderFields, o.FillFields = x.args.fieldNames("order_field"), x.args.fieldNames("fill_field")
@@ -98,7 +111,7 @@ func (x *execution) setIDFields(o *query.LifecycleOptions, fills *stream.Snapsho
 			return invalid("--fill-field: there is no stream of fills with a field %.70q", name)
 		}
 	}
-	if fills != nil && o.FillFields == nil && !slices.ContainsFunc(usualFillFields, inFills) {
+	if fills != nil && o.FillFields == nil && x.rolesOf(fills).OrderFields() == nil {
 		ours, _ := x.schema.Member(o.OrderFields[0])
 		theirs, found := fills.Schema().Member(x.rolesOf(fills).Field(roles.Order))
 		// With a kind, not all records are fills.
@@ -114,14 +127,18 @@ func (x *execution) setIDFields(o *query.LifecycleOptions, fills *stream.Snapsho
 
 // orderName returns the argument order if it is an ID, or a string in one of the dictionaries. Otherwise
 // it must be a number. With the argument raw, a number is always the stored value.
-func (x *execution) orderName(o query.LifecycleOptions) (string, error) {
+func (x *execution) orderName(o query.LifecycleOptions, fills *stream.Snapshot) (string, error) {
 	id, order := x.args["order"], o.OrderFields[0]
 	if field, _ := x.schema.Member(order); field.Kind.IsID() {
 		return composer{}.Composed(id), nil
 	}
 	numeric := checkSequence(id) == nil
 	_, known := o.OrderDictionary.Number(order, id)
-	for _, field := range slices.Concat(usualFillFields, o.FillFields) {
+	fillFields := o.FillFields
+	if fills != nil {
+		fillFields = append(x.fillFields(fills), fillFields...)
+	}
+	for _, field := range fillFields {
 		if !known && o.FillDictionary != nil {
 			_, known = o.FillDictionary.Number(field, id)
 		}
@@ -213,7 +230,7 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 		fillSnapshot = v.Snapshots[0]
 		amendments.readsOther(v)
 	}
-	if o.Name, err = x.orderName(o); err != nil {
+	if o.Name, err = x.orderName(o, fillSnapshot); err != nil {
 		return err
 	}
 	orders, err := x.selection(ctx)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 )
 
@@ -33,7 +34,12 @@ func (x *execution) accountNames(ctx context.Context) (accountNames, error) {
 	return accountNames{d, x.args["taker"], x.makerField(), x.sym}, err
 }
 
-func (x *execution) makerField() string { return cmp.Or(x.args["maker"], "maker_acct") }
+func (x *execution) makerField() string {
+	if r := x.roles(); !r.IsGuessed(roles.Maker) {
+		return cmp.Or(x.args["maker"], r.Field(roles.Maker), roles.Maker)
+	}
+	return cmp.Or(x.args["maker"], roles.Maker)
+}
 
 // makerOnly returns the name of an account that only the maker's field has.
 func (n accountNames) makerOnly(account uint64) (string, bool) {

@@ -26,17 +26,25 @@ unknown. What the records do not tell is empty, and note says why.
 --until and --to give the state at that point. The other filters select whole
 orders. In --where, account, sym, side, px, qty, status, filled and open are
 those of the row, and status == open is --open. Other fields must match in one
-of the order's records.`,
+of the order's records.
+
+--save keeps all open orders in a file, whatever the filters select. --opening
+continues from that file, even if the older records have been dropped. The list
+then lacks the orders that were closed by then.`,
 	Example: `  ledgerctl orders data/executions --open
   ledgerctl orders data/orders data/fills --where account==7
-  ledgerctl orders data/executions --where status==cancelled`,
+  ledgerctl orders data/executions --where status==cancelled
+  ledgerctl orders data/executions --open --opening mon.json --save tue.json`,
 	Params: append([]Param{
 		fillsParam, fillFieldParam,
 		{Name: "open", Type: Bool, Help: "print only the orders that can still trade, or may"},
 		{Name: "limit", Shorthand: "n", Type: Integer, check: between(0, 1<<63),
 			Help: "print at most `n` orders (0: all)"},
+		{Name: "opening", Type: Input, Help: "begin with the open orders in this `file`"},
+		{Name: "save", Type: Output, Help: "also write all open orders to this `file`"},
 		amendmentsParam, partialParam, rawParam,
 	}, RangeParams()...),
+	check: checkOrderArgs,
 }
 
 func orders(ctx context.Context, x *execution) error {
@@ -77,10 +85,8 @@ func (x *execution) orderOptions(fills *View, of query.LifecycleOptions) (query.
 	if x.args.flag("partial") {
 		o.OnMissing = x.missing
 	}
-	for i := 0; fills != nil && of.FillFields == nil && i < len(usualFillFields); i++ {
-		if name := roleName(fills.Snapshots[0], usualFillFields[i]); name != "" {
-			o.FillFields = append(o.FillFields, name)
-		}
+	if fills != nil && of.FillFields == nil {
+		o.FillFields = x.fillFields(fills.Snapshots[0])
 	}
 	return o, err
 }
@@ -116,9 +122,13 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 		return err
 	}
 	selected := x.from(x.view).Where(holds).Where(query.Ge("seq", x.args.number("from")))
-	list, err := query.Orders(ctx, selected, ofFills, o)
+	saved, err := x.bindSavedOrders(&o, amendments)
 	if err != nil {
 		return err
+	}
+	list, err := query.Orders(ctx, selected, ofFills, o)
+	if err != nil {
+		return x.explainOrders(err)
 	}
 	traded := cmp.Or(fills, x.view)
 	columns := x.orderColumns(traded.Snapshots[0])
@@ -136,6 +146,15 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	} else {
 		columns = append(columns, textColumn("events"))
 	}
+	if err := saved.write(x, amended); err != nil {
+		return err
+	}
+	return x.writeOrders(list, columns, amended, events != nil)
+}
+
+// writeOrders prints a list. withEvents adds the column events.
+func (x *execution) writeOrders(list *query.OrderList, columns []printing.ResultColumn, amended orderDoubts,
+	withEvents bool) error {
 	x.nulls = map[string]int64{x.roles().Field(roles.Account): 0, x.sym: 0}
 	_, keys := x.symbolColumn()
 	begin := x.begin
@@ -153,7 +172,7 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 		}
 		amended.withhold(order)
 		x.printOrder(p, order)
-		if events != nil {
+		if withEvents {
 			p.Row.Text(strings.Trim(fmt.Sprint(order.Events), "[]"))
 		}
 		if err := cmp.Or(p.End(x.w.Write), x.request.Err()); err != nil {

@@ -28,6 +28,9 @@ stream of fills. Positive is long and negative is short. The fills need a price,
 a quantity and a side. A stream without accounts is account 0, as are fills
 without an account in the shape execution.
 
+A trade with a taker and a maker, or with a buyer and a seller, is booked for
+both. In --where, account then selects an account's rows, whichever party it was.
+
   fifo      an opposite trade closes the oldest lots first; exact
   average   it closes at the average cost
 
@@ -149,6 +152,8 @@ type positionsRun struct {
 	// statementEnd is the time before which a statement stands for the fills, also through saved positions.
 	statementEnd *int64
 
+	accountTerms string // see cutAccountTerms
+
 	where      query.Pred   // the argument where, for fills
 	selected   query.Pred   // the argument where for any record, without the start of a period
 	start, end cut          // of the period
@@ -176,6 +181,8 @@ func positions(ctx context.Context, x *execution) error {
 	if _, _, err := queries.FeeFields(x.schema, x.args["fees"]); err != nil {
 		return invalid("%s; --fees names another field", bare(err))
 	}
+	condition := x.args["where"]
+	accountTerms := x.cutAccountTerms()
 	if err := x.takeDayCondition(ctx); err != nil {
 		return err
 	}
@@ -190,6 +197,7 @@ func positions(ctx context.Context, x *execution) error {
 		return err
 	}
 	r := &positionsRun{execution: x, names: &draftNames{accountNames: names, x: x}, amendments: x.newAmendmentLog()}
+	r.accountTerms = accountTerms
 	_, r.feeScale, _ = queries.FeeFields(x.schema, x.args["fees"])
 	if err := r.readPeriod(); err != nil {
 		return err
@@ -202,7 +210,13 @@ func positions(ctx context.Context, x *execution) error {
 		return err
 	}
 	r.describeRules()
+	if accountTerms != "" {
+		r.state.Where = condition
+	}
 	if err := r.readOpening(); err != nil {
+		return err
+	}
+	if err := r.bindAccountTerms(); err != nil {
 		return err
 	}
 	return r.run(ctx)
@@ -231,7 +245,7 @@ func (r *positionsRun) run(ctx context.Context) error {
 		r.args["changes"] = "true"
 		list = r.withChanged(list)
 	}
-	list = r.withDoubted(list)
+	list = r.ofSelectedAccounts(r.withDoubted(list))
 	if err := r.review(ctx, list); err != nil {
 		return err
 	}

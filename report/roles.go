@@ -89,29 +89,6 @@ func (x *execution) askAmounts() error {
 	return nil
 }
 
-// bindAccount replaces the default of the argument taker by the field of the account, or by "" if there is one account.
-func (x *execution) bindAccount() error {
-	r := x.roles()
-	_, isStated := x.stated[roles.Account]
-	wasRenamed := !x.holdsExecutions() && roleName(x.view.Snapshots[0], "taker_acct") != ""
-	hasTaker := x.hasField("taker_acct") || wasRenamed
-	switch account := r.Field(roles.Account); {
-	case x.args["taker"] != "taker_acct", hasTaker && !isStated:
-	case x.hasField(account):
-		x.args["taker"] = account
-	case r.IsOneAccount() && !x.args.has("maker"):
-		if err := x.checkRetired(roles.Account); err != nil {
-			return err
-		}
-		x.args["taker"] = ""
-	case isStated:
-		return invalid("--role: fills with a taker and a maker cannot be one account")
-	case r.Check(roles.Account) != nil:
-		return asInvalid(r.Check(roles.Account))
-	}
-	return x.checkNamedFields("taker", "maker")
-}
-
 // checkRetired refuses to merge what a retired field told apart.
 func (x *execution) checkRetired(role string) error {
 	field := x.roles().Retired(role)

@@ -193,6 +193,9 @@ func (x *execution) checkFeeSigns(ctx context.Context) error {
 // checkSigns lets the sign of qty stand for a missing side only if some quantity is negative. Otherwise
 // the sides are probably in another field, or were not imported.
 func (x *execution) checkSigns(ctx context.Context) error {
+	if x.hasBuyerAndSeller() {
+		return nil
+	}
 	if i, ok := x.schema.Index(x.qty); !ok || !x.schema.Field(i).Kind.Signed() {
 		return x.requireRoles(x.view.Snapshots[0], roles.Side)
 	}

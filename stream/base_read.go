@@ -42,7 +42,7 @@ func (snap *Snapshot) Base() (Base, error) {
 // Compacted returns the range in which compaction has removed superseded records; ok is false if there is
 // none. Iterators skip those records silently, and Dropped does not list the range.
 func (snap *Snapshot) Compacted() (r DroppedError, ok bool) {
-	if b := snap.v.base; b != nil {
+	if b := snap.v.base; b != nil && snap.substitutes == nil {
 		return DroppedError{From: Seq(b.From), To: Seq(b.Horizon), Reason: metafile.ReasonCompacted}, true
 	}
 	return r, false

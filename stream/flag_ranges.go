@@ -38,7 +38,8 @@ type flagQuestion struct {
 func (snap *Snapshot) FlaggedRanges(from, to uint64, field int, mask int64) iter.Seq2[uint64, uint64] {
 	return func(yield func(from, to uint64) bool) {
 		next, end := from, min(to, snap.end)
-		worthwhile := snap.base == nil && (len(snap.v.files) >= flagFilesMin || len(snap.v.drops) > 0)
+		isStored := snap.base == nil && snap.substitutes == nil
+		worthwhile := isStored && (len(snap.v.files) >= flagFilesMin || len(snap.v.drops) > 0)
 		shift := bits.Len64((snap.end - uint64(snap.Oldest())) / (flagBlocks / 2))
 		for at := from; worthwhile && at < end; {
 			block := journal.Range{From: at, To: min(at|(1<<shift-1), end-1) + 1}

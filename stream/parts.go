@@ -72,6 +72,12 @@ func (snap *Snapshot) eachPart(from, to Seq, f partFilter, yield func(Part, erro
 		return
 	}
 	seq, end := uint64(from), min(uint64(to), snap.end)
+	if s := snap.substitutes; s.covers(seq) {
+		if p := s.part(snap, seq, end); p.Len() > 0 && !yield(p, nil) {
+			return
+		}
+		seq = s.end
+	}
 	hint := 0
 	for seq < end {
 		if b := snap.v.base; b.covers(seq) {

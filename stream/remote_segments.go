@@ -49,6 +49,9 @@ func (snap *Snapshot) TieredSegments() ([]SegmentInfo, error) {
 // Oldest is like First, but includes tiered records, even if no bucket is attached. Without a bucket, a read that
 // starts at Oldest reports those records with ErrTiered instead of omitting them.
 func (snap *Snapshot) Oldest() Seq {
+	if snap.substitutes != nil {
+		return snap.First()
+	}
 	for _, d := range snap.drops() {
 		if d.Tiered() {
 			return Seq(min(snap.first, d.From))

@@ -43,7 +43,8 @@ type Snapshot struct {
 	remote remoteHalf
 	pinned pinnedFiles
 
-	unconfirmed error // see Unconfirmed
+	unconfirmed error        // see Unconfirmed
+	substitutes *substitutes // nil without Substitute
 
 	indexChecker atomic.Pointer[index.Checker] // nil until a part is checked
 }
@@ -190,7 +191,7 @@ func (snap *Snapshot) Dropped() []DroppedError {
 			out = append(out, DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason})
 		}
 	}
-	return out
+	return snap.substitutes.uncovered(out)
 }
 
 // missing is the error for a record that no segment has.

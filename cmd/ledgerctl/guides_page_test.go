@@ -23,7 +23,7 @@ type step struct {
 
 var (
 	fencedBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
-	savedAs     = regexp.MustCompile("[Ss]ave[^`]*\\sas\\s`([\\w.]+)`")
+	savedAs     = regexp.MustCompile("[Ss]ave[^`]*\\sas\\s`([\\w./]+)`")
 )
 
 func readPage(t *testing.T, name string) string {

@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"os"
 	"os/exec"
@@ -71,7 +72,8 @@ func (term *terminal) do(s step) string {
 }
 
 func (term *terminal) save(name string, content []byte) {
-	if err := os.WriteFile(filepath.Join(term.dir, name), content, 0o600); err != nil {
+	path := filepath.Join(term.dir, name)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, content, 0o600)); err != nil {
 		term.t.Fatal(err)
 	}
 }

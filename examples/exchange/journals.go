@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"
@@ -126,14 +127,18 @@ func (j *journals) both() []*store.Stream {
 // openOrCreate opens the stream that is named after a shape, in the plural.
 func openOrCreate[T any](ctx context.Context, db *store.Store, shape string, scale uint8, capacity int,
 	durability stream.Durability) (none store.Typed[T], _ error) {
-	schema, err := shapes.Scaled(shape, scale, 0)
+	fields, err := shapes.Scaled(shape, scale, 0)
 	if err != nil {
 		return none, err
 	}
-	name, o := shape+"s", store.OpenOptions{Schema: schema, Write: true}
+	name, o := shape+"s", store.OpenOptions{Schema: fields, Write: true}
 	s, err := db.Open(ctx, name, o)
 	if errors.Is(err, stream.ErrNotFound) {
-		err = db.Create(ctx, name, store.Config{Schema: schema, Capacity: capacity, Durability: durability})
+		config := store.Config{Schema: fields, Capacity: capacity, Durability: durability}
+		if shape == "fill" { // taker and maker could also hold the IDs of orders
+			config.Meanings = &schema.Meanings{Roles: map[string]string{"taker_seq": "taker", "maker_seq": "maker"}}
+		}
+		err = db.Create(ctx, name, config)
 		if err == nil {
 			s, err = db.Open(ctx, name, o)
 		}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"log"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +18,12 @@ const asProgram = "EXCHANGE_TEST_AS_PROGRAM"
 func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" {
 		main()
+	}
+	if description := os.Getenv(asSession); description != "" {
+		if err := runSession(description); err != nil {
+			log.Fatal(err)
+		}
+		return
 	}
 	code := m.Run()
 	if unkilled.dir != "" {

@@ -9,13 +9,15 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/retention"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
 
 // LevelMax is the newest format level that this release knows. A release that gives entries a new
 // kind, or files another content, raises it, and does neither before the log has that level.
-const LevelMax = LevelPassNulls
+const LevelMax = LevelParties
 
 // levelPacked is that of streams with layout packed.
 const levelPacked = 2
@@ -65,6 +67,17 @@ const LevelMeanings = 15
 
 // LevelPassNulls adds the nulls of a compaction pass. An older release would ignore them, and build another file.
 const LevelPassNulls = 16
+
+// LevelParties adds the roles of a trade's parties and their orders, which an older release would refuse to state.
+const LevelParties = 17
+
+// LevelToState returns the format level that some meanings need, and a name for them in a message.
+func LevelToState(m *schema.Meanings) (level uint32, what string) {
+	if roles.StatesParties(m) {
+		return LevelParties, "the roles of a trade's parties"
+	}
+	return LevelMeanings, "meanings"
+}
 
 // levelOf returns the format level below which a command is refused.
 func levelOf(c command.Command) uint32 {
@@ -143,8 +156,8 @@ func (d Definition) fieldsFit(level uint32) error {
 	if level < LevelExtended && metafile.Extended(d.Versions()) {
 		return fmt.Errorf("%w: %s need level %d", ErrLevel, metafile.ExtendedFields, LevelExtended)
 	}
-	if level < LevelMeanings && d.Meanings != nil {
-		return fmt.Errorf("%w: meanings need level %d", ErrLevel, LevelMeanings)
+	if needed, what := LevelToState(d.Meanings); level < needed && d.Meanings != nil {
+		return fmt.Errorf("%w: %s need level %d", ErrLevel, what, needed)
 	}
 	return nil
 }

@@ -56,6 +56,28 @@ var usualNames = map[string][]string{
 	Leaves:        {"leaves", "leaves_qty", "leaves_quantity", "remaining_qty", "remaining_quantity"},
 	OrderPrice:    {"order_price", "order_px"},
 	OrderQuantity: {"order_quantity", "order_qty", "orig_qty"},
+
+	Taker:       accountNames("taker_acct", "taker"),
+	Maker:       accountNames("maker_acct", "maker"),
+	Buyer:       append(accountNames("buyer", "buyer", "buy"), "buyer_id", "buyer_acct"),
+	Seller:      append(accountNames("seller", "seller", "sell"), "seller_id", "seller_acct"),
+	TakerOrder:  {"taker_order", "taker_order_id"},
+	MakerOrder:  {"maker_order", "maker_order_id"},
+	BuyerOrder:  {"buyer_order", "buyer_order_id", "buy_order", "buy_order_id", "bid_order_id"},
+	SellerOrder: {"seller_order", "seller_order_id", "sell_order", "sell_order_id", "ask_order_id"},
+	TakerSeq:    {"taker_seq"},
+	MakerSeq:    {"maker_seq"},
+}
+
+// accountNames returns a standard name, and the usual names of the account of a party.
+func accountNames(standard string, parties ...string) []string {
+	names := []string{standard}
+	for _, party := range parties {
+		for _, noun := range []string{"account", "account_id", "user", "user_id", "trader", "trader_id"} {
+			names = append(names, party+"_"+noun)
+		}
+	}
+	return names
 }
 
 var byFoldedName = func() map[string]string {
@@ -78,8 +100,14 @@ func Fold(name string) string {
 	}, name)
 }
 
-// Of returns the role that a field or a file's column with this name usually has, or "".
-func Of(name string) string { return byFoldedName[Fold(name)] }
+// Of returns the role that a field or a file's column with this name usually has, or "". It leaves the roles of a
+// trade's parties to OfParty, because one such name alone proves nothing: buyer is often a boolean.
+func Of(name string) string {
+	if role := byFoldedName[Fold(name)]; !slices.Contains(partyRoles, role) {
+		return role
+	}
+	return ""
+}
 
 // IsOfFill reports whether a name is usual for a part of a fill, and not for the kind or the state of an order.
 func IsOfFill(name string) bool {
@@ -94,5 +122,5 @@ func Among(role string, names []string) []string {
 	if slices.Contains(names, role) {
 		return []string{role}
 	}
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return Of(name) != role })
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return byFoldedName[Fold(name)] != role })
 }

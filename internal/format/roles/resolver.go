@@ -17,12 +17,12 @@ func Parse(list string) (Stated, error) {
 	stated := Stated{}
 	for item := range strings.SplitSeq(list, ",") {
 		name, field, isPair := strings.Cut(item, "=")
-		role, field := Of(name), strings.TrimSpace(field)
+		role, field := Named(name), strings.TrimSpace(field)
 		earlier, isRepeated := stated[role]
 		switch {
 		case !isPair || role == "" || role == Exec:
 			return nil, fmt.Errorf("%.40q is not ROLE=FIELD with one of the roles price, quantity, symbol, account, "+
-				"side, order, trade, client, prior, kind and status", item)
+				"buyer, seller, taker, maker, side, order, trade, client, prior, kind and status", item)
 		case field == "" && slices.Contains([]string{Price, Order}, role):
 			return nil, fmt.Errorf("the %s needs a field", Word(role))
 		case isRepeated && earlier != field:
@@ -119,7 +119,7 @@ func (r Resolver) IsOneAccount() bool {
 	if isMatch || wasDeclared("taker_acct") || wasDeclared("maker_acct") {
 		return false
 	}
-	hasNone := len(r.candidates(Account)) == 0 && !r.wasRetired(Account)
+	hasNone := len(r.candidates(Account)) == 0 && !r.wasRetired(Account) && r.Parties() == Parties{}
 	return hasNone || r.Field(Account) == ""
 }
 

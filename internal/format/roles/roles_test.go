@@ -10,14 +10,14 @@ import (
 func TestOf(t *testing.T) {
 	for role, names := range usualNames {
 		for _, name := range append([]string{role}, names...) {
-			if got := Of(name); got != role {
+			if got := Named(name); got != role {
 				t.Errorf("%s has the role %q, want %s", name, got, role)
 			}
 		}
 	}
 	for name, want := range map[string]string{"Fill Price": Price, "Buy/Sell": Side, "OrderID": Order,
 		"limit_price": "", "amount": "", "": ""} {
-		if got := Of(name); got != want {
+		if got := Named(name); got != want {
 			t.Errorf("%q has the role %q, want %q", name, got, want)
 		}
 	}

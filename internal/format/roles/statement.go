@@ -94,7 +94,7 @@ func normalize(h *schema.History, m *schema.Meanings) (*schema.Meanings, error) 
 	if m.Revision > revisionMax {
 		problems = append(problems, fmt.Errorf("the revision %d is too high", m.Revision))
 	}
-	return n, errors.Join(problems...)
+	return n, errors.Join(append(problems, checkNamings(n))...)
 }
 
 // storedField finds a field by any of its names, also a retired one.
@@ -107,7 +107,7 @@ func storedField(h *schema.History, name string) (schema.Member, error) {
 }
 
 func addRole(h *schema.History, m *schema.Meanings, name, field string) error {
-	role := Of(name)
+	role := Named(name)
 	switch {
 	case role == "":
 		var words []string
@@ -250,7 +250,7 @@ func ChangesReading(h *schema.History, m *schema.Meanings) bool {
 
 // confirms reports whether a release without meanings reads the stream as m states, or refuses the query by itself.
 func confirms(h *schema.History, m *schema.Meanings) bool {
-	if len(m.Null) > 0 || m.Holds == schema.HoldsOrders {
+	if len(m.Null) > 0 || m.Holds == schema.HoldsOrders || StatesParties(m) {
 		return false
 	}
 	for role, field := range m.Roles {

@@ -138,6 +138,8 @@ func (r *Results) Events(kinds *roles.Codes, events []query.Event, write func(*l
 			r.Row.Text(AmendmentName(e))
 		case e.Fill:
 			r.Row.Text("fill")
+		case e.Report != "":
+			r.Row.Text(e.Report)
 		case kinds.Field.Name != "":
 			r.Row.Text(KindName(kinds, e.Record))
 		default:

@@ -58,6 +58,7 @@ func suggestRoles(all []suggestion) {
 	if describesOrder(all) {
 		suggestOrderRoles(all)
 	}
+	suggestParties(all)
 	for _, vague := range vagueNames {
 		for _, name := range vague.names {
 			i := slices.IndexFunc(all, func(x suggestion) bool { return x.Name == name && x.isOpen() })
@@ -168,7 +169,7 @@ func (x *suggestion) textOptions() string {
 	last, role := lastWord(x.Name), x.usedRole()
 	scale, isLimited := x.usualScale()
 	isAmount := scale > otherScale || hasWord(last, "value", "funds", "total", "notional", "pnl", "profit")
-	repeats := role == roles.Symbol || role == roles.Account || hasWord(x.Name, "asset", "market", "token", "user")
+	repeats := role == roles.Symbol || isOfAccount(role) || hasWord(x.Name, "asset", "market", "token", "user")
 	isID := hasWord(last, "id", "uuid", "oid", "tid") || slices.Contains([]string{roles.Order, roles.Client}, role)
 	switch {
 	case isLimited && texts.methods: // a decimal type may hold a quotient of any length, so it needs rounding

@@ -40,7 +40,7 @@ func (f *field) set(option string) error {
 	case key == "null" && value != "" && f.null == "":
 		f.null = value
 	case key == "role" && f.role == "":
-		f.role = roles.Of(value)
+		f.role = roles.Named(value)
 		if f.role == "" {
 			return f.invalid("%q: roles are price, quantity, symbol, side, order, status and others", option)
 		}

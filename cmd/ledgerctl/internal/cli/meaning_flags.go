@@ -63,7 +63,7 @@ func (f *meaningFlags) apply(h *schema.History) (*schema.Meanings, error) {
 		if !isPair {
 			return nil, usagef("--role: want role=field, as in price=paid, not %.40q", item)
 		}
-		if role := roles.Of(name); role != "" {
+		if role := roles.Named(name); role != "" {
 			name = role
 		}
 		m.Roles[name] = strings.TrimSpace(field)

@@ -1,0 +1,279 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"math"
+	"slices"
+
+	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/stream"
+)
+
+// A checkpoint of orders keeps the records of those that are open, and not their states. So it is independent of the
+// rules, and a later query comes to the same states by replaying the same records. orders_opening.go does that.
+
+// An OrderCheckpoint has the orders that were open, or may have been, at the ends of their streams. See
+// OrderOptions.From. docs/spec/format.md describes its JSON.
+type OrderCheckpoint struct{ saved savedOrders }
+
+const savedOrdersVersion = 1
+
+type savedOrders struct {
+	Version int          `json:"orders_version"`
+	Rules   string       `json:"rules"`
+	Naming  roles.Naming `json:"naming,omitempty"`
+	Latest  int64        `json:"latest,string"` // the time of the last record of either stream
+	// Partial means that records were missing, and LacksStarts that some order was older than the stream. With either,
+	// an order that the file lacks need not be closed.
+	Partial     bool        `json:"partial,omitempty"`
+	LacksStarts bool        `json:"lacks_starts,omitempty"`
+	Orders      []savedPart `json:"orders"` // by partition
+	Fills       []savedPart `json:"fills,omitempty"`
+	Checksum    uint32      `json:"checksum"` // a CRC-32 of the JSON in which it is 0
+}
+
+// A savedPart has what one partition contributes.
+type savedPart struct {
+	Stream string       `json:"stream"`
+	End    stream.Seq   `json:"end"`
+	Last   uint32       `json:"last"`   // see ChecksumBefore
+	Schema int          `json:"schema"` // the number of the version that Rows have
+	Seqs   []stream.Seq `json:"seqs"`   // ascending
+	Uses   string       `json:"uses"`   // a recordUse for each
+	Rows   []byte       `json:"rows"`
+}
+
+// A recordUse says why a record was saved. The greater one wins.
+type recordUse = byte
+
+const (
+	asContext recordUse = 'c' // it shows something about the stream, or is a fill whose order may still come
+	ofOpen    recordUse = 'o'
+	ofUnsure  recordUse = 'u' // its order may have lost records
+)
+
+// MarshalJSON returns the form that ParseOrderCheckpoint reads.
+func (c *OrderCheckpoint) MarshalJSON() ([]byte, error) {
+	saved := c.saved
+	saved.Checksum = saved.checksum()
+	return json.Marshal(saved)
+}
+
+func (s savedOrders) checksum() uint32 {
+	s.Checksum = 0
+	text, _ := json.Marshal(s) // it has only strings, bytes and integers
+	return crc32.ChecksumIEEE(text)
+}
+
+// ParseOrderCheckpoint decodes the result of OrderCheckpoint.MarshalJSON. The error is ErrCheckpoint.
+func ParseOrderCheckpoint(text []byte) (*OrderCheckpoint, error) {
+	var saved savedOrders
+	switch err := json.Unmarshal(text, &saved); {
+	case err != nil:
+		return nil, fmt.Errorf("%w: it is not a file of orders: %w", ErrCheckpoint, err)
+	case saved.Version != savedOrdersVersion:
+		return nil, fmt.Errorf("%w: it is not a file of orders, or of a later release", ErrCheckpoint)
+	case saved.Checksum != saved.checksum():
+		return nil, fmt.Errorf("%w: it is corrupt: its checksum does not match", ErrCheckpoint)
+	}
+	return &OrderCheckpoint{saved}, nil
+}
+
+// describeEnds returns a checkpoint of the run without records. Call it before an opening hides stored records.
+func (r *orderRun) describeEnds(ctx context.Context, fills *Query) (savedOrders, error) {
+	s := savedOrders{Version: savedOrdersVersion, Latest: math.MinInt64}
+	mode := cmp.Or(r.o.Amendments, new(AmendmentOptions)).Mode
+	s.Rules = fmt.Sprintf("states=%t amendments=%t", r.holdsStates, mode != IgnoreAmendments)
+	for _, q := range []*Query{r.q, fills} {
+		if q == nil {
+			continue
+		}
+		s.Rules += "; " + q.describeRoles()
+		parts := r.endsOf(q)
+		if q == fills {
+			s.Fills = parts
+			for _, field := range r.o.FillFields {
+				s.Rules += " " + q.v.Versions().Original(field)
+			}
+		} else {
+			s.Orders = parts
+		}
+		latest, err := r.lastTime(ctx, q)
+		if err != nil {
+			return s, err
+		}
+		s.Latest = max(s.Latest, latest)
+	}
+	return s, nil
+}
+
+// describeRoles names all that decides which orders of a stream are open.
+func (q *Query) describeRoles() string {
+	var fields []string
+	for _, role := range []string{roles.Order, roles.Client, roles.Prior, roles.Kind, roles.Status, roles.Filled,
+		roles.Leaves, roles.Quantity, roles.OrderQuantity, roles.Symbol} {
+		if q.hasRole(role) {
+			fields = append(fields, role+"="+q.v.Versions().Original(q.field(role)))
+		}
+	}
+	return fmt.Sprint(fields, q.resolver().Rules())
+}
+
+func (r *orderRun) endsOf(q *Query) (parts []savedPart) {
+	for _, v := range q.snapshots() {
+		id, end := v.Position(0).Stream, min(v.End(), *cmp.Or(r.o.To, new(v.End())))
+		_, version := v.Versions().Find(q.s)
+		parts = append(parts, savedPart{Stream: hex.EncodeToString(id[:]), End: end, Last: ChecksumBefore(v, end),
+			Schema: version})
+	}
+	return parts
+}
+
+// lastTime returns the ts of the last stored record of a stream, or math.MinInt64.
+func (r *orderRun) lastTime(ctx context.Context, q *Query) (int64, error) {
+	latest := int64(math.MinInt64)
+	for _, v := range q.snapshots() {
+		last := From(v).Seqs(0, *cmp.Or(r.o.To, new(v.End()))).Reverse().Limit(1)
+		err := last.eachRows(ctx, []string{"ts"}, func(rows *Rows) error {
+			latest = max(latest, rows.Bits(0)[0])
+			return nil
+		})
+		if err != nil {
+			return 0, err
+		}
+	}
+	return latest, nil
+}
+
+// checkpoint completes s with the records of all open orders, whatever the run selects.
+func (r *orderRun) checkpoint(ctx context.Context, fills *Query, s savedOrders) (*OrderCheckpoint, error) {
+	o := OrderOptions{FillFields: r.o.FillFields, OrderDictionary: r.o.OrderDictionary, To: r.o.To, Open: true,
+		FillDictionary: r.o.FillDictionary, Amendments: &AmendmentOptions{Mode: cmp.Or(r.o.Amendments,
+			new(AmendmentOptions)).Mode}}
+	if r.o.OnMissing != nil {
+		o.OnMissing = func(*stream.DroppedError) { s.Partial = true }
+	}
+	q := *r.q
+	q.pred, q.budget = Pred{}, r.q.budget.Step()
+	defer q.budget.Reset()
+	all := newOrderRun(&q, &o)
+	all.fillNaming, all.opening, all.keepsRecords = r.fillNaming, r.opening, true
+	if err := all.prepare(ctx, fills); err != nil {
+		return nil, err
+	}
+	f, err := all.findOpen(ctx)
+	if err == nil {
+		err = f.finish(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	uses := f.usesOfOpen(&s)
+	if err := f.addContext(ctx, uses); err != nil {
+		return nil, err
+	}
+	if r.bySeq {
+		s.Naming = roles.BySeq
+	} else if r.sidesAgree {
+		s.Naming = roles.ByID
+	}
+	return &OrderCheckpoint{s}, r.copyRecords(fills, &s, uses)
+}
+
+// usesOfOpen returns the records of the orders that may be open.
+func (r *orderRun) usesOfOpen(saved *savedOrders) map[eventPlace]recordUse {
+	uses := map[eventPlace]recordUse{}
+	for s := range r.all {
+		if _, open := r.statusOf(s); open == 0 || !s.isSelected || r.opening.hides(s) {
+			continue
+		}
+		use := ofOpen
+		if s.notes&noteGap != 0 {
+			use = ofUnsure
+		}
+		saved.LacksStarts = saved.LacksStarts || !s.hasStart
+		for _, at := range s.more.records {
+			uses[at] = max(uses[at], use)
+		}
+		for _, at := range r.days[s.source].witnesses {
+			uses[eventPlace{recordPlace: at}] = max(uses[eventPlace{recordPlace: at}], asContext)
+		}
+	}
+	return uses
+}
+
+// addContext adds a trade, which shows that the stream of orders reports those. It also adds the fills that are not
+// older than the last order. The two streams do not end at one moment, so such a fill's order may be stored later.
+func (r *orderRun) addContext(ctx context.Context, uses map[eventPlace]recordUse) error {
+	add := func(q *Query, isFill bool) error {
+		return q.eachRows(ctx, []string{"seq"}, func(rows *Rows) error {
+			for i := range rows.Len() {
+				at := eventPlace{recordPlace{rows.Stream(i), rows.Seq(i)}, isFill}
+				uses[at] = max(uses[at], asContext)
+			}
+			return nil
+		})
+	}
+	if r.tradesInOrders {
+		if err := add(r.upToEnd(r.q).Where(r.isTradeRecord()).Reverse().Limit(1), false); err != nil {
+			return err
+		}
+	}
+	if r.fills == nil {
+		return nil
+	}
+	latest, err := r.lastTime(ctx, r.q)
+	if err != nil {
+		return err
+	}
+	return add(From(r.fills.q.snapshots()...).Where(Ge("ts", latest)), true)
+}
+
+func (r *orderRun) copyRecords(fills *Query, s *savedOrders, uses map[eventPlace]recordUse) (err error) {
+	places := slices.SortedFunc(maps.Keys(uses), func(a, b eventPlace) int { return cmp.Compare(a.seq, b.seq) })
+	for _, at := range places {
+		q, parts := r.q, s.Orders
+		if at.isFill {
+			q, parts = fills, s.Fills
+		}
+		if at.stream >= len(parts) {
+			return fmt.Errorf("%w: another partition amends a fill of an open order; save the whole set", ErrInvalid)
+		}
+		p := &parts[at.stream]
+		p.Seqs = append(p.Seqs, r.opening.part(at).original(at.seq))
+		if p.Rows, err = q.snapshots()[at.stream].Get(p.Rows, at.seq); err != nil {
+			return err
+		}
+	}
+	for _, parts := range []struct {
+		list   []savedPart
+		isFill bool
+	}{{s.Orders, false}, {s.Fills, true}} {
+		for i := range parts.list {
+			parts.list[i].Uses = usesIn(places, uses, i, parts.isFill)
+			if err := r.q.budget.Reserve(savedRowFactor * int64(len(parts.list[i].Rows))); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// savedRowFactor is the memory of a saved row, with its JSON, in multiples of its size.
+const savedRowFactor = 4
+
+func usesIn(places []eventPlace, uses map[eventPlace]recordUse, partition int, isFill bool) string {
+	var own []recordUse
+	for _, at := range places {
+		if at.stream == partition && at.isFill == isFill {
+			own = append(own, uses[at])
+		}
+	}
+	return string(own)
+}

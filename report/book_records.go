@@ -1,0 +1,50 @@
+package report
+
+import (
+	"context"
+
+	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/query"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+// settleRecords examines a stream whose fields suggest a venue's events, if no record reports a trade. Its orders may
+// be requests, whose trades only matching finds.
+func (x *execution) settleRecords(ctx context.Context, o *query.BookOptions) error {
+	if o.Records != query.RecordsBySchema || !x.holdsVenueEvents(*o) || x.hasField("venue_seq") {
+		return nil
+	}
+	hasKind := func(kinds ...shapes.Kind) bool {
+		_, _, found := x.findAnywhere(ctx, hasCode(x.roles(), roles.Kind, kinds...), "ts")
+		return found
+	}
+	if hasKind(shapes.Execute, shapes.Print) {
+		return nil
+	}
+	if hasKind(shapes.IOC, shapes.FOK, shapes.Market) { // no venue shows an order that never rests
+		o.Records = query.Requests
+		return nil
+	}
+	if !o.IgnoreVenue && x.mixes(ctx, "venue", nil) { // the sum of several books may be crossed
+		return nil
+	}
+	memory := x.memory.Step()
+	defer memory.Reset()
+	_, to := x.bounds()
+	q := x.from(x.view).Within(memory).Seqs(0, to).Where(x.holds).OnMissing(func(*stream.DroppedError) {})
+	for quote, err := range q.Quotes(ctx, *o) {
+		if err != nil { // the query reports it
+			return nil
+		}
+		if isCrossed(quote) {
+			return invalid("record %d crosses the book, and no record reports a trade; give --records requests if the "+
+				"orders are to be matched, or --records events if the venue has shown them so", quote.Seq)
+		}
+	}
+	return nil
+}
+
+func isCrossed(q query.BestQuote) bool {
+	return !q.Bid.Price.IsNull() && !q.Ask.Price.IsNull() && q.Bid.Price.Cmp(q.Ask.Price) >= 0
+}
