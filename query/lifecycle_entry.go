@@ -18,7 +18,7 @@ func gapsPrecede(orders, fills *Query, events []Event) bool {
 	entry := events[0]
 	isEarlier := func(v *stream.Snapshot) bool {
 		isUnreadable := func(gap stream.DroppedError) bool { return errors.Is(&gap, stream.ErrTiered) }
-		return v.Horizon() == 0 && !slices.ContainsFunc(v.Dropped(), isUnreadable) && goneUntil(v, 0) < entry.Time
+		return v.Horizon() == 0 && !slices.ContainsFunc(v.Dropped(), isUnreadable) && v.GoneUntil(0) < entry.Time
 	}
 	for i, v := range orders.snapshots() {
 		if i != entry.Stream && !isEarlier(v) {
@@ -26,14 +26,12 @@ func gapsPrecede(orders, fills *Query, events []Event) bool {
 		}
 	}
 	own := orders.snapshots()[entry.Stream]
-	mayBeUnordered := orders.holdsExecutions() && goneUntil(own, 0) > entry.Time // logs are imported in any order
+	mayBeUnordered := orders.holdsExecutions() && own.GoneUntil(0) > entry.Time // logs are imported in any order
 	if mayBeUnordered || endOfGaps(own, own.End()) > entry.Seq {
 		return false
 	}
 	return fills == nil || !slices.ContainsFunc(fills.snapshots(), func(v *stream.Snapshot) bool { return !isEarlier(v) })
 }
-
-func goneUntil(v *stream.Snapshot, from stream.Seq) int64 { return streamAPI.GoneUntil(v, from) }
 
 // isEntry reports whether a record can only be the first of its order.
 func (q *Query) isEntry(rec []byte) bool {
