@@ -80,12 +80,12 @@ func (s *Stream) WithSchema(version *schema.Schema) (*Stream, error) {
 // WithContext returns another handle of the same open stream. The waits of the handle and of its snapshots for a
 // bucket, an anchor or a slow consumer end with ctx.
 func (s *Stream) WithContext(ctx context.Context) *Stream {
-	return &Stream{engine: s.engine, view: s.view, principal: s.principal, ctx: ctx}
+	return &Stream{engine: s.engine, view: s.view, spin: s.spin, principal: s.principal, ctx: ctx}
 }
 
 // WithContext is Stream.WithContext for a reader.
 func (r *Reader) WithContext(ctx context.Context) *Reader {
-	return &Reader{readerState: r.readerState, view: r.view, ctx: ctx}
+	return &Reader{readerState: r.readerState, view: r.view, spin: r.spin, ctx: ctx}
 }
 
 // orBackground returns the context for a hook. ctx is that of a handle or snapshot, and nil if it has none.

@@ -249,7 +249,7 @@ func (m *migration) writeDrops(n *stream.Snapshot, held journal.Ranges) error {
 			if old.Compacted() { // withBase has named the range as the snapshot has it
 				continue
 			}
-			if tiered(old) { // the bucket has let it go, and never had it of the new stream
+			if old.Tiered() { // the bucket has let it go, and never had it of the new stream
 				old.Reason = metafile.ReasonRetention
 				if m.o.SkipStranded {
 					old.Reason += ": left in a bucket by a migration"

@@ -148,7 +148,7 @@ func runOn(ctx context.Context, fsys disk.FS, dir, dest string, o Options) (Repo
 // needsBucket reports whether some records are only in a bucket. It returns ErrRemote if o cannot read them.
 func needsBucket(fsys disk.FS, dir string, o Options) (bool, error) {
 	d, err := readDrops(fsys, dir)
-	if err != nil || !slices.ContainsFunc(d.Ranges, tiered) {
+	if err != nil || !slices.ContainsFunc(d.Ranges, metafile.Drop.Tiered) {
 		return false, err
 	}
 	if o.Remote == nil {
@@ -192,9 +192,6 @@ func snapshot(fsys disk.FS, r *stream.Reader, o Options) (*stream.Snapshot, erro
 	}
 	return whole, nil
 }
-
-// tiered reports whether a range is in a bucket.
-func tiered(d metafile.Drop) bool { return d.Tiered() }
 
 // makeDir makes the destination; its parent must be there.
 func makeDir(fsys disk.FS, dir string) error {

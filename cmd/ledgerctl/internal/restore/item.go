@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/partition"
 )
@@ -205,7 +206,7 @@ func (x *part) stranded() journal.Ranges {
 	for _, c := range x.suppliers() {
 		accounted = union(accounted, c.expired)
 	}
-	return without(dropped(x.copies[0].drops, isTiered), accounted)
+	return without(dropped(x.copies[0].drops, metafile.Drop.Tiered), accounted)
 }
 
 func rangesText(all journal.Ranges) string {

@@ -173,7 +173,7 @@ func (j *job) fill(ctx context.Context, x *part, base *saved, dir string,
 		return nil, err
 	}
 	lacking := func(held journal.Ranges) journal.Ranges {
-		tiered := dropped(drops, isTiered)
+		tiered := dropped(drops, metafile.Drop.Tiered)
 		return without(held, union(present(drops, base.end), without(tiered, without(tiered, reachable))))
 	}
 	for _, c := range x.suppliers() {

@@ -233,8 +233,6 @@ func dropped(drops metafile.Drops, pick func(metafile.Drop) bool) (all journal.R
 	return all
 }
 
-func isTiered(d metafile.Drop) bool { return d.Tiered() }
-
 func union(a, b journal.Ranges) journal.Ranges { return journal.Union(slices.Concat(a, b)) }
 
 func without(a, b journal.Ranges) (rest journal.Ranges) {
