@@ -238,7 +238,7 @@ func (p *Plan) noteDoubts() {
 		case it.reason != "":
 			p.warn("%s is restored: %s", it.name, it.reason)
 		case it.latest().Before(last.At):
-			p.warn("%s was not in the store at the last backupDir, but no removal is recorded, so it is restored", it.name)
+			p.warn("%s was not in the store at the last backup, but no removal is recorded, so it is restored", it.name)
 		case it.unrecorded && it.seen.IsZero():
 			unrecorded = append(unrecorded, it.name)
 		}

@@ -176,7 +176,7 @@ func (p *Plan) warnOfRefusals() {
 		for _, name := range slices.Sorted(maps.Keys(b.Refused)) {
 			isWanted := slices.ContainsFunc(p.items, func(it *item) bool { return it.name == name })
 			if isWanted || len(p.o.Streams) == 0 {
-				p.warn("the last backupDir to %s has not copied %s, so its copy may be outdated, or of another stream: %s",
+				p.warn("the last backup to %s has not copied %s, so its copy may be outdated, or of another stream: %s",
 					b.dir, name, b.Refused[name])
 			}
 		}

@@ -10,7 +10,7 @@ import (
 )
 
 // findLastNames returns, by ID, the name under which a backup has last copied each stream that the store has renamed,
-// and no longer had at the last backupDir. The contents list only the names of the other streams. dirs are the copies.
+// and no longer had at the last backup. The contents list only the names of the other streams. dirs are the copies.
 func (p *Plan) findLastNames(b backupDir, dirs []string) map[string]string {
 	if b.At.IsZero() { // backups of single streams may have any names
 		return nil

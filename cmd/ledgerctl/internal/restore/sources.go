@@ -70,7 +70,7 @@ func (p *Plan) openBackup(dir string) (backupDir, error) {
 		return backupDir{}, fmt.Errorf("%w: %s is a cluster's node: run ledgerctl cluster backup on it first",
 			stream.ErrOption, dir)
 	case has(metafile.UnfinishedBackup):
-		p.warn("the last backupDir to %s is unfinished, so its streams end at different moments, and some may be "+
+		p.warn("the last backup to %s is unfinished, so its streams end at different moments, and some may be "+
 			"missing", dir)
 	}
 	c, err := backup.ReadContents(dir)
