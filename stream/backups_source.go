@@ -13,7 +13,9 @@ import (
 
 // This file shows streams to package backup, which cannot import the engine.
 
-// BackupEngine lets package backup read the streams on fsys. It cannot be public, because it shows the stored files.
+// BackupEngine lets package backup read the streams on fsys.
+//
+// Not public: it shows the stored files.
 func (internalAPI) BackupEngine(fsys disk.FS) backup.Engine { return backupEngine{fsys: fsys} }
 
 type backupEngine struct {

@@ -70,7 +70,8 @@ func (s indexSource) Local(from, to uint64) bool {
 }
 
 // Index returns a view of the snapshot's index. The view is empty with ReadOptions.Recheck, which trusts no index.
-// It cannot be public, because the view takes the index's hashes, which are internal.
+//
+// Not public: the view takes the index's hashes, which are internal.
 func (internalAPI) Index(snap *Snapshot) index.View {
 	if snap.base != nil { // the snapshot was taken with Recheck (snap.base is not compaction's base file)
 		return index.View{}

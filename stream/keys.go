@@ -58,8 +58,9 @@ func (k *keySaver) lock() error {
 	return err
 }
 
-// DeclareKeys makes all later drops save the unique keys of the records that are inside the time window w. It
-// cannot be public, because a window binds all later writers, and only the store's check for duplicates uses the keys.
+// DeclareKeys makes all later drops save the unique keys of the records that are inside the time window w.
+//
+// Not public: a window binds all later writers, and only the store's check for duplicates uses the keys.
 func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error { return s.keys.declare(w) }
 
 func (k *keySaver) declare(w savedkeys.Window) error {

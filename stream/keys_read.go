@@ -8,8 +8,9 @@ import (
 	"example.com/ledger/internal/format/savedkeys"
 )
 
-// SavedKeys returns the snapshot's view of the unique keys of dropped records. It cannot be public, because the view
-// gives access to the stream's files.
+// SavedKeys returns the snapshot's view of the unique keys of dropped records.
+//
+// Not public: the view gives access to the stream's files.
 func (internalAPI) SavedKeys(snap *Snapshot) savedkeys.View { return snap.savedKeys() }
 
 func (snap *Snapshot) savedKeys() savedkeys.View {
@@ -36,7 +37,8 @@ func (s gapSource) Latest(gap metafile.Drop) int64 {
 
 // UseSavedKeys lets the lookup l find the unique keys that were saved from dropped records. It returns the highest ts
 // of any keys lost to corruption, and a function that reports whether the saved keys are still unchanged.
-// It cannot be public, because l holds open files of keys, in an internal format.
+//
+// Not public: l holds open files of keys, in an internal format.
 func (internalAPI) UseSavedKeys(of interface{ Snapshot() (*Snapshot, error) }, fields string,
 	l *savedkeys.Lookup) (lost int64, current func() bool, _ error) {
 	current = func() bool { return false }

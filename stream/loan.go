@@ -8,8 +8,9 @@ import "fmt"
 
 var errRecalled = fmt.Errorf("%w: the handle was recalled", ErrClosed)
 
-// Lend returns a handle whose appends fail with ErrClosed after the next Recall. It cannot be public, because
-// such a handle also refuses to wait for consumers, and its caller must then know another route.
+// Lend returns a handle whose appends fail with ErrClosed after the next Recall.
+//
+// Not public: such a handle also refuses to wait for consumers, and its caller must then know another route.
 func (internalAPI) Lend(s *Stream) *Stream {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -19,7 +20,8 @@ func (internalAPI) Lend(s *Stream) *Stream {
 }
 
 // Recall revokes all handles from Lend. When it returns, all records appended through them are visible to readers.
-// It cannot be public, because a program would revoke the handles of the store that has the writer.
+//
+// Not public: a program would revoke the handles of the store that has the writer.
 func (internalAPI) Recall(s *Stream) error {
 	s.mu.Lock()
 	s.recalls++

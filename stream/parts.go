@@ -20,7 +20,7 @@ func (snap *Snapshot) Parts(from, to Seq) iter.Seq2[Part, error] {
 // For each segment in the bucket, wanted(part) sees the locally cached header and bounds, and returns false to skip the
 // segment without a request. If wanted == nil, those parts are yielded with only the cached information.
 //
-// It cannot be public, because f has a lookup in the index, whose hashes are internal.
+// Not public: f has a lookup in the index, whose hashes are internal.
 func (internalAPI) PartsWhere(snap *Snapshot, from, to Seq, f index.Filter,
 	wanted func(Part) bool) iter.Seq2[Part, error] {
 	return snap.partsBy(from, to, partFilter{Filter: f, catalogue: true, wanted: wanted})

@@ -99,8 +99,8 @@ func NoteKeepDays(_ access.Key, dir string) int {
 	return wanted
 }
 
-// UploadSettings is Upload of the small files only. It is for Ledger's own packages, and not part of the supported API.
-func (t *Tier) UploadSettings(ctx context.Context, _ access.Key) error {
+// UploadSettings is Upload of the small files only.
+func (t *Tier) UploadSettings(ctx context.Context) error {
 	err := t.withTurn(ctx, func() error {
 		return t.withSourceAfterTail(ctx, func(s *source) error {
 			s.filesOnly = true

@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/stream"
 )
 
@@ -32,7 +31,7 @@ func (t *Tier) declareUnadopted(ctx context.Context) error {
 	if err != nil || root == nil || root.Unadopted {
 		return t.failed("upload the settings", err)
 	}
-	return t.UploadSettings(ctx, access.Key{})
+	return t.UploadSettings(ctx)
 }
 
 // mayTakeBack reports whether this is the directory that became the owner, and a copy of it has uploaded since.

@@ -44,7 +44,7 @@ func TestContextCarriesOnlyWaitsAndLimits(t *testing.T) {
 const internalMethodsMax = 30
 
 // uncounted lists the packages whose internal methods are being replaced.
-var uncounted = []string{"metrics", "partition", "query", "report", "segment", "stream", "tier", "verify"}
+var uncounted = []string{"metrics", "query", "report"}
 
 // isInternalMethod reports whether a function is behind an Internal, or takes the key itself.
 func isInternalMethod(f *ast.FuncDecl) bool {

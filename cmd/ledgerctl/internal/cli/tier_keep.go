@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
@@ -106,7 +105,7 @@ func (a *app) recordKeepDays(ctx context.Context, t tierTarget, status tier.Stat
 		a.noteReinstated(t, r.Reinstated)
 		return err
 	}
-	return t.UploadSettings(ctx, access.Key{})
+	return t.UploadSettings(ctx)
 }
 
 // applyKeepDays follows tier set. It records the new setting and brings back the expired records that it keeps, without
