@@ -9,6 +9,7 @@ package web
 
 import (
 	"bytes"
+	"compress/gzip"
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
@@ -16,7 +17,9 @@ import (
 	"mime"
 	"net/http"
 	"path"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"example.com/ledger/server/httpapi"
@@ -38,6 +41,7 @@ type Options struct {
 // An asset is a file of the page.
 type asset struct {
 	content []byte
+	zipped  func() []byte // made on first use, so that a server starts no slower
 	kind    string
 	tag     string
 }
@@ -67,8 +71,15 @@ func New(api http.Handler, o Options) http.Handler {
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cross-Origin-Opener-Policy", "same-origin")
 		h.Set("Cache-Control", "no-cache") // asked for again, and answered with 304 as long as it is the same
-		h.Set("ETag", a.tag)
-		http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(a.content))
+		h.Set("Vary", "Accept-Encoding")
+		content, tag := a.content, a.tag
+		encodings := strings.Split(strings.ReplaceAll(r.Header.Get("Accept-Encoding"), " ", ""), ",")
+		if slices.Contains(encodings, "gzip") {
+			h.Set("Content-Encoding", "gzip")
+			content, tag = a.zipped(), "W/"+tag
+		}
+		h.Set("ETag", tag)
+		http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(content))
 	})
 }
 
@@ -83,6 +94,7 @@ func load() map[string]asset {
 		sum := sha256.Sum256(b)
 		assets[strings.TrimPrefix(file, "assets/")] = asset{
 			b,
+			sync.OnceValue(func() []byte { return zip(b) }),
 			kind(file),
 			`"` + hex.EncodeToString(sum[:8]) + `"`,
 		}
@@ -92,6 +104,14 @@ func load() map[string]asset {
 		panic(err) // the binary's own files can be read
 	}
 	return assets
+}
+
+func zip(content []byte) []byte {
+	var zipped bytes.Buffer
+	w := gzip.NewWriter(&zipped)
+	_, _ = w.Write(content) // a buffer takes all
+	_ = w.Close()
+	return zipped.Bytes()
 }
 
 // kind returns a file's media type. Those of scripts must not depend on the system's

@@ -1,8 +1,10 @@
 package web
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -103,5 +105,19 @@ func TestHandler(t *testing.T) {
 		if w := get(path, "localhost", ""); w.Code != http.StatusTeapot {
 			t.Errorf("%s: %d, want the API's answer", path, w.Code)
 		}
+	}
+}
+
+func TestAssetsAreCompressed(t *testing.T) {
+	s := httptest.NewServer(New(http.NotFoundHandler(), Options{}))
+	defer s.Close()
+	res, err := s.Client().Get(s.URL + "/app.js")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	got, err := io.ReadAll(res.Body)
+	if err != nil || !res.Uncompressed || !bytes.Equal(got, load()["app.js"].content) {
+		t.Errorf("%d bytes, compressed: %t, %v", len(got), res.Uncompressed, err)
 	}
 }

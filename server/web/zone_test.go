@@ -38,7 +38,9 @@ func TestDayFollowsTheZone(t *testing.T) {
 
 	b.goTo("#/fills/query?every=1d", formReady)
 	b.shows(".rows td", "2026-01-12 00:00:00|5")
-	b.submit("tz", "UTC")
+	b.submit("every", "36h")
+	b.mentions(".notice", "Enter UTC")
+	b.submit("every", "1d", "tz", "UTC")
 	b.shows(".rows td", "2026-01-11 19:00:00|3|2026-01-12 19:00:00|2")
 
 	b.goTo("#/fills?every=1h&at=2026-01-12T20:00:00Z&zone=Asia/Kolkata", tapeReady) // whose hours begin at half past

@@ -5,6 +5,7 @@ import { h } from './dom.js';
 import { clearError, explain, field, input, timeOf, values, warnings } from './form.js';
 import { functionHelp } from './functions.js';
 import { showResult } from './result.js';
+import { zone } from './time.js';
 
 // Each input is a parameter, its label, an example and its size.
 const basic = [
@@ -53,6 +54,13 @@ function queryForm(facts, params, ...tools) {
   );
 }
 
+// withZoneAdvice explains the refusal of an interval, such as 36h, that only UTC can have.
+function withZoneAdvice(err) {
+  if (zone === 'UTC' || !err.message.startsWith('intervals of ')) return err;
+  const advice = 'Intervals of this length do not fit the days of a time zone. Enter UTC as the other time zone.';
+  return Object.assign(new RangeError(advice), { input: 'tz' });
+}
+
 export async function show(main, { name, facts, params, signal }) {
   const cancel = h('button', { type: 'button', id: 'cancel', hidden: true }, 'Cancel');
   const status = h('span', { class: 'faint', role: 'status' });
@@ -89,7 +97,7 @@ export async function show(main, { name, facts, params, signal }) {
     } catch (err) {
       if (turn.aborted) return;
       reset('');
-      output.append(explain(err, form));
+      output.append(explain(withZoneAdvice(err), form));
     }
   };
   cancel.addEventListener('click', () => reset('Cancelled'));
