@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -80,6 +81,37 @@ type settings struct {
 	Compaction stream.Compaction `json:"compaction,omitzero"`
 	Roles      map[string]string `json:"roles"` // the field of each role, by its standard name
 	Meanings   *roles.Summary    `json:"meanings"`
+
+	// Of trades with two parties, which are taker and maker, or buyer and seller.
+	Parties     map[string]string `json:"parties,omitempty"`      // the field with each party's account
+	OrderFields map[string]string `json:"order_fields,omitempty"` // the party whose order each field names
+}
+
+func partiesOf(r roles.Resolver) map[string]string {
+	p := r.Parties()
+	fields := map[string]string{"taker": p.First, "maker": p.Second}
+	if p.IsFirstBuyer {
+		fields = map[string]string{"buyer": p.First, "seller": p.Second}
+	}
+	maps.DeleteFunc(fields, func(_, field string) bool { return field == "" })
+	return fields
+}
+
+func orderFieldsOf(r roles.Resolver) map[string]string {
+	parties := map[string]string{}
+	for _, field := range r.OrderFields() {
+		switch {
+		case field == r.Field(roles.BuyerOrder):
+			parties[field] = "buyer"
+		case field == r.Field(roles.SellerOrder):
+			parties[field] = "seller"
+		case r.IsOfMaker(field):
+			parties[field] = "maker"
+		default:
+			parties[field] = "taker"
+		}
+	}
+	return parties
 }
 
 // writerFacts count what happened since the server opened the stream.
@@ -214,7 +246,8 @@ func (c *call) facts() error {
 			Versions:   versionsOf(i.History),
 			Compaction: i.Compaction,
 			Roles:      meanings.All(),
-			Meanings:   report.Internal(access.Key{}).Meanings(c.r.Context(), c.stream.Source(), meanings),
+			Parties:    partiesOf(meanings), OrderFields: orderFieldsOf(meanings),
+			Meanings: report.Internal(access.Key{}).Meanings(c.r.Context(), c.stream.Source(), meanings),
 		}
 		all = append(all, f)
 		return nil

@@ -124,6 +124,7 @@ func schemas() object {
 		"compaction": object{"type": "object"}, "key": text, "partitions": list(ref("Stream")),
 		"directory_bytes": null(whole), "index": object{"type": "object"}, "roles": object{"type": "object"},
 		"meanings": object{"type": "object"}, "problems": whole,
+		"parties": object{"type": "object"}, "order_fields": object{"type": "object"},
 		"schema_versions": list(of("version from_seq schema",
 			object{"version": whole, "from_seq": exact, "schema": object{"type": "object"}})),
 	}

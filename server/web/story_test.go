@@ -163,3 +163,17 @@ func TestSearchForAClientsNumber(t *testing.T) {
 	b.shows("[aria-label=Records] a", "20|21|22|23|24")
 	b.check("search-client")
 }
+
+// A program's reports are states, each with the fill that has caused it.
+func TestStoryOfAProgramsReports(t *testing.T) {
+	root := t.TempDir()
+	createWith(t, filepath.Join(root, "reports"), nil,
+		[]string{"order_id", "side", "status", "order_price", "order_qty", "cum_qty", "last_px", "last_qty"},
+		map[string][]string{"side": {"buy"}, "status": {"NEW", "PARTIALLY_FILLED", "CANCELED"}})
+	b := open(t, browser(t), serve(t, root), 1280)
+	b.post("reports", "ts,order_id,side,status,order_price,order_qty,cum_qty,last_px,last_qty\n"+
+		"1,7,buy,NEW,11,100,0,0,0\n2,7,buy,PARTIALLY_FILLED,11,100,60,10,60\n3,7,buy,CANCELED,11,100,60,0,0\n")
+	b.answers("reports", "7", "Partly filled, then cancelled · ordered 100 · filled 60 · open 0 · average price 10")
+	b.shows(".story td:nth-child(2)", "Accepted for 100 at 11|Filled 60 at 10|Cancelled")
+	b.shows(".story td[data-label='Filled so far']", "0|60|60")
+}

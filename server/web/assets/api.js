@@ -132,6 +132,17 @@ function notes(res) {
 
 export const streamPath = (name, rest = '') => `streams/${encodeURIComponent(name)}${rest && `/${rest}`}`;
 
+// accepts reports whether a condition is valid for a stream. It reads no record.
+export async function accepts({ name, signal }, where) {
+  try {
+    await get(streamPath(name, 'records'), { where, limit: 1, until: '0ns', amendments: 'ignore' }, signal);
+    return true;
+  } catch (err) {
+    if (err.status !== 400) throw err;
+    return false;
+  }
+}
+
 // A tail sends something every 10 seconds. A connection that a network has lost may never end by itself.
 const silenceMax = 30_000; // ms
 

@@ -51,7 +51,7 @@ function hasPositions(facts) {
   const isOneAccount = has('side') && !has('taker');
   const { what, stated, fills } = holdsOf(facts);
   const tellsFills = Boolean(fills) || what === 'fills' || (what === 'orders' && !stated);
-  if (has('taker_acct')) return true;
+  if (facts.parties?.taker || facts.parties?.buyer) return true;
   return tellsFills && (has('account') || isOneAccount);
 }
 

@@ -40,7 +40,10 @@ export const isUnstated = (kind, value) => Number(value) === 0 && withoutAmounts
 export const isTrade = (record, kind) => !amendment(record) && [undefined, 'execute', 'print'].includes(kind);
 
 // numberedIDs are the roles and names of the fields that identify an order or a trade, also where they are numbers.
-export const numberedIDs = ['order', 'client', 'trade', 'taker', 'maker', 'taker_order', 'maker_order'];
+export const numberedIDs = [
+  ...['order', 'client', 'trade', 'taker', 'maker'],
+  ...['taker_order', 'maker_order', 'buyer_order', 'seller_order', 'taker_seq', 'maker_seq'],
+];
 
 // isID reports whether a field of a schema holds IDs, which are text.
 export const isID = (field) => field.kind === 'uuid' || field.kind.startsWith('char');

@@ -1,7 +1,7 @@
 // The search for an ID: its order's story, or else the records that have it.
 
 import { address } from './address.js';
-import { get, streamPath } from './api.js';
+import { accepts, get, streamPath } from './api.js';
 import { holdsExecutions, isID, literal, numberedIDs } from './codes.js';
 import { button, copyLink, group, h, notice, partNote, table } from './dom.js';
 import { chosenStream, forDesk, warnings } from './form.js';
@@ -20,13 +20,7 @@ async function holders({ name, facts, fields, signal }, id) {
   const isNumbered = (f) => numberedIDs.includes(roleOf(facts, f.name)) || /(^|_)id$/.test(f.name);
   const found = [];
   for (const field of fields.filter((f) => isID(f) || isNumbered(f))) {
-    const where = `${field.name} == ${literal(id)}`;
-    try {
-      await get(streamPath(name, 'records'), { where, limit: 1, until: '0ns', amendments: 'ignore' }, signal);
-      found.push(field.name);
-    } catch (err) {
-      if (err.status !== 400) throw err;
-    }
+    if (await accepts({ name, signal }, `${field.name} == ${literal(id)}`)) found.push(field.name);
   }
   return found;
 }
@@ -69,7 +63,7 @@ async function stories(stream, allStreams, id, names) {
 
 // recordTable shows the records of a response that have an ID. Each leads to its order.
 function recordTable({ name, facts, signal }, selection, { rows, complete }, id) {
-  const roles = (r) => rolesOf(r, new Set([id]));
+  const roles = (r) => rolesOf(facts, r, new Set([id]));
   const isParty = rows.some((r) => roles(r).length);
   const rolesOrTaker = (r) => (roles(r).length ? roles(r) : ['taker']);
   const columns = isParty ? seenBy(recordColumns(facts), rolesOrTaker) : recordColumns(facts);

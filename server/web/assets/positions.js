@@ -1,14 +1,14 @@
 // Positions by account and symbol, and the net fills of one of them.
 
 import { address } from './address.js';
-import { get, streamPath } from './api.js';
+import { accepts, get, streamPath } from './api.js';
 import { holdsExecutions } from './codes.js';
 import { aligned, amount, averages, quotient, sum, written } from './decimal.js';
 import { group, h, noteColumns, notice, partNote, saveRows, table } from './dom.js';
 import { chosenStream, field, forDesk, input, none, runPeriodForm, streamChoice, warnings } from './form.js';
 import { describeAll } from './order.js';
 import { pagedTable } from './paged.js';
-import { seenBy } from './parties.js';
+import { accountFieldsOf, forRecords, seenBy } from './parties.js';
 import { saveRecords } from './record-file.js';
 import { recordCell, recordColumns } from './records.js';
 import { fieldFor, hasRole, holdsOf } from './roles.js';
@@ -43,23 +43,25 @@ const writers = (columns, rows) =>
 
 const deskWarnings = ({ gaps, notes }) => warnings({ gaps, notes: notes.map(forDesk) });
 
-// fillsFor returns a function that writes the condition for the fills of one of some positions.
+// fillsFor returns a function that writes the condition for the fills in the symbol of one of some positions.
 async function fillsFor(stream, rows) {
-  const has = (role) => hasRole(stream.facts, role);
-  const equalsOf = (name, key) => equalsFor(stream, name, rows.map((p) => p[key]));
-  const parties = [takerOf(stream.facts), 'maker_acct'].filter(has);
-  const accounts = await Promise.all(parties.map((n) => equalsOf(n, 'account')));
-  const symbol = has('sym') && (await equalsOf(fieldFor(stream.facts, 'sym'), 'sym'));
-  return (position) => {
-    const owned = accounts.map((equals) => equals(position.account)).join(' || ');
-    const conditions = owned ? [`(${owned})`] : [];
-    if (symbol) conditions.push(symbol(position.sym));
-    if (holdsOf(stream.facts).fills) conditions.push(holdsOf(stream.facts).fills);
-    return conditions.join(' && ') || 'seq >= 0';
-  };
+  const { facts } = stream;
+  const symbol = hasRole(facts, 'sym') && (await equalsFor(stream, fieldFor(facts, 'sym'), rows.map((p) => p.sym)));
+  return (position) => [symbol && symbol(position.sym), holdsOf(facts).fills].filter(Boolean).join(' && ');
 }
 
-const takerOf = (facts) => (hasRole(facts, 'taker_acct') ? 'taker_acct' : fieldFor(facts, 'account'));
+// ownedBy returns the condition for the fills of an account, or ''. The server refuses a name that a field has never
+// had, as when an account was only ever the maker.
+async function ownedBy(stream, account) {
+  const conditions = [];
+  const accepted = [];
+  for (const [, field] of account === null ? [] : accountFieldsOf(stream.facts)) {
+    const condition = (await equalsFor(stream, field, [account]))(account);
+    conditions.push(condition);
+    if (await accepts(stream, condition)) accepted.push(condition);
+  }
+  return (accepted.length ? accepted : conditions).join(' || ');
+}
 
 // totals adds up the amounts of each currency. A total is left empty if one of its positions lacks the amount.
 function totals(rows) {
@@ -129,14 +131,16 @@ function fillColumns(facts, rows, account) {
     if (!['px', 'qty'].includes(column.role)) return column;
     return { ...column, cell: writers([column], rows)[0] };
   });
-  if (account === null || !facts.schema.fields.some((f) => f.name === 'maker_acct')) return columns;
-  const accounts = { taker: takerOf(facts), maker: 'maker_acct' };
-  const roles = (r) => Object.keys(accounts).filter((role) => String(r[accounts[role]] ?? '') === account);
+  const parties = accountFieldsOf(facts);
+  if (account === null || parties.length < 2) return columns;
+  const roles = (r) => parties.filter(([, field]) => String(r[field] ?? '') === account).map(([role]) => role);
   return seenBy(columns, roles);
 }
 
 async function fills({ name, facts, params, signal }, args) {
-  const where = [args.where && `(${args.where})`, params.get('fills')].filter(Boolean).join(' && ');
+  const owned = await ownedBy({ name, facts, signal }, params.get('account'));
+  const conditions = [forRecords(facts, args.where), owned, params.get('fills')].filter(Boolean);
+  const where = conditions.map((condition) => `(${condition})`).join(' && ');
   const { fields } = facts.schema;
   const amended = holdsExecutions(fields) || ['trade', 'flags'].every((key) => fields.some((f) => f.name === key));
   const selection = { where, since: args.since, until: args.until, amendments: amended ? 'apply' : '' };
@@ -178,7 +182,7 @@ export async function show(main, context) {
   const form = h(
     'form',
     { class: 'tools period', 'aria-label': 'Fills to count' },
-    field('Filter ', input('where', params, 'e.g. sym == "ACME"'), 'grow'),
+    field('Filter ', input('where', params, 'e.g. account == "alice"'), 'grow'),
     field('Since ', input('since', params, 'e.g. 2026-10-12')),
     field('Until ', input('until', params, 'e.g. 16:00')),
     field('Method ', h('select', { id: 'method', name: 'method' }, methods)),

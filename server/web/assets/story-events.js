@@ -2,7 +2,7 @@
 
 import { named } from './codes.js';
 import { amount, averagePrice, decimalsOf, rounded, sum, written } from './decimal.js';
-import { orderFields, rolesOf, sideOf } from './parties.js';
+import { orderFieldsOf, rolesOf, sideOf } from './parties.js';
 import { isAmendment, isExecution } from './story-source.js';
 
 const isRequest = (e) => !isExecution(e) && !isAmendment(e);
@@ -12,14 +12,15 @@ const stated = (value) => (value === '0' || value === 0 ? '' : String(value ?? '
 
 // partyOf returns the symbol, side and account of an event, as the order sees them. ids are the order's.
 function partyOf(e, order, ids) {
-  const { record } = e;
+  const { facts, record } = e;
   const orderSide = named('side', order.request?.record.side);
-  const roles = rolesOf(record, ids);
-  const isMatch = Object.values(orderFields).flat().some((field) => field in record);
+  const roles = rolesOf(facts, record, ids);
+  const parties = orderFieldsOf(facts).map(([, party]) => party);
   let role = roles[0];
-  if (isMatch && roles.length !== 1) role = sideOf(record) === orderSide ? 'taker' : 'maker';
+  const isUnclear = parties.length > 0 && roles.length !== 1;
+  if (isUnclear) role = parties.find((party) => sideOf(record, party) === orderSide) ?? 'maker';
   if (e.event === 'print') role = sideOf(record) === orderSide ? undefined : 'maker';
-  const account = record[`${role}_acct`] ?? record.account;
+  const account = record[facts.parties?.[role]] ?? record.account;
   return { sym: stated(record.sym), side: sideOf(record, role), account: stated(account) };
 }
 

@@ -3,11 +3,10 @@
 
 import { get, streamPath } from './api.js';
 import { holdsExecutions, isID, literal } from './codes.js';
-import { orderFields } from './parties.js';
-import { byRole, codesOf, fieldFor, holdsOf, statesThatItHolds } from './roles.js';
+import { orderFieldsOf } from './parties.js';
+import { byRole, codesOf, fieldFor, holdsOf, roleOf, statesThatItHolds } from './roles.js';
 
 const seqsMax = 500; // in one request
-const matchFields = Object.values(orderFields).flat();
 
 const has = (stream, name) => stream.fields.some((f) => f.name === fieldFor(stream.facts, name));
 
@@ -15,14 +14,15 @@ const has = (stream, name) => stream.fields.some((f) => f.name === fieldFor(stre
 export function holdsOrders(stream) {
   if (!has(stream, 'order') || statesThatItHolds(stream.facts, 'fills')) return false;
   const isNamedSo = /order/i.test(stream.name) && !/fill|trade|exec/i.test(stream.name);
-  return statesThatItHolds(stream.facts, 'orders') || has(stream, 'kind') || isNamedSo;
+  const hasStates = holdsOf(stream.facts).what === 'orders' && has(stream, 'status');
+  return statesThatItHolds(stream.facts, 'orders') || hasStates || has(stream, 'kind') || isNamedSo;
 }
 
 // fillFieldsOf returns the fields in which a stream of fills names orders. Another stream has none.
 export function fillFieldsOf(stream) {
   const holdsFills = holdsExecutions(stream.fields) || !holdsOrders(stream);
   if (!holdsFills || !has(stream, 'px') || !has(stream, 'qty')) return [];
-  const ofMatches = matchFields.filter((name) => has(stream, name));
+  const ofMatches = orderFieldsOf(stream.facts).map(([field]) => field);
   const ofOrders = [...new Set([fieldFor(stream.facts, 'order'), 'order_id'])];
   return ofMatches.length ? ofMatches : ofOrders.filter((name) => has(stream, name));
 }
@@ -33,7 +33,7 @@ export const isAmendment = (e) => ['bust', 'correct'].includes(e.event);
 
 const placeOf = (e) => `${e.partition ?? ''}/${e.seq}`;
 
-// addRecords gives each of a stream's events its record.
+// addRecords gives each of a stream's events its record, and the facts of that stream.
 async function addRecords({ name, facts, signal }, events) {
   const seqs = [...new Set(events.map((e) => e.seq))];
   const records = new Map();
@@ -42,7 +42,7 @@ async function addRecords({ name, facts, signal }, events) {
     const { rows } = await get(streamPath(name, 'records'), { where, amendments: 'ignore', limit: 2 ** 31 }, signal);
     for (const record of rows) records.set(placeOf(record), record).set(placeOf({ seq: record.seq }), record);
   }
-  for (const e of events) e.record = byRole(facts, records.get(placeOf(e)) ?? {});
+  for (const e of events) Object.assign(e, { facts, record: byRole(facts, records.get(placeOf(e)) ?? {}) });
 }
 
 // read returns the story in a stream of orders, and perhaps one of fills. Each event that is a fill has net, which
@@ -77,7 +77,8 @@ function isJoinable(orders, fills) {
     return isID(field) ? field.kind : 'number';
   };
   const kind = kindOf(orders, fieldFor(orders.facts, 'order'));
-  return fillFieldsOf(fills).every((name) => kindOf(fills, name) === kind);
+  const holdsSeqs = (name) => ['taker_seq', 'maker_seq'].includes(roleOf(fills.facts, name));
+  return fillFieldsOf(fills).every((name) => holdsSeqs(name) || kindOf(fills, name) === kind);
 }
 
 // namesAny reports whether a stream has a fill of one of some orders.

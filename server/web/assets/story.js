@@ -38,6 +38,7 @@ function inWords(e, status) {
     cancel: 'Cancelled',
     reject: status === 'rejected' ? 'Rejected' : 'A request was rejected',
     expire: 'Expired or done for the day',
+    status: 'Status report',
     memo: 'Status report, not counted as a fill',
   };
   return words[e.event] ?? `Other event (${e.event})`;

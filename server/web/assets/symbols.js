@@ -1,6 +1,6 @@
 // The choice of a symbol.
 
-import { get, streamPath } from './api.js';
+import { accepts, get, streamPath } from './api.js';
 import { isID, literal } from './codes.js';
 import { h } from './dom.js';
 import { fieldFor } from './roles.js';
@@ -14,14 +14,8 @@ const labelOf = (sym) => String(sym ?? 'none');
 // equalsFor returns a function that writes the condition for one of a field's values in a result. There, "0" is no
 // value unless the field has that string, in which case the server refuses a bare 0.
 export async function equalsFor({ name, facts, signal }, field, values) {
-  let bare = values.includes('0') && !facts.schema.fields.some((f) => f.name === field && isID(f));
-  if (bare) {
-    const probe = { where: `${field} == 0`, limit: 1, until: '0ns', amendments: 'ignore' };
-    await get(streamPath(name, 'records'), probe, signal).catch((err) => {
-      if (err.status !== 400) throw err;
-      bare = false;
-    });
-  }
+  const mayBeBare = values.includes('0') && !facts.schema.fields.some((f) => f.name === field && isID(f));
+  const bare = mayBeBare && (await accepts({ name, signal }, `${field} == 0`));
   return (value) => `${field} == ${bare && value === '0' ? 0 : literal(value)}`;
 }
 
