@@ -1,6 +1,7 @@
 package query
 
 import (
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
 )
 
@@ -143,7 +144,7 @@ func (h *hashAggregation) extreme(values []uint64, signed bool, op accumulatorOp
 	return h.extremes[bit(op == accMax):][:1]
 }
 
-// extremesByGroup reduces values to one for each of their groups. None may be an extreme of int64.
+// extremesByGroup reduces values to one for each of their groups. None may be an extreme of Int64.
 func (h *hashAggregation) extremesByGroup(ids []uint32, values []uint64, op accumulatorOp) ([]uint32, []uint64) {
 	none := -bit(op == accMin)
 	best := fillWith(sized(&h.best, h.groups.table.Len()), none)
@@ -167,7 +168,7 @@ func (h *hashAggregation) sum(acc int, of batch, v vector) error {
 	case v.max > addendMax:
 		return ErrOverflow
 	case v.narrow != nil && of.same && v.max*n < narrowMax:
-		return g.addTo(of.ids[0], acc, new(int192Of(kernel.Sum(v.narrow, true))))
+		return g.addTo(of.ids[0], acc, new(exact.Of(kernel.Sum(v.narrow, true))))
 	case v.narrow != nil && v.max <= wordAddendMax:
 		for i, l := 0, g.lane(acc); ; i++ {
 			if i += l.Add(of.ids[i:], v.narrow[i:]); i == len(of.ids) {
@@ -183,10 +184,10 @@ func (h *hashAggregation) sum(acc int, of batch, v vector) error {
 		return err
 	}
 	for i, x := range v.narrow {
-		excess[of.ids[i]].addInt(int64(x))
+		excess[of.ids[i]].AddInt(int64(x))
 	}
 	for i, x := range v.wide {
-		excess[of.ids[i]].add(x)
+		excess[of.ids[i]].Add(x)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -143,7 +144,7 @@ func TestAmendmentMatching(t *testing.T) {
 		var seen []Amendment
 		o := &AmendmentOptions{OnAmendment: func(a Amendment) { seen = append(seen, a) }}
 		got, err := tradeQuery(t, c.partitions...)().Positions(t.Context(), PositionOptions{Amendments: o})
-		if err != nil || len(got) != 1 || got[0].Quantity.num != int192Of(c.qty) ||
+		if err != nil || len(got) != 1 || got[0].Quantity.num != exact.Of(c.qty) ||
 			len(seen) != 1 || seen[0].Matched != c.matched || seen[0].Ambiguous != c.ambiguous {
 			t.Errorf("%s: %v, %+v, %v", name, got, seen, err)
 		}
@@ -161,7 +162,7 @@ func TestAmendmentInLaterPartition(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := q().Where(p).Positions(t.Context(), PositionOptions{})
-		if err != nil || len(got) != 1 || got[0].Quantity.num != int192Of(want) {
+		if err != nil || len(got) != 1 || got[0].Quantity.num != exact.Of(want) {
 			t.Errorf("%s: %v, %v, want a quantity of %d", where, got, err, want)
 		}
 		if found, err := q().Where(p).HasAmendments(t.Context()); !found || err != nil {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"unsafe"
 
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/format/roles"
 )
@@ -75,7 +77,7 @@ func (q *Query) Bars(ctx context.Context, o BarOptions) (iter.Seq[Bar], error) {
 	swapIDs(b.groups, by) // see withIDs
 	list := func(yield func(Bar) bool) {
 		for i := range b.count {
-			if !yield(b.result(b.bars.at(i))) {
+			if !yield(b.result(b.bars.At(i))) {
 				return
 			}
 		}
@@ -96,9 +98,9 @@ type barBuilder struct {
 	columns  []column
 	quantity int // -1 without one
 
-	groups *keytable.Table   // nil without keys
-	open   pagedList[uint32] // for each group, the index of its incomplete bar plus 1, or 0
-	bars   pagedList[barTotals]
+	groups *keytable.Table          // nil without keys
+	open   budget.PagedList[uint32] // for each group, the index of its incomplete bar plus 1, or 0
+	bars   budget.PagedList[barTotals]
 	count  uint32
 
 	keys [][]uint64 // of the current run
@@ -108,7 +110,7 @@ type barBuilder struct {
 type barTotals struct {
 	start, end, count      int64
 	open, high, low, close uint64 // order numbers
-	volume, notional       int192
+	volume, notional       exact.Int
 	group                  uint32
 	complete               bool
 }
@@ -117,7 +119,7 @@ type barTotals struct {
 func (b *barBuilder) group(r *Rows) error {
 	n := r.Len()
 	if b.ids = slices.Grow(b.ids[:0], n)[:n]; b.groups == nil {
-		return b.open.extend(b.q.budget, 1)
+		return b.open.Extend(b.q.budget, 1)
 	}
 	for k := range b.keys {
 		b.keys[k] = unsafe.Slice((*uint64)(unsafe.Pointer(&r.vals[barKeys+k][0])), n)
@@ -125,7 +127,7 @@ func (b *barBuilder) group(r *Rows) error {
 	if err := b.groups.Insert(b.keys, b.ids); err != nil {
 		return err
 	}
-	return b.open.extend(b.q.budget, b.groups.Len())
+	return b.open.Extend(b.q.budget, b.groups.Len())
 }
 
 func (b *barBuilder) add(r *Rows) error {
@@ -139,24 +141,24 @@ func (b *barBuilder) add(r *Rows) error {
 		qty, null = r.Bits(b.quantity), b.q.nulls[b.columns[b.quantity].name]
 	}
 	for i, group := range b.ids {
-		open, price := b.open.at(group), order(uint64(px[i]), signed)
+		open, price := b.open.At(group), order(uint64(px[i]), signed)
 		if *open == 0 {
 			if err := b.begin(barTotals{start: ts[i], open: price, low: price, group: group}); err != nil {
 				return err
 			}
 			*open = b.count
 		}
-		t := b.bars.at(*open - 1)
+		t := b.bars.At(*open - 1)
 		t.end, t.close, t.high, t.low = ts[i], price, max(t.high, price), min(t.low, price)
 		if qty != nil && qty[i] != null {
 			if qty[i] < 0 {
 				return fmt.Errorf("%w: record %d: quantity %v", ErrInvalid, r.Seq(i), r.At(i, b.quantity))
 			}
-			t.volume.addInt(qty[i])
+			t.volume.AddInt(qty[i])
 			if signed {
 				addSignedProduct(&t.notional, px[i], qty[i])
 			} else {
-				t.notional.addMul(uint64(px[i]), uint64(qty[i]), false, false)
+				t.notional.AddMul(uint64(px[i]), uint64(qty[i]), false, false)
 			}
 		}
 		if t.count++; t.count == b.o.Ticks || b.o.Volume > 0 && t.volume[0] >= uint64(b.o.Volume) {
@@ -170,10 +172,10 @@ func (b *barBuilder) begin(t barTotals) error {
 	if int(b.count) >= b.q.groups {
 		return fmt.Errorf("%w: more than %d bars", ErrTooMany, b.q.groups)
 	}
-	if err := b.bars.extend(b.q.budget, int(b.count)+1); err != nil {
+	if err := b.bars.Extend(b.q.budget, int(b.count)+1); err != nil {
 		return err
 	}
-	*b.bars.at(b.count) = t
+	*b.bars.At(b.count) = t
 	b.count++
 	return nil
 }

@@ -3,6 +3,8 @@ package query
 import (
 	"cmp"
 	"slices"
+
+	"example.com/ledger/internal/base/exact"
 )
 
 // An input is one or two terms that accumulators read. Records where either is null are skipped.
@@ -16,11 +18,11 @@ type boundAgg struct {
 	Agg
 	precision
 	col     Column
-	count   int    // the accumulator that counts its values
-	from    [3]int // its other accumulators
-	signed  bool   // of a value in one word
-	wide    bool   // the value has three words
-	divisor int192 // a constant that the value is divided by; 0 for none
+	count   int       // the accumulator that counts its values
+	from    [3]int    // its other accumulators
+	signed  bool      // of a value in one word
+	wide    bool      // the value has three words
+	divisor exact.Int // a constant that the value is divided by; 0 for none
 
 	argument *term // what a record adds to it, before divisor
 
@@ -84,7 +86,7 @@ func (p *plan) operands(a *Agg) (x, y operand, err error) {
 	if err == nil && a.mid != "" {
 		var sum column
 		if sum, err = p.midOf(x.field, a.mid); err == nil {
-			x = operand{columnTerm(sum), constantTerm(int192{2}), column{}, false, precision{x.scale, x.scale + 1}}
+			x = operand{columnTerm(sum), constantTerm(exact.Int{2}), column{}, false, precision{x.scale, x.scale + 1}}
 		}
 	}
 	if err == nil && a.fn.fields() == 2 {
@@ -196,14 +198,14 @@ const levelDecimals = 9
 
 func (a *Agg) quantileLevel() (rational, error) {
 	if a.fn != fnQuantile {
-		return rational{int192{1}, int192{2}}, nil
+		return rational{exact.Int{1}, exact.Int{2}}, nil
 	}
 	v, err := ParseValue(a.b)
-	if err != nil || !v.set || v.scale > levelDecimals || v.num.sign() < 0 || v.num.cmp(powersOfTen[v.scale]) > 0 {
+	if err != nil || !v.set || v.scale > levelDecimals || v.num.Sign() < 0 || v.num.Cmp(exact.PowersOfTen[v.scale]) > 0 {
 		return rational{}, badAt(a.posB, "the level of a quantile is from 0 to 1 with at most %d decimals, not %s",
 			levelDecimals, quote(a.b))
 	}
-	return rational{v.num, powersOfTen[v.scale]}, nil
+	return rational{v.num, exact.PowersOfTen[v.scale]}, nil
 }
 
 func (a boundAgg) needsCount() bool {
@@ -212,7 +214,7 @@ func (a boundAgg) needsCount() bool {
 
 // value returns the aggregate of a group. It is not for formulas.
 func (a *boundAgg) value(g *groups, id uint32) (v Value) {
-	count := int192{g.words(id, a.count)[0]}
+	count := exact.Int{g.words(id, a.count)[0]}
 	switch {
 	case a.fn == fnCount:
 		return intValue(count, 0)
@@ -231,21 +233,21 @@ func (a *boundAgg) value(g *groups, id uint32) (v Value) {
 	case a.fn == fnMin || a.fn == fnMax:
 		v = intValue(a.extreme(g, id, 0), a.scale)
 	case a.wide:
-		v = intValue(int192{g.words(id, a.from[0])[0], g.words(id, a.from[1])[0], g.words(id, a.from[2])[0]}, a.scale)
+		v = intValue(exact.Int{g.words(id, a.from[0])[0], g.words(id, a.from[1])[0], g.words(id, a.from[2])[0]}, a.scale)
 	default:
-		v = intValue(int192Bits(g.words(id, a.from[0])[0], a.signed), a.scale)
+		v = intValue(exact.FromBits(g.words(id, a.from[0])[0], a.signed), a.scale)
 	}
 	if v.set && (v.digits < a.digits || a.divisor[0]|a.divisor[1] != 0) {
-		v.den, v.digits = cmp.Or(v.den, int192{1}).times(cmp.Or(a.divisor, int192{1})), a.digits
+		v.den, v.digits = cmp.Or(v.den, exact.Int{1}).Times(cmp.Or(a.divisor, exact.Int{1})), a.digits
 	}
 	return v
 }
 
 // extreme returns the value of a.from[i], which is a minimum or a maximum.
-func (a *boundAgg) extreme(g *groups, id uint32, i int) int192 {
+func (a *boundAgg) extreme(g *groups, id uint32, i int) exact.Int {
 	w := g.words(id, a.from[i])
 	if a.wide {
-		return int192(w)
+		return exact.Int(w)
 	}
-	return int192Bits(order(w[0], a.signed), a.signed)
+	return exact.FromBits(order(w[0], a.signed), a.signed)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/format/roles"
 )
 
@@ -123,14 +124,14 @@ func align(x, y amount) (left, right *term, common amount) {
 
 func (x amount) dividedBy(y amount) amount {
 	x.num, x.factor = product(x.num, y.den), x.factor.Quo(x.factor, y.factor)
-	if y.num.op != xNumber || y.num.k.sign() == 0 {
+	if y.num.op != xNumber || y.num.k.Sign() == 0 {
 		x.num, x.den = product(x.num, newTerm(xSign, y.num, nil)), product(x.den, newTerm(xAbs, y.num, nil))
 		return x
 	}
-	if y.num.k.sign() < 0 {
+	if y.num.k.Sign() < 0 {
 		x.num = newTerm(xNegate, x.num, nil)
 	}
-	x.factor.Quo(x.factor, new(big.Rat).SetInt(y.num.k.absolute().big()))
+	x.factor.Quo(x.factor, new(big.Rat).SetInt(y.num.k.Absolute().Big()))
 	return x
 }
 
@@ -154,7 +155,7 @@ func (b *binder) choice(n *node, x, y amount) (amount, error) {
 	before := b.work
 	cond, err := n.bind(b, false)
 	pick := func(yes, no *term) *term {
-		t := newTerm(xIf, cmp.Or(yes, constantTerm(int192{1})), cmp.Or(no, constantTerm(int192{1})))
+		t := newTerm(xIf, cmp.Or(yes, constantTerm(exact.Int{1})), cmp.Or(no, constantTerm(exact.Int{1})))
 		t.cond, t.size = cond, t.size+b.work-before
 		return t
 	}
@@ -168,7 +169,7 @@ func (b *binder) choice(n *node, x, y amount) (amount, error) {
 // A test compares a term with a constant.
 type test struct {
 	term  *term
-	k     int192
+	k     exact.Int
 	holds [3]bool // below, at and above k
 	null  bool    // the result for null
 }

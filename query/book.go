@@ -384,7 +384,7 @@ func (r *bookReplay) book(instrument, venue uint64) (s *bookState, err error) {
 	slot, _ := r.index.find(instrument)
 	if s = slot.value.onVenue(venue); s == nil {
 		s = &bookState{instrument: instrument, venue: venue}
-		if err := cmp.Or(r.q.budget.Reserve(footprint[bookState]()), r.addBook(s)); err != nil {
+		if err := cmp.Or(r.q.budget.Reserve(budget.Footprint[bookState]()), r.addBook(s)); err != nil {
 			return nil, err
 		}
 	}
@@ -411,5 +411,5 @@ func (r *bookReplay) addBook(s *bookState) error {
 		slot.value, s.sibling = s, s
 		r.index.set(i, s.instrument, 1)
 	}
-	return cmp.Or(r.index.reserve(s.mem), appendCharged(s.mem, &r.books, s))
+	return cmp.Or(r.index.reserve(s.mem), budget.Append(s.mem, &r.books, s))
 }

@@ -94,7 +94,7 @@ func compareLevels(t *testing.T, v *stream.Snapshot, engine *book.Engine) {
 			levels[key] = &BookLevel{}
 		}
 		levels[key].Orders++
-		levels[key].Quantity.num.addInt(int64(o.Qty))
+		levels[key].Quantity.num.AddInt(int64(o.Qty))
 	}
 	books, err := From(v).Books(t.Context(), BookOptions{})
 	if err != nil || len(books) != 2 {

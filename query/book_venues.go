@@ -65,7 +65,7 @@ func (s *bookState) bestOfVenues() (best [2]priceLevel, err error) {
 			case sum.orders == 0 || priceRank(shapes.Side(side), level.px) < priceRank(shapes.Side(side), sum.px):
 				*sum = level
 			case level.px == sum.px:
-				sum.qty.add(level.qty)
+				sum.qty.Add(level.qty)
 				sum.orders += level.orders
 			}
 		}

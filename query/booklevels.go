@@ -5,22 +5,23 @@ import (
 	"math"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/shapes"
 )
 
 // A priceLevel is the total of a side's orders at one price.
 type priceLevel struct {
 	px     int64
-	qty    int192
+	qty    exact.Int
 	orders int
 }
 
 // A levelTable maps a price to its quantity. A slot's amount is the number of orders.
-type levelTable struct{ idTable[int192] }
+type levelTable struct{ idTable[exact.Int] }
 
 func (t *levelTable) add(px, qty, orders int64) {
 	l, i := t.find(uint64(px))
-	l.value.addInt(qty)
+	l.value.AddInt(qty)
 	t.set(i, uint64(px), l.amount+orders)
 }
 
@@ -103,14 +104,14 @@ func (r *bookReplay) depth(b *bookState) (sides [2][]BookLevel, err error) {
 			sides[side] = append(sides[side], r.level(t.level(int64(prices[0].id))))
 			prices.pop()
 		}
-		b.mem.Release(t.bytes() + int64(cap(prices))*footprint[queuedOrder]())
+		b.mem.Release(t.bytes() + int64(cap(prices))*budget.Footprint[queuedOrder]())
 	}
 	return sides, nil
 }
 
 func (r *bookReplay) level(t priceLevel) BookLevel {
 	if t.orders == 0 {
-		return BookLevel{Price: Value{scale: r.px, digits: r.px}, Quantity: intValue(int192{}, r.qty)}
+		return BookLevel{Price: Value{scale: r.px, digits: r.px}, Quantity: intValue(exact.Int{}, r.qty)}
 	}
-	return BookLevel{Price: intValue(int192Of(t.px), r.px), Quantity: intValue(t.qty, r.qty), Orders: t.orders}
+	return BookLevel{Price: intValue(exact.Of(t.px), r.px), Quantity: intValue(t.qty, r.qty), Orders: t.orders}
 }

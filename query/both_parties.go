@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
@@ -294,7 +295,7 @@ func (s *pairSearch) take(rows *Rows, i int, side int64, awaited []uint64, mem *
 		sale = own[:]
 	}
 	awaited[awaitedSide] = 0
-	return appendCharged(mem, &s.paired, recordPlace{int(sale[awaitedStream]), stream.Seq(sale[awaitedSeq])})
+	return budget.Append(mem, &s.paired, recordPlace{int(sale[awaitedStream]), stream.Seq(sale[awaitedSeq])})
 }
 
 func areOfOneTrade(own, awaited []uint64, unit schema.Unit) bool {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 )
@@ -210,7 +212,7 @@ func (q *Query) fill(ctx context.Context, list iter.Seq[Candle], cut *intervals,
 	if err != nil {
 		return nil, err
 	}
-	var out pagedList[Candle]
+	var out budget.PagedList[Candle]
 	previous, n := 0, 0 // out[previous:n] has the candles of the interval before
 	for number := cut.number(in[0].Start); len(in) > 0; {
 		start, end := cut.bounds(number)
@@ -223,10 +225,10 @@ func (q *Query) fill(ctx context.Context, list iter.Seq[Candle], cut *intervals,
 			if n >= q.groups {
 				return nil, fmt.Errorf("%w: more than %d candles with the empty ones", ErrTooMany, q.groups)
 			}
-			if err := cmp.Or(ctx.Err(), out.extend(q.budget, n+1)); err != nil {
+			if err := cmp.Or(ctx.Err(), out.Extend(q.budget, n+1)); err != nil {
 				return nil, err
 			}
-			before, c, order := out.at(uint32(previous)), out.at(uint32(n)), -1
+			before, c, order := out.At(uint32(previous)), out.At(uint32(n)), -1
 			if previous == first {
 				order = 1
 			} else if len(in) > 0 && in[0].Start == start {
@@ -247,7 +249,7 @@ func (q *Query) fill(ctx context.Context, list iter.Seq[Candle], cut *intervals,
 	}
 	return func(yield func(Candle) bool) {
 		for i := range uint32(n) {
-			if !yield(*out.at(i)) {
+			if !yield(*out.At(i)) {
 				return
 			}
 		}
@@ -274,7 +276,7 @@ func (q *Query) sessionTimes() (set, error) {
 func (c Candle) empty(start int64, how Empty) Candle {
 	e := Candle{Start: start, Keys: c.Keys, Close: c.Close}
 	if e.Volume = c.Volume; e.Volume.set {
-		e.Volume.num = int192{}
+		e.Volume.num = exact.Int{}
 	}
 	e.VWAP = Value{scale: c.VWAP.scale, digits: c.VWAP.digits}
 	if how == CarryEmpty {

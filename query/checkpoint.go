@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/stream"
 )
 
@@ -50,7 +51,7 @@ func (c *BookCheckpoint) Size() int { return int(min(bytesOfBooks(c.books), math
 // bytesOfBooks returns the size of what cloneBooks copies.
 func bytesOfBooks(books []*bookState) (n int64) {
 	for _, s := range books {
-		n += footprint[bookState]() + s.orders.bytes() + s.used.flipped.bytes() + 8*int64(len(s.used.rising))
+		n += budget.Footprint[bookState]() + s.orders.bytes() + s.used.flipped.bytes() + 8*int64(len(s.used.rising))
 	}
 	return n
 }

@@ -208,7 +208,7 @@ func (d *bookDecoder) book(next []stream.Position) *bookState {
 	tick, lot, used, orders := d.unsigned(), d.unsigned(), d.unsigned(), d.unsigned()
 	d.require(snapshot < uint64(len(next)) && s.seq < next[snapshot].Seq, "a record beyond its end")
 	d.require(s.unknown >= 0 && tick > 0 && lot > 0 && max(used, orders) <= uint64(len(d.data)), "an invalid header")
-	if d.err = cmp.Or(d.err, d.mem.Reserve(footprint[bookState]())); d.err == nil {
+	if d.err = cmp.Or(d.err, d.mem.Reserve(budget.Footprint[bookState]())); d.err == nil {
 		s.used.rising, d.err = budget.Make[uint64](d.mem, int(used))
 	}
 	for i := range s.used.rising {

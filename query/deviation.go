@@ -4,32 +4,34 @@ import (
 	"math"
 	"math/big"
 	"math/bits"
+
+	"example.com/ledger/internal/base/exact"
 )
 
 // deviation returns the standard deviation of count values of a field, by their sum
 // and the sum of their squares: null for less than two.
-func deviation(count, sum, squares int192, scale, digits uint8) Value {
+func deviation(count, sum, squares exact.Int, scale, digits uint8) Value {
 	if count[0] < 2 {
 		return Value{scale: scale, digits: digits}
 	}
 	if digits-scale <= 4 {
 		more := [...]uint64{1, 10, 100, 1000, 10000}[digits-scale]
 		if root, ok := narrowDeviation(count[0], sum, squares, more); ok {
-			return quotient(int192{root}, int192{more}, scale, digits)
+			return quotient(exact.Int{root}, exact.Int{more}, scale, digits)
 		}
 	}
 	return wideDeviation(count, sum, squares, scale, digits)
 }
 
 // narrowDeviation returns the deviation times more, rounded half to even, if machine words suffice.
-func narrowDeviation(n uint64, sum, squares int192, more uint64) (root uint64, ok bool) {
+func narrowDeviation(n uint64, sum, squares exact.Int, more uint64) (root uint64, ok bool) {
 	if n > math.MaxUint32 || squares[2] != 0 {
 		return 0, false
 	}
 	// sum² <= n*squares < 2^160, which leaves room for the factor below.
-	num, den := squares.times(int192{n}), n*(n-1)
-	num.add(sum.times(sum).neg())
-	if num = num.times(int192{4 * more * more}); num[2] >= den {
+	num, den := squares.Times(exact.Int{n}), n*(n-1)
+	num.Add(sum.Times(sum).Neg())
+	if num = num.Times(exact.Int{4 * more * more}); num[2] >= den {
 		return 0, false
 	}
 	hi, rest := bits.Div64(num[2], num[1], den)
@@ -59,12 +61,12 @@ func squareRoot(hi, lo uint64) (root uint64, exact bool) {
 }
 
 // wideDeviation is deviation for numbers of any size.
-func wideDeviation(count, sum, squares int192, scale, digits uint8) Value {
-	n := count.big()
+func wideDeviation(count, sum, squares exact.Int, scale, digits uint8) Value {
+	n := count.Big()
 	less := new(big.Int).Sub(n, one)
 	// The variance is num/den, all of it exact.
-	num := new(big.Int).Mul(n, squares.big())
-	s := sum.big()
+	num := new(big.Int).Mul(n, squares.Big())
+	s := sum.Big()
 	num.Sub(num, s.Mul(s, s))
 	den := n.Mul(n, less)
 	// The root of num/den with more digits, rounded half to even.
@@ -77,5 +79,5 @@ func wideDeviation(count, sum, squares int192, scale, digits uint8) Value {
 	if c := num.Lsh(num, 2).Cmp(half); c > 0 || c == 0 && root.Bit(0) == 1 {
 		root.Add(root, one)
 	}
-	return quotient(int192Big(root), int192Big(more), scale, digits)
+	return quotient(exact.FromBig(root), exact.FromBig(more), scale, digits)
 }

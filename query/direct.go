@@ -4,6 +4,7 @@ import (
 	"math"
 	"unsafe"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
 	"example.com/ledger/schema"
 )
@@ -68,7 +69,7 @@ type directAggregation struct {
 	cells  *[kernel.TableSize]kernel.Pair
 	prices *[kernel.TableSize]kernel.Prices // of candles
 	taken  []uint16                         // scratch: places with records
-	slots  []int192                         // scratch
+	slots  []exact.Int                      // scratch
 	gids   []uint16                         // scratch: keys as places in the table
 	lo, hi uint16                           // the places that may be taken
 	filled bool
@@ -285,10 +286,10 @@ func (d *directAggregation) flush() error {
 		}
 		slots[0][0] = uint64(c.N)
 		if p.sum >= 0 {
-			slots[p.sum] = int192Of(c.Q)
+			slots[p.sum] = exact.Of(c.Q)
 		}
 		if p.dot >= 0 {
-			slots[p.dot] = int192{c.Lo, c.Hi, uint64(int64(c.Hi) >> 63)}
+			slots[p.dot] = exact.Int{c.Lo, c.Hi, uint64(int64(c.Hi) >> 63)}
 		}
 		if p.candles {
 			d.flushPrices(&d.prices[i], slots)
@@ -298,7 +299,7 @@ func (d *directAggregation) flush() error {
 	return err
 }
 
-func (d *directAggregation) flushPrices(c *kernel.Prices, slots []int192) {
+func (d *directAggregation) flushPrices(c *kernel.Prices, slots []exact.Int) {
 	p := &d.p.direct
 	isSigned := d.c.b.col(p.p).kind.Signed()
 	if p.min >= 0 {
@@ -308,10 +309,10 @@ func (d *directAggregation) flushPrices(c *kernel.Prices, slots []int192) {
 		slots[p.max][0] = order(uint64(c.High), isSigned)
 	}
 	if p.first >= 0 {
-		slots[p.first] = int192{uint64(c.Open), d.seq}
+		slots[p.first] = exact.Int{uint64(c.Open), d.seq}
 	}
 	if p.last >= 0 {
-		slots[p.last] = int192{uint64(c.Close), d.seq}
+		slots[p.last] = exact.Int{uint64(c.Close), d.seq}
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/bits"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
 )
 
@@ -18,7 +19,7 @@ func fits(a, b uint64, n int) bool {
 }
 
 // dotSum adds up products, and the second factors.
-func (c *cursor) dotSum(s step, mask []uint64, slots []int192) {
+func (c *cursor) dotSum(s step, mask []uint64, slots []exact.Int) {
 	b := c.b
 	if b.blocks != nil && c.dotPacked(s, mask, slots) {
 		return
@@ -48,21 +49,21 @@ func (c *cursor) dotSum(s step, mask []uint64, slots []int192) {
 	default:
 		dot, sum = dotLong(b.values64(s.a), b.values64(s.b), mask)
 	}
-	slots[s.x].addInt(dot)
+	slots[s.x].AddInt(dot)
 	if s.y >= 0 {
-		slots[s.y].addInt(sum)
+		slots[s.y].AddInt(sum)
 	}
 }
 
 // dotFew is dotSum for the positions of listFew. Exact arithmetic costs them less than a search for bounds would.
-func (b *block) dotFew(s step, slots []int192) {
+func (b *block) dotFew(s step, slots []exact.Int) {
 	x, y := b.takeFew(s.a, 0), b.takeFew(s.b, 1)
 	xSigned, ySigned := x.kind.Signed(), y.kind.Signed()
 	for i, first := range words[uint64](x) {
 		second := bitsAt(y, i)
-		slots[s.x].addMul(first, second, xSigned, ySigned)
+		slots[s.x].AddMul(first, second, xSigned, ySigned)
 		if s.y >= 0 {
-			slots[s.y].addMul(1, second, false, ySigned)
+			slots[s.y].AddMul(1, second, false, ySigned)
 		}
 	}
 }
@@ -94,16 +95,16 @@ func dotLong(a, b []uint64, mask []uint64) (dot, sum int64) {
 }
 
 // dotExact multiplies to 128 bits and adds up in as many, or in 192 if it must.
-func (c *cursor) dotExact(s step, mask []uint64, slots []int192) {
+func (c *cursor) dotExact(s step, mask []uint64, slots []exact.Int) {
 	b := c.b
 	x, y := b.values64(s.a), b.values64(s.b)
 	sx, sy := b.col(s.a).kind.Signed(), b.col(s.b).kind.Signed()
 	ma, mb := c.largest(s.a, math.MaxInt64), c.largest(s.b, math.MaxInt64)
 	if dot := &slots[s.x]; ma <= math.MaxInt64 && mb <= math.MaxInt64 && fits128(ma, mb, b.n) {
 		lo, hi := dot128(x, y, mask)
-		dot.add(int192{lo, hi, uint64(int64(hi) >> 63)})
+		dot.Add(exact.Int{lo, hi, uint64(int64(hi) >> 63)})
 	} else {
-		each(mask, b.n, func(i int) { dot.addMul(x[i], y[i], sx, sy) })
+		each(mask, b.n, func(i int) { dot.AddMul(x[i], y[i], sx, sy) })
 	}
 	if s.y >= 0 {
 		c.sum(s.b, mask, &slots[s.y])

@@ -44,7 +44,7 @@ func TestAskAhead(t *testing.T) {
 		t.Fatalf("%v; asked for %d of %d parts", x.err, x.asked, len(x.parts))
 	}
 	if got := w.groups.total(0, 1); got != want.total(0, 1) {
-		t.Fatalf("sum %v, want %v", got.big(), want.total(0, 1).big())
+		t.Fatalf("sum %v, want %v", got.Big(), want.total(0, 1).Big())
 	}
 }
 

@@ -3,6 +3,8 @@ package query
 import (
 	"fmt"
 	"strings"
+
+	"example.com/ledger/internal/base/exact"
 )
 
 // An operator is the kind of a node in an expression. Binary operators are their own characters.
@@ -153,35 +155,35 @@ func precisionOf(e *expr, a, b precision) (p precision, err error) {
 }
 
 // apply computes an operation on integers whose result fits. It is false for null.
-func (o operator) apply(a, b int192) (int192, bool) {
+func (o operator) apply(a, b exact.Int) (exact.Int, bool) {
 	switch o {
 	case '+':
-		a.add(b)
+		a.Add(b)
 	case '-':
-		a.add(b.neg())
+		a.Add(b.Neg())
 	case '*':
-		a = a.times(b)
+		a = a.Times(b)
 	case '&':
-		a = int192{a[0] & b[0], a[1] & b[1], a[2] & b[2]}
+		a = exact.Int{a[0] & b[0], a[1] & b[1], a[2] & b[2]}
 	case '|':
-		a = int192{a[0] | b[0], a[1] | b[1], a[2] | b[2]}
+		a = exact.Int{a[0] | b[0], a[1] | b[1], a[2] | b[2]}
 	case xNegate:
-		a = a.neg()
+		a = a.Neg()
 	case xAbs:
-		a = a.absolute()
+		a = a.Absolute()
 	case xSign:
-		return int192Of(int64(a.sign())), a.sign() != 0
+		return exact.Of(int64(a.Sign())), a.Sign() != 0
 	case '%':
-		if b.sign() == 0 {
+		if b.Sign() == 0 {
 			return b, false
 		}
-		_, rest := a.absolute().divide(b.absolute())
-		a = rest.times(int192Of(int64(a.sign())))
+		_, rest := a.Absolute().Divide(b.Absolute())
+		a = rest.Times(exact.Of(int64(a.Sign())))
 	case xRound:
-		if b.sign() == 0 {
+		if b.Sign() == 0 {
 			return b, false
 		}
-		a = a.rounded(b)
+		a = a.Rounded(b)
 	}
 	return a, true
 }

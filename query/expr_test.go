@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -100,7 +101,7 @@ func checkColumns(t *testing.T, got *Result, groups []*naiveGroup, columns ...mo
 			}
 			digits := int(got.Columns[got.Keys+k].Scale)
 			if got.Rounded(stored[:], row, got.Keys+k) &&
-				intValue(int192Of(stored[0]), uint8(digits)).String() != v.String() {
+				intValue(exact.Of(stored[0]), uint8(digits)).String() != v.String() {
 				t.Fatalf("row %d: %s is %v, but Rounded has %d", row, column.text, v, stored[0])
 			}
 			if v.IsNull() != (want == nil) ||

@@ -93,7 +93,7 @@ func (f *Filter) match(t *tree, rec []byte) bool {
 		return t.ids.match(f, rec)
 	case opTest:
 		if x, ok := f.compute(t.test.term, rec); ok {
-			return t.test.holds[1+x.cmp(t.test.k)]
+			return t.test.holds[1+x.Cmp(t.test.k)]
 		}
 		return t.test.null
 	}

@@ -4,24 +4,26 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
+
+	"example.com/ledger/internal/base/exact"
 )
 
 // ErrOverflow means that an exact result has too many digits. It wraps ErrInvalid.
 var ErrOverflow = fmt.Errorf("%w: the exact value has too many digits", ErrInvalid)
 
-// A rational is num / den. den is above 0, or 0 for null. Both have at most bitsMax bits.
-type rational struct{ num, den int192 }
+// A rational is num / den. den is above 0, or 0 for null. Both have at most BitsMax bits.
+type rational struct{ num, den exact.Int }
 
 func (r *rational) isNull() bool { return r.den[0]|r.den[1]|r.den[2] == 0 }
 
-func (r *rational) big() *big.Rat { return new(big.Rat).SetFrac(r.num.big(), r.den.big()) }
+func (r *rational) big() *big.Rat { return new(big.Rat).SetFrac(r.num.Big(), r.den.Big()) }
 
 func (r *rational) compare(o *rational) int {
 	switch {
 	case r.den == o.den:
-		return r.num.cmp(o.num)
-	case productFits(&r.num, &o.den) && productFits(&o.num, &r.den):
-		return r.num.times(o.den).cmp(o.num.times(r.den))
+		return r.num.Cmp(o.num)
+	case exact.ProductFits(&r.num, &o.den) && exact.ProductFits(&o.num, &r.den):
+		return r.num.Times(o.den).Cmp(o.num.Times(r.den))
 	}
 	return r.big().Cmp(o.big())
 }
@@ -49,7 +51,7 @@ type groupTest struct {
 
 func (p *plan) bindFormula(e *expr) (f *formula, err error) {
 	if e == nil {
-		return &formula{op: xNumber, k: rational{den: int192{1}}}, nil
+		return &formula{op: xNumber, k: rational{den: exact.Int{1}}}, nil
 	}
 	f = &formula{op: e.op, codes: e.codes}
 	switch e.op {
@@ -76,7 +78,7 @@ func (p *plan) bindFormula(e *expr) (f *formula, err error) {
 		}
 		return f, nil
 	case xNumber:
-		f.k = rational{e.value.num, powersOfTen[e.value.scale]}
+		f.k = rational{e.value.num, exact.PowersOfTen[e.value.scale]}
 	case xIf:
 		f.cond, err = p.bindGroupTest(e.cond, false)
 	}
@@ -140,7 +142,7 @@ func (p *plan) isNullOf(key, number *formula) bool {
 		return false
 	}
 	c := p.keyColumns()[key.index]
-	null := rational{int192Bits(uint64(*key.null), c.Kind.Signed()), powersOfTen[c.Scale]}
+	null := rational{exact.FromBits(uint64(*key.null), c.Kind.Signed()), exact.PowersOfTen[c.Scale]}
 	return null.compare(&number.k) == 0
 }
 
@@ -174,23 +176,23 @@ func (c *calculation) aggregate(k int) Value {
 	case x.isNull():
 		return Value{scale: a.scale, digits: a.digits}
 	case a.digits == a.scale:
-		return intValue(x.num.rounded(x.den), a.scale)
+		return intValue(x.num.Rounded(x.den), a.scale)
 	}
 	return quotient(x.num, x.den, a.scale, a.digits)
 }
 
 func (c *calculation) shifted(x rational, decimals uint8) rational {
-	return c.operate('*', x, rational{powersOfTen[decimals], int192{1}})
+	return c.operate('*', x, rational{exact.PowersOfTen[decimals], exact.Int{1}})
 }
 
 func (c *calculation) exact(v Value) rational {
 	switch {
 	case !v.set:
 		return rational{}
-	case v.den == int192{}:
-		return rational{v.num, powersOfTen[v.scale]}
+	case v.den == exact.Int{}:
+		return rational{v.num, exact.PowersOfTen[v.scale]}
 	}
-	return c.operate('*', rational{v.num, v.den}, rational{int192{1}, powersOfTen[v.scale]})
+	return c.operate('*', rational{v.num, v.den}, rational{exact.Int{1}, exact.PowersOfTen[v.scale]})
 }
 
 func (c *calculation) eval(f *formula) rational {
@@ -218,7 +220,7 @@ func (c *calculation) eval(f *formula) rational {
 		x.num, _ = f.op.apply(x.num, x.num)
 	case xRound:
 		if x = c.shifted(x, f.scale); !x.isNull() {
-			x = rational{x.num.rounded(x.den), powersOfTen[f.scale]}
+			x = rational{x.num.Rounded(x.den), exact.PowersOfTen[f.scale]}
 		}
 	default:
 		x = c.operate(f.op, x, c.eval(f.b))
@@ -227,19 +229,19 @@ func (c *calculation) eval(f *formula) rational {
 }
 
 func (c *calculation) operate(o operator, x, y rational) rational {
-	if x.isNull() || y.isNull() || (o == '/' || o == '%') && y.num.sign() == 0 {
+	if x.isNull() || y.isNull() || (o == '/' || o == '%') && y.num.Sign() == 0 {
 		return rational{}
 	}
 	if o == '/' {
-		o, y = '*', rational{y.den.times(int192Of(int64(y.num.sign()))), y.num.absolute()}
+		o, y = '*', rational{y.den.Times(exact.Of(int64(y.num.Sign()))), y.num.Absolute()}
 	}
 	switch {
-	case !productFits(&x.den, &y.den):
-	case o == '*' && productFits(&x.num, &y.num):
-		return rational{x.num.times(y.num), x.den.times(y.den)}
-	case o != '*' && productFits(&x.num, &y.den) && productFits(&y.num, &x.den):
-		num, _ := o.apply(x.num.times(y.den), y.num.times(x.den))
-		return rational{num, x.den.times(y.den)}
+	case !exact.ProductFits(&x.den, &y.den):
+	case o == '*' && exact.ProductFits(&x.num, &y.num):
+		return rational{x.num.Times(y.num), x.den.Times(y.den)}
+	case o != '*' && exact.ProductFits(&x.num, &y.den) && exact.ProductFits(&y.num, &x.den):
+		num, _ := o.apply(x.num.Times(y.den), y.num.Times(x.den))
+		return rational{num, x.den.Times(y.den)}
 	}
 	return c.reduced(o, x.big(), y.big())
 }
@@ -256,8 +258,8 @@ func (c *calculation) reduced(o operator, x, y *big.Rat) rational {
 	default:
 		c.overflow = true
 	}
-	if c.overflow = c.overflow || max(x.Num().BitLen(), x.Denom().BitLen()) > bitsMax; c.overflow {
+	if c.overflow = c.overflow || max(x.Num().BitLen(), x.Denom().BitLen()) > exact.BitsMax; c.overflow {
 		return rational{}
 	}
-	return rational{int192Big(x.Num()), int192Big(x.Denom())}
+	return rational{exact.FromBig(x.Num()), exact.FromBig(x.Denom())}
 }

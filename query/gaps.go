@@ -169,7 +169,7 @@ func (s *gapSearch) result() (_ *SequenceGaps, err error) {
 			continue
 		}
 		keys, texts := valuesOf(s.columns, s.table.Key(id))
-		size := int64(len(keys))*footprint[Value]() + int64(len(texts))*(footprint[string]()+idSizeMax)
+		size := int64(len(keys))*budget.Footprint[Value]() + int64(len(texts))*(budget.Footprint[string]()+idSizeMax)
 		if err := s.mem.Reserve(size); err != nil {
 			return nil, err
 		}

@@ -178,3 +178,9 @@ func literals(t *rapid.T, s *schema.Schema, name string, recs []byte) int64 {
 	}
 	return int64(edgy().Draw(t, "literal"))
 }
+
+var edges = []uint64{0, 1, 2, math.MaxUint64, math.MaxInt64, 1 << 63, 1<<63 + 1, 1 << 32, 1<<31 - 1}
+
+func edgy() *rapid.Generator[uint64] {
+	return rapid.OneOf(rapid.SampledFrom(edges), rapid.Uint64())
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/keytable"
 )
 
@@ -17,9 +18,9 @@ type groups struct {
 	p      *plan
 	mem    *Budget
 	table  *keytable.Table
-	excess [][]int192 // by accumulator, then by group; may be nil, or shorter than the table
-	keys   [][]uint64 // scratch
-	ids    []uint32   // scratch
+	excess [][]exact.Int // by accumulator, then by group; may be nil, or shorter than the table
+	keys   [][]uint64    // scratch
+	ids    []uint32      // scratch
 
 	workers int // that have found the groups
 
@@ -41,18 +42,18 @@ func (g *groups) words(id uint32, acc int) []uint64 {
 }
 
 // total returns the value of a sum.
-func (g *groups) total(id uint32, acc int) (sum int192) {
+func (g *groups) total(id uint32, acc int) (sum exact.Int) {
 	if g.excess != nil && int(id) < len(g.excess[acc]) {
 		sum = g.excess[acc][id]
 	}
-	sum.addInt(int64(g.words(id, acc)[0]))
+	sum.AddInt(int64(g.words(id, acc)[0]))
 	return sum
 }
 
 // excessOf returns a sum's excess with room for every group.
-func (g *groups) excessOf(acc int) ([]int192, error) {
+func (g *groups) excessOf(acc int) ([]exact.Int, error) {
 	if g.excess == nil {
-		g.excess = make([][]int192, len(g.p.accumulators))
+		g.excess = make([][]exact.Int, len(g.p.accumulators))
 	}
 	all, err := budget.Move(g.mem, g.excess[acc], g.table.Len()-len(g.excess[acc]))
 	if err == nil {
@@ -62,7 +63,7 @@ func (g *groups) excessOf(acc int) ([]int192, error) {
 }
 
 // addTo adds to a sum.
-func (g *groups) addTo(id uint32, acc int, x *int192) error {
+func (g *groups) addTo(id uint32, acc int, x *exact.Int) error {
 	w, sign := &g.words(id, acc)[0], uint64(int64(x[0])>>63)
 	if sum := *w + x[0]; x[1] == sign && x[2] == sign && int64((*w^sum)&(x[0]^sum)) >= 0 {
 		*w = sum
@@ -70,8 +71,8 @@ func (g *groups) addTo(id uint32, acc int, x *int192) error {
 	}
 	excess, err := g.excessOf(acc)
 	if err == nil {
-		excess[id].add(*x)
-		excess[id].addInt(int64(*w))
+		excess[id].Add(*x)
+		excess[id].AddInt(int64(*w))
 		*w = 0
 	}
 	return err
@@ -108,7 +109,7 @@ func (g *groups) findQueued(n int) ([]uint32, error) {
 }
 
 // add merges accumulators into those of a key.
-func (g *groups) add(key []uint64, slots []int192) error {
+func (g *groups) add(key []uint64, slots []exact.Int) error {
 	if g.p.width == 0 && g.len() == 1 {
 		return g.merge(0, slots)
 	}
@@ -121,7 +122,7 @@ func (g *groups) add(key []uint64, slots []int192) error {
 }
 
 // merge adds the accumulators of other records to those of a group.
-func (g *groups) merge(id uint32, slots []int192) error {
+func (g *groups) merge(id uint32, slots []exact.Int) error {
 	row := g.table.Rows()[int(id)*g.table.Stride():]
 	for i := range g.p.accumulators {
 		x, d, s := &g.p.accumulators[i], row[g.p.offsets[i]:], &slots[i]
@@ -134,8 +135,8 @@ func (g *groups) merge(id uint32, slots []int192) error {
 				return err
 			}
 		case x.wide:
-			if s.cmp(int192(d)) < 0 == (x.op == accMin) {
-				*(*int192)(d) = *s
+			if s.Cmp(exact.Int(d)) < 0 == (x.op == accMin) {
+				*(*exact.Int)(d) = *s
 			}
 		case x.op == accMin:
 			d[0] = min(d[0], s[0])
@@ -145,8 +146,8 @@ func (g *groups) merge(id uint32, slots []int192) error {
 			if s[1] < d[1] == (x.op == accFirst) {
 				d[0], d[1] = s[0], s[1]
 			}
-		case before(s, (*int192)(d)) == (x.op == accEarliest):
-			*(*int192)(d) = *s
+		case before(s, (*exact.Int)(d)) == (x.op == accEarliest):
+			*(*exact.Int)(d) = *s
 		}
 	}
 	return nil
@@ -155,7 +156,7 @@ func (g *groups) merge(id uint32, slots []int192) error {
 // addAll merges all groups of o, and frees o.
 func (g *groups) addAll(o *groups) error {
 	o.table.FreeIndex()
-	slots := make([]int192, len(g.p.accumulators))
+	slots := make([]exact.Int, len(g.p.accumulators))
 	for from, n := uint32(0), uint32(0); from < o.len(); from += n {
 		n = min(windowComputed, o.len()-from)
 		if g.p.hasHomes {
@@ -196,7 +197,7 @@ func (g *groups) prefetch(ids []uint32) (sum uint64) {
 	return sum
 }
 
-func (g *groups) load(id uint32, slots []int192) {
+func (g *groups) load(id uint32, slots []exact.Int) {
 	for i := range slots {
 		if x := &g.p.accumulators[i]; x.op == accSum || x.op == accDot {
 			slots[i] = g.total(id, i)

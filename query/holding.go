@@ -4,15 +4,17 @@ import (
 	"math"
 	"math/big"
 	"math/bits"
+
+	"example.com/ledger/internal/base/exact"
 )
 
 // A holding is one account's position in one instrument. Its realised profit is the cost of the
 // open quantity minus paid. It fills two cache lines.
 type holding struct {
 	lots     lotQueue // FIFO
-	quantity int192
-	paid     int192         // for all purchases, minus the proceeds of all sales
-	cost     int192         // of the open quantity; with FIFO, 0 until the replay ends
+	quantity exact.Int
+	paid     exact.Int      // for all purchases, minus the proceeds of all sales
+	cost     exact.Int      // of the open quantity; with FIFO, 0 until the replay ends
 	traded   [2]tradedTotal // by shapes.Side
 	trades   int64
 	closed   int64 // FIFO: the quantity that is still to be removed from the oldest lots
@@ -21,10 +23,10 @@ type holding struct {
 // A tradedTotal is a sum of quantities in 128 bits.
 type tradedTotal struct{ lo, hi uint64 }
 
-func (t tradedTotal) wide() int192 { return int192{t.lo, t.hi, uint64(int64(t.hi) >> 63)} }
+func (t tradedTotal) wide() exact.Int { return exact.Int{t.lo, t.hi, uint64(int64(t.hi) >> 63)} }
 
-// addSignedProduct is addMul without branches, which the signs of trades would mispredict.
-func addSignedProduct(n *int192, a, b int64) {
+// addSignedProduct is AddMul without branches, which the signs of trades would mispredict.
+func addSignedProduct(n *exact.Int, a, b int64) {
 	hi, lo := bits.Mul64(uint64(a), uint64(b))
 	hi -= uint64(a>>63&b + b>>63&a)
 	sign := uint64(int64(hi) >> 63)
@@ -36,7 +38,7 @@ func addSignedProduct(n *int192, a, b int64) {
 // count adds a trade to the totals. Here and below, qty is negative for a sale.
 func (h *holding) count(px, qty int64) {
 	h.trades++
-	h.quantity.addInt(qty)
+	h.quantity.AddInt(qty)
 	addSignedProduct(&h.paid, px, qty)
 	t := &h.traded[uint64(qty)>>63]
 	lo, carry := bits.Add64(t.lo, uint64(max(qty, -qty)), 0)
@@ -64,19 +66,19 @@ func (h *holding) tradeAverage(px, qty int64) {
 	case int64(h.quantity[2])^qty >= 0 || narrow && open == 0:
 		addSignedProduct(&h.cost, px, qty)
 	case narrow && closed >= size:
-		h.cost = int192{}
+		h.cost = exact.Int{}
 		addSignedProduct(&h.cost, px, open+qty)
 	case narrow && h.cost[2] == uint64(int64(h.cost[1])>>63):
 		removeShare(&h.cost, closed, size)
 	default:
-		num, den := h.cost.big(), h.quantity.big()
-		h.cost.add(int192Big(divHalfEven(num.Mul(num, new(big.Int).SetUint64(closed)), den.Abs(den))).neg())
+		num, den := h.cost.Big(), h.quantity.Big()
+		h.cost.Add(exact.FromBig(exact.DivHalfEven(num.Mul(num, new(big.Int).SetUint64(closed)), den.Abs(den))).Neg())
 	}
 }
 
 // removeShare subtracts cost*part/whole, rounded half to even, from a cost of at most 128 bits.
 // It requires part < whole <= 2^63.
-func removeShare(cost *int192, part, whole uint64) {
+func removeShare(cost *exact.Int, part, whole uint64) {
 	sign := cost[2]
 	lo, borrow := bits.Sub64(cost[0]^sign, sign, 0)
 	hi, _ := bits.Sub64(cost[1]^sign, sign, borrow)

@@ -115,19 +115,19 @@ func (s *holdingShard) finish(mem *Budget, m CostMethod, withLots bool) error {
 	if err := s.book(mem, m); err != nil {
 		return err
 	}
-	mem.Release(int64(cap(s.pending)) * footprint[pendingLeg]())
+	mem.Release(int64(cap(s.pending)) * budget.Footprint[pendingLeg]())
 	s.pending = nil
 	lots := int64(0)
 	for i := range s.holdings {
 		h := &s.holdings[i]
 		h.closed = s.lots.take(&h.lots, h.closed)
 		for l := range s.lots.all(h.lots) {
-			addSignedProduct(&h.cost, l.px, int64(h.quantity.sign())*l.qty)
+			addSignedProduct(&h.cost, l.px, int64(h.quantity.Sign())*l.qty)
 			lots++
 		}
 	}
 	if withLots {
-		return mem.Reserve(lots * footprint[Lot]())
+		return mem.Reserve(lots * budget.Footprint[Lot]())
 	}
 	return nil
 }

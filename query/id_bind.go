@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
@@ -134,7 +135,7 @@ func idEquals(first int, id []uint64, opposite bool) *tree {
 // wordEquals returns the condition that a term is k. Neither it nor its opposite holds for null.
 func (b *binder) wordEquals(t *term, k uint64, opposite bool) *tree {
 	b.work += t.size
-	return &tree{op: opTest, test: &test{term: t, k: int192{k}, holds: [3]bool{opposite, !opposite, opposite}}}
+	return &tree{op: opTest, test: &test{term: t, k: exact.Int{k}, holds: [3]bool{opposite, !opposite, opposite}}}
 }
 
 // sameIDs compares the ID f with the field that a token names. Neither outcome holds for null.

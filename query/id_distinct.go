@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/base/parallel"
 )
@@ -42,7 +43,7 @@ func (r *revisit) distinctIDs() (err error) {
 		for _, own := range counts {
 			sum += int64(own[group])
 		}
-		r.a.values[group] = intValue(int192Of(sum), 0)
+		r.a.values[group] = intValue(exact.Of(sum), 0)
 	}
 	return err
 }

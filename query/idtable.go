@@ -93,7 +93,7 @@ func (t *idTable[V]) all(yield func(*idSlot[V]) bool) {
 	}
 }
 
-func (t *idTable[V]) bytes() int64 { return int64(len(t.slots)) * footprint[idSlot[V]]() }
+func (t *idTable[V]) bytes() int64 { return int64(len(t.slots)) * budget.Footprint[idSlot[V]]() }
 
 func (t *idTable[V]) clone() idTable[V] { return idTable[V]{slices.Clone(t.slots), t.n} }
 

@@ -3,6 +3,7 @@ package query
 import (
 	"math/bits"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
 )
 
@@ -18,7 +19,7 @@ func (l lane) extreme(ids []uint32, values []uint64, flip uint64, op accumulator
 // The loops below are not inlined, so that their variables stay in registers.
 
 //go:noinline
-func addProducts(sums []int192, ids []uint32, a, b []uint64) {
+func addProducts(sums []exact.Int, ids []uint32, a, b []uint64) {
 	a, b = a[:len(ids)], b[:len(ids)]
 	for i, id := range ids {
 		hi, lo := kernel.MulSigned(a[i], b[i])
@@ -31,7 +32,7 @@ func addProducts(sums []int192, ids []uint32, a, b []uint64) {
 }
 
 //go:noinline
-func (l lane) wideExtreme(ids []uint32, values []int192, smallest bool) {
+func (l lane) wideExtreme(ids []uint32, values []exact.Int, smallest bool) {
 	for i, id := range ids {
 		at, x := int(id)*l.Stride, &values[i]
 		keepExtreme(l.Rows[at:at+3:at+3], x[0], x[1], x[2], smallest)

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -59,7 +61,7 @@ type Event struct {
 	// Amendment is set if the event is a bust or correction, with LifecycleOptions.History.
 	Amendment *Amendment
 	trade     recordPlace // that it amends
-	change    int192      // that it makes to Filled
+	change    exact.Int   // that it makes to Filled
 }
 
 // eventsMax bounds the events of one order.
@@ -177,7 +179,7 @@ func executesResting(s *schema.Schema, kind int64) bool {
 func mergeEvents(orders *Query, asked, done []Event) []Event {
 	kinds := orders.codes(roles.Kind)
 	out := slices.Grow([]Event(nil), len(asked)+len(done))
-	filled, hasFills := intValue(int192{}, 0), len(done) > 0
+	filled, hasFills := intValue(exact.Int{}, 0), len(done) > 0
 	var reported string // the field of a state that has it
 	if m := orders.role(roles.Filled); orders.resolver().HoldsStates() && m.Scale == orders.role(roles.Quantity).Scale {
 		reported = m.Name
@@ -185,7 +187,7 @@ func mergeEvents(orders *Query, asked, done []Event) []Event {
 	counts := func(e Event) bool { return e.Fill || (!hasFills && isExecution(orders.s, &kinds, e.Record)) }
 	for _, list := range [][]Event{asked, done} {
 		if i := slices.IndexFunc(list, counts); i >= 0 {
-			filled = intValue(int192{}, list[i].Quantity.scale)
+			filled = intValue(exact.Int{}, list[i].Quantity.scale)
 		}
 	}
 	for len(asked)+len(done) > 0 {
@@ -196,7 +198,7 @@ func mergeEvents(orders *Query, asked, done []Event) []Event {
 		e := (*from)[0]
 		*from = (*from)[1:]
 		if counts(e) {
-			filled.num.add(e.fills())
+			filled.num.Add(e.fills())
 		}
 		e.Filled = filled
 		if reported != "" && !hasFills {
@@ -241,7 +243,7 @@ func events(ctx context.Context, q *Query, named Pred, o LifecycleOptions, fill 
 			}
 			rec, err := r.Record(nil, i)
 			if err == nil { // an event is kept here and in the merged list
-				err = history.budget.Reserve(2*footprint[Event]() + int64(len(rec)))
+				err = history.budget.Reserve(2*budget.Footprint[Event]() + int64(len(rec)))
 			}
 			if err != nil {
 				return err

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -307,7 +308,7 @@ func (r *orderReport) join(t *orderTable) (bool, error) {
 		r.order = s.number
 		return false, nil
 	}
-	if err := t.states.extend(t.mem, int(t.count)+2); err != nil {
+	if err := t.states.Extend(t.mem, int(t.count)+2); err != nil {
 		return false, err
 	}
 	r.order = t.add(e).number
@@ -330,10 +331,10 @@ func (s *orderSearch) arrange(list []Event, orders map[recordPlace]int) []Event 
 	for i := range kept {
 		e := &kept[i]
 		if i == 0 || e.Order != kept[i-1].Order {
-			filled = intValue(int192{}, e.Quantity.scale)
+			filled = intValue(exact.Int{}, e.Quantity.scale)
 		}
 		if s.roles.kindOf(e.Record) == shapes.Execute {
-			filled.num.add(e.fills())
+			filled.num.Add(e.fills())
 		}
 		e.Filled = filled
 	}

@@ -3,6 +3,8 @@ package query
 import (
 	"cmp"
 	"slices"
+
+	"example.com/ledger/internal/base/exact"
 )
 
 // With LifecycleOptions.History, an order's fills stay as they are stored, and their amendments are listed too. Those
@@ -30,7 +32,7 @@ func withAmendments(events, amendments []Event) []Event {
 	type version struct {
 		time     int64
 		place    recordPlace
-		quantity int192
+		quantity exact.Int
 	}
 	compare := func(x, y version) int {
 		return cmp.Or(cmp.Compare(x.time, y.time), cmp.Compare(x.place.stream, y.place.stream),
@@ -55,8 +57,8 @@ func withAmendments(events, amendments []Event) []Event {
 			after.quantity = e.Quantity.num
 		}
 		e.Time = after.time
-		e.change = before.quantity.neg()
-		e.change.add(after.quantity)
+		e.change = before.quantity.Neg()
+		e.change.Add(after.quantity)
 		current[e.trade], versions = after, append(versions, after)
 		events = append(events, e)
 	}
@@ -81,7 +83,7 @@ func (e *Event) place() recordPlace {
 }
 
 // fills returns what a trade or an amendment adds to the order's filled quantity.
-func (e *Event) fills() int192 {
+func (e *Event) fills() exact.Int {
 	if e.Amendment != nil {
 		return e.change
 	}

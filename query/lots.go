@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"iter"
 	"math"
+
+	"example.com/ledger/internal/base/budget"
 )
 
 // A lot is a quantity at one price; the holding knows its direction.
@@ -33,7 +35,7 @@ func (p *lotPool) reserve(mem *Budget, n int) error {
 		return fmt.Errorf("%w: more than %d open lots", ErrTooMany, p.used)
 	}
 	for int64(len(p.pages))*pageLots < need {
-		if err := mem.Reserve(pageLots * footprint[lot]()); err != nil {
+		if err := mem.Reserve(pageLots * budget.Footprint[lot]()); err != nil {
 			return err
 		}
 		p.pages = append(p.pages, new([pageLots]lot))

@@ -3,6 +3,7 @@ package query
 import (
 	"fmt"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/stream"
 )
 
@@ -79,9 +80,9 @@ func (a *accounts) open(o *Opening) error {
 // open sets a holding to a position. It reports whether that is one of a.
 func (h *holding) open(a *accounts, lots *lotPool, p *Position) bool {
 	money := a.px + a.qty
-	var bought, sold, realised int192
+	var bought, sold, realised exact.Int
 	for _, x := range []struct {
-		to    *int192
+		to    *exact.Int
 		v     Value
 		scale uint8
 	}{
@@ -97,28 +98,28 @@ func (h *holding) open(a *accounts, lots *lotPool, p *Position) bool {
 	if h.traded[0].wide() != bought || h.traded[1].wide() != sold {
 		return false
 	}
-	h.paid = realised.neg()
-	h.paid.add(h.cost)
+	h.paid = realised.Neg()
+	h.paid.Add(h.cost)
 	h.trades = max(p.Trades, 0)
 	if a.method != FIFO {
 		return true
 	}
-	var quantity, cost int192
-	sign := int64(h.quantity.sign())
+	var quantity, cost exact.Int
+	sign := int64(h.quantity.Sign())
 	for _, l := range p.Lots {
 		px, pxOK := l.Price.scaled(a.px)
 		qty, qtyOK := l.Quantity.scaled(a.qty)
-		price, pxFits := px.int64()
-		n, qtyFits := qty.int64()
+		price, pxFits := px.Int64()
+		n, qtyFits := qty.Int64()
 		if !pxOK || !qtyOK || !pxFits || !qtyFits || n <= 0 || sign == 0 {
 			return false
 		}
-		quantity.addInt(sign * n)
-		cost.addMul(uint64(price), uint64(sign*n), true, true)
+		quantity.AddInt(sign * n)
+		cost.AddMul(uint64(price), uint64(sign*n), true, true)
 		lots.push(&h.lots, price, n)
 	}
 	ok := quantity == h.quantity && cost == h.cost
-	h.cost = int192{} // the lots have it
+	h.cost = exact.Int{} // the lots have it
 	return ok
 }
 

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"testing"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -86,7 +87,7 @@ func TestOpening(t *testing.T) {
 			t.Errorf("method %v, from record 450 on: %v\ngot  %v\nwant %v", o.Method, err, got, want[i])
 		}
 	}
-	bad := Opening{Seq: 450, Positions: []Position{{Account: 1, Quantity: intValue(int192Of(5), 0)}}}
+	bad := Opening{Seq: 450, Positions: []Position{{Account: 1, Quantity: intValue(exact.Of(5), 0)}}}
 	if _, err := ask(all, PositionOptions{Opening: &bad}); !errors.Is(err, ErrInvalid) {
 		t.Errorf("an opening without its lots: %v, want ErrInvalid", err)
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -81,13 +82,13 @@ func (b *listBook) enter(o shapes.OrderEvent) {
 
 // levels returns a side's levels, followed by an empty one.
 func (b *listBook) levels(side shapes.Side) (out []BookLevel) {
-	empty := BookLevel{Price: Value{scale: 8, digits: 8}, Quantity: intValue(int192{}, 8)}
+	empty := BookLevel{Price: Value{scale: 8, digits: 8}, Quantity: intValue(exact.Int{}, 8)}
 	for _, o := range b.side(side) {
-		if px := intValue(int192Of(o.Px), 8); len(out) == 0 || out[len(out)-1].Price != px {
+		if px := intValue(exact.Of(o.Px), 8); len(out) == 0 || out[len(out)-1].Price != px {
 			out = append(out, BookLevel{Price: px, Quantity: empty.Quantity})
 		}
 		out[len(out)-1].Orders++
-		out[len(out)-1].Quantity.num.addInt(o.Qty)
+		out[len(out)-1].Quantity.num.AddInt(o.Qty)
 	}
 	return append(out, empty)
 }

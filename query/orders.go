@@ -8,6 +8,7 @@ import (
 	"iter"
 	"math"
 
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -328,7 +329,7 @@ func (r *orderRun) keepRecord(s *orderState, e *orderEvent) {
 	for net := e.net; net != nil; net = net.before {
 		more.records = append(more.records, eventPlace{net.recordPlace, e.isFill})
 	}
-	r.uncharged += int64(cap(more.records)-before) * footprint[eventPlace]()
+	r.uncharged += int64(cap(more.records)-before) * budget.Footprint[eventPlace]()
 }
 
 // compareFill leaves an order undecided if a fill that names it has another symbol or side.
@@ -351,7 +352,7 @@ func (r *orderRun) finish(ctx context.Context) error {
 	isOneDay := true // all orders have the same session and day, so none can be the continuation of another
 	for s := range r.all {
 		r.settle(s, math.MaxUint32)
-		isOneDay = isOneDay && s.day == r.states.at(1).day && s.source == r.states.at(1).source
+		isOneDay = isOneDay && s.day == r.states.At(1).day && s.source == r.states.At(1).source
 	}
 	if r.holdsStates {
 		r.doubtFollowed()

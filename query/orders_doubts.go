@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/stream"
 )
@@ -83,7 +84,7 @@ func (l *doubtList) add(f *orderRun, isSought func(*orderState) bool) error {
 		}
 		isWhole := s.hasStart && s.notes&noteNamesake == 0 && l.since <= d.From && d.To <= l.until
 		if lacking > 0 && l.isOfOrders && isWhole {
-			d.Lacking = intValue(int192Of(lacking), f.qtyScale)
+			d.Lacking = intValue(exact.Of(lacking), f.qtyScale)
 		}
 		l.found[f.firsts[s.number]], l.ids[f.ids.keyOf(s.order)] = d, true
 	}

@@ -3,6 +3,7 @@ package query
 import (
 	"cmp"
 
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/shapes"
 )
@@ -398,7 +399,7 @@ func (t *orderTable) applyReportedFill(s *orderState, e *orderEvent) {
 		if more.amendment == nil || !e.net.precedes(more.amendment.moment) {
 			more.amendment = e.net
 		}
-		t.uncharged += footprint[amendedFill]()
+		t.uncharged += budget.Footprint[amendedFill]()
 	}
 	switch {
 	case e.isCopy() && e.flags&(fixrecord.Capture|fixrecord.Confirms) != 0:

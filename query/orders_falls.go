@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/format/roles"
 )
 
@@ -71,7 +72,7 @@ func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 		more.fall = &fallenState{report: more.report, terms: s.terms(), base: more.base, greatest: more.report.filled,
 			lowestEnd: math.MaxInt64, resemblesBust: !e.terms().differFrom(s.terms()), isProven: more.hasFallen}
 		more.fall.countTotal(more.report, false)
-		t.charge(s, footprint[fallenState]())
+		t.charge(s, budget.Footprint[fallenState]())
 	}
 	f := more.fall
 	f.countTotal(r, more.endsWithZero)

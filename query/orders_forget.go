@@ -3,6 +3,7 @@ package query
 import (
 	"slices"
 
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/base/keytable"
 )
 
@@ -46,7 +47,7 @@ func (s *orderState) eachName(visit func(table int, id *nameID)) {
 // clear removes all orders. The IDs stay in their tables with the same numbers, but belong to no order.
 func (t *orderTable) clear() {
 	for n := range t.count {
-		t.recycle(t.states.at(n + 1))
+		t.recycle(t.states.At(n + 1))
 	}
 	for _, names := range t.nameTables() {
 		for id := range uint32(names.Len()) {
@@ -60,7 +61,7 @@ func (t *orderTable) recycle(s *orderState) {
 	if s.more == nil {
 		return
 	}
-	t.uncharged -= int64(cap(s.more.records)) * footprint[eventPlace]()
+	t.uncharged -= int64(cap(s.more.records)) * budget.Footprint[eventPlace]()
 	if s.more.stateHistory != nil {
 		t.uncharged -= s.more.charged
 	}
@@ -127,7 +128,7 @@ func (t *orderTable) moveOrders(keep func(*orderState) bool) []uint32 {
 	clear(numbers)
 	kept, beforeGap := uint32(0), uint32(0)
 	for n := uint32(1); n <= t.count; n++ {
-		s := t.states.at(n)
+		s := t.states.At(n)
 		if s.number != n { // the order was merged into an earlier order
 			numbers[n] = numbers[s.number]
 			t.recycle(s)
@@ -144,7 +145,7 @@ func (t *orderTable) moveOrders(keep func(*orderState) bool) []uint32 {
 			beforeGap = kept
 		}
 		numbers[n], s.number = kept, kept
-		*t.states.at(kept), t.firsts[kept] = *s, t.firsts[n]
+		*t.states.At(kept), t.firsts[kept] = *s, t.firsts[n]
 	}
 	t.count, t.beforeGap, t.firsts = kept, beforeGap, t.firsts[:kept+1]
 	for _, marks := range t.clears {

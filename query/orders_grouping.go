@@ -458,7 +458,7 @@ func (r *orderRun) markNamesakes() error {
 			continue
 		}
 		if value, found := open.Find(t.ids.wordsOf(s.order)); found {
-			other := t.states.at(uint32(value[0]))
+			other := t.states.At(uint32(value[0]))
 			agrees := !differ(s.sym, other.sym) && !differ(s.account, other.account) && s.side == other.side
 			if other != s && agrees && (s.last >= other.entry || isOpen(s)) {
 				s.notes |= noteNamesake

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/shapes"
 )
 
@@ -248,7 +249,7 @@ func (t *orderTable) hold(s *orderState, held heldFill) {
 	}
 	before := cap(fills.list)
 	fills.list, fills.greatest = append(fills.list, held), max(fills.greatest, held.total)
-	t.charge(s, int64(cap(fills.list)-before)*footprint[heldFill]())
+	t.charge(s, int64(cap(fills.list)-before)*budget.Footprint[heldFill]())
 	unindexed := len(fills.list) - 1
 	if fills.index == nil && len(fills.list) > unindexedFillsMax {
 		fills.index, unindexed = &fillIndex{byTotal: map[int64][]int32{}, live: map[lastFill][]int32{}}, 0
@@ -274,7 +275,7 @@ func (t *orderTable) inheritFills(s, earlier *orderState) {
 func (t *orderTable) omit(e *orderEvent) {
 	if t.edits != nil {
 		t.edits.omitted = append(t.edits.omitted, e.recordPlace)
-		t.uncharged += 2 * footprint[recordPlace]()
+		t.uncharged += 2 * budget.Footprint[recordPlace]()
 	}
 }
 
@@ -293,7 +294,7 @@ func (t *orderTable) voidFills(s *orderState, e *orderEvent) {
 		rest, held.left, held.isVoid = rest-taken, held.left-taken, true
 		fills.index.addLive(held, place)
 		more.captured.filled -= taken
-		more.captured.value.addMul(uint64(held.px), uint64(-taken), true, true)
+		more.captured.value.AddMul(uint64(held.px), uint64(-taken), true, true)
 		if t.edits != nil && !isBookedBack {
 			t.edits.busts = append(t.edits.busts, reportedBust{bust: e.recordPlace, fill: held.recordPlace,
 				left: held.left * (held.qty / held.size())})

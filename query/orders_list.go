@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"example.com/ledger/internal/base/exact"
 )
 
 func (r *orderRun) list() *OrderList {
@@ -52,14 +54,14 @@ func (s *orderState) knowsFills() bool {
 func (r *orderRun) describe(o *Order, s *orderState) *Order {
 	// These helpers write through pointers, because copying the Values took a tenth of the time to list orders.
 	number := func(v *Value, n int64, scale uint8, isKnown bool) {
-		v.num, v.set, v.scale, v.digits = int192Of(n), isKnown, scale, scale
+		v.num, v.set, v.scale, v.digits = exact.Of(n), isKnown, scale, scale
 	}
 	field := func(v *Value, column int, n int64, isKnown bool) {
 		m := &r.own.members[column]
 		if null, ok := r.own.q.nulls[m.Name]; ok && column != ofSide {
 			isKnown, n = isKnown && n != 0, exchanged(n, null)
 		}
-		v.num, v.scale, v.digits = int192Bits(uint64(n), m.Kind.Signed()), m.Scale, m.Scale
+		v.num, v.scale, v.digits = exact.FromBits(uint64(n), m.Kind.Signed()), m.Scale, m.Scale
 		v.set = isKnown && m.Name != "" && !m.Kind.IsID()
 	}
 	o.ID, o.IDText = r.ids.describe(s.order, o.IDText[:0])
@@ -87,7 +89,7 @@ func (r *orderRun) describe(o *Order, s *orderState) *Order {
 	number(&o.Filled, s.filled, r.qtyScale, knowsFills)
 	o.Average = Value{}
 	if knowsFills && hasPrices && !hasSurplus && s.notes&(noteUnpriced|noteUnstored) == 0 {
-		o.Average = quotient(s.value, int192Of(s.filled), priced.Scale, priced.Scale+moreDigits)
+		o.Average = quotient(s.value, exact.Of(s.filled), priced.Scale, priced.Scale+moreDigits)
 	}
 	number(&o.Entry, s.entry, 0, s.hasStart)
 	number(&o.Last, s.lastEvent, 0, true)

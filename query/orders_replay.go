@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/stream"
 )
@@ -110,7 +111,7 @@ func (r *orderRun) retryStrays(ctx context.Context) error {
 // replaySorted is like replay, for records that are not stored in timestamp order. It sorts one time range at a time.
 func (r *orderRun) replaySorted(ctx context.Context) error {
 	const mostEvents = 1 << 18
-	size := int(min(max(r.softLimit()/16/footprint[orderEvent](), 1), mostEvents))
+	size := int(min(max(r.softLimit()/16/budget.Footprint[orderEvent](), 1), mostEvents))
 	starts, afterGaps, err := r.own.periods(ctx, size)
 	if err != nil {
 		return err
@@ -147,7 +148,7 @@ func (s *orderSource) periods(ctx context.Context, size int) (starts []int64, af
 			afterGaps[recordPlace{rows.Stream(0), rows.Seq(0)}], s.hasGap = true, false
 		}
 		for ; next < rows.Len(); next += stride {
-			if err := appendCharged(s.run.mem, &samples, rows.Bits(0)[next]); err != nil {
+			if err := budget.Append(s.run.mem, &samples, rows.Bits(0)[next]); err != nil {
 				return nil, nil, err
 			}
 		}
@@ -169,7 +170,7 @@ func (s *orderSource) periods(ctx context.Context, size int) (starts []int64, af
 
 // An eventSorter buffers the events of one time range, and applies them in timestamp order.
 type eventSorter struct {
-	events pagedList[orderEvent]
+	events budget.PagedList[orderEvent]
 	times  []timedIndex
 }
 
@@ -182,12 +183,12 @@ func (x *eventSorter) takeAll(ctx context.Context, r *orderRun, period *orderSou
 	x.times = x.times[:0]
 	for events, err := range period.batches(ctx) {
 		if err == nil {
-			err = x.events.extend(r.mem, len(x.times)+len(events))
+			err = x.events.Extend(r.mem, len(x.times)+len(events))
 		}
 		for i := 0; i < len(events) && err == nil; i++ {
 			index := uint32(len(x.times))
-			*x.events.at(index) = events[i]
-			err = appendCharged(r.mem, &x.times, timedIndex{events[i].ts, index})
+			*x.events.At(index) = events[i]
+			err = budget.Append(r.mem, &x.times, timedIndex{events[i].ts, index})
 		}
 		if err != nil {
 			return err
@@ -203,7 +204,7 @@ func (x *eventSorter) takeAll(ctx context.Context, r *orderRun, period *orderSou
 		if i == len(x.times)*7/8 {
 			r.markIdle()
 		}
-		if err := r.take(ctx, x.events.at(next.index)); err != nil {
+		if err := r.take(ctx, x.events.At(next.index)); err != nil {
 			return err
 		}
 	}

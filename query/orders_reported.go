@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
@@ -106,7 +107,7 @@ func (s *orderSource) addAmount(m schema.Member) amountColumn {
 		return amountColumn{}
 	}
 	s.fields = append(s.fields, m.Name)
-	factor, _ := powersOfTen[s.run.qtyScale-m.Scale].int64()
+	factor, _ := exact.PowersOfTen[s.run.qtyScale-m.Scale].Int64()
 	return amountColumn{at: len(s.fields) - 1, factor: factor, dropsSign: s.run.isCheck}
 }
 

@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
@@ -183,7 +184,7 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 			return nil, noField(q.s, role, 0)
 		}
 	}
-	s.qtyFactor, _ = powersOfTen[r.qtyScale-s.members[ofQuantity].Scale].int64()
+	s.qtyFactor, _ = exact.PowersOfTen[r.qtyScale-s.members[ofQuantity].Scale].Int64()
 	if err := q.refuseIDsBeside(s.fields, s.places[ofSide], s.places[ofKind]); err != nil {
 		return nil, err
 	}

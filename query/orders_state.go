@@ -6,6 +6,8 @@ import (
 	"math"
 	"math/bits"
 
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/shapes"
 )
 
@@ -74,12 +76,12 @@ func (n orderNotes) all(yield func(string) bool) {
 
 type fillTotal struct {
 	filled int64
-	value  int192
+	value  exact.Int
 }
 
 func (t *fillTotal) add(other fillTotal) {
 	t.filled += other.filled
-	t.value.add(other.value)
+	t.value.Add(other.value)
 }
 
 type orderState struct {
@@ -141,7 +143,7 @@ func (t *orderTable) rare(s *orderState) *rareOrderState {
 		*s.more = rareOrderState{}
 	default:
 		s.more = new(rareOrderState)
-		t.uncharged += footprint[rareOrderState]()
+		t.uncharged += budget.Footprint[rareOrderState]()
 	}
 	return s.more
 }
@@ -320,7 +322,7 @@ func (s *orderState) fill(total *fillTotal, e *orderEvent) {
 	}
 	s.lastEvent = max(s.lastEvent, net.ts)
 	total.filled += net.qty
-	total.value.addMul(uint64(net.px), uint64(net.qty), true, true)
+	total.value.AddMul(uint64(net.px), uint64(net.qty), true, true)
 }
 
 // merge combines two entries that have turned out to be the same order, and returns the result. s may be nil.

@@ -3,6 +3,7 @@ package query
 import (
 	"slices"
 
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/format/roles"
 )
 
@@ -39,7 +40,7 @@ func (t *orderTable) orderOfState(e *orderEvent) *orderState {
 		s = t.add(e)
 		t.rare(s).stateHistory = new(stateHistory)
 		s.more.fills.isRegular = e.order != 0 && !t.suspects.mayHave(t.ids.wordsOf(e.order))
-		t.charge(s, footprint[stateHistory]())
+		t.charge(s, budget.Footprint[stateHistory]())
 	}
 	if mayBeLate {
 		s.notes |= noteNamesake
@@ -123,7 +124,7 @@ func (t *orderTable) keepTerms(s *orderState, e *orderEvent) {
 	const termsMax = 16
 	if len(s.more.laterTerms) < termsMax && !s.hasHadTerms(e) {
 		s.more.laterTerms = append(s.more.laterTerms, e.terms())
-		t.charge(s, 2*footprint[orderTerms]())
+		t.charge(s, 2*budget.Footprint[orderTerms]())
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -86,8 +87,8 @@ type orderTable struct {
 	orderRules
 	mem          *Budget
 	ids, clients *nameTable
-	shared       map[sharedName]uint64 // earlier orders whose ID was reused, as day<<32 | order number; 0 means none
-	states       pagedList[orderState] // indexed from 1
+	shared       map[sharedName]uint64        // earlier orders whose ID was reused, as day<<32 | order number; 0 means none
+	states       budget.PagedList[orderState] // indexed from 1
 	count        uint32
 	today        uint32                   // the trading day of the last event, as YYYYMMDD
 	beforeGap    uint32                   // orders numbered up to this value may have lost records to retention
@@ -143,7 +144,7 @@ type orderMark struct {
 
 func (t *orderTable) all(yield func(*orderState) bool) {
 	for n := range t.count {
-		if s := t.states.at(n + 1); s.number == n+1 && !yield(s) {
+		if s := t.states.At(n + 1); s.number == n+1 && !yield(s) {
 			return
 		}
 	}
@@ -152,7 +153,7 @@ func (t *orderTable) all(yield func(*orderState) bool) {
 // add creates an order from its first event. orderOf has already reserved the space.
 func (t *orderTable) add(e *orderEvent) *orderState {
 	t.count++
-	s := t.states.at(t.count)
+	s := t.states.At(t.count)
 	*s = orderState{number: t.count, source: e.source, side: e.side, sidePlace: e.sidePlace,
 		entry: e.ts, last: e.ts, lastEvent: e.ts,
 		firstFill: math.MaxInt64, day: e.day}
@@ -173,7 +174,7 @@ func (t *orderTable) owner(names *nameTable, id nameID) (*orderState, uint32) {
 // resolve decodes a nameTable value into an order and a day. For a merged order, it returns the survivor.
 func (t *orderTable) resolve(value uint64) (*orderState, uint32) {
 	for n := uint32(value); n != 0; {
-		s := t.states.at(n)
+		s := t.states.At(n)
 		if s.number == n {
 			return s, uint32(value >> 32)
 		}
@@ -322,7 +323,7 @@ func (s *orderState) mayWorkOn(day uint32) bool {
 
 // orderOf returns the order of an event, or nil if it has none.
 func (t *orderTable) orderOf(e *orderEvent) (*orderState, error) {
-	if err := t.states.extend(t.mem, int(t.count)+2); err != nil {
+	if err := t.states.Extend(t.mem, int(t.count)+2); err != nil {
 		return nil, err
 	}
 	switch {
@@ -348,7 +349,7 @@ func (t *orderTable) orderOf(e *orderEvent) (*orderState, error) {
 		if s != nil {
 			mark.order = s.number
 		}
-		if err := appendCharged(t.mem, &t.entries, mark); err != nil {
+		if err := budget.Append(t.mem, &t.entries, mark); err != nil {
 			return nil, err
 		}
 	}
@@ -432,12 +433,12 @@ func (t *orderTable) orderOfFill(e *orderEvent) (*orderState, error) {
 			return nil, nil
 		}
 		if found {
-			return t.states.at(t.entries[i].order), nil
+			return t.states.At(t.entries[i].order), nil
 		}
 	} else if s := t.claim(t.ids, e.order, e).order; s != nil {
 		return s, nil
 	}
-	return nil, appendCharged(t.mem, &t.strays, *e)
+	return nil, budget.Append(t.mem, &t.strays, *e)
 }
 
 // applyClears cancels an order if a Clear record emptied its book after the order was entered.

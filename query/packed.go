@@ -4,6 +4,7 @@ import (
 	"math"
 	"unsafe"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
 	"example.com/ledger/internal/base/packed"
 )
@@ -120,14 +121,14 @@ func compareBlock(v *packed.View, x set, all span, base uint64, m *[packed.Block
 
 // dotPacked is dotSum for complete blocks of two packed columns whose differences are
 // small enough. With a = x+A and b = y+B, Σab is Σxy + A·Σb + B·Σx.
-func (c *cursor) dotPacked(s step, mask []uint64, slots []int192) bool {
+func (c *cursor) dotPacked(s step, mask []uint64, slots []exact.Int) bool {
 	b := c.b
 	p, q := b.col(s.a), b.col(s.b)
 	if !b.complete() || !p.from.Packed() || !q.from.Packed() || p.kind.Size() != q.kind.Size() ||
 		!fits(c.largest(s.b, math.MaxInt64/packed.Block), 1, packed.Block) {
 		return false
 	}
-	var dot, sum int192
+	var dot, sum exact.Int
 	for i := 0; i < b.n; i += packed.Block {
 		n, of := packed.Block, (*[packed.Block / 64]uint64)(nil)
 		if mask != nil {
@@ -142,14 +143,14 @@ func (c *cursor) dotPacked(s step, mask []uint64, slots []int192) bool {
 			return false
 		}
 		sy += int64(n) * v.Base()
-		sum.addInt(sy)
-		dot.addInt(xy)
-		dot.addMul(uint64(u.Base()), uint64(sy), p.kind.Signed(), true)
-		dot.addMul(uint64(v.Base()), uint64(sx), q.kind.Signed(), true)
+		sum.AddInt(sy)
+		dot.AddInt(xy)
+		dot.AddMul(uint64(u.Base()), uint64(sy), p.kind.Signed(), true)
+		dot.AddMul(uint64(v.Base()), uint64(sx), q.kind.Signed(), true)
 	}
-	slots[s.x].add(dot)
+	slots[s.x].Add(dot)
 	if s.y >= 0 {
-		slots[s.y].add(sum)
+		slots[s.y].Add(sum)
 	}
 	return true
 }

@@ -3,6 +3,8 @@ package query
 import (
 	"slices"
 	"strings"
+
+	"example.com/ledger/internal/base/exact"
 )
 
 // opensOperand reports whether the next bracket holds arithmetic rather than a condition.
@@ -287,9 +289,9 @@ func (c *comparand) resolve(e *expr) (*expr, error) {
 	case err != nil:
 		return nil, err
 	case l.form == formInt:
-		e.value = intValue(int192{l.mag}, 0)
+		e.value = intValue(exact.Int{l.mag}, 0)
 	case named:
-		e.value = intValue(int192{code}, 0)
+		e.value = intValue(exact.Int{code}, 0)
 	case f.id == colTime:
 		if !relative {
 			if _, msg := readBound(l.text, c.scope.Schema.Unit(), false); msg != "" {
@@ -297,7 +299,7 @@ func (c *comparand) resolve(e *expr) (*expr, error) {
 			}
 		}
 		ts, err := ParseBound(c.scope.Schema.Unit(), l.text)
-		e.value = intValue(int192Of(ts), 0)
+		e.value = intValue(exact.Of(ts), 0)
 		return e, err
 	case f.unit != 0 && relative:
 		return nil, badAt(l.pos, "only ts compares with a relative time: give %s an absolute one", c.name)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/schema"
 )
 
@@ -154,11 +155,11 @@ func (p *parser) number(t token) (*expr, error) {
 	if v, err := ParseValue(text); err == nil && v.set {
 		e.value = v
 	} else if n, ok := readHex(text); ok {
-		e.value = intValue(int192{n}, 0)
+		e.value = intValue(exact.Int{n}, 0)
 	} else if duration, ok := readDuration(text); ok {
 		e.value = durationValue(duration, unit)
 	} else if ts, err := ParseTime(unit, inFull(text, unit)); err == nil {
-		e.value = intValue(int192Of(ts), 0)
+		e.value = intValue(exact.Of(ts), 0)
 	} else {
 		return nil, badAt(t.pos, "%v is not a number, a duration or a time", t)
 	}
@@ -197,5 +198,5 @@ func durationValue(d time.Duration, u schema.Unit) Value {
 			scale++
 		}
 	}
-	return intValue(int192Of(int64(d)), scale)
+	return intValue(exact.Of(int64(d)), scale)
 }

@@ -4,13 +4,14 @@ import (
 	"math"
 	"math/bits"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
 	"example.com/ledger/schema"
 )
 
 // plain runs the steps over records [lo, hi) of the open segment for which t
 // holds, without grouping.
-func (c *cursor) plain(lo, hi int, t *tree, steps []step, slots []int192) error {
+func (c *cursor) plain(lo, hi int, t *tree, steps []step, slots []exact.Int) error {
 	b := c.b
 	for i, end := lo, 0; i < hi; i = end {
 		end = b.windowEnd(i, hi)
@@ -28,7 +29,7 @@ func (c *cursor) plain(lo, hi int, t *tree, steps []step, slots []int192) error 
 				mask = nil
 			}
 		}
-		slots[0].addInt(int64(count))
+		slots[0].AddInt(int64(count))
 		for _, s := range steps {
 			c.step(s, mask, slots)
 		}
@@ -37,7 +38,7 @@ func (c *cursor) plain(lo, hi int, t *tree, steps []step, slots []int192) error 
 }
 
 // step runs one step over the window; a nil mask takes all of it.
-func (c *cursor) step(s step, mask []uint64, slots []int192) {
+func (c *cursor) step(s step, mask []uint64, slots []exact.Int) {
 	b := c.b
 	switch s.op {
 	case stepSum:
@@ -49,18 +50,18 @@ func (c *cursor) step(s step, mask []uint64, slots []int192) {
 	case stepFirst:
 		i := b.lo + b.endOf(mask, true)
 		if seq := b.rank(i); seq < slots[s.x][1] {
-			slots[s.x] = int192{b.at(s.a, i), seq}
+			slots[s.x] = exact.Int{b.at(s.a, i), seq}
 		}
 	case stepLast:
 		i := b.lo + b.endOf(mask, false)
 		if seq := b.rank(i); seq >= slots[s.x][1] {
-			slots[s.x] = int192{b.at(s.a, i), seq}
+			slots[s.x] = exact.Int{b.at(s.a, i), seq}
 		}
 	case stepEarliest, stepLatest:
 		best, first := &slots[s.x], b.rank(b.lo)
 		if c.part.sorted() {
 			i := b.lo + b.endOf(mask, s.op == stepEarliest)
-			x := int192{b.at(s.a, i), order(b.at(colTime, i), true), b.rank(i)}
+			x := exact.Int{b.at(s.a, i), order(b.at(colTime, i), true), b.rank(i)}
 			if before(&x, best) == (s.op == stepEarliest) {
 				*best = x
 			}
@@ -68,7 +69,7 @@ func (c *cursor) step(s step, mask []uint64, slots []int192) {
 		}
 		v, ts := b.values64(s.a), b.values64(colTime)
 		each(mask, b.n, func(i int) {
-			x := int192{v[i], order(ts[i], true), first + uint64(i)}
+			x := exact.Int{v[i], order(ts[i], true), first + uint64(i)}
 			if before(&x, best) == (s.op == stepEarliest) {
 				*best = x
 			}
@@ -77,7 +78,7 @@ func (c *cursor) step(s step, mask []uint64, slots []int192) {
 }
 
 // minMax widens the smallest and the largest value so far by those of the window.
-func (c *cursor) minMax(s step, mask []uint64, slots []int192) {
+func (c *cursor) minMax(s step, mask []uint64, slots []exact.Int) {
 	z, ok := c.b.span(s.a)
 	within := ok && (s.x < 0 || slots[s.x][0] <= z.lo) && (s.y < 0 || slots[s.y][0] >= z.hi)
 	if within {
@@ -192,35 +193,35 @@ func magnitude(s span, isSigned bool) uint64 {
 }
 
 // sum adds a column up.
-func (c *cursor) sum(id int, mask []uint64, to *int192) {
+func (c *cursor) sum(id int, mask []uint64, to *exact.Int) {
 	v := c.b.values(id)
 	isSigned := v.kind.Signed()
 	switch v.kind.Size() {
 	case 1:
-		to.addInt(sumOf(words[uint8](v), mask, isSigned))
+		to.AddInt(sumOf(words[uint8](v), mask, isSigned))
 	case 2:
-		to.addInt(sumOf(words[uint16](v), mask, isSigned))
+		to.AddInt(sumOf(words[uint16](v), mask, isSigned))
 	case 4:
-		to.addInt(sumOf(words[uint32](v), mask, isSigned))
+		to.AddInt(sumOf(words[uint32](v), mask, isSigned))
 	default:
 		if fits(c.largest(id, math.MaxInt64/uint64(v.n)), 1, v.n) {
-			to.addInt(sumOf(words[uint64](v), mask, isSigned))
+			to.AddInt(sumOf(words[uint64](v), mask, isSigned))
 			return
 		}
-		to.add(c.wideSum(words[uint64](v), mask, isSigned))
+		to.Add(c.wideSum(words[uint64](v), mask, isSigned))
 	}
 }
 
 // wideSum adds up values whose sum may exceed 64 bits. The sum of their upper halves and the
 // wrapped sum of the values determine it.
-func (c *cursor) wideSum(values, mask []uint64, isSigned bool) int192 {
+func (c *cursor) wideSum(values, mask []uint64, isSigned bool) exact.Int {
 	halves := sized(&c.b.register(0).narrow, len(values))
 	for i, x := range values {
 		halves[i] = order(x, isSigned)>>32 - order(0, isSigned)>>32
 	}
 	upper := sumOf(halves, mask, true)
-	sum := int192Of(upper).times(int192{1 << 32})
-	sum.add(int192{uint64(sumOf(values, mask, true) - upper<<32)})
+	sum := exact.Of(upper).Times(exact.Int{1 << 32})
+	sum.Add(exact.Int{uint64(sumOf(values, mask, true) - upper<<32)})
 	return sum
 }
 

@@ -3,6 +3,7 @@ package query
 import (
 	"slices"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/schema"
 )
 
@@ -51,7 +52,7 @@ type plan struct {
 	cut          *intervals // nil: none
 	accumulators []accumulator
 	aggs         []boundAgg
-	init         []int192 // what accumulators begin with
+	init         []exact.Int // what accumulators begin with
 	steps        []step
 	direct       directPlan
 	cols         []int  // that are read besides the condition's
@@ -133,17 +134,17 @@ func (p *plan) complete() {
 // planInit sets what accumulators begin with.
 func (p *plan) planInit() {
 	n := len(p.accumulators)
-	p.init, p.offsets, p.initialRow = make([]int192, n), make([]int, n), make([]uint64, 0, 3*n)
+	p.init, p.offsets, p.initialRow = make([]exact.Int, n), make([]int, n), make([]uint64, 0, 3*n)
 	for i, x := range p.accumulators {
 		switch x.op {
 		case accMin:
-			p.init[i] = int192{^uint64(0), ^uint64(0), 1<<63 - 1}
+			p.init[i] = exact.Int{^uint64(0), ^uint64(0), 1<<63 - 1}
 		case accMax:
-			p.init[i] = int192{0, 0, 1 << 63}
+			p.init[i] = exact.Int{0, 0, 1 << 63}
 		case accFirst:
-			p.init[i] = int192{0, ^uint64(0)}
+			p.init[i] = exact.Int{0, ^uint64(0)}
 		case accEarliest:
-			p.init[i] = int192{0, ^uint64(0), ^uint64(0)}
+			p.init[i] = exact.Int{0, ^uint64(0), ^uint64(0)}
 		}
 		p.offsets[i] = p.width + len(p.initialRow)
 		p.initialRow = append(p.initialRow, p.init[i][:x.words()]...)
@@ -184,7 +185,7 @@ func (p *plan) accumulator(x accumulator) int {
 }
 
 // before compares the times, and then the numbers, of two values.
-func before(a, b *int192) bool { return a[1] < b[1] || a[1] == b[1] && a[2] < b[2] }
+func before(a, b *exact.Int) bool { return a[1] < b[1] || a[1] == b[1] && a[2] < b[2] }
 
 // A step is what is done with a block that needs no grouping. It fills up to two
 // accumulators in one pass; -1 is none.

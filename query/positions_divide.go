@@ -114,7 +114,7 @@ func (p *positionRun) openShards(x *shuffle) ([]bookedShard, error) {
 		if p.empty.instrument >= 0 {
 			key = fold(key, opened.Instrument)
 		}
-		if err := appendCharged(x.inputs[0].buffers, &openings[shardOf(key, x.shards)].Positions, opened); err != nil {
+		if err := budget.Append(x.inputs[0].buffers, &openings[shardOf(key, x.shards)].Positions, opened); err != nil {
 			return nil, err
 		}
 	}

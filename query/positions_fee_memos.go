@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -225,10 +226,10 @@ func (f memoFees) divide(fee int64, fills []*chainLink) {
 	for _, l := range fills {
 		whole += weight(l)
 	}
-	rest := int192Of(fee)
+	rest := exact.Of(fee)
 	for _, l := range fills {
 		share := takeShare(&rest, weight(l), whole)
-		part, _ := share.int64() // it is at most the fee
+		part, _ := share.Int64() // it is at most the fee
 		f[l.place()] += part
 		whole -= weight(l)
 	}

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/schema"
 )
 
@@ -44,15 +45,15 @@ func parseFeeSum(s *schema.Schema, text string) (sum feeSum, _ error) {
 
 // total adds up the stored values of the fields. It reports whether the result fits.
 func (s *feeSum) total(value func(field int) int64) (int64, bool) {
-	var sum int192
+	var sum exact.Int
 	for i, factor := range s.factors {
 		v := value(i)
 		if v < 0 && !s.fields[i].Kind.Signed() {
 			return math.MaxInt64, false
 		}
-		sum.addMul(uint64(v), uint64(factor), true, true)
+		sum.AddMul(uint64(v), uint64(factor), true, true)
 	}
-	return sum.int64()
+	return sum.Int64()
 }
 
 // stated holds for the records that have a fee.

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/exact"
 )
 
 // Fees are those of a Position, in the units of their field. They have its decimals, and at least 8.
@@ -37,12 +38,12 @@ type feeHolding struct {
 	lots           []feeLot // from first on; with AverageCost at most one
 	first          int
 	short          bool
-	paid, realised int192
+	paid, realised exact.Int
 }
 
 type feeLot struct {
 	lot
-	fee int192
+	fee exact.Int
 }
 
 func newFeeBook(mem *Budget, method CostMethod, column int, sum feeSum) *feeBook {
@@ -109,14 +110,14 @@ func (b *feeBook) holding(id uint32) (_ *feeHolding, err error) {
 }
 
 // takeShare removes part/whole of a fee, and returns it.
-func takeShare(fee *int192, part, whole int64) int192 {
+func takeShare(fee *exact.Int, part, whole int64) exact.Int {
 	share := *fee
 	if part == whole {
-		*fee = int192{}
+		*fee = exact.Int{}
 		return share
 	}
 	removeShare(fee, uint64(part), uint64(whole))
-	share.add(fee.neg())
+	share.Add(fee.Neg())
 	return share
 }
 
@@ -126,22 +127,22 @@ func (b *feeBook) book(id uint32, px, qty, stored int64) error {
 	if err != nil {
 		return err
 	}
-	var fee int192
+	var fee exact.Int
 	addSignedProduct(&fee, stored, b.factor)
-	h.paid.add(fee)
+	h.paid.Add(fee)
 	size, isSale := max(qty, -qty), qty < 0
 	left := size
 	for left > 0 && h.first < len(h.lots) && h.short != isSale {
 		oldest := &h.lots[h.first]
 		closed := min(left, oldest.qty)
-		h.realised.add(takeShare(&oldest.fee, closed, oldest.qty))
+		h.realised.Add(takeShare(&oldest.fee, closed, oldest.qty))
 		left -= closed
 		oldest.qty -= closed
 		if oldest.qty == 0 {
 			h.first++
 		}
 	}
-	h.realised.add(takeShare(&fee, size-left, size))
+	h.realised.Add(takeShare(&fee, size-left, size))
 	if left == 0 {
 		return nil
 	}
@@ -159,7 +160,7 @@ func (b *feeBook) push(h *feeHolding, l feeLot) (err error) {
 			return fmt.Errorf("%w: a position is too large to average its fees", ErrInvalid)
 		}
 		all.qty += l.qty
-		all.fee.add(l.fee)
+		all.fee.Add(l.fee)
 		return nil
 	}
 	if h.lots, err = budget.Grow(b.mem, h.lots, 1); err != nil {
@@ -176,9 +177,9 @@ func (b *feeBook) open(id uint32, p *Position, px, qty uint8) error {
 		return err
 	}
 	fits := true
-	units := func(v Value, scale uint8, bits int) int192 {
+	units := func(v Value, scale uint8, bits int) exact.Int {
 		n, ok := v.scaled(scale)
-		fits = fits && (ok || v.IsNull()) && n.big().BitLen() <= bits
+		fits = fits && (ok || v.IsNull()) && n.Big().BitLen() <= bits
 		return n
 	}
 	const feeBits = 120 // leaves room for sums within the 128 of removeShare
@@ -187,7 +188,7 @@ func (b *feeBook) open(id uint32, p *Position, px, qty uint8) error {
 		given = *p.Fees
 	}
 	lots, fees := p.Lots, given.Lots
-	h.short = p.Quantity.num.sign() < 0
+	h.short = p.Quantity.num.Sign() < 0
 	if b.method == AverageCost {
 		lots, fees = []Lot{{Quantity: p.Quantity}}, []Value{given.Open}
 	}
@@ -202,12 +203,12 @@ func (b *feeBook) open(id uint32, p *Position, px, qty uint8) error {
 		if size == 0 {
 			continue
 		}
-		rest.add(opened.fee.neg())
+		rest.Add(opened.fee.Neg())
 		if err := b.push(h, opened); err != nil {
 			return err
 		}
 	}
-	if !fits || rest.sign() != 0 {
+	if !fits || rest.Sign() != 0 {
 		return fmt.Errorf("%w: the fees of the opening position of account %d in instrument %d do not fit its lots",
 			ErrInvalid, p.Account, p.Instrument)
 	}
@@ -219,11 +220,11 @@ func (b *feeBook) complete(p *Position, id uint32, px, qty uint8) {
 	h, withLots := &b.holdings[id], len(p.Lots) > 0
 	p.Fees = &Fees{Paid: intValue(h.paid, b.scale), Realised: intValue(h.realised, b.scale)}
 	p.Lots = nil
-	var open int192
+	var open exact.Int
 	for _, l := range h.lots[h.first:] {
-		open.add(l.fee)
+		open.Add(l.fee)
 		if withLots {
-			p.Lots = append(p.Lots, Lot{intValue(int192Of(l.px), px), intValue(int192Of(l.qty), qty)})
+			p.Lots = append(p.Lots, Lot{intValue(exact.Of(l.px), px), intValue(exact.Of(l.qty), qty)})
 			p.Fees.Lots = append(p.Fees.Lots, intValue(l.fee, b.scale))
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/shapes"
 )
 
@@ -71,16 +72,16 @@ func (a *accounts) position(id uint32, withLots bool) Position {
 		Account: key[0], Instrument: key[1], Trades: h.trades,
 		Quantity: intValue(h.quantity, a.qty),
 		Cost:     intValue(h.cost, a.px+a.qty),
-		Realised: intValue(h.paid.neg(), a.px+a.qty),
+		Realised: intValue(h.paid.Neg(), a.px+a.qty),
 		Bought:   intValue(h.traded[shapes.Buy].wide(), a.qty),
 		Sold:     intValue(h.traded[shapes.Sell].wide(), a.qty),
 	}
 	if withLots {
 		for l := range lots.all(h.lots) {
-			p.Lots = append(p.Lots, Lot{intValue(int192Of(l.px), a.px), intValue(int192Of(l.qty), a.qty)})
+			p.Lots = append(p.Lots, Lot{intValue(exact.Of(l.px), a.px), intValue(exact.Of(l.qty), a.qty)})
 		}
 	}
-	p.Realised.num.add(p.Cost.num)
+	p.Realised.num.Add(p.Cost.num)
 	if a.fees != nil {
 		a.fees.complete(&p, id, a.px, a.qty)
 	}
@@ -100,4 +101,4 @@ func (a *accounts) prefetch(id uint32) uint64 {
 }
 
 // WholeValue returns a number without decimals, such as an account or an instrument, as a Value.
-func WholeValue(n uint64) Value { return intValue(int192{n}, 0) }
+func WholeValue(n uint64) Value { return intValue(exact.Int{n}, 0) }

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"slices"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 )
@@ -153,7 +154,7 @@ func (l *Level) setSide(side int64, resting bool) {
 	if resting {
 		side ^= 1
 	}
-	l.Buy = intValue(int192{}, l.Volume.scale)
+	l.Buy = intValue(exact.Int{}, l.Volume.scale)
 	l.Sell = l.Buy
 	switch side {
 	case 0:
@@ -164,14 +165,14 @@ func (l *Level) setSide(side int64, resting bool) {
 }
 
 func (l *Level) add(o *Level) {
-	l.Volume.num.add(o.Volume.num)
-	l.Buy.num.add(o.Buy.num)
-	l.Sell.num.add(o.Sell.num)
+	l.Volume.num.Add(o.Volume.num)
+	l.Buy.num.Add(o.Buy.num)
+	l.Sell.num.Add(o.Sell.num)
 	l.Count += o.Count
 }
 
 func compareLevelKeys(a, b *Level) int {
-	return cmp.Or(slices.CompareFunc(a.Keys, b.Keys, Value.Cmp), a.Price.num.cmp(b.Price.num))
+	return cmp.Or(slices.CompareFunc(a.Keys, b.Keys, Value.Cmp), a.Price.num.Cmp(b.Price.num))
 }
 
 // stepOf returns the lowest price of the step that v is in.
@@ -181,17 +182,17 @@ func stepOf(v Value, tick int64, c column) Value {
 	}
 	if c.kind == schema.U64 {
 		u, _ := v.Uint64()
-		v.num = int192{u - u%uint64(tick)}
+		v.num = exact.Int{u - u%uint64(tick)}
 		return v
 	}
 	x, _ := v.Int64()
-	// Below the lowest int64 only by less than a tick: 192 bits hold it.
-	v.num = int192Of(x)
+	// Below the lowest Int64 only by less than a tick: 192 bits hold it.
+	v.num = exact.Of(x)
 	rest := x % tick
 	if rest < 0 {
 		rest += tick
 	}
-	v.num.addInt(-rest)
+	v.num.AddInt(-rest)
 	return v
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
 )
 
@@ -59,9 +60,9 @@ func (a *boundAgg) rank(count uint64) (rank, weight uint64) {
 	return bits.Div64(hi, lo, a.level.den[0])
 }
 
-func (a *boundAgg) interpolate(lower, upper int192, weight uint64) Value {
-	sum := lower.times(int192{a.level.den[0] - weight})
-	sum.add(upper.times(int192{weight}))
+func (a *boundAgg) interpolate(lower, upper exact.Int, weight uint64) Value {
+	sum := lower.Times(exact.Int{a.level.den[0] - weight})
+	sum.Add(upper.Times(exact.Int{weight}))
 	return quotient(sum, a.level.den, a.scale, a.digits)
 }
 
@@ -277,9 +278,9 @@ func (s *quantileSearch) finishAmong(id uint32, offsets []uint64) {
 func (s *quantileSearch) finish(id uint32, lower, upper uint64) {
 	g := &s.groups[id]
 	least := s.a.extreme(s.g, id, 0)
-	a, b := int192{g.base + lower - least[0]}, int192{g.base + upper - least[0]}
-	a.add(least)
-	b.add(least)
+	a, b := exact.Int{g.base + lower - least[0]}, exact.Int{g.base + upper - least[0]}
+	a.Add(least)
+	b.Add(least)
 	_, weight := s.agg.rank(s.g.words(id, s.a.count)[0])
 	s.agg.values[id] = s.agg.interpolate(a, b, weight)
 	g.step, g.spread = searchDone, 0

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
 	"example.com/ledger/internal/base/keytable"
 )
@@ -17,10 +18,10 @@ import (
 // Groups rank by their largest value, and equal ones by their lower key, as in Top.
 type ranking struct {
 	term    *term
-	null    int192   // the value that ranks like null
-	keys    []column // the words of a key
-	idWords []int    // those that are parts of IDs
-	size    int      // the number of groups to find
+	null    exact.Int // the value that ranks like null
+	keys    []column  // the words of a key
+	idWords []int     // those that are parts of IDs
+	size    int       // the number of groups to find
 	mem     *Budget
 
 	// table has the best groups so far, and up to as many others. Its keys are sort words: see sortWord.
@@ -33,31 +34,31 @@ type ranking struct {
 	vector   vector
 	estimate estimate
 
-	queued  [][]uint64 // the keys of records that rank before last, by word
-	values  []int192   // of the same records
-	columns [][]uint64 // scratch
-	key     []uint64   // scratch
-	at, ids []uint32   // scratch
+	queued  [][]uint64  // the keys of records that rank before last, by word
+	values  []exact.Int // of the same records
+	columns [][]uint64  // scratch
+	key     []uint64    // scratch
+	at, ids []uint32    // scratch
 
 	mask, tied, early []uint64 // scratch
 }
 
 // A rank is the place of a group in a ranking.
 type rank struct {
-	value int192
+	value exact.Int
 	key   []uint64
 }
 
 // compare is negative if r comes first.
 func (r rank) compare(o rank) int {
-	if c := o.value.cmp(r.value); c != 0 {
+	if c := o.value.Cmp(r.value); c != 0 {
 		return c
 	}
 	return slices.Compare(r.key, o.key)
 }
 
 // lowest ranks after every value that a term can have.
-var lowest = int192{0, 0, 1 << 63}
+var lowest = exact.Int{0, 0, 1 << 63}
 
 // queuedMin is the least number of records that are added to the table together.
 const queuedMin = 64
@@ -66,7 +67,7 @@ func newRanking(p *plan, a *boundAgg, size int) *ranking {
 	r := &ranking{term: a.argument, null: lowest, keys: p.keys, idWords: idWordsOf(p.by), size: size,
 		mem: p.mem.Step()}
 	if a.adds() {
-		r.null = int192{} // the sum of no values
+		r.null = exact.Int{} // the sum of no values
 	}
 	r.table = keytable.New(len(r.keys), lowest[:], r.mem)
 	r.queued = make([][]uint64, len(r.keys))
@@ -84,17 +85,17 @@ func (r *ranking) sortWord(c int, word uint64) uint64 {
 }
 
 // bound returns the largest value in the cursor's part, if its footer has it.
-func (r *ranking) bound(c *cursor) (int192, bool) {
+func (r *ranking) bound(c *cursor) (exact.Int, bool) {
 	field := r.boundedField()
 	if field == nil {
-		return int192{}, false
+		return exact.Int{}, false
 	}
 	z, ok := c.known(field.col)
 	signed := field.kind.Signed()
 	if r.term.op == xNegate {
-		return int192Bits(order(z.lo, signed), signed).neg(), ok
+		return exact.FromBits(order(z.lo, signed), signed).Neg(), ok
 	}
-	return int192Bits(order(z.hi, signed), signed), ok
+	return exact.FromBits(order(z.hi, signed), signed), ok
 }
 
 // boundedField returns the field without nulls that the term is or negates, or else nil.
@@ -119,7 +120,7 @@ func (r *ranking) excludes(c *cursor) bool {
 		return false
 	}
 	if largest != r.last.value {
-		return largest.cmp(r.last.value) < 0
+		return largest.Cmp(r.last.value) < 0
 	}
 	return !slices.Contains(r.idWords, 0) && c.bound(r.keys[0].id).lo > r.last.key[0]
 }
@@ -130,12 +131,12 @@ func (r *ranking) arrange(c *cursor, parts []part) {
 	if r.boundedField() == nil || slices.ContainsFunc(parts, func(p part) bool { return p.Remote() }) {
 		return
 	}
-	largest := make(map[uint64]int192, len(parts))
+	largest := make(map[uint64]exact.Int, len(parts))
 	for i := range parts {
 		c.enter(&parts[i])
 		largest[uint64(parts[i].First)], _ = r.bound(c) // without a bound, any place is right
 	}
-	slices.SortStableFunc(parts, func(a, b part) int { return largest[uint64(b.First)].cmp(largest[uint64(a.First)]) })
+	slices.SortStableFunc(parts, func(a, b part) int { return largest[uint64(b.First)].Cmp(largest[uint64(a.First)]) })
 }
 
 // add considers the selected records of the window.
@@ -153,7 +154,7 @@ func (r *ranking) add(b *block, sel []uint32) error {
 		if !ok {
 			value = r.null
 		}
-		if r.last.key != nil && value.cmp(r.last.value) < 0 {
+		if r.last.key != nil && value.Cmp(r.last.value) < 0 {
 			continue
 		}
 		if err := r.consider(value, i); err != nil {
@@ -165,7 +166,7 @@ func (r *ranking) add(b *block, sel []uint32) error {
 
 // contenders returns the positions of the values that may rank before the last group's, and a function that
 // returns a value unless it is null.
-func (r *ranking) contenders(b *block, sel []uint32) ([]uint32, func(int) (int192, bool)) {
+func (r *ranking) contenders(b *block, sel []uint32) ([]uint32, func(int) (exact.Int, bool)) {
 	if r.wide && r.last.key != nil {
 		r.estimate = b.estimate(r.term, sel, 0)
 		return r.estimatedContenders(), r.estimate.exact
@@ -175,7 +176,7 @@ func (r *ranking) contenders(b *block, sel []uint32) ([]uint32, func(int) (int19
 	r.wide = v.wide != nil
 	n := v.len()
 	mask := sized(&r.mask, kernel.Words(n))
-	least, fits := r.last.value.int64()
+	least, fits := r.last.value.Int64()
 	if r.last.key == nil || !fits || r.wide || v.null != nil && r.nullContends() {
 		kernel.FillMask(mask, n)
 	} else {
@@ -189,7 +190,7 @@ func (r *ranking) contenders(b *block, sel []uint32) ([]uint32, func(int) (int19
 }
 
 // nullContends reports whether a null may rank before the last group.
-func (r *ranking) nullContends() bool { return r.null.cmp(r.last.value) >= 0 }
+func (r *ranking) nullContends() bool { return r.null.Cmp(r.last.value) >= 0 }
 
 // clearLaterTies clears the bits of the records that have the last group's value, and a higher first word of the key.
 func (r *ranking) clearLaterTies(mask, values, firstWords []uint64) {
@@ -218,7 +219,7 @@ func (r *ranking) estimatedContenders() []uint32 {
 }
 
 // consider queues selected record i, unless it ranks after the last group.
-func (r *ranking) consider(value int192, i uint32) error {
+func (r *ranking) consider(value exact.Int, i uint32) error {
 	for c, column := range r.columns {
 		r.key[c] = r.sortWord(c, column[i])
 	}
@@ -256,8 +257,8 @@ func (r *ranking) insert() error {
 		return err
 	}
 	for i, id := range ids {
-		largest := (*int192)(r.table.Value(id))
-		if r.values[i].cmp(*largest) > 0 {
+		largest := (*exact.Int)(r.table.Value(id))
+		if r.values[i].Cmp(*largest) > 0 {
 			*largest = r.values[i]
 		}
 	}
@@ -316,16 +317,16 @@ func (r *ranking) queueBest() error {
 }
 
 func (r *ranking) rankOf(id uint64) rank {
-	return rank{int192(r.table.Value(uint32(id))), r.table.Key(uint32(id))}
+	return rank{exact.Int(r.table.Value(uint32(id))), r.table.Key(uint32(id))}
 }
 
-// saturated returns the order number of the int64 that is nearest to x.
-func saturated(x int192) uint64 {
-	n, fits := x.int64()
+// saturated returns the order number of the Int64 that is nearest to x.
+func saturated(x exact.Int) uint64 {
+	n, fits := x.Int64()
 	switch {
 	case fits:
 		return order(uint64(n), true)
-	case x.sign() < 0:
+	case x.Sign() < 0:
 		return 0
 	}
 	return math.MaxUint64

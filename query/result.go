@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/schema"
 )
@@ -179,7 +180,7 @@ func (r *Result) key(group uint32, column int) Value {
 	word := r.g.table.Key(group)[r.p.keyWord(column)]
 	if r.p.cut != nil && column == 0 {
 		from, _ := r.p.cut.bounds(int64(word))
-		return intValue(int192Of(from), 0)
+		return intValue(exact.Of(from), 0)
 	}
 	c := r.Columns[column]
 	if c.Kind.IsID() {

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/schema"
 )
@@ -52,7 +53,7 @@ func (a *boundAgg) rounded(g *groups, ids []uint32, dst []int64) bool {
 	switch f := a.formula; {
 	case shift == 0:
 		return a.integers(g, ids, dst)
-	case a.divisor != int192{}:
+	case a.divisor != exact.Int{}:
 		return false
 	case a.fn == fnAvg && g.readSums(a.from[0], ids, dst):
 		g.readSums(a.count, ids, divisors[:])
@@ -65,7 +66,7 @@ func (a *boundAgg) rounded(g *groups, ids []uint32, dst []int64) bool {
 	if shift > schema.ScaleMax {
 		return false
 	}
-	factor := int64(powersOfTen[shift][0])
+	factor := int64(exact.PowersOfTen[shift][0])
 	limit := math.MaxInt64 / factor
 	for i, x := range dst[:len(ids)] {
 		if divisors[i] <= 0 || x > limit || x < -limit {
@@ -92,12 +93,12 @@ func (f *formula) integers(g *groups, ids []uint32, dst []int64) bool {
 	return ok
 }
 
-// readSums reports whether the sums or counts fit int64, and copies them if so.
+// readSums reports whether the sums or counts fit Int64, and copies them if so.
 func (g *groups) readSums(acc int, ids []uint32, dst []int64) bool {
 	g.lane(acc).read(ids, dst, 0)
 	for i := 0; g.excess != nil && g.excess[acc] != nil && i < len(ids); i++ {
 		var fits bool
-		if dst[i], fits = g.total(ids[i], acc).int64(); !fits {
+		if dst[i], fits = g.total(ids[i], acc).Int64(); !fits {
 			return false
 		}
 	}
@@ -200,6 +201,6 @@ func (t *groupTest) limit() (int64, bool) {
 		return 0, false
 	}
 	stored, exact := intValue(t.right.k.num, t.right.scale).scaled(t.left.digits)
-	limit, fits := stored.int64()
+	limit, fits := stored.Int64()
 	return limit, exact && fits
 }

@@ -1,5 +1,7 @@
 package query
 
+import "example.com/ledger/internal/base/exact"
+
 const cellBatch = 64
 
 // A cellReader is a faster Result.At for one goroutine that reads rows in rising order.
@@ -41,7 +43,7 @@ func (r *cellReader) read(v *Value, column int) {
 	}
 	n, scale := c.values[r.row-r.from], r.Columns[column].Scale
 	v.num[0], v.num[1], v.num[2] = uint64(n), uint64(n>>63), uint64(n>>63)
-	v.den, v.set, v.scale, v.digits = int192{}, true, scale, scale
+	v.den, v.set, v.scale, v.digits = exact.Int{}, true, scale, scale
 }
 
 // word returns a time, a count or a sequence number.

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/schema"
 )
 
@@ -78,10 +79,10 @@ func (q *Query) revisit(ctx context.Context, g *groups) error {
 func (a *boundAgg) ranks() bool { return a.fn == fnMedian || a.fn == fnQuantile }
 
 // extent returns a group's number of values, the smallest, and the distance to the largest.
-func (r *revisit) extent(id uint32) (count uint64, least, spread int192) {
+func (r *revisit) extent(id uint32) (count uint64, least, spread exact.Int) {
 	if count = r.g.words(id, r.a.count)[0]; count > 0 {
 		least, spread = r.a.extreme(r.g, id, 0), r.a.extreme(r.g, id, 1)
-		spread.add(least.neg())
+		spread.Add(least.Neg())
 	}
 	return count, least, spread
 }
@@ -96,7 +97,7 @@ func (r *revisit) run(aggs []*boundAgg) error {
 	narrow := true // the lowest word identifies a value within its group
 	for id := range r.g.len() {
 		count, least, spread := r.extent(id)
-		if r.total += count; r.a.wide && r.a.fn != fnDistinct && max(least.length(), spread.length()) > 125 {
+		if r.total += count; r.a.wide && r.a.fn != fnDistinct && max(least.Length(), spread.Length()) > 125 {
 			return ErrOverflow
 		}
 		narrow = narrow && spread[1]|spread[2] == 0
@@ -243,7 +244,7 @@ func (r *revisit) scanWords(d division, f wordVisitor) error {
 
 // A sample is one record's value.
 type sample struct {
-	value   int192
+	value   exact.Int
 	ts      int64
 	arrival int
 }
@@ -282,11 +283,11 @@ func (a *boundAgg) ofSamples(s []sample) Value {
 	if a.fn == fnTWAP {
 		return a.twapOf(s)
 	}
-	slices.SortFunc(s, func(x, y sample) int { return x.value.cmp(y.value) })
+	slices.SortFunc(s, func(x, y sample) int { return x.value.Cmp(y.value) })
 	switch {
 	case a.fn == fnDistinct:
 		different := slices.CompactFunc(s, func(x, y sample) bool { return x.value == y.value })
-		return intValue(int192Of(int64(len(different))), 0)
+		return intValue(exact.Of(int64(len(different))), 0)
 	case len(s) == 0:
 		return Value{scale: a.scale, digits: a.digits}
 	}

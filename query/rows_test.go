@@ -72,7 +72,7 @@ func TestRowsAgainstNaive(t *testing.T) {
 					rec := recs[want[at]*s.Width():][:s.Width()]
 					for c, name := range cols {
 						v := r.At(i, c)
-						if v.scale = 0; v.num.big().Cmp(naiveValue(s, rec, name)) != 0 ||
+						if v.scale = 0; v.num.Big().Cmp(naiveValue(s, rec, name)) != 0 ||
 							r.Bits(c)[i] != int64(v.num[0]) {
 							t.Fatalf("record %d: %s is %v, want %v", want[at], name, v,
 								naiveValue(s, rec, name))

@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/exact"
 )
 
 // scan adds the records of a part to the groups. It reports whether it had to read
@@ -36,12 +37,12 @@ func (w *worker) fromBounds() (bool, error) {
 	if len(w.stepsLeft(slots)) > 0 {
 		return false, nil
 	}
-	slots[0] = int192Of(int64(w.part.Len()))
+	slots[0] = exact.Of(int64(w.part.Len()))
 	return true, w.groups.add(nil, slots)
 }
 
 // stepsLeft sets the extremes that a whole part's bounds give, and returns the other steps.
-func (w *worker) stepsLeft(slots []int192) []step {
+func (w *worker) stepsLeft(slots []exact.Int) []step {
 	w.steps = w.steps[:0]
 	for _, s := range w.p.steps {
 		z, ok := span{}, s.op == stepMinMax
@@ -94,7 +95,7 @@ func (w *worker) single(lo, hi int, t *tree, key []uint64) error {
 	if err := w.plain(lo, hi, t, steps, slots); err != nil {
 		return err
 	}
-	if slots[0] == (int192{}) {
+	if slots[0] == (exact.Int{}) {
 		return nil
 	}
 	return w.groups.add(key, slots)

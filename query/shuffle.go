@@ -122,7 +122,7 @@ func (x *shuffle) add(e *execution, keys, cols []int) (*shuffleInput, error) {
 		err := e.listSnapshot(in.hand(0).worker, i, func() error {
 			before := len(pieces)
 			pieces, e.parts = f.cut(pieces, e.parts), e.parts[:0]
-			return in.buffers.Reserve(int64(len(pieces)-before) * footprint[part]())
+			return in.buffers.Reserve(int64(len(pieces)-before) * budget.Footprint[part]())
 		})
 		if err != nil {
 			return nil, x.failure(err)

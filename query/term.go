@@ -5,13 +5,14 @@ import (
 	"math"
 	"math/big"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/schema"
 )
 
 // Limits of magnitudes. They leave room for the rounding of the float64 estimates.
 const (
-	narrowMax = 0.99 * (1 << 63)  // fits int64
-	wideMax   = 0.99 * (1 << 191) // fits int192
+	narrowMax = 0.99 * (1 << 63)  // fits Int64
+	wideMax   = 0.99 * (1 << 191) // fits Int
 )
 
 // A term computes an integer from a record. Binding proves that it cannot overflow 192 bits.
@@ -20,8 +21,8 @@ type term struct {
 	a, b  *term
 	col   int // of xField; of xJoined, the index in the join's fields
 	kind  schema.Kind
-	null  *int64 // the field's value that means null
-	k     int192 // of xNumber
+	null  *int64    // the field's value that means null
+	k     exact.Int // of xNumber
 	cond  *tree
 	codes translation
 
@@ -30,7 +31,7 @@ type term struct {
 	nullable bool
 }
 
-func constantTerm(k int192) *term { return &term{op: xNumber, k: k, max: k.approximate(), size: 1} }
+func constantTerm(k exact.Int) *term { return &term{op: xNumber, k: k, max: k.Approximate(), size: 1} }
 
 func columnTerm(c column) *term {
 	return &term{op: xField, col: c.id, kind: c.kind, max: float64(magnitude(domain(c.kind), c.kind.Signed())), size: 1}
@@ -99,7 +100,7 @@ func (t *term) factored() *term {
 	return t
 }
 
-func (t *term) isZero() bool { return t.op == xNumber && t.k == int192{} }
+func (t *term) isZero() bool { return t.op == xNumber && t.k == exact.Int{} }
 
 func (t *term) hasNarrowFactors() bool { return t.op == '*' && t.a.narrow() && t.b.narrow() }
 
@@ -108,10 +109,10 @@ func (t *term) scaledBy(k *big.Int) *term {
 	switch {
 	case k.BitLen() == 1:
 		return t
-	case k.BitLen() > bitsMax:
+	case k.BitLen() > exact.BitsMax:
 		return &term{op: xNumber, max: math.Inf(1)}
 	}
-	return product(t, constantTerm(int192Big(k)))
+	return product(t, constantTerm(exact.FromBig(k)))
 }
 
 // check refuses a term that is too long or could overflow.
@@ -126,7 +127,7 @@ func (t *term) check(pos int) error {
 	return nil
 }
 
-// narrow reports whether all values fit int64.
+// narrow reports whether all values fit Int64.
 func (t *term) narrow() bool { return t.max < narrowMax || t.kind == schema.I64 }
 
 // stored reports whether t is a field without nulls, which the kernels read as it is.
@@ -153,15 +154,15 @@ func (t *term) columns(cols []int) []int {
 }
 
 // compute returns the value of t for one record in row form. It is false for null.
-func (f *Filter) compute(t *term, rec []byte) (int192, bool) {
+func (f *Filter) compute(t *term, rec []byte) (exact.Int, bool) {
 	switch {
 	case t == nil:
-		return int192{}, true
+		return exact.Int{}, true
 	case t.op == xNumber:
 		return t.k, true
 	case t.op == xField:
 		stored := f.bits(rec, t.col, t.kind)
-		return int192Bits(stored, t.kind.Signed()), t.null == nil || *t.null != int64(stored)
+		return exact.FromBits(stored, t.kind.Signed()), t.null == nil || *t.null != int64(stored)
 	case t.op == xIf && f.match(t.cond, rec):
 		return f.compute(t.a, rec)
 	case t.op == xIf:

@@ -11,6 +11,7 @@ import (
 	"time"
 	_ "time/tzdata"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -65,32 +66,32 @@ func TestSessionWithSkippedOpen(t *testing.T) {
 	change := time.Date(2026, 3, 8, 7, 0, 0, 0, time.UTC).UnixNano()
 	q := tradeQuery(t, []shapes.Trade{{TS: change - 1, Qty: 1}, {TS: change, Qty: 2}})()
 	r, err := q.Session(150*time.Minute, 4*time.Hour, zone).Run(t.Context(), Sum("qty"))
-	if err != nil || r.At(0, 0).num != int192Of(2) {
+	if err != nil || r.At(0, 0).num != exact.Of(2) {
 		t.Errorf("the session does not begin at the clock change: %v", err)
 	}
 }
 
 func TestDeviationRoundsHalfToEven(t *testing.T) {
 	for x, want := range map[uint64]string{1: "0.0312", 3: "0.0938", 5: "0.1562", 7: "0.2188"} {
-		n, sum, squares := int192{1024}, int192{x}, int192{x * x}
+		n, sum, squares := exact.Int{1024}, exact.Int{x}, exact.Int{x * x}
 		if a, b := deviation(n, sum, squares, 0, 4), wideDeviation(n, sum, squares, 0, 4); a.String() != want || a != b {
 			t.Errorf("1,023 zeros and %d: %v and %v, want %s", x, a, b, want)
 		}
 	}
 	r := rng(1)
 	for range 5000 {
-		var sum, squares int192
-		n, base, shift := int192{2 + r.next()%9}, int64(r.next())>>(r.next()%64), r.next()%65
+		var sum, squares exact.Int
+		n, base, shift := exact.Int{2 + r.next()%9}, int64(r.next())>>(r.next()%64), r.next()%65
 		for range n[0] {
 			x := uint64(base) + r.next()>>shift
-			sum.addInt(int64(x))
-			squares.addMul(x, x, true, true)
+			sum.AddInt(int64(x))
+			squares.AddMul(x, x, true, true)
 		}
 		if got, want := deviation(n, sum, squares, 2, 6), wideDeviation(n, sum, squares, 2, 6); got != want {
 			t.Fatalf("%v, want %v", got, want)
 		}
 	}
-	if n := testing.AllocsPerRun(1000, func() { deviation(int192{9}, int192{3}, int192{9}, 0, 4) }); n > 0 {
+	if n := testing.AllocsPerRun(1000, func() { deviation(exact.Int{9}, exact.Int{3}, exact.Int{9}, 0, 4) }); n > 0 {
 		t.Errorf("%v allocations", n)
 	}
 }
@@ -112,28 +113,12 @@ func TestAverageCostAgainstBigIntegers(t *testing.T) {
 			case after.Sign() != open.Sign():
 				cost.Mul(after, big.NewInt(px))
 			default:
-				cost.Sub(&cost, divHalfEven(n.Mul(n.Abs(n), &cost), new(big.Int).Abs(&open)))
+				cost.Sub(&cost, exact.DivHalfEven(n.Mul(n.Abs(n), &cost), new(big.Int).Abs(&open)))
 			}
-			if open.Add(&open, big.NewInt(qty)); h.cost.big().Cmp(&cost) != 0 {
-				t.Fatalf("cost %v, want %v", h.cost.big(), &cost)
+			if open.Add(&open, big.NewInt(qty)); h.cost.Big().Cmp(&cost) != 0 {
+				t.Fatalf("cost %v, want %v", h.cost.Big(), &cost)
 			}
 		}
-	}
-}
-
-func TestPagedListKeepsElements(t *testing.T) {
-	var l pagedList[uint32]
-	mem := NewBudget(nil, 1<<30)
-	for i := range uint32(2*listPage + 1) {
-		if err := l.extend(mem, int(i)+1); err != nil {
-			t.Fatal(err)
-		}
-		if *l.at(i) = i; *l.at(i / 2) != i/2 {
-			t.Fatalf("element %d changed", i/2)
-		}
-	}
-	if mem.Used() != 4*int64(l.size) {
-		t.Errorf("%d bytes for %d elements", mem.Used(), l.size)
 	}
 }
 
@@ -190,7 +175,7 @@ func TestExecutionsOfVenueEvents(t *testing.T) {
 		}
 	}
 	books, err := From(v).Books(t.Context(), BookOptions{})
-	if err != nil || books[0].Bids[0].Quantity.num != int192Of(15) {
+	if err != nil || books[0].Bids[0].Quantity.num != exact.Of(15) {
 		t.Errorf("a bust changed the book: %v, %v", books, err)
 	}
 }
@@ -213,12 +198,12 @@ func TestPositionsOfManyAccounts(t *testing.T) {
 		t.Fatalf("%d positions, %v", len(got), err)
 	}
 	for _, p := range got {
-		var open int192
+		var open exact.Int
 		for _, l := range p.Lots {
-			open.add(l.Quantity.num)
+			open.Add(l.Quantity.num)
 		}
-		p.Realised.num.addInt(paid[p.Account])
-		if n := net[p.Account]; p.Quantity.num != int192Of(n) || open != int192Of(max(n, -n)) || p.Realised != p.Cost {
+		p.Realised.num.AddInt(paid[p.Account])
+		if n := net[p.Account]; p.Quantity.num != exact.Of(n) || open != exact.Of(max(n, -n)) || p.Realised != p.Cost {
 			t.Fatalf("%v, want a quantity of %d", p, n)
 		}
 	}
@@ -234,8 +219,8 @@ func TestFIFOClosesMoreThan64Bits(t *testing.T) {
 	err := s.finish(NewBudget(nil, 1<<20), FIFO, false)
 	h := &s.holdings[0]
 	lots := slices.Collect(s.lots.all(h.lots))
-	if err != nil || !slices.Equal(lots, []lot{{8, 5}}) || h.cost != int192Of(-40) {
-		t.Errorf("lots %v, cost %v, error %v", lots, h.cost.big(), err)
+	if err != nil || !slices.Equal(lots, []lot{{8, 5}}) || h.cost != exact.Of(-40) {
+		t.Errorf("lots %v, cost %v, error %v", lots, h.cost.Big(), err)
 	}
 }
 
@@ -250,7 +235,7 @@ func TestLevelsOfOrderEventsHaveTheTakersSide(t *testing.T) {
 		{Kind: shapes.KindFilled, Side: shapes.Buy, Qty: 32},
 	})
 	got, err := From(v).VolumeAtPrice(t.Context(), LevelOptions{Side: "side"})
-	if err != nil || len(got) != 1 || got[0].Buy.num != int192Of(19) || got[0].Sell.num != int192Of(36) {
+	if err != nil || len(got) != 1 || got[0].Buy.num != exact.Of(19) || got[0].Sell.num != exact.Of(36) {
 		t.Errorf("%v, %v, want 19 bought and 36 sold", got, err)
 	}
 }

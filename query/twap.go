@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/exact"
 )
 
 // errUnordered ends a pass that needs ascending timestamps. The caller then sorts.
@@ -24,7 +25,7 @@ type timeWeighted struct {
 // because neighbouring groups share cache lines.
 func (r *revisit) twap() error {
 	n := r.g.table.Len()
-	d := r.byKeys(r.copiesOf(int64(n)*footprint[timeWeighted]()), r.g.p.keyIDs())
+	d := r.byKeys(r.copiesOf(int64(n)*budget.Footprint[timeWeighted]()), r.g.p.keyIDs())
 	all, err := budget.Make[timeWeighted](r.mem, d.workers*n)
 	if err != nil {
 		return err
@@ -51,11 +52,11 @@ func (r *revisit) twap() error {
 		for i := id + n; i < len(all) && !s.started; i += n {
 			s = all[i]
 		}
-		sum, duration := int192{s.lo, s.hi}, int192{uint64(s.last - s.first)}
+		sum, duration := exact.Int{s.lo, s.hi}, exact.Int{uint64(s.last - s.first)}
 		if s.started && s.first == s.last {
-			sum, duration = int192{s.value}, int192{1}
+			sum, duration = exact.Int{s.value}, exact.Int{1}
 		}
-		sum.add(r.a.extreme(r.g, uint32(id), 0).times(duration))
+		sum.Add(r.a.extreme(r.g, uint32(id), 0).Times(duration))
 		r.a.values[id] = quotient(sum, duration, r.a.scale, r.a.digits)
 	}
 	return err
@@ -63,14 +64,14 @@ func (r *revisit) twap() error {
 
 func (a *boundAgg) twapOf(s []sample) Value {
 	slices.SortFunc(s, func(x, y sample) int { return cmp.Or(cmp.Compare(x.ts, y.ts), x.arrival-y.arrival) })
-	var sum, duration int192
+	var sum, duration exact.Int
 	for i := 1; i < len(s); i++ {
-		held := int192{uint64(s[i].ts - s[i-1].ts)}
-		sum.add(s[i-1].value.times(held))
-		duration.add(held)
+		held := exact.Int{uint64(s[i].ts - s[i-1].ts)}
+		sum.Add(s[i-1].value.Times(held))
+		duration.Add(held)
 	}
-	if len(s) > 0 && duration.sign() == 0 {
-		sum, duration = s[len(s)-1].value, int192{1}
+	if len(s) > 0 && duration.Sign() == 0 {
+		sum, duration = s[len(s)-1].value, exact.Int{1}
 	}
 	return quotient(sum, duration, a.scale, a.digits)
 }

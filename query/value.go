@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/schema"
 )
 
@@ -15,25 +16,25 @@ import (
 // may also be null: the smallest of no records, or a VWAP without volume. The
 // zero Value is null.
 type Value struct {
-	num    int192
-	den    int192 // of a quotient; else 0
-	set    bool   // not null
+	num    exact.Int
+	den    exact.Int // of a quotient; else 0
+	set    bool      // not null
 	scale  uint8
 	digits uint8 // decimals of a quotient's text
 }
 
 // intValue returns num / 10^scale.
-func intValue(num int192, scale uint8) Value {
+func intValue(num exact.Int, scale uint8) Value {
 	return Value{num: num, set: true, scale: scale, digits: scale}
 }
 
 // quotient returns num / den / 10^scale, null if den is 0.
-func quotient(num, den int192, scale, digits uint8) Value {
-	switch den.sign() {
+func quotient(num, den exact.Int, scale, digits uint8) Value {
+	switch den.Sign() {
 	case 0:
 		return Value{digits: digits}
 	case -1:
-		num, den = num.neg(), den.neg()
+		num, den = num.Neg(), den.Neg()
 	}
 	return Value{num: num, den: den, set: true, scale: scale, digits: digits}
 }
@@ -42,17 +43,17 @@ func quotient(num, den int192, scale, digits uint8) Value {
 func (v Value) IsNull() bool { return !v.set }
 
 // Int64 returns the value as it is stored in a field: 6412350 for 64123.50 with
-// scale 2. It is false for null, for a quotient, and where int64 can't hold it.
+// scale 2. It is false for null, for a quotient, and where Int64 can't hold it.
 func (v Value) Int64() (int64, bool) {
-	if !v.set || v.den != (int192{}) {
+	if !v.set || v.den != (exact.Int{}) {
 		return 0, false
 	}
-	return v.num.int64()
+	return v.num.Int64()
 }
 
 // Uint64 is Int64 for values that are not negative.
 func (v Value) Uint64() (uint64, bool) {
-	if !v.set || v.den != (int192{}) || v.num[1]|v.num[2] != 0 {
+	if !v.set || v.den != (exact.Int{}) || v.num[1]|v.num[2] != 0 {
 		return 0, false
 	}
 	return v.num[0], true
@@ -67,10 +68,10 @@ func (v Value) Rat() *big.Rat {
 		return nil
 	}
 	den := pow10(v.scale)
-	if v.den != (int192{}) {
-		den.Mul(den, v.den.big())
+	if v.den != (exact.Int{}) {
+		den.Mul(den, v.den.Big())
 	}
-	return new(big.Rat).SetFrac(v.num.big(), den)
+	return new(big.Rat).SetFrac(v.num.Big(), den)
 }
 
 // Float64 returns the nearest float64, for charts; null is NaN.
@@ -94,9 +95,9 @@ func (v Value) Cmp(o Value) int {
 		}
 		return 0
 	case v.den == o.den && v.scale == o.scale:
-		return v.num.cmp(o.num)
+		return v.num.Cmp(o.num)
 	case v.scale == o.scale:
-		a, b := rational{v.num, cmp.Or(v.den, int192{1})}, rational{o.num, cmp.Or(o.den, int192{1})}
+		a, b := rational{v.num, cmp.Or(v.den, exact.Int{1})}, rational{o.num, cmp.Or(o.den, exact.Int{1})}
 		return a.compare(&b)
 	}
 	return v.Rat().Cmp(o.Rat())
@@ -117,15 +118,15 @@ func (v Value) append(b []byte, scale uint8) []byte {
 	if !v.set {
 		return b
 	}
-	if v.den == (int192{}) {
-		return v.num.appendDecimal(b, scale)
+	if v.den == (exact.Int{}) {
+		return v.num.AppendDecimal(b, scale)
 	}
 	more := v.digits - v.scale
-	if productFits(&v.num, &powersOfTen[more]) {
-		n := v.num.times(powersOfTen[more]).rounded(v.den)
-		return n.appendDecimal(b, scale+more)
+	if exact.ProductFits(&v.num, &exact.PowersOfTen[more]) {
+		n := v.num.Times(exact.PowersOfTen[more]).Rounded(v.den)
+		return n.AppendDecimal(b, scale+more)
 	}
-	return appendBig(b, v.round(more), scale+more)
+	return exact.AppendBig(b, v.round(more), scale+more)
 }
 
 // Digits returns the decimals that String prints.
@@ -134,49 +135,15 @@ func (v Value) Digits() uint8 { return v.digits }
 // round returns the quotient times 10^more, rounded to the nearest integer, to
 // the even one of two.
 func (v Value) round(more uint8) *big.Int {
-	num, den := v.num.big(), v.den.big()
+	num, den := v.num.Big(), v.den.Big()
 	num.Mul(num, pow10(more))
-	return divHalfEven(num, den)
-}
-
-// divHalfEven returns num/den for den > 0, rounded half to even. It changes num.
-func divHalfEven(num, den *big.Int) *big.Int {
-	neg := num.Sign() < 0
-	q, r := new(big.Int).QuoRem(num.Abs(num), den, new(big.Int))
-	switch r.Lsh(r, 1).Cmp(den) {
-	case 1:
-		q.Add(q, one)
-	case 0:
-		q.Add(q, new(big.Int).SetUint64(uint64(q.Bit(0))))
-	}
-	if neg {
-		q.Neg(q)
-	}
-	return q
+	return exact.DivHalfEven(num, den)
 }
 
 var one = big.NewInt(1)
 
 func pow10(n uint8) *big.Int {
 	return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil)
-}
-
-// appendBig prints z / 10^scale.
-func appendBig(b []byte, z *big.Int, scale uint8) []byte {
-	s := z.String()
-	if z.Sign() < 0 {
-		b = append(b, '-')
-		s = s[1:]
-	}
-	for len(s) <= int(scale) {
-		s = "000000000000000000"[:min(18, int(scale)+1-len(s))] + s
-	}
-	b = append(b, s[:len(s)-int(scale)]...)
-	if scale > 0 {
-		b = append(b, '.')
-		b = append(b, s[len(s)-int(scale):]...)
-	}
-	return b
 }
 
 // A Column describes a column of a Result, or of Rows.
@@ -194,13 +161,10 @@ func (c Column) String() string { return c.Name }
 
 // fieldValue returns a field's value, as its bits say.
 func fieldValue(bits uint64, kind schema.Kind, scale uint8) Value {
-	return intValue(int192Bits(bits, kind.Signed()), scale)
+	return intValue(exact.FromBits(bits, kind.Signed()), scale)
 }
 
 func quote(s string) string { return strconv.Quote(s) }
-
-// digitsMax is how many digits ParseValue takes: 192 bits hold them.
-const digitsMax = 57
 
 // ParseValue reads a whole or a decimal number as String writes it: "-12.50" has
 // scale 2. "" is null. The error is ErrInvalid.
@@ -210,14 +174,14 @@ func ParseValue(s string) (Value, error) {
 	}
 	abs, neg := strings.CutPrefix(s, "-")
 	whole, frac, point := strings.Cut(abs, ".")
-	if !digits(whole) || point && !digits(frac) || len(whole)+len(frac) > digitsMax {
-		return Value{}, badAt(0, "%s is not a number of up to %d digits", quote(s), digitsMax)
+	if !digits(whole) || point && !digits(frac) || len(whole)+len(frac) > exact.DigitsMax {
+		return Value{}, badAt(0, "%s is not a number of up to %d digits", quote(s), exact.DigitsMax)
 	}
 	z, _ := new(big.Int).SetString(whole+frac, 10)
 	if neg {
 		z.Neg(z)
 	}
-	return intValue(int192Big(z), uint8(len(frac))), nil
+	return intValue(exact.FromBig(z), uint8(len(frac))), nil
 }
 
 // MarshalText returns what String does.
@@ -231,14 +195,14 @@ func (v *Value) UnmarshalText(text []byte) (err error) {
 
 // scaled returns the value times 10^scale; false if that is no whole number of 190
 // bits.
-func (v Value) scaled(scale uint8) (int192, bool) {
-	if !v.set || v.den == (int192{}) && v.scale == scale {
+func (v Value) scaled(scale uint8) (exact.Int, bool) {
+	if !v.set || v.den == (exact.Int{}) && v.scale == scale {
 		return v.num, v.set
 	}
 	r := v.Rat()
 	r.Mul(r, new(big.Rat).SetInt(pow10(scale)))
 	if !r.IsInt() || r.Num().BitLen() > 190 {
-		return int192{}, false
+		return exact.Int{}, false
 	}
-	return int192Big(r.Num()), true
+	return exact.FromBig(r.Num()), true
 }

@@ -5,12 +5,13 @@ import (
 	"math/big"
 	"testing"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/schema"
 )
 
 func TestValue(t *testing.T) {
-	px := func(v int64) Value { return intValue(int192Of(v), 2) }
-	huge := intValue(int192{0, 0, 1}, 36)
+	px := func(v int64) Value { return intValue(exact.Of(v), 2) }
+	huge := intValue(exact.Int{0, 0, 1}, 36)
 	for _, c := range []struct {
 		v         Value
 		text, raw string
@@ -19,15 +20,15 @@ func TestValue(t *testing.T) {
 		{px(-5), "-0.05", "-5"},
 		{px(math.MinInt64), "-92233720368547758.08", "-9223372036854775808"},
 		{Value{}, "", ""},
-		{quotient(int192Of(1), int192Of(3), 2, 6), "0.003333", "0.3333"},
-		{quotient(int192Of(-2), int192Of(3), 2, 6), "-0.006667", "-0.6667"},
-		{quotient(int192Of(2), int192Of(-3), 2, 6), "-0.006667", "-0.6667"},
-		{quotient(int192Of(1), int192Of(2), 0, 0), "0", "0"}, // halves go to even
-		{quotient(int192Of(3), int192Of(2), 0, 0), "2", "2"},
-		{quotient(int192Of(-5), int192Of(2), 0, 0), "-2", "-2"},
-		{quotient(int192Of(1), int192{}, 2, 6), "", ""},
+		{quotient(exact.Of(1), exact.Of(3), 2, 6), "0.003333", "0.3333"},
+		{quotient(exact.Of(-2), exact.Of(3), 2, 6), "-0.006667", "-0.6667"},
+		{quotient(exact.Of(2), exact.Of(-3), 2, 6), "-0.006667", "-0.6667"},
+		{quotient(exact.Of(1), exact.Of(2), 0, 0), "0", "0"}, // halves go to even
+		{quotient(exact.Of(3), exact.Of(2), 0, 0), "2", "2"},
+		{quotient(exact.Of(-5), exact.Of(2), 0, 0), "-2", "-2"},
+		{quotient(exact.Of(1), exact.Int{}, 2, 6), "", ""},
 		{huge, "340.282366920938463463374607431768211456", "340282366920938463463374607431768211456"},
-		{intValue(int192{7}, 36), "0.000000000000000000000000000000000007", "7"},
+		{intValue(exact.Int{7}, 36), "0.000000000000000000000000000000000007", "7"},
 		{fieldValue(math.MaxUint64, schema.U64, 0), "18446744073709551615", "18446744073709551615"},
 	} {
 		if c.v.String() != c.text || string(c.v.AppendRaw(nil)) != c.raw || c.v.IsNull() != (c.text == "") {
@@ -41,8 +42,8 @@ func TestValue(t *testing.T) {
 			t.Errorf("%s is %v", c.text, c.v.Float64())
 		}
 	}
-	order := []Value{{}, px(-1), quotient(int192Of(-1), int192Of(3), 2, 6), px(0),
-		quotient(int192Of(1), int192Of(3), 2, 6), intValue(int192Of(4), 3), px(1), huge}
+	order := []Value{{}, px(-1), quotient(exact.Of(-1), exact.Of(3), 2, 6), px(0),
+		quotient(exact.Of(1), exact.Of(3), 2, 6), intValue(exact.Of(4), 3), px(1), huge}
 	for i, a := range order {
 		for k, b := range order {
 			if want := big.NewInt(int64(i)).Cmp(big.NewInt(int64(k))); a.Cmp(b) != want {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/bits"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
 	"example.com/ledger/schema"
 )
@@ -16,8 +17,8 @@ const windowComputed = 2048
 // A vector holds a term's values for the selected records of a window. It has 64 bits per value
 // whenever the window's values allow.
 type vector struct {
-	narrow []uint64 // as int64; nil if wide
-	wide   []int192
+	narrow []uint64 // as Int64; nil if wide
+	wide   []exact.Int
 	null   []bool  // nil if no value is null
 	max    float64 // no magnitude is larger
 }
@@ -25,7 +26,7 @@ type vector struct {
 // A register is scratch memory for one vector.
 type register struct {
 	narrow []uint64
-	wide   []int192
+	wide   []exact.Int
 	null   []bool
 	floats []float64
 }
@@ -47,15 +48,15 @@ func (b *block) register(depth int) *register {
 
 func (v *vector) len() int { return len(v.narrow) + len(v.wide) }
 
-func (v *vector) at(i int) int192 {
+func (v *vector) at(i int) exact.Int {
 	if v.narrow != nil {
-		return int192Of(int64(v.narrow[i]))
+		return exact.Of(int64(v.narrow[i]))
 	}
 	return v.wide[i]
 }
 
 // exact returns value i. It is false for null.
-func (v *vector) exact(i int) (int192, bool) { return v.at(i), v.null == nil || !v.null[i] }
+func (v *vector) exact(i int) (exact.Int, bool) { return v.at(i), v.null == nil || !v.null[i] }
 
 // measure lowers max to what the values need.
 func (v *vector) measure() {
@@ -65,12 +66,12 @@ func (v *vector) measure() {
 		v.max = max(-float64(int64(lo)), float64(int64(hi)))
 	}
 	for _, x := range v.wide {
-		v.max = max(v.max, x.approximate())
+		v.max = max(v.max, x.Approximate())
 	}
 }
 
 // widened returns the values with 192 bits.
-func (r *register) widened(v vector) []int192 {
+func (r *register) widened(v vector) []exact.Int {
 	if v.narrow == nil {
 		return v.wide
 	}
@@ -101,7 +102,7 @@ func (r *register) fromBits(values []uint64, kind schema.Kind, limit float64) ve
 		if limit = float64(hi); hi > math.MaxInt64 {
 			out := sized(&r.wide, len(values))
 			for i, x := range values {
-				out[i] = int192{x}
+				out[i] = exact.Int{x}
 			}
 			return vector{wide: out, max: limit}
 		}
@@ -173,7 +174,7 @@ func (b *block) compute(t *term, sel []uint32, depth int) vector {
 		return b.compute(branch, sel, depth)
 	}
 	x := b.compute(t.a, sel, depth)
-	if t.op == '%' && x.narrow != nil && t.b.op == xNumber && t.b.narrow() && t.b.k.sign() > 0 {
+	if t.op == '%' && x.narrow != nil && t.b.op == xNumber && t.b.narrow() && t.b.k.Sign() > 0 {
 		return r.remainder(x, t.b.k[0])
 	}
 	y := b.compute(t.b, sel, depth+1)
@@ -252,7 +253,7 @@ func (b *block) testInto(t *test, m []uint64, depth int) {
 	if v.wide != nil && t.term.op.keepsError() {
 		b.setEstimated(t.term, true)
 	}
-	k, fits := t.k.int64()
+	k, fits := t.k.Int64()
 	if v.narrow != nil && fits && k > math.MinInt64 && k < math.MaxInt64 {
 		compareSigned(t, m, v.narrow, uint64(k))
 	} else {
@@ -293,7 +294,7 @@ func signedRange[T kernel.Word](t *test, k T) (lo, span T, ok bool) {
 	return starts[first], ends[last] - starts[first], t.holds[first]
 }
 
-func (t *test) compareWide(m []uint64, values []int192) {
+func (t *test) compareWide(m []uint64, values []exact.Int) {
 	clear(m)
 	outcomes := bit(t.holds[2]) | bit(t.holds[0])<<1 | bit(t.holds[1])<<2
 	for i := range values {

@@ -4,6 +4,7 @@ import (
 	"math"
 	"unsafe"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
 )
 
@@ -16,7 +17,7 @@ import (
 func (b *block) testCompact(t *test, m []uint64, depth int) bool {
 	size := 0
 	largest, ok := b.compactBound(t.term, &size)
-	if !ok || size == 0 || size == 8 || max(largest, t.k.approximate()) >= float64(uint64(1)<<(8*size-1)-1) {
+	if !ok || size == 0 || size == 8 || max(largest, t.k.Approximate()) >= float64(uint64(1)<<(8*size-1)-1) {
 		return false
 	}
 	switch size {
@@ -53,9 +54,9 @@ func (b *block) testDifference(t *test, m, among []uint64, depth int) bool {
 		return false
 	}
 	largest := min(x.max, b.col(x.col).largest) + min(y.max, b.col(y.col).largest)
-	equality := x.kind == y.kind && t.k == int192{} && t.holds[0] == t.holds[2] // any difference may wrap around
+	equality := x.kind == y.kind && t.k == exact.Int{} && t.holds[0] == t.holds[2] // any difference may wrap around
 	limit := math.Ldexp(0.99, 8*x.kind.Size()-1)
-	if !equality && max(largest, t.k.approximate()) >= limit {
+	if !equality && max(largest, t.k.Approximate()) >= limit {
 		return false
 	}
 	if !b.listFew(among, x.col) {
@@ -98,7 +99,7 @@ func (b *block) compactBound(t *term, size *int) (largest float64, ok bool) {
 	case '+', '-', '&', '|':
 		x, okA := b.compactBound(t.a, size)
 		y, okB := b.compactBound(t.b, size)
-		if t.op == '&' && t.b.op == xNumber && t.b.k.sign() >= 0 {
+		if t.op == '&' && t.b.op == xNumber && t.b.k.Sign() >= 0 {
 			return y, okA && okB
 		}
 		return t.op.bound(x, y), okA && okB

@@ -123,7 +123,7 @@ func (b *block) estimateQuotient(t *term, sel []uint32, depth int) (vector, bool
 func exactQuotient(x, y *estimate, i int) uint64 {
 	n, _ := x.exact(i)
 	d, _ := y.exact(i)
-	return n.rounded(d)[0]
+	return n.Rounded(d)[0]
 }
 
 // remainder returns x % d for narrow values and a constant above 0. The result is in r, where x may be too.

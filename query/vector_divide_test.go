@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/testkit/longtest"
 )
 
@@ -13,7 +14,7 @@ import (
 func TestRoundedQuotients(t *testing.T) {
 	r := rand.New(rand.NewPCG(4, 4))
 	number := func(length int) *big.Int {
-		x := int192{r.Uint64(), r.Uint64(), r.Uint64() >> 1}.big()
+		x := exact.Int{r.Uint64(), r.Uint64(), r.Uint64() >> 1}.Big()
 		return x.Rsh(x, uint(191-length))
 	}
 	for range longtest.Short(300, 1500) {
@@ -34,7 +35,7 @@ func TestRoundedQuotients(t *testing.T) {
 		y.measure()
 		got := new(register).divide(x, y)
 		for i, q := range got.narrow {
-			if q != want[i] || got.at(i).approximate() > got.max {
+			if q != want[i] || got.at(i).Approximate() > got.max {
 				t.Fatalf("%d / %d: got %d within %v, want %d",
 					int64(x.narrow[i]), y.narrow[i], int64(q), got.max, int64(want[i]))
 			}

@@ -4,6 +4,8 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+
+	"example.com/ledger/internal/base/exact"
 )
 
 // With eight decimals, a price times a quantity no longer fits 64 bits, and wide arithmetic is slow. Floating point
@@ -33,8 +35,8 @@ func (b *block) setEstimated(t *term, estimated bool) {
 }
 
 // around returns the range in which an estimate of t can lie if the exact value is k.
-func (t *term) around(k int192) (lo, hi float64) {
-	x := k.float()
+func (t *term) around(k exact.Int) (lo, hi float64) {
+	x := k.Float()
 	margin := 2 * t.estimateError() * math.Abs(x) // k is rounded too
 	return x - margin, x + margin
 }
@@ -67,7 +69,7 @@ func (e *estimate) fill(b *block, t *term, sel []uint32, depth int) []float64 {
 			x[i] = a / math.Abs(a) // NaN for 0
 		}
 	case t.b.op == xNumber:
-		scaleFloats(x, t.b.k.float())
+		scaleFloats(x, t.b.k.Float())
 	default:
 		for i, factor := range e.fill(b, t.b, sel, depth)[:len(x)] {
 			x[i] *= factor
@@ -88,7 +90,7 @@ func (r *register) floatsOf(v vector) []float64 {
 		out[i] = float64(int64(x))
 	}
 	for i, x := range v.wide {
-		out[i] = x.float()
+		out[i] = x.Float()
 	}
 	for i, null := range v.null {
 		if null {
@@ -98,25 +100,22 @@ func (r *register) floatsOf(v vector) []float64 {
 	return out
 }
 
-// float is approximate with the sign.
-func (x int192) float() float64 { return math.Copysign(x.approximate(), float64(int64(x[2]))) }
-
 // exact returns value i. It is false for null.
-func (e *estimate) exact(i int) (int192, bool) {
+func (e *estimate) exact(i int) (exact.Int, bool) {
 	if math.IsNaN(e.values[i]) {
-		return int192{}, false
+		return exact.Int{}, false
 	}
 	x, _ := productAt(e.term, e.factors, i)
 	return x, true
 }
 
 // productAt computes value i of t. It takes factors in the order of fill, and returns the remaining ones.
-func productAt(t *term, factors []vector, i int) (int192, []vector) {
+func productAt(t *term, factors []vector, i int) (exact.Int, []vector) {
 	if !t.op.keepsError() {
 		return factors[0].at(i), factors[1:]
 	}
 	x, factors := productAt(t.a, factors, i)
-	var y int192
+	var y exact.Int
 	switch {
 	case t.b == nil:
 	case t.b.op == xNumber:
@@ -141,7 +140,7 @@ func (t *test) compareEstimate(m []uint64, e estimate) {
 		for open := (1<<len(values) - 1) &^ (below | above); open != 0; open &= open - 1 {
 			i := bits.TrailingZeros64(open)
 			x, ok := e.exact(64*word + i)
-			m[word] |= bit(ok && t.holds[1+x.cmp(t.k)] || !ok && t.null) << i
+			m[word] |= bit(ok && t.holds[1+x.Cmp(t.k)] || !ok && t.null) << i
 		}
 	}
 }

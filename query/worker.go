@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/parallel"
 )
 
@@ -13,9 +14,9 @@ import (
 type worker struct {
 	cursor
 	p      *plan
-	groups *groups  // nil unless it aggregates
-	slots  []int192 // of a run
-	steps  []step   // scratch
+	groups *groups     // nil unless it aggregates
+	slots  []exact.Int // of a run
+	steps  []step      // scratch
 	key    []uint64
 	hash   hashAggregation
 	direct directAggregation

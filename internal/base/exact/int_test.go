@@ -1,4 +1,4 @@
-package query
+package exact
 
 import (
 	"math"
@@ -21,36 +21,36 @@ func bigBits(v uint64, isSigned bool) *big.Int {
 	return new(big.Int).SetUint64(v)
 }
 
-// TestWide does the same sums with int192 and with math/big.
+// TestWide does the same sums with Int and with math/big.
 func TestWide(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var w int192
+		var w Int
 		want := new(big.Int)
 		for range rapid.IntRange(1, 30).Draw(t, "steps") {
 			a, b := edgy().Draw(t, "a"), edgy().Draw(t, "b")
 			as, bs := rapid.Bool().Draw(t, "a signed"), rapid.Bool().Draw(t, "b signed")
 			switch rapid.IntRange(0, 2).Draw(t, "op") {
 			case 0:
-				w.addMul(a, b, as, bs)
+				w.AddMul(a, b, as, bs)
 				want.Add(want, new(big.Int).Mul(bigBits(a, as), bigBits(b, bs)))
 			case 1:
-				w.add(int192Bits(a, as))
+				w.Add(FromBits(a, as))
 				want.Add(want, bigBits(a, as))
 			case 2:
-				w.addInt(int64(a))
+				w.AddInt(int64(a))
 				want.Add(want, big.NewInt(int64(a)))
 			}
-			if w.big().Cmp(want) != 0 || w.sign() != want.Sign() || int192Big(want) != w {
-				t.Fatalf("got %v (sign %d), want %v", w.big(), w.sign(), want)
+			if w.Big().Cmp(want) != 0 || w.Sign() != want.Sign() || FromBig(want) != w {
+				t.Fatalf("got %v (sign %d), want %v", w.Big(), w.Sign(), want)
 			}
-			if n := w.neg(); n.big().Cmp(new(big.Int).Neg(want)) != 0 {
-				t.Fatalf("-%v = %v", want, n.big())
+			if n := w.Neg(); n.Big().Cmp(new(big.Int).Neg(want)) != 0 {
+				t.Fatalf("-%v = %v", want, n.Big())
 			}
-			o := int192Bits(b, bs)
-			if w.cmp(o) != want.Cmp(o.big()) || o.cmp(w) != o.big().Cmp(want) {
-				t.Fatalf("%v against %v: %d", want, o.big(), w.cmp(o))
+			o := FromBits(b, bs)
+			if w.Cmp(o) != want.Cmp(o.Big()) || o.Cmp(w) != o.Big().Cmp(want) {
+				t.Fatalf("%v against %v: %d", want, o.Big(), w.Cmp(o))
 			}
-			v, ok := w.int64()
+			v, ok := w.Int64()
 			if ok != want.IsInt64() || ok && v != want.Int64() {
 				t.Fatalf("%v as int64: %d, %v", want, v, ok)
 			}
@@ -60,14 +60,14 @@ func TestWide(t *testing.T) {
 
 func TestWideDecimalsAgreeWithBig(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		n := int192{edgy().Draw(t, "low"), edgy().Draw(t, "middle"), edgy().Draw(t, "high")}
+		n := Int{edgy().Draw(t, "low"), edgy().Draw(t, "middle"), edgy().Draw(t, "high")}
 		if rapid.Bool().Draw(t, "has many zeros") {
-			n = rapid.SampledFrom(powersOfTen[:]).Draw(t, "power")
-			n.addInt(rapid.Int64Range(-1, 1).Draw(t, "beside"))
+			n = rapid.SampledFrom(PowersOfTen[:]).Draw(t, "power")
+			n.AddInt(rapid.Int64Range(-1, 1).Draw(t, "beside"))
 		}
 		scale := rapid.Uint8Max(20).Draw(t, "scale")
-		want := new(big.Rat).SetFrac(n.big(), powersOfTen[scale].big()).FloatString(int(scale))
-		if got := string(n.appendDecimal([]byte("x"), scale)); got != "x"+want {
+		want := new(big.Rat).SetFrac(n.Big(), PowersOfTen[scale].Big()).FloatString(int(scale))
+		if got := string(n.AppendDecimal([]byte("x"), scale)); got != "x"+want {
 			t.Fatalf("got %s, want x%s", got, want)
 		}
 	})
