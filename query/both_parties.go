@@ -23,7 +23,7 @@ import (
 const (
 	// Some journals give an entry and its exit one ID, and venues begin their IDs again each day. So the two records
 	// must be close in time, the more so if nothing shows that they are of two accounts.
-	twoAccountsApartMax = 12 * secondsPerHour
+	twoAccountsApartMax = 12 * 60 * 60
 	oneAccountApartMax  = 60
 
 	// pairPassesMax limits the passes among which the trades are divided if they do not fit in memory.

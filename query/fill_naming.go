@@ -241,13 +241,13 @@ func seqsOfOrder(ctx context.Context, orders *Query, named Pred, fills *Query, f
 	if orders.several != nil {
 		return Pred{}, errSeqsInSet
 	}
-	var seqs []stream.Seq
+	var seqs []uint64
 	for rows, err := range From(orders.v).Where(named).storedRows(ctx, "seq") {
 		if err != nil {
 			return Pred{}, err
 		}
 		for i := range rows.Len() {
-			seqs = append(seqs, carried.original(rows.Seq(i)))
+			seqs = append(seqs, carried.original(uint64(rows.Seq(i))))
 		}
 	}
 	var terms []Pred

@@ -3,7 +3,6 @@ package query
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -60,7 +59,7 @@ func (r *executionRoles) orderIDs(rec []byte) (prior, order, client string) {
 type orderSearch struct {
 	q        *Query
 	roles    *executionRoles
-	table    *orderRun // groups the records
+	grouping *orderRun
 	name     string
 	fields   []schema.Member // that may hold name
 	days     Pred            // to which the search is limited
@@ -151,7 +150,7 @@ func (s *orderSearch) openTable(ctx context.Context, o LifecycleOptions) error {
 	r.isSearch = true
 	err := r.openSources(ctx, nil)
 	if err == nil {
-		s.table = r.fork()
+		s.grouping = r.fork()
 	}
 	return err
 }
@@ -228,9 +227,9 @@ func (s *orderSearch) run(ctx context.Context, asked Pred) ([]*orderReport, erro
 // fetch adds the records for which p holds. The last scan, in events, reports what is missing.
 func (s *orderSearch) fetch(ctx context.Context, p Pred, asked bool) error {
 	var events []orderEvent
-	for rows, err := range s.query(p).storedRows(ctx, s.table.own.fields...) {
+	for rows, err := range s.query(p).storedRows(ctx, s.grouping.own.fields...) {
 		if err == nil {
-			events, err = s.table.own.read(events[:0], rows)
+			events, err = s.grouping.own.read(events[:0], rows)
 		}
 		for i := 0; err == nil && i < rows.Len(); i++ {
 			err = s.add(rows, i, &events[i], asked)
@@ -267,52 +266,27 @@ func (s *orderSearch) add(rows *Rows, i int, e *orderEvent, asked bool) error {
 // group divides the records among orders, and returns those of the wanted orders by time.
 func (s *orderSearch) group() ([]*orderReport, error) {
 	slices.SortFunc(s.records, func(x, y *orderReport) int { return compareByTime(&x.tradeRecord, &y.tradeRecord) })
-	t := &s.table.orderTable
+	t := s.grouping.table
 	t.clear()
 	var asked []*orderReport
 	for _, r := range s.records {
-		isOwn, err := r.join(t)
+		order, isOwn, err := t.Assign(&r.event, r.amends)
 		if err != nil {
 			return nil, err
 		}
+		r.order = order
 		if r.asked && isOwn {
 			asked = append(asked, r)
 		}
 	}
 	for _, r := range s.records {
-		merged, _ := t.resolve(uint64(r.order))
-		r.order = merged.number
+		r.order = t.Survivor(r.order)
 	}
 	wanted := map[uint32]bool{}
 	for _, r := range asked {
 		wanted[r.order] = true
 	}
 	return slices.DeleteFunc(slices.Clone(s.records), func(r *orderReport) bool { return !wanted[r.order] }), nil
-}
-
-// join gives a record its order. It reports whether the IDs of the record are surely that order's.
-func (r *orderReport) join(t *orderTable) (bool, error) {
-	e := &r.event
-	if !r.amends {
-		s, err := t.orderOf(e)
-		if err != nil {
-			return false, err
-		}
-		r.order = s.number
-		if err := t.apply(s, e); !errors.Is(err, ErrInvalid) { // a list of records needs no valid sum
-			return true, err
-		}
-		return true, nil
-	}
-	if s := t.orderOfAmendment(e); s != nil {
-		r.order = s.number
-		return false, nil
-	}
-	if err := t.states.Extend(t.mem, int(t.count)+2); err != nil {
-		return false, err
-	}
-	r.order = t.add(e).number
-	return true, nil
 }
 
 // arrange keeps the events of the numbered orders, sorts them by order and time, and sets Order and Filled.

@@ -130,11 +130,11 @@ func (s *requestSearch) withReplacements(ctx context.Context, named []Event) ([]
 	}
 	isNamed := map[eventPlace]bool{}
 	for _, e := range named {
-		isNamed[eventPlace{e.place(), e.Fill}] = true
+		isNamed[e.origin()] = true
 	}
 	orders, err := s.group(ctx, list)
 	return slices.DeleteFunc(orders, func(o orderEvents) bool {
-		return !slices.ContainsFunc(o.events, func(e Event) bool { return isNamed[eventPlace{e.place(), e.Fill}] })
+		return !slices.ContainsFunc(o.events, func(e Event) bool { return isNamed[e.origin()] })
 	}), err
 }
 

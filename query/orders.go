@@ -6,11 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"math"
 
-	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/format/roles"
-	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
@@ -113,12 +110,13 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 }
 
 // learnNaming finds out how the fills name their orders. fills may be nil.
-func (r *orderRun) learnNaming(ctx context.Context, fills *Query) (err error) {
+func (r *orderRun) learnNaming(ctx context.Context, fills *Query) error {
 	if fills == nil {
 		return nil
 	}
 	known := cmp.Or(r.o.From, new(OrderCheckpoint)).saved.Naming
-	r.fillNaming, err = findNaming(ctx, r.q, fills, r.q.field(roles.Order), r.o.FillFields, known)
+	naming, err := findNaming(ctx, r.q, fills, r.q.field(roles.Order), r.o.FillFields, known)
+	r.bySeq, r.sidesAgree = naming.bySeq, naming.sidesAgree
 	if err == nil && r.bySeq && r.q.several != nil {
 		err = errSeqsInSet
 	}
@@ -194,7 +192,7 @@ func (r *orderRun) listAtOnce(ctx context.Context) (list *OrderList, err error) 
 }
 
 func newOrderRun(q *Query, o *OrderOptions) *orderRun {
-	r := &orderRun{q: q, o: o, habits: new(map[int64]bustHabit)}
+	r := &orderRun{q: q, o: o, habits: new(map[int64]bustHabit), witnesses: map[int64][]orderPlace{}}
 	r.prepared, r.mem, r.days = r, q.budget, map[int64]sessionDays{}
 	r.isReports, r.holdsStates = q.holdsExecutions(), q.resolver().HoldsStates()
 	r.hasKinds = q.role("kind").Name != "" && !r.holdsStates
@@ -226,7 +224,12 @@ func checkOrderStreams(orders, fills *Query, o *OrderOptions) error {
 
 // An orderRun holds the state of one call of Orders. Each pass over the records works on a copy made by fork.
 type orderRun struct {
-	orderTable
+	orderRules
+	table        *orderTable   // of this pass; nil before the first
+	names        [2]*nameTable // by ofIDs and ofClients: those of table, or before the first pass their forms
+	mem          *Budget
+	isCheck      bool                   // the run compares fills with totals for another query: see orders_check.go
+	witnesses    map[int64][]orderPlace // by session: see addWitness
 	q            *Query
 	o            *OrderOptions
 	own, fills   *orderSource // fills may be nil
@@ -240,141 +243,68 @@ type orderRun struct {
 	isUnordered  bool // a pass has failed with errReportsUnordered, so later passes sort the records by time
 
 	opening        *orderOpening // may be nil
-	keepsRecords   bool          // each order lists its records, for a checkpoint
 	areGapsEarlier bool          // no missing record concerns the orders of OrderOptions.Events
 
 	// These two fields select the orders of a list of doubts. nil selects all.
-	concerns  *tree                // holds for some record of each such order
-	concerned map[recordPlace]bool // those records, among the records of the pass
+	concerns  *tree               // holds for some record of each such order
+	concerned map[orderPlace]bool // those records, among the records of the pass
 
-	periods    int64 // the number of time ranges scanned at once, which share the memory budget; 0 means 1
-	prepared   *orderRun
-	habits     *map[int64]bustHabit // by session; the parts of a list learn them once
-	waiting    []orderEvent         // fills that have been read but not yet applied
-	forgetting *forgetting          // nil if the pass keeps all orders
-	fillCounts fillCounts
-	row        testedOrder // scratch space for orderRun.selects, reused for each order
-	preview    struct {
-		state orderState
-		more  rareOrderState
-	}
+	periods  int64 // the number of time ranges scanned at once, which share the memory budget; 0 means 1
+	prepared *orderRun
+	habits   *map[int64]bustHabit // by session; the parts of a list learn them once
+	waiting  []orderEvent         // fills that have been read but not yet applied
+	row      testedOrder          // scratch space for orderRun.selects, reused for each order
 }
 
-// fillCounts count the references from fills to orders.
-type fillCounts struct {
-	matched, strays int // how many fills found their order, and how many did not and will not be retried
+// needsMarks reports whether mark says more than that each order is selected.
+func (r *orderRun) needsMarks() bool {
+	return r.matches != nil || r.concerned != nil || r.alternatives != nil || r.o.Events != nil || r.opening != nil
 }
 
-type eventPlace struct {
-	recordPlace
-	isFill bool
-}
-
-// take applies an event to its order.
-func (r *orderRun) take(ctx context.Context, e *orderEvent) error {
-	if e.followsGap {
-		r.beforeGap, e.followsGap = r.count, false
-	}
-	s, err := r.orderOf(e)
-	if s == nil {
-		return err
-	}
-	if r.opening != nil {
-		r.rare(s)
-		if !r.opening.mark(s, e) {
-			return nil
-		}
-	}
-	if r.keepsRecords {
-		r.keepRecord(s, e)
-	}
-	if e.isFill {
-		r.fillCounts.matched++
-		r.compareFill(s, e)
-	}
+// mark returns what the filter, the lifecycle and the opening say about an event.
+func (r *orderRun) mark(e *orderEvent) (m Marks) {
 	isMatch := r.matches == nil || r.isAmong(r.matches, e)
 	if r.concerned != nil {
-		isMatch = r.concerned[e.recordPlace]
+		isMatch = r.concerned[e.orderPlace]
 	}
 	for i, records := range r.alternatives {
 		if r.isAmong(records, e) {
-			r.rare(s).matched |= 1 << i
+			m.Matched |= 1 << i
 		}
 	}
 	if r.o.Events != nil {
-		indexes := r.eventPlaces[e.eventPlace]
-		isMatch = isMatch && indexes != nil
-		r.rare(s).events = append(r.rare(s).events, indexes...)
+		m.Tags = r.eventPlaces[e.eventPlace]
+		isMatch = isMatch && m.Tags != nil
 	}
-	if f := r.forgetting; f != nil && f.candidates != nil && !e.isFill {
-		if c, isFirst := f.candidates.firsts[e.recordPlace]; isFirst {
-			r.rare(s).events = append(r.rare(s).events, c.number)
-			s.notes |= c.notes
-		}
+	if r.opening != nil {
+		m.Opening, m.HasGap = r.opening.sideOf(e.eventPlace)
 	}
-	if r.isReports && s.notes&markBegun == 0 {
-		if err := r.learnDays(ctx, e.source); err != nil {
-			return err
-		}
-	}
-	s.isSelected = s.isSelected || isMatch
-	return r.apply(s, e)
+	m.IsExcluded = !isMatch
+	return m
 }
 
-// keepRecord adds the record of an event to those of its order, with its busts and corrections.
-func (r *orderRun) keepRecord(s *orderState, e *orderEvent) {
-	more := r.rare(s)
-	before := cap(more.records)
-	more.records = append(more.records, e.eventPlace)
-	for net := e.net; net != nil; net = net.before {
-		more.records = append(more.records, eventPlace{net.recordPlace, e.isFill})
-	}
-	r.uncharged += int64(cap(more.records)-before) * budget.Footprint[eventPlace]()
-}
-
-// compareFill leaves an order undecided if a fill that names it has another symbol or side.
-func (r *orderRun) compareFill(s *orderState, e *orderEvent) {
-	if !s.hasStart || e.flags&shapes.FlagHidden != 0 {
-		return
-	}
-	hasSymbols := r.own.members[ofSymbol].Name != "" && r.fills.members[ofSymbol].Name != ""
-	hasOtherSymbol := r.bySeq && hasSymbols && e.sym != s.sym
-	if hasOtherSymbol || (r.sidesAgree && e.isOppositeTo(s)) {
-		s.unsure |= unsureStatus | unsureFilled | unsureByFill
-	}
-}
-
-// finish computes the final state of each order after the last record, and adds a note to orders that share an ID.
+// finish settles the orders after the last record.
 func (r *orderRun) finish(ctx context.Context) error {
-	if r.own.hasGap || cmp.Or(r.fills, r.own).hasGap {
-		r.beforeGap = r.count
-	}
-	isOneDay := true // all orders have the same session and day, so none can be the continuation of another
-	for s := range r.all {
-		r.settle(s, math.MaxUint32)
-		isOneDay = isOneDay && s.day == r.states.At(1).day && s.source == r.states.At(1).source
-	}
-	if r.holdsStates {
-		r.doubtFollowed()
-	}
-	if !r.isReports {
-		return nil
-	}
-	if !isOneDay {
-		if err := r.markNamesakes(); err != nil {
-			return err
-		}
-	}
-	return r.settleBustedRests(ctx)
+	endsInGap := r.own.hasGap || cmp.Or(r.fills, r.own).hasGap
+	return r.table.Settle(endsInGap, func() (map[int64]bustHabit, error) { return r.bustHabits(ctx) })
 }
+
+// placeIn returns the place of a row.
+func placeIn(rows *Rows, i int) orderPlace {
+	return orderPlace{stream: rows.Stream(i), seq: uint64(rows.Seq(i))}
+}
+
+func placeOf(at recordPlace) orderPlace { return orderPlace{stream: at.stream, seq: uint64(at.seq)} }
+
+func recordAt(at orderPlace) recordPlace { return recordPlace{at.stream, stream.Seq(at.seq)} }
 
 // narrow limits the scans to the records of OrderOptions.Events.
 func (r *orderRun) narrow() {
 	r.eventPlaces = map[eventPlace][]int{}
 	seqs := map[bool][]stream.Seq{}
 	for i, e := range r.o.Events {
-		at := eventPlace{e.place(), e.Fill}
-		r.eventPlaces[at], seqs[e.Fill] = append(r.eventPlaces[at], i), append(seqs[e.Fill], at.seq)
+		at := e.origin()
+		r.eventPlaces[at], seqs[e.Fill] = append(r.eventPlaces[at], i), append(seqs[e.Fill], e.Seq)
 	}
 	r.areApart = r.areOfTwoLifecycles
 	r.own.q.Where(r.withClears(In("seq", seqs[false]...)))
@@ -383,13 +313,14 @@ func (r *orderRun) narrow() {
 	}
 }
 
-// areOfTwoLifecycles reports whether Lifecycle put e in an order other than s, according to OrderOptions.Events.
-func (r *orderRun) areOfTwoLifecycles(s *orderState, e *orderEvent) bool {
+// areOfTwoLifecycles reports whether Lifecycle put e in another order than the event with an index.
+func (r *orderRun) areOfTwoLifecycles(index int, e *orderEvent) bool {
 	indexes := r.eventPlaces[e.eventPlace]
-	if len(indexes) == 0 || s.more == nil || len(s.more.events) == 0 {
-		return false
-	}
-	return r.o.Events[indexes[0]].Order != r.o.Events[s.more.events[0]].Order
+	return len(indexes) > 0 && r.o.Events[indexes[0]].Order != r.o.Events[index].Order
+}
+
+func (e *Event) origin() eventPlace {
+	return eventPlace{orderPlace: placeOf(e.place()), isFill: e.Fill}
 }
 
 func (r *orderRun) hasRecord(ctx context.Context, p Pred) (bool, error) {

@@ -71,11 +71,11 @@ type amendedFill struct {
 
 // A moment is the timestamp of a record and its position in the stream.
 type moment struct {
-	recordPlace
+	orderPlace
 	ts int64
 }
 
-func (e *orderEvent) moment() moment { return moment{e.recordPlace, e.ts} }
+func (e *orderEvent) moment() moment { return moment{e.orderPlace, e.ts} }
 
 // precedes reports whether the bust or correction n took effect before the given moment. It normally compares
 // timestamps. If n has no timestamp of its own and both records are in one stream, it compares sequence numbers.

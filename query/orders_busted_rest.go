@@ -3,56 +3,17 @@ package query
 import (
 	"context"
 	"slices"
-
-	"example.com/ledger/shapes"
 )
-
-// At some venues a busted quantity works again, and at others it is gone. The record of a bust has no LeavesQty, so an
-// order without a later report does not tell which. The other orders of its session do: their next LeavesQty after a
-// bust either includes the quantity or lacks it.
-
-// A bustHabit is what the orders of a session have shown.
-type bustHabit struct{ returns, keeps bool }
 
 // bustExamplesMax is how many of the latest busts are examined for the habit of their sessions.
 const bustExamplesMax = 1024
 
-// settleBustedRests corrects the open quantity of the settled orders that no report has followed since a bust.
-func (r *orderRun) settleBustedRests(ctx context.Context) error {
-	for s := range r.all {
-		if s.notes&noteReopened == 0 || s.more == nil {
-			continue
-		}
-		if *r.habits == nil {
-			learned, err := r.learnBustHabits(ctx)
-			if err != nil {
-				return err
-			}
-			*r.habits = learned
-		}
-		switch habit := (*r.habits)[s.source]; {
-		case habit.keeps && habit.returns:
-			s.unsure |= unsureStatus
-		case habit.keeps:
-			s.left = max(0, s.left-s.bustedSince(moment{s.decided, s.last}))
-			s.notes &^= noteReopened
-			if s.left == 0 {
-				s.ending, s.unsure = shapes.Cancel, 0
-			}
-		}
+// bustHabits returns what the sessions do with a busted quantity. All parts of a list share one search.
+func (r *orderRun) bustHabits(ctx context.Context) (_ map[int64]bustHabit, err error) {
+	if *r.habits == nil {
+		*r.habits, err = r.learnBustHabits(ctx)
 	}
-	return nil
-}
-
-// bustedSince returns the quantity by which busts and corrections have reduced the order's fills after a report.
-func (s *orderState) bustedSince(report moment) (busted int64) {
-	for _, fill := range s.more.amended {
-		if !fill.net.precedes(report) {
-			_, most := fill.at(report)
-			busted += max(0, most-fill.net.qty)
-		}
-	}
-	return busted
+	return *r.habits, err
 }
 
 func (r *orderRun) learnBustHabits(ctx context.Context) (map[int64]bustHabit, error) {
@@ -65,26 +26,12 @@ func (r *orderRun) learnBustHabits(ctx context.Context) (map[int64]bustHabit, er
 	ids := r.own.amendedIDs
 	ids = slices.Clone(ids[max(0, len(ids)-bustExamplesMax):])
 	for i, id := range ids { // a key has as many words as the stream's IDs use
-		ids[i] = id[:min(len(id), wordSize*check.ids.words)]
+		ids[i] = id[:min(len(id), wordSize*check.names[ofIDs].words)]
 	}
 	slices.Sort(ids)
 	habits := map[int64]bustHabit{}
-	return habits, check.examine(ctx, slices.Compact(ids), func(f *orderRun, isSought func(*orderState) bool) error {
-		for s := range f.all {
-			if s.more == nil || s.notes&markLeaves == 0 || !s.hasStart || !isSought(s) {
-				continue
-			}
-			busted := int64(0)
-			for _, fill := range s.more.amended {
-				if fill.net.precedes(s.more.leavesAt) {
-					busted += max(0, fill.qty-fill.net.qty)
-				}
-			}
-			habit := habits[s.source]
-			habit.returns = habit.returns || (busted > 0 && s.more.beyond == 0)
-			habit.keeps = habit.keeps || (busted > 0 && s.more.beyond == -busted)
-			habits[s.source] = habit
-		}
+	return habits, check.examine(ctx, slices.Compact(ids), func(f *orderRun, sought map[string]bool) error {
+		f.table.AddBustHabits(habits, sought)
 		return nil
 	})
 }

@@ -79,13 +79,16 @@ func (q *Query) findReportEdits(ctx context.Context) (*reportEdits, error) {
 		return nil, err
 	}
 	all := &reportEdits{doubted: map[string]bool{}}
-	examine := func(f *orderRun, _ func(*orderState) bool) error {
-		for s := range f.all {
-			if reason, _ := f.settleChecked(s); reason != "" {
-				all.doubted[f.ids.keyOf(s.order)] = true
-			}
+	examine := func(f *orderRun, sought map[string]bool) error {
+		for d := range f.table.Doubts(sought) {
+			all.doubted[f.names[ofIDs].keyOf(d.ID)] = true
 		}
-		all.omitted, all.busts = append(all.omitted, f.edits.omitted...), append(all.busts, f.edits.busts...)
+		for _, at := range f.table.edits.omitted {
+			all.omitted = append(all.omitted, recordAt(at))
+		}
+		for _, b := range f.table.edits.busts {
+			all.busts = append(all.busts, reportedBust{bust: recordAt(b.bust), fill: recordAt(b.fill), left: b.left})
+		}
 		return nil
 	}
 	fixed := r.scope // the fields that no record of an order changes
@@ -153,9 +156,9 @@ func (r *orderRun) mayHaveTotals(ctx context.Context, where Pred) bool {
 	return false
 }
 
-// An examiner gets the replay of some suspects, whose orders are not settled yet. isSought tells the suspects from
-// other orders, of which the replay may have only some records.
-type examiner func(replay *orderRun, isSought func(*orderState) bool) error
+// An examiner gets the replay of some suspects, whose orders are not settled yet. sought has their IDs. Of other
+// orders, the replay may have only some records.
+type examiner func(replay *orderRun, sought map[string]bool) error
 
 // examineSuspects replays the suspects among the records for which where holds.
 func (r *orderRun) examineSuspects(ctx context.Context, where Pred, visit examiner) error {
@@ -202,11 +205,10 @@ func (r *orderRun) examineAtOnce(ctx context.Context, ids []string, visit examin
 		f, err := r.pass(ctx, func(f *orderRun) error { return f.limitTo(ctx, c) })
 		isComplete := false
 		if err == nil {
-			isSought := f.ordersWith(suspects)
 			leavesRest := r.isReports && search == searchesMax // to orderRun.confirm
-			isComplete = leavesRest || !f.addFurtherIDs(c, isSought)
+			isComplete = leavesRest || !f.table.addFurtherIDs(c, suspects)
 			if isComplete {
-				err = visit(f, isSought)
+				err = visit(f, suspects)
 			}
 		}
 		f.mem.Reset()
@@ -218,8 +220,8 @@ func (r *orderRun) examineAtOnce(ctx context.Context, ids []string, visit examin
 
 // limitTo prepares a pass for the records with the IDs of c.
 func (r *orderRun) limitTo(ctx context.Context, c *candidates) error {
-	r.keepsHistory, r.edits = true, new(reportEdits)
-	if err := r.mem.Reserve(int64(len(c.names[ofIDs])+len(c.names[ofClients])) * soughtBytes); err != nil {
+	r.table.keepsHistory, r.table.edits = true, new(fillEdits)
+	if err := r.mem.Reserve(int64(c.Len()) * soughtBytes); err != nil {
 		return err
 	}
 	named := r.own.naming(c)
@@ -228,59 +230,6 @@ func (r *orderRun) limitTo(ctx context.Context, c *candidates) error {
 	}
 	r.own.q.Within(r.mem).Where(named)
 	return r.own.findAmendments(ctx, nil)
-}
-
-// ordersWith returns a test for the orders that have one of some OrderIDs, or have had one. States are linked only by
-// such IDs, so every order of their replay passes.
-func (r *orderRun) ordersWith(ids map[string]bool) func(*orderState) bool {
-	hasID := make([]bool, r.count+1)
-	r.eachOwnedName(func(table int, id nameID, s *orderState) {
-		hasID[s.number] = hasID[s.number] || (table == ofIDs && ids[r.ids.keyOf(id)])
-	})
-	return func(s *orderState) bool {
-		return r.holdsStates || hasID[s.number] || (s.order != 0 && ids[r.ids.keyOf(s.order)])
-	}
-}
-
-// addFurtherIDs adds the IDs under which the sought orders may have further records, and reports whether any is new.
-func (r *orderRun) addFurtherIDs(c *candidates, isSought func(*orderState) bool) bool {
-	if r.holdsStates {
-		before := len(c.names[ofIDs])
-		c.addMentioned(r.ids, ofIDs)
-		return len(c.names[ofIDs]) > before
-	}
-	disagrees := make([]bool, r.count+1)
-	for s := range r.all {
-		reason, _ := r.settleChecked(r.copyOf(s))
-		disagrees[s.number] = reason != "" && isSought(s)
-	}
-	return c.addNames(&r.orderTable, func(s *orderState) bool { return disagrees[s.number] })
-}
-
-// settleChecked settles an order. It returns why its fills are in doubt, or "", and the quantity that they lack.
-func (r *orderRun) settleChecked(s *orderState) (reason string, lacking int64) {
-	stored := s.filled
-	if s.more != nil {
-		stored += max(s.more.captured.filled, s.more.copied.filled)
-	}
-	r.settle(s, math.MaxUint32)
-	switch {
-	case r.holdsStates && s.more.fills.hasStrayBust:
-		return "bust without its fill", 0
-	case s.notes&noteSurplus != 0 && s.filled < stored:
-		return noteSurplus.text(), 0
-	case s.notes&noteUnstored != 0 && s.filled > stored:
-		return noteUnstored.text(), s.filled - stored
-	case r.holdsStates && s.more.fills.hasUnsureRepeat:
-		return "repeat or reused ID", 0
-	}
-	return "", 0
-}
-
-// continuesUnnamedOrder reports whether an order began as the replacement of one that its report does not name, and had
-// the lacking quantity then. Those fills are stored under the earlier ID.
-func (s *orderState) continuesUnnamedOrder(lacking int64) bool {
-	return !s.hasStart && s.more != nil && s.more.skipped == 0 && lacking > 0 && lacking <= s.more.replacedAfter
 }
 
 // readBustedFills loads the record of the fill that each bust refers to.

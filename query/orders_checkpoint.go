@@ -163,7 +163,8 @@ func (r *orderRun) checkpoint(ctx context.Context, fills *Query, s savedOrders) 
 	q.pred, q.budget = Pred{}, r.q.budget.Step()
 	defer q.budget.Reset()
 	all := newOrderRun(&q, &o)
-	all.fillNaming, all.opening, all.keepsRecords = r.fillNaming, r.opening, true
+	all.bySeq, all.sidesAgree, all.keepsRecords = r.bySeq, r.sidesAgree, true
+	all.opening, all.hasOpening, all.isOpeningWhole = r.opening, r.hasOpening, r.isOpeningWhole
 	if err := all.prepare(ctx, fills); err != nil {
 		return nil, err
 	}
@@ -189,20 +190,19 @@ func (r *orderRun) checkpoint(ctx context.Context, fills *Query, s savedOrders) 
 // usesOfOpen returns the records of the orders that may be open.
 func (r *orderRun) usesOfOpen(saved *savedOrders) map[eventPlace]recordUse {
 	uses := map[eventPlace]recordUse{}
-	for s := range r.all {
-		if _, open := r.statusOf(s); open == 0 || !s.isSelected || r.opening.hides(s) {
-			continue
-		}
+	r.table.Select(true, nil)
+	for order := range r.table.OpenRecords {
 		use := ofOpen
-		if s.notes&noteGap != 0 {
+		if order.HasGap {
 			use = ofUnsure
 		}
-		saved.LacksStarts = saved.LacksStarts || !s.hasStart
-		for _, at := range s.more.records {
+		saved.LacksStarts = saved.LacksStarts || !order.HasStart
+		for _, at := range order.Places {
 			uses[at] = max(uses[at], use)
 		}
-		for _, at := range r.days[s.source].witnesses {
-			uses[eventPlace{recordPlace: at}] = max(uses[eventPlace{recordPlace: at}], asContext)
+		for _, witness := range r.witnesses[order.Source] {
+			at := eventPlace{orderPlace: witness}
+			uses[at] = max(uses[at], asContext)
 		}
 	}
 	return uses
@@ -214,7 +214,7 @@ func (r *orderRun) addContext(ctx context.Context, uses map[eventPlace]recordUse
 	add := func(q *Query, isFill bool) error {
 		return q.eachRows(ctx, []string{"seq"}, func(rows *Rows) error {
 			for i := range rows.Len() {
-				at := eventPlace{recordPlace{rows.Stream(i), rows.Seq(i)}, isFill}
+				at := eventPlace{orderPlace: placeIn(rows, i), isFill: isFill}
 				uses[at] = max(uses[at], asContext)
 			}
 			return nil
@@ -246,8 +246,8 @@ func (r *orderRun) copyRecords(fills *Query, s *savedOrders, uses map[eventPlace
 			return fmt.Errorf("%w: another partition amends a fill of an open order; save the whole set", ErrInvalid)
 		}
 		p := &parts[at.stream]
-		p.Seqs = append(p.Seqs, r.opening.part(at).original(at.seq))
-		if p.Rows, err = q.snapshots()[at.stream].Get(p.Rows, at.seq); err != nil {
+		p.Seqs = append(p.Seqs, stream.Seq(r.opening.part(at).original(at.seq)))
+		if p.Rows, err = q.snapshots()[at.stream].Get(p.Rows, stream.Seq(at.seq)); err != nil {
 			return err
 		}
 	}

@@ -53,7 +53,10 @@ func (r *orderRun) firstPasses(ctx context.Context, starts []int64) ([]*orderRun
 				f.own.q.Where(Between("ts", starts[i], endOfPeriod(starts, i))).Workers(1)
 			}
 			checkAt := min(f.softLimit()/candidateBytes, candidatesMost)
-			f.keepsHistory, f.forgetting = true, &forgetting{roomUntil: f.generation(), checkAt: uint32(checkAt)}
+			f.table.EvictClosed(f.generation(), uint32(checkAt), nil, func(c *candidates) (*orderTable, error) {
+				second, err := f.prepared.replayCandidates(ctx, c)
+				return second.table, err
+			})
 			return nil
 		})
 		return err
@@ -73,6 +76,7 @@ func endOfPeriod(starts []int64, i int) int64 {
 func (r *orderRun) detach(periods int) *orderRun {
 	d := *r
 	d.prepared, d.periods, d.days = &d, int64(periods), maps.Clone(r.days)
+	d.witnesses = map[int64][]orderPlace{} // the second pass finds them again
 	s := r.own.fork(&d)
 	d.own = s
 	s.side.scratch, s.kind.scratch = nil, nil

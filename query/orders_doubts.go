@@ -18,13 +18,13 @@ type doubtList struct {
 	since, until int64 // the first and the last time that the condition allows
 	isOfOrders   bool  // the condition selects all fills of an order or none, apart from their times
 	hasDropped   bool
-	ids          map[string]bool           // the OrderIDs of those found
-	found        map[recordPlace]FillDoubt // by the order's first record
+	ids          map[string]bool          // the OrderIDs of those found
+	found        map[orderPlace]FillDoubt // by the order's first record
 }
 
 // newDoubtList also sets r.concerns.
 func (r *orderRun) newDoubtList(where *tree) *doubtList {
-	l := &doubtList{found: map[recordPlace]FillDoubt{}, ids: map[string]bool{}}
+	l := &doubtList{found: map[orderPlace]FillDoubt{}, ids: map[string]bool{}}
 	l.since, l.until = where.times()
 	if _, hasPeriod := where.conjunct(colTime); hasPeriod {
 		where = where.without(colTime)
@@ -54,39 +54,35 @@ func (r *orderRun) findConcerned(ctx context.Context, named Pred) error {
 	if r.concerns == nil || r.concerns == always {
 		return nil
 	}
-	r.concerned = map[recordPlace]bool{}
+	r.concerned = map[orderPlace]bool{}
 	return r.upToEnd(r.q).Where(And(named, r.concerns.pred())).eachRows(ctx, []string{"seq"}, func(rows *Rows) error {
 		for i := range rows.Len() {
-			r.concerned[recordPlace{rows.Stream(i), rows.Seq(i)}] = true
+			r.concerned[placeIn(rows, i)] = true
 		}
 		return r.mem.Reserve(int64(rows.Len()) * placeBytes)
 	})
 }
 
 // add is an examiner.
-func (l *doubtList) add(f *orderRun, isSought func(*orderState) bool) error {
-	for s := range f.all {
-		reason, lacking := f.settleChecked(s)
-		if reason == "" || s.order == 0 || !s.isSelected || !isSought(s) {
+func (l *doubtList) add(f *orderRun, sought map[string]bool) error {
+	for found := range f.table.Doubts(sought) {
+		if !found.IsSelected {
 			continue
 		}
-		if f.isReports && s.continuesUnnamedOrder(lacking) {
-			continue
-		}
-		d := FillDoubt{Order: f.nameOfOrder(s), Reason: reason, Side: s.side, From: s.entry, To: s.lastEvent,
-			Account: f.storedKey(ofAccount, s.account), Symbol: f.storedKey(ofSymbol, s.sym)}
-		if lacking > 0 && !s.hasStart {
+		d := FillDoubt{Order: f.nameOfOrder(found.ID), Reason: found.Reason, Side: found.Side, From: found.Entry,
+			To: found.Last, Account: f.storedKey(ofAccount, found.Account), Symbol: f.storedKey(ofSymbol, found.Symbol)}
+		if found.Lacking > 0 && !found.HasStart {
 			d.From, d.MayPrecede = math.MinInt64, true
 		}
 		mayBeDropped := d.MayPrecede && l.hasDropped // the query refuses such a gap, or has an opening for it
 		if mayBeDropped || d.To < l.since || d.From > l.until {
 			continue
 		}
-		isWhole := s.hasStart && s.notes&noteNamesake == 0 && l.since <= d.From && d.To <= l.until
-		if lacking > 0 && l.isOfOrders && isWhole {
-			d.Lacking = intValue(exact.Of(lacking), f.qtyScale)
+		isWhole := found.HasStart && !found.HasNamesake && l.since <= d.From && d.To <= l.until
+		if found.Lacking > 0 && l.isOfOrders && isWhole {
+			d.Lacking = intValue(exact.Of(found.Lacking), f.qtyScale)
 		}
-		l.found[f.firsts[s.number]], l.ids[f.ids.keyOf(s.order)] = d, true
+		l.found[found.First], l.ids[f.names[ofIDs].keyOf(found.ID)] = d, true
 	}
 	return nil
 }
@@ -97,8 +93,7 @@ func (r *orderRun) confirm(ctx context.Context, l *doubtList) error {
 	c := newCandidates()
 	c.names[ofIDs] = l.ids
 	f, err := r.pass(ctx, func(f *orderRun) error {
-		f.keepsHistory = true
-		f.forgetting = &forgetting{roomUntil: f.generation(), checkAt: math.MaxUint32, kept: l.ids}
+		f.table.EvictClosed(f.generation(), math.MaxUint32, l.ids, nil)
 		if err := f.findConcerned(ctx, f.own.naming(c)); err != nil {
 			return err
 		}
@@ -117,7 +112,7 @@ func (r *orderRun) confirm(ctx context.Context, l *doubtList) error {
 		return err
 	}
 	clear(l.found)
-	return l.add(f, f.ordersWith(maps.Clone(l.ids)))
+	return l.add(f, maps.Clone(l.ids))
 }
 
 // storedKey returns an order's account or symbol as the records have it.
@@ -125,15 +120,15 @@ func (r *orderRun) storedKey(column int, value int64) uint64 {
 	return uint64(exchanged(value, r.own.q.nulls[r.own.members[column].Name]))
 }
 
-func (r *orderRun) nameOfOrder(s *orderState) string {
-	number, text := r.ids.describe(s.order, nil)
-	if r.ids.field.Kind.IsID() {
-		return string(text)
+func (r *orderRun) nameOfOrder(id nameID) string {
+	ids := r.names[ofIDs]
+	if ids.field.Kind.IsID() {
+		return string(ids.appendText(nil, id))
 	}
-	if hasStrings(r.o.OrderDictionary, r.ids.field.Name) {
-		if name, found := r.o.OrderDictionary.Text(r.ids.field.Name, r.ids.wordsOf(s.order)[0]); found {
+	if hasStrings(r.o.OrderDictionary, ids.field.Name) {
+		if name, found := r.o.OrderDictionary.Text(ids.field.Name, ids.wordsOf(id)[0]); found {
 			return name
 		}
 	}
-	return number.String()
+	return numberOfID(ids, id).String()
 }

@@ -124,8 +124,7 @@ func (t *orderTable) keepOnly(keep func(*orderState) bool, fills ...[]orderEvent
 
 // moveOrders moves the kept orders to the front of the table. It returns each order's new number, or 0 if removed.
 func (t *orderTable) moveOrders(keep func(*orderState) bool) []uint32 {
-	numbers := sized(&t.numbers, int(t.count)+1)
-	clear(numbers)
+	numbers := zeroed(&t.numbers, int(t.count)+1)
 	kept, beforeGap := uint32(0), uint32(0)
 	for n := uint32(1); n <= t.count; n++ {
 		s := t.states.At(n)
@@ -149,7 +148,7 @@ func (t *orderTable) moveOrders(keep func(*orderState) bool) []uint32 {
 	}
 	t.count, t.beforeGap, t.firsts = kept, beforeGap, t.firsts[:kept+1]
 	for _, marks := range t.clears {
-		t.mem.Release(int64(len(marks)) * amendedBytes)
+		t.mem.Release(int64(len(marks)) * clearBytes)
 	}
 	t.clears = nil
 	return numbers
@@ -165,8 +164,7 @@ type nameMover struct {
 
 // begin starts the rebuild after an eviction: it links each ID to its order's new number, and marks the IDs to keep.
 func (m *nameMover) begin(names *nameTable, renumber func(owner uint64) uint64) {
-	clear(sized(&m.ids, names.Len()+1))
-	m.ids = m.ids[:names.Len()+1]
+	zeroed(&m.ids, names.Len()+1)
 	for id := range uint32(names.Len()) {
 		owner := &names.Value(id)[0]
 		*owner = renumber(*owner)
@@ -210,4 +208,10 @@ func (m *nameMover) move(names *nameTable) error {
 		}
 	}
 	return nil
+}
+
+// zeroed gives a scratch slice n zeros, and returns it.
+func zeroed[T any](scratch *[]T, n int) []T {
+	*scratch = append((*scratch)[:0], make([]T, n)...)
+	return *scratch
 }

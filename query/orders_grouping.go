@@ -12,6 +12,7 @@ import (
 // This file decides which order an execution report belongs to, for both Orders and Lifecycle. Senders reuse OrderIDs
 // and ClOrdIDs, so an equal ID is not enough. docs/spec/executions.md states the rule.
 
+// errReportsUnordered means that the events must be sorted by time, and applied to a new table.
 var errReportsUnordered = errors.New("query: the reports of an order are not stored by time")
 
 // orderOfReport finds or creates the order of an execution report. An order's reports must arrive in timestamp order.
@@ -102,7 +103,8 @@ func (t *orderTable) plainOrderOf(e *orderEvent) *orderState {
 // mayJoin reports whether e may be added to s. It is always true unless Orders was given the events that Lifecycle
 // found. Orders must then keep apart the orders that Lifecycle kept apart, because Lifecycle saw more records.
 func (t *orderTable) mayJoin(s *orderState, e *orderEvent) bool {
-	return t.areApart == nil || !t.areApart(s, e)
+	isTagged := t.areApart != nil && s.more != nil && len(s.more.events) > 0
+	return !isTagged || !t.areApart(s.more.events[0], e)
 }
 
 // unlessOutlived discards c, a match by ClOrdID, if the matched order expired on an earlier day and another order has
@@ -435,8 +437,8 @@ func (t *orderTable) orderOfAmendment(e *orderEvent) *orderState {
 
 // markNamesakes adds a note to an open order and to any other order with the same OrderID, account, symbol and side.
 // The two may really be one order that continued in another session or on another day.
-func (r *orderRun) markNamesakes() error {
-	t, isSecondPass := &r.orderTable, r.forgetting != nil && r.forgetting.candidates != nil
+func (t *orderTable) markNamesakes() error {
+	isSecondPass := t.forgetting != nil && t.forgetting.candidates != nil
 	isOpen := func(s *orderState) bool {
 		_, open := s.status()
 		return open > 0 && (!isSecondPass || s.isCandidate())

@@ -28,7 +28,7 @@ func (f lastFill) size() int64 { return max(f.qty, -f.qty) }
 
 // A heldFill is a fill or bust that an order remembers, so that later duplicates and busts can be matched to it.
 type heldFill struct {
-	recordPlace
+	orderPlace
 	lastFill
 	terms        orderTerms
 	ts           int64
@@ -208,7 +208,7 @@ func (s *orderState) repeatsFillAt(e *orderEvent, at int64) bool {
 // takeLastFill adds the fill of a report to its order, or applies its bust.
 func (t *orderTable) takeLastFill(s *orderState, e *orderEvent) fillMeaning {
 	meaning, more, fill := t.meaningOf(s, e), s.more, e.report.lastFill
-	held := heldFill{recordPlace: e.recordPlace, lastFill: fill, terms: e.terms(), ts: e.ts, total: e.report.filled,
+	held := heldFill{orderPlace: e.orderPlace, lastFill: fill, terms: e.terms(), ts: e.ts, total: e.report.filled,
 		base: more.currentBase(), side: e.side, account: e.account, sym: e.sym}
 	switch meaning {
 	case meansNothing:
@@ -274,8 +274,8 @@ func (t *orderTable) inheritFills(s, earlier *orderState) {
 // omit adds e to the records that queries must not count as trades. It does nothing outside a check.
 func (t *orderTable) omit(e *orderEvent) {
 	if t.edits != nil {
-		t.edits.omitted = append(t.edits.omitted, e.recordPlace)
-		t.uncharged += 2 * budget.Footprint[recordPlace]()
+		t.edits.omitted = append(t.edits.omitted, e.orderPlace)
+		t.uncharged += 2 * budget.Footprint[orderPlace]()
 	}
 }
 
@@ -296,7 +296,7 @@ func (t *orderTable) voidFills(s *orderState, e *orderEvent) {
 		more.captured.filled -= taken
 		more.captured.value.AddMul(uint64(held.px), uint64(-taken), true, true)
 		if t.edits != nil && !isBookedBack {
-			t.edits.busts = append(t.edits.busts, reportedBust{bust: e.recordPlace, fill: held.recordPlace,
+			t.edits.busts = append(t.edits.busts, fillBust{bust: e.orderPlace, fill: held.orderPlace,
 				left: held.left * (held.qty / held.size())})
 		}
 	}
@@ -360,4 +360,16 @@ func (s *orderState) compareLastFills() {
 // hasAllLastFills reports whether the stored fills add up to the order's final filled quantity, and all have prices.
 func (s *orderState) hasAllLastFills() bool {
 	return s.filled > 0 && s.filled == s.more.captured.filled && s.notes&markAmended == 0
+}
+
+// fillEdits are the records of a stream of states that do not count as fills as they are stored.
+type fillEdits struct {
+	omitted []orderPlace // repeated reports, and busts
+	busts   []fillBust
+}
+
+// A fillBust is what a bust has done to one fill.
+type fillBust struct {
+	bust, fill orderPlace
+	left       int64 // the fill's quantity afterwards, with its stored sign
 }

@@ -2,36 +2,26 @@ package query
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"example.com/ledger/internal/base/exact"
 )
 
 func (r *orderRun) list() *OrderList {
-	l := &OrderList{Notes: map[string]int{}}
-	selectsAll := !r.o.Open && r.o.Since == nil && len(r.tests) == 0 && r.matches == nil
-	if r.opening == nil && (selectsAll || r.fillCounts.matched == 0) { // an opening lacks the closed orders
-		l.Strays = r.fillCounts.strays + len(r.strays)
+	var test func(*Row) bool
+	if r.o.Since != nil || len(r.tests) > 0 {
+		test = r.selects
 	}
-	for s := range r.all {
-		_, open := r.statusOf(s)
-		isExcluded := (r.o.Open && open == 0) || r.opening.hides(s)
-		s.isSelected = !isExcluded && r.selects(s)
-		if !s.isSelected {
-			continue
-		}
-		for note := range s.notes.all {
-			l.Notes[note]++
-		}
-		if open == openUnknown {
-			l.Unknown++
-		}
+	counts := r.table.Select(r.o.Open, test)
+	l := &OrderList{Notes: counts.Notes, Unknown: counts.Unknown}
+	selectsAll := !r.o.Open && test == nil && r.matches == nil
+	if r.opening == nil && (selectsAll || counts.Matched == 0) { // an opening lacks the closed orders
+		l.Strays = counts.Strays
 	}
 	l.All = func(yield func(*Order) bool) {
 		var o Order
-		for s := range r.all {
-			if s.isSelected && !yield(r.describe(&o, s)) {
+		for row := range r.table.All {
+			if !yield(r.describe(&o, row)) {
 				return
 			}
 		}
@@ -39,19 +29,16 @@ func (r *orderRun) list() *OrderList {
 	return l
 }
 
-func (r *orderRun) statusOf(s *orderState) (status string, open int64) {
-	if r.holdsStates {
-		return s.reportedStatus()
+// numberOfID returns an ID that is a number, and otherwise null.
+func numberOfID(ids *nameTable, id nameID) Value {
+	if id == 0 || ids.field.Kind.IsID() {
+		return Value{}
 	}
-	return s.status()
+	return fieldValue(ids.wordsOf(id)[0], ids.field.Kind, ids.field.Scale)
 }
 
-func (s *orderState) knowsFills() bool {
-	return s.notes&(noteNoFills|noteLegs|noteShrunk) == 0 && s.filled != unreported && s.unsure&unsureFilled == 0
-}
-
-// describe writes the state of s into o, and returns o.
-func (r *orderRun) describe(o *Order, s *orderState) *Order {
+// describe writes a row into o, and returns o.
+func (r *orderRun) describe(o *Order, row *Row) *Order {
 	// These helpers write through pointers, because copying the Values took a tenth of the time to list orders.
 	number := func(v *Value, n int64, scale uint8, isKnown bool) {
 		v.num, v.set, v.scale, v.digits = exact.Of(n), isKnown, scale, scale
@@ -64,47 +51,35 @@ func (r *orderRun) describe(o *Order, s *orderState) *Order {
 		v.num, v.scale, v.digits = exact.FromBits(uint64(n), m.Kind.Signed()), m.Scale, m.Scale
 		v.set = isKnown && m.Name != "" && !m.Kind.IsID()
 	}
-	o.ID, o.IDText = r.ids.describe(s.order, o.IDText[:0])
-	o.Client, o.ClientText = r.clients.describe(s.client, o.ClientText[:0])
-	field(&o.Account, ofAccount, s.account, true)
-	field(&o.Symbol, ofSymbol, s.sym, true)
-	field(&o.Side, ofSide, int64(s.side), true)
+	ids, clients := r.names[ofIDs], r.names[ofClients]
+	o.ID, o.IDText = numberOfID(ids, row.ID), ids.appendText(o.IDText[:0], row.ID)
+	o.Client, o.ClientText = numberOfID(clients, row.Client), clients.appendText(o.ClientText[:0], row.Client)
+	field(&o.Account, ofAccount, row.Account, true)
+	field(&o.Symbol, ofSymbol, row.Symbol, true)
+	field(&o.Side, ofSide, int64(row.Side), true)
 	o.Side.set = r.own.members[ofSide].Name != "" // mark Side as present even if the stream stores it as text
-	o.AccountText = r.own.texts[ofAccount].appendText(o.AccountText[:0], s.account)
-	o.SymbolText = r.own.texts[ofSymbol].appendText(o.SymbolText[:0], s.sym)
-	o.SourceText = r.own.texts[ofSource].appendText(o.SourceText[:0], s.source)
-	field(&o.Source, ofSource, s.source, true)
-	knowsTerms := s.unsure&unsureTerms == 0
-	field(&o.Price, ofPrice, s.px, s.px != 0 && knowsTerms)
-	number(&o.Quantity, s.qty, r.qtyScale, s.qty > 0 && knowsTerms)
-	status, open := r.statusOf(s)
-	o.Status = status
-	number(&o.Open, open, r.qtyScale, open >= 0)
-	knowsFills := s.knowsFills()
-	priced, hasPrices := &cmp.Or(r.fills, r.own).members[ofPrice], true
-	if r.holdsStates && !r.fillsApart {
-		priced, hasPrices = &r.own.states.lastPx, s.hasAllLastFills()
-	}
-	hasSurplus := s.more != nil && s.more.surplus > 0
-	number(&o.Filled, s.filled, r.qtyScale, knowsFills)
+	o.AccountText = r.own.texts[ofAccount].appendText(o.AccountText[:0], row.Account)
+	o.SymbolText = r.own.texts[ofSymbol].appendText(o.SymbolText[:0], row.Symbol)
+	o.SourceText = r.own.texts[ofSource].appendText(o.SourceText[:0], row.Source)
+	field(&o.Source, ofSource, row.Source, true)
+	field(&o.Price, ofPrice, row.Price, row.Price != 0 && row.KnowsTerms)
+	number(&o.Quantity, row.Quantity, r.qtyScale, row.Quantity > 0 && row.KnowsTerms)
+	number(&o.Open, row.Open, r.qtyScale, row.Open >= 0)
+	number(&o.Filled, row.Filled, r.qtyScale, row.KnowsFills)
 	o.Average = Value{}
-	if knowsFills && hasPrices && !hasSurplus && s.notes&(noteUnpriced|noteUnstored) == 0 {
-		o.Average = quotient(s.value, exact.Of(s.filled), priced.Scale, priced.Scale+moreDigits)
+	if row.HasAverage {
+		priced := &cmp.Or(r.fills, r.own).members[ofPrice]
+		if r.holdsStates && !r.fillsApart {
+			priced = &r.own.states.lastPx
+		}
+		o.Average = quotient(row.Value, exact.Of(row.Filled), priced.Scale, priced.Scale+moreDigits)
 	}
-	number(&o.Entry, s.entry, 0, s.hasStart)
-	number(&o.Last, s.lastEvent, 0, true)
-	number(&o.FirstFill, s.firstFill, 0, hasPrices && s.firstFill != math.MaxInt64 && s.notes&noteUnstored == 0)
-	lacksAverage := s.notes&(noteUnpriced|noteUnstored|noteSurplus|noteLegs|noteShrunk) != 0 && o.Average.IsNull()
-	o.IsUndecided = status == "unknown" || s.unsure != 0 || lacksAverage
-	o.Notes = o.Notes[:0]
-	if s.notes&notesPrinted != 0 {
-		o.Notes = slices.AppendSeq(o.Notes, s.notes.all)
-	}
-	if s.unsure&unsureByFill != 0 {
-		o.Notes = append(o.Notes, "contradicting fill")
-	}
+	number(&o.Entry, row.Entry, 0, row.HasStart)
+	number(&o.Last, row.Last, 0, true)
+	number(&o.FirstFill, row.FirstFill, 0, row.HasFirstFill)
+	o.Status, o.IsUndecided, o.Notes = row.Status, row.IsUndecided, append(o.Notes[:0], row.Notes...)
 	if r.o.Events != nil {
-		o.Events = slices.Compact(slices.Sorted(slices.Values(r.rare(s).events)))
+		o.Events = slices.Compact(slices.Sorted(slices.Values(row.Tags)))
 	}
 	return o
 }

@@ -54,7 +54,7 @@ func (r *orderRun) findScope(ctx context.Context, order schema.Member) (scope []
 func (r *orderRun) bindNames(ctx context.Context) error {
 	order, client, prior := r.q.role(roles.Order), r.q.role(roles.Client), r.q.role(roles.Prior)
 	scope, err := r.findScope(ctx, order)
-	r.ids, r.clients = &nameTable{field: order, scope: scope}, &nameTable{field: client, scope: scope}
+	r.names = [2]*nameTable{{field: order, scope: scope}, {field: client, scope: scope}}
 	if r.holdsStates && client.Name != "" { // ignore prior: it holds an OrigClOrdID, but orderOfState needs an OrderID
 		prior = schema.Member{}
 	}
@@ -75,7 +75,7 @@ func (r *orderRun) bindNames(ctx context.Context) error {
 }
 
 func (s *orderSource) addName(m schema.Member, table int) error {
-	n, t := nameColumn{Member: m}, s.run.nameTables()[table]
+	n, t := nameColumn{Member: m}, s.run.names[table]
 	if m.Name != "" && t.field.Name != "" {
 		if m.Kind.IsID() != t.field.Kind.IsID() || isText(m.Kind) != isText(t.field.Kind) {
 			return fmt.Errorf("%w: %s (%v) cannot hold the IDs of %s (%v)", ErrInvalid, m.Name, m.Kind,
@@ -117,7 +117,7 @@ func (s *orderSource) name(e *orderEvent, rows *Rows, i int) {
 		return
 	}
 	if e.isCopy() {
-		_, exec := s.run.clients.describe(e.prior, nil)
+		exec := s.run.names[ofClients].appendText(nil, e.prior)
 		e.net, e.prior = s.byExec[dayExec{e.day, string(exec)}], 0
 	}
 	if e.prior == e.client {
@@ -148,7 +148,7 @@ func (s *orderSource) numberNames(rows *Rows, numbers *[orderNumbers][]int64) er
 	padding := wordsOf(noValues[:])
 	hasValue := func(word []int64) bool { return !slices.Equal(word[:rows.n], noValues[:rows.n]) }
 	var scope [][]uint64
-	for _, column := range s.run.ids.scope {
+	for _, column := range s.run.names[ofIDs].scope {
 		if s.run.bySeq && s == s.run.fills {
 			return nil
 		}
@@ -161,7 +161,7 @@ func (s *orderSource) numberNames(rows *Rows, numbers *[orderNumbers][]int64) er
 		if n.isEmpty { // nothing to number; this is usual for the previous-ID field (OrigClOrdID)
 			continue
 		}
-		keys, table := slices.Clone(scope), s.run.nameTables()[n.table]
+		keys, table := slices.Clone(scope), s.run.names[n.table]
 		for word := range n.words {
 			keys = append(keys, s.recoded(rows, n.at+word, table.field))
 		}
@@ -249,7 +249,7 @@ func (s *orderSource) placeholder(n *nameColumn, rows *Rows, i int) string {
 	if !n.hasShort || !mayBePlaceholder(rows.vals[n.at][i]) {
 		return ""
 	}
-	if _, text := s.run.nameTables()[n.table].describe(n.id(rows, i), nil); isPlaceholder(string(text)) {
+	if text := s.run.names[n.table].appendText(nil, n.id(rows, i)); isPlaceholder(string(text)) {
 		return string(text)
 	}
 	return ""

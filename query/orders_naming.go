@@ -52,7 +52,7 @@ func (s *orderSource) naming(c *candidates) Pred {
 
 // textsOf converts keys made by nameTable.keyOf to ID strings. It omits the IDs that do not fit in the field n.
 func (s *orderSource) textsOf(n *nameColumn, keys []string) (texts []string) {
-	field := s.run.nameTables()[n.table].field
+	field := s.run.names[n.table].field
 	for _, key := range keys {
 		var stored [idSizeMax]byte
 		copy(stored[:], key)
@@ -65,7 +65,7 @@ func (s *orderSource) textsOf(n *nameColumn, keys []string) (texts []string) {
 
 // codesOf converts ID keys (see nameTable.keyOf) to the integers that the field n stores, such as dictionary codes.
 func (s *orderSource) codesOf(n *nameColumn, keys []string) (codes []uint64) {
-	field, theirs := s.run.nameTables()[n.table].field.Name, s.run.own.strings
+	field, theirs := s.run.names[n.table].field.Name, s.run.own.strings
 	for _, key := range keys {
 		code := binary.LittleEndian.Uint64([]byte(key))
 		if !s.recodes(n.Name, field) {

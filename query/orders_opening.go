@@ -12,8 +12,6 @@ import (
 // all other orders that had begun by then are known to be closed.
 type orderOpening struct {
 	orders, fills []carriedPart
-	// isWhole means that an unknown ID is that of a closed order, which no request or event of a book can reopen.
-	isWhole bool
 }
 
 // A carriedPart maps the records of a snapshot to those of a savedPart.
@@ -23,11 +21,11 @@ type carriedPart struct {
 }
 
 // original returns the number that the stream has given a record. p may be nil.
-func (p *carriedPart) original(seq stream.Seq) stream.Seq {
-	if p == nil || seq >= p.end {
+func (p *carriedPart) original(seq uint64) uint64 {
+	if p == nil || stream.Seq(seq) >= p.end {
 		return seq
 	}
-	return p.Seqs[seq-p.first]
+	return uint64(p.Seqs[stream.Seq(seq)-p.first])
 }
 
 // part returns the part of a record, or nil. o may be nil.
@@ -44,15 +42,6 @@ func (o *orderOpening) part(at eventPlace) *carriedPart {
 	}
 	return &parts[at.stream]
 }
-
-// openingMarks say on which sides of an opening an order has records.
-type openingMarks uint8
-
-const (
-	beforeOpening openingMarks = 1 << iota
-	inOpening
-	afterOpening
-)
 
 // checkOpening refuses a checkpoint that does not belong to the run. now describes the run's own end.
 func (r *orderRun) checkOpening(fills *Query, now savedOrders) error {
@@ -123,7 +112,8 @@ func (r *orderRun) resume(fills *Query) (err error) {
 	had := &r.o.From.saved
 	// A late report or a bust may concern an order that was closed, so reports keep their stored history.
 	keepsStored := r.isReports || r.holdsStates
-	r.opening = &orderOpening{isWhole: !keepsStored && !had.Partial && !had.LacksStarts}
+	r.opening, r.hasOpening = new(orderOpening), true
+	r.isOpeningWhole = !keepsStored && !had.Partial && !had.LacksStarts
 	if r.opening.orders, err = substitute(r.q, had.Orders, keepsStored); err != nil || fills == nil {
 		return err
 	}
@@ -159,34 +149,15 @@ func endOfGaps(v *stream.Snapshot, before stream.Seq) stream.Seq {
 	return end
 }
 
-// mark notes an event in its order. It returns false for an earlier fill that has found a later order with its ID.
-func (o *orderOpening) mark(s *orderState, e *orderEvent) (belongs bool) {
-	p := o.part(e.eventPlace)
-	if p == nil || e.seq >= p.End {
-		s.more.opening |= afterOpening
-		return true
+// sideOf returns where a record is, and whether its order may have lost records.
+func (o *orderOpening) sideOf(at eventPlace) (_ openingMarks, hasGap bool) {
+	p := o.part(at)
+	if p == nil || stream.Seq(at.seq) >= p.End {
+		return afterOpening, false
 	}
-	var use recordUse
-	if i, isSaved := slices.BinarySearch(p.Seqs, p.original(e.seq)); isSaved {
-		use = p.Uses[i]
+	i, isSaved := slices.BinarySearch(p.Seqs, stream.Seq(p.original(at.seq)))
+	if !isSaved || p.Uses[i] == asContext {
+		return beforeOpening, false
 	}
-	switch {
-	case e.isFill: // it is saved for one of its two orders
-		return s.more.opening&beforeOpening != 0 || s.entry <= e.ts
-	case use == ofUnsure:
-		s.notes |= noteGap
-		fallthrough
-	case use == ofOpen:
-		s.more.opening |= inOpening
-	}
-	s.more.opening |= beforeOpening
-	return true
-}
-
-// hides reports whether an order was closed at the opening, and nothing since has changed that. o may be nil.
-func (o *orderOpening) hides(s *orderState) bool {
-	if o == nil || s.more.opening&inOpening != 0 {
-		return false
-	}
-	return s.more.opening&afterOpening == 0 || (o.isWhole && !s.hasStart)
+	return beforeOpening | inOpening, p.Uses[i] == ofUnsure
 }

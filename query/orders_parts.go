@@ -3,7 +3,6 @@ package query
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"example.com/ledger/stream"
 )
@@ -73,20 +72,17 @@ func (r *orderRun) replayPart(ctx context.Context, within Pred) (*orderRun, erro
 	c := newCandidates()
 	for search := 0; search <= partSearchesMax; search++ {
 		f, begins, err := r.replayNamed(ctx, within, c)
-		isComplete := err == nil && !c.addNames(&f.orderTable, begins)
+		isComplete := err == nil && !f.table.AddBegunNames(c, begins)
 		if err == nil && search == 0 { // a replacement names an earlier ID that no order of the range has had
-			c.addMentioned(f.ids, ofIDs)
-			c.addMentioned(f.clients, ofClients)
+			f.table.addMentioned(c, ofIDs)
+			f.table.addMentioned(c, ofClients)
 			isComplete = false
 		}
 		if isComplete {
 			err = f.finish(ctx)
 		}
 		if isComplete && err == nil {
-			for s := range f.all {
-				s.isSelected = s.isSelected && begins(s)
-			}
-			f.strays, f.fillCounts = nil, fillCounts{}
+			f.table.SelectBegun(begins)
 			return f, nil
 		}
 		f.mem.Reset()
@@ -99,16 +95,16 @@ func (r *orderRun) replayPart(ctx context.Context, within Pred) (*orderRun, erro
 
 // replayNamed replays the records of a range, and those with the IDs of c. begins tells the orders of the range.
 func (r *orderRun) replayNamed(ctx context.Context, within Pred, c *candidates) (
-	_ *orderRun, begins func(*orderState) bool, _ error) {
+	_ *orderRun, begins func(orderPlace) bool, _ error) {
 	var inRange recordSet
 	f, err := r.pass(ctx, func(f *orderRun) error {
-		f.keepsHistory = true
+		f.table.keepsHistory = true
 		filter, err := f.q.filter(within)
 		if err == nil {
 			inRange, err = f.findRecords(ctx, filter.t)
 		}
 		if err == nil {
-			err = f.mem.Reserve(int64(len(c.names[ofIDs])+len(c.names[ofClients])) * soughtBytes)
+			err = f.mem.Reserve(int64(c.Len()) * soughtBytes)
 		}
 		named := Or(within, f.own.naming(c))
 		if err == nil && f.fills != nil {
@@ -119,18 +115,8 @@ func (r *orderRun) replayNamed(ctx context.Context, within Pred, c *candidates) 
 		f.own.q.Where(f.withClears(named))
 		return err
 	})
-	return f, func(s *orderState) bool {
-		word, mask := f.bitOf(inRange, f.firsts[s.number])
+	return f, func(first orderPlace) bool {
+		word, mask := f.bitOf(inRange, first)
 		return *word&mask != 0
 	}, err
-}
-
-// addMentioned adds all IDs of one table of a replay, also those that belong to no order.
-func (c *candidates) addMentioned(names *nameTable, table int) {
-	for id := range nameID(names.Len()) {
-		isEmpty := !slices.ContainsFunc(names.wordsOf(id+1), func(word uint64) bool { return word != 0 })
-		if !isEmpty { // as the prior ID is in most records
-			c.names[table][names.keyOf(id+1)] = true
-		}
-	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"math"
 	"slices"
@@ -20,10 +21,8 @@ func (r *orderRun) pass(ctx context.Context, prepare func(*orderRun) error) (*or
 	for {
 		f := r.fork()
 		err := prepare(f)
-		if err == nil && f.isUnordered {
-			err = f.replaySorted(ctx)
-		} else if err == nil {
-			err = f.replay(ctx)
+		if err == nil {
+			err = f.applyAll(ctx)
 		}
 		if f.isUnordered || !errors.Is(err, errReportsUnordered) {
 			return f, err
@@ -33,11 +32,29 @@ func (r *orderRun) pass(ctx context.Context, prepare func(*orderRun) error) (*or
 	}
 }
 
+// applyAll gives the events of both streams to the table.
+func (r *orderRun) applyAll(ctx context.Context) error {
+	r.table.LearnDays = func(session int64) error { return r.learnDays(ctx, session) }
+	if r.needsMarks() {
+		r.table.Mark = r.mark
+	}
+	replay := r.replay
+	if r.isUnordered {
+		replay = r.replaySorted
+	}
+	err := replay(ctx)
+	if _, isOfRecord := errors.AsType[RecordError](err); isOfRecord {
+		return fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	return err
+}
+
 // fork returns a copy of r with the same streams and no orders. The copy has its own child memory budget.
 func (r *orderRun) fork() *orderRun {
 	f := *r
-	mem := r.q.budget.Step()
-	f.orderTable = newOrderTable(r.orderRules, mem, r.ids.empty(mem), r.clients.empty(mem))
+	f.mem = r.q.budget.Step()
+	f.table = newOrderTable(r.orderRules, f.mem, r.names)
+	f.names = f.table.nameTables()
 	f.own = r.own.fork(&f)
 	if r.fills != nil {
 		f.fills = r.fills.fork(&f)
@@ -61,7 +78,7 @@ func (r *orderRun) replay(ctx context.Context) error {
 			if r.waiting[0].ts > last {
 				break
 			}
-			err = r.take(ctx, &r.waiting[0])
+			err = r.table.Apply(&r.waiting[0])
 			r.waiting = r.waiting[1:]
 		}
 		return err
@@ -72,7 +89,7 @@ func (r *orderRun) replay(ctx context.Context) error {
 	if err := takeFills(math.MaxInt64); err != nil {
 		return err
 	}
-	return r.retryStrays(ctx)
+	return r.table.RetryStrays()
 }
 
 // takeAll applies all events of source. Before each event it calls takeFills, if not nil, to apply the earlier fills.
@@ -83,25 +100,13 @@ func (r *orderRun) takeAll(ctx context.Context, source *orderSource, takeFills f
 				err = takeFills(events[i].ts - 1)
 			}
 			if err == nil {
-				err = r.take(ctx, &events[i])
+				err = r.table.Apply(&events[i])
 			}
 		}
 		if err == nil {
-			err = r.makeRoom(ctx)
+			err = r.table.makeRoom(r.waiting)
 		}
 		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// retryStrays retries the fills that matched no order. A fill can precede its order if the fills' clock runs behind.
-func (r *orderRun) retryStrays(ctx context.Context) error {
-	early := r.strays
-	r.strays = r.strays[:0] // filter in place: orderRun.take re-adds each fill that still has no order
-	for _, e := range early {
-		if err := r.take(ctx, &e); err != nil {
 			return err
 		}
 	}
@@ -135,17 +140,17 @@ func (r *orderRun) replaySorted(ctx context.Context) error {
 
 // periods splits the stream into time ranges of about the given number of records each, and returns their start times.
 // It also returns the positions of the records that directly follow dropped records.
-func (s *orderSource) periods(ctx context.Context, size int) (starts []int64, afterGaps map[recordPlace]bool, _ error) {
+func (s *orderSource) periods(ctx context.Context, size int) (starts []int64, afterGaps map[orderPlace]bool, _ error) {
 	const samplesPerPeriod = 64
 	var samples []int64
-	afterGaps = map[recordPlace]bool{}
+	afterGaps = map[orderPlace]bool{}
 	stride, next := max(size/samplesPerPeriod, 1), 0
 	for rows, err := range s.rows(ctx, "ts") {
 		if err != nil {
 			return nil, nil, err
 		}
 		if s.hasGap {
-			afterGaps[recordPlace{rows.Stream(0), rows.Seq(0)}], s.hasGap = true, false
+			afterGaps[placeIn(rows, 0)], s.hasGap = true, false
 		}
 		for ; next < rows.Len(); next += stride {
 			if err := budget.Append(s.run.mem, &samples, rows.Bits(0)[next]); err != nil {
@@ -202,13 +207,13 @@ func (x *eventSorter) takeAll(ctx context.Context, r *orderRun, period *orderSou
 	})
 	for i, next := range x.times {
 		if i == len(x.times)*7/8 {
-			r.markIdle()
+			r.table.markIdle()
 		}
-		if err := r.take(ctx, x.events.At(next.index)); err != nil {
+		if err := r.table.Apply(x.events.At(next.index)); err != nil {
 			return err
 		}
 	}
-	return r.makeRoom(ctx)
+	return r.table.makeRoom(r.waiting)
 }
 
 // rows scans the source's records, and sets s.hasGap when the scan skips dropped records.
@@ -238,7 +243,7 @@ func (s *orderSource) batches(ctx context.Context) iter.Seq2[[]orderEvent, error
 				events[0].followsGap, s.hasGap = s.hasGap, false
 			}
 			for i := 0; len(s.afterGaps) > 0 && i < len(events); i++ {
-				events[i].followsGap = s.afterGaps[events[i].recordPlace]
+				events[i].followsGap = s.afterGaps[events[i].orderPlace]
 			}
 			if !yield(events, err) || err != nil {
 				return

@@ -222,7 +222,7 @@ func (s *orderState) recordOutcome(e *orderEvent, r *reportRank, before shapes.K
 	}
 	isFurther := !r.isBehind && !staysEnded && (e.hasTotals() || e.kind == shapes.Execute)
 	if isFurther || (before == 0 && s.ending != 0) {
-		s.decided = e.recordPlace
+		s.decided = e.orderPlace
 	}
 	if e.kind == shapes.Execute && !r.isBehind && before == 0 { // a new fill proves that a reopened order is working
 		s.notes &^= noteRenewed

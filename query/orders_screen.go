@@ -2,7 +2,6 @@ package query
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"slices"
 
@@ -132,7 +131,7 @@ func (x *totalsScreen) take(rows *Rows, visit func(id []uint64) error) error {
 			continue
 		}
 		order[screenedOwner] |= isSuspect
-		id := make([]uint64, s.run.ids.words)
+		id := make([]uint64, s.run.names[ofIDs].words)
 		for word := range x.order.words {
 			id[word] = uint64(rows.vals[x.order.at+word][i])
 		}
@@ -155,7 +154,7 @@ func (x *totalsScreen) findTotals(rows *Rows, numbers *[orderNumbers][]int64) er
 			hashes[i] = keytable.Hash(hashes[i] ^ uint64(word))
 		}
 	}
-	for _, column := range x.source.run.ids.scope {
+	for _, column := range x.source.run.names[ofIDs].scope {
 		mix(numbers[column])
 	}
 	for word := range x.order.words {
@@ -179,7 +178,7 @@ func (x *totalsScreen) findTotals(rows *Rows, numbers *[orderNumbers][]int64) er
 // follow adds row i to its order, and reports whether the order is still regular. e is scratch space.
 func (x *totalsScreen) follow(order screenedOrder, e *orderEvent, rows *Rows, v *[orderNumbers][]int64, i int) (bool, error) {
 	s := x.source
-	e.seq, e.qty, e.flags, e.Totals = rows.Seq(i), v[ofQuantity][i], uint32(v[ofFlags][i]), fixrecord.Totals{}
+	e.seq, e.qty, e.flags, e.Totals = uint64(rows.Seq(i)), v[ofQuantity][i], uint32(v[ofFlags][i]), fixrecord.Totals{}
 	e.kind = shapes.Kind(v[ofKind][i])
 	if err := s.scaleQuantity(e); err != nil {
 		return false, err
@@ -235,35 +234,6 @@ func (o screenedOrder) followExecution(e *orderEvent, day uint64) bool {
 	return !saysFilled || total == e.qty
 }
 
-// keyOfWords is nameTable.keyOf for the words of an ID.
-func keyOfWords(id []uint64) string {
-	var key []byte
-	for _, word := range id {
-		key = binary.LittleEndian.AppendUint64(key, word)
-	}
-	return string(key)
-}
-
-// A suspectSet has a bit for the ID of each suspect. Other IDs may share such a bit.
-type suspectSet []uint64
-
-func (set suspectSet) bitOf(id []uint64) (word *uint64, mask uint64) {
-	var hash uint64
-	for _, w := range id {
-		hash = keytable.Hash(hash ^ w)
-	}
-	return &set[hash>>6%uint64(len(set))], 1 << (hash % 64)
-}
-
-// mayHave reports whether an ID may be that of a suspect. Without a screen, the set is nil, and any ID may.
-func (set suspectSet) mayHave(id []uint64) bool {
-	if set == nil {
-		return true
-	}
-	word, mask := set.bitOf(id)
-	return *word&mask != 0
-}
-
 // findSuspects lets a replay of states forget the single fills of all orders but the suspects.
 func (r *orderRun) findSuspects(ctx context.Context) error {
 	const wordsMax = 1 << 16
@@ -277,8 +247,7 @@ func (r *orderRun) findSuspects(ctx context.Context) error {
 	}
 	r.suspects = set
 	return r.screen(ctx, Pred{}, func(id []uint64) error {
-		word, mask := r.suspects.bitOf(id)
-		*word |= mask
+		r.suspects.Add(id)
 		return nil
 	})
 }

@@ -16,33 +16,6 @@ import (
 	"example.com/ledger/stream"
 )
 
-// An orderEvent is the part of a record that concerns one order. A trade between two orders gives two events.
-type orderEvent struct {
-	eventPlace
-	ts, px, qty          int64
-	account, sym, source int64
-	fixrecord.Totals                  // CumQty, LeavesQty and so on, if the execution report stores them
-	entrySeq             stream.Seq   // the sequence number by which fills name an order: see fillNaming
-	net                  *netFill     // the fill after its bust or correction; nil if it has none
-	report               *stateReport // the order state in the record, if any; valid until the next batch
-	order, client, prior nameID
-	day, flags           uint32 // day is the trading day of an execution report, as YYYYMMDD; otherwise 0
-	kind                 shapes.Kind
-	side                 shapes.Side
-	sidePlace            uint16 // roles.Codes.Place of the side, for filters; 0 if the stream uses standard codes
-	followsGap           bool
-}
-
-// A netFill is the price and quantity of a fill after an amendment (a bust or correction), and the amendment's time.
-type netFill struct {
-	moment
-	px, qty   int64
-	earliest  int64    // the amendment's timestamp minus a minute, to allow for clock skew at the venue
-	lacksTime bool     // the amendment's timestamp is not after the fill's, so it probably just copies the fill's
-	flags     uint32   // the flags of the amendment
-	before    *netFill // the result of the previous amendment, if any
-}
-
 // withdrawalBits are those of the bust by which a FIX import makes a copy of a stored fill.
 const withdrawalBits = shapes.FlagBust | fixrecord.Doubted
 
@@ -79,14 +52,14 @@ type orderSource struct {
 	states     *stateSource // nil unless the records hold order states
 	qtyFactor  int64        // the multiplier that converts a quantity to the result's decimal scale
 	amends     bool
-	amended    map[recordPlace]*netFill
+	amended    map[orderPlace]*netFill
 	amendedIDs []string                  // the stored OrderID of each bust in executions
 	byExec     map[dayExec]*netFill      // amended fills by day and ExecID, so that a re-sent fill is amended too
 	texts      [orderNumbers]*textColumn // the code tables of account, symbol and source, if stored as text or UUIDs
 
 	onMissing func(*stream.DroppedError)
-	hasGap    bool                 // records were dropped since the last event
-	afterGaps map[recordPlace]bool // if not nil, the first record after each gap; used instead of hasGap
+	hasGap    bool                // records were dropped since the last event
+	afterGaps map[orderPlace]bool // if not nil, the first record after each gap; used instead of hasGap
 }
 
 // fork returns a copy of s for a new scan by the run r.
@@ -119,6 +92,7 @@ func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
 	r.fillsApart, r.isFeed = fills != nil, r.q.hasRole(roles.Trade) && r.hasKinds
 	traded := cmp.Or(fills, r.q)
 	_, r.hasNullPrices = traded.nulls[traded.field(roles.Price)]
+	r.fillsHaveSymbols = fills != nil && r.own.members[ofSymbol].Name != "" && r.fills.members[ofSymbol].Name != ""
 	r.hasImportKinds = hasField(r.q.s, "venue_seq")
 	if r.o.Events != nil {
 		r.narrow()
@@ -215,7 +189,7 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 		return nil
 	}
 	s.amends = options.Mode != IgnoreAmendments && (s.q.holdsExecutions() || s.q.applies(options.Mode))
-	s.amended, s.byExec = map[recordPlace]*netFill{}, map[dayExec]*netFill{}
+	s.amended, s.byExec = map[orderPlace]*netFill{}, map[dayExec]*netFill{}
 	s.amendedIDs = nil
 	px, qty, exec := s.members[ofPrice], s.members[ofQuantity], s.q.role("exec")
 	a := &amender{q: s.q}
@@ -226,14 +200,14 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 		if !counts(m) {
 			return
 		}
-		net := &netFill{moment: moment{recordPlace{m.Stream, m.Seq}, m.Time}, lacksTime: m.Time <= m.TradeTime,
-			flags: uint32(numberOf(s.members[ofFlags], rec)), before: s.amended[trade.place()]}
+		net := &netFill{moment: moment{orderPlace: placeOf(recordPlace{m.Stream, m.Seq}), ts: m.Time}, lacksTime: m.Time <= m.TradeTime,
+			flags: uint32(numberOf(s.members[ofFlags], rec)), before: s.amended[placeOf(trade.place())]}
 		net.earliest = m.Time - 60*s.run.perSecond
 		if !m.Bust {
 			net.px, net.qty = storedBits(s.q.s, rec, px.Index), storedBits(s.q.s, rec, qty.Index)
-			tooLarge = cmp.Or(tooLarge, rescale(&net.qty, s.qtyFactor, m.Seq))
+			tooLarge = cmp.Or(tooLarge, rescale(&net.qty, s.qtyFactor, uint64(m.Seq)))
 		}
-		s.amended[trade.place()] = net
+		s.amended[placeOf(trade.place())] = net
 		if order := s.names[0].Member; s.run.isReports && m.Bust && order.Kind.IsID() {
 			s.amendedIDs = append(s.amendedIDs, string(order.Bytes(rec)))
 		}
@@ -243,7 +217,7 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 	return cmp.Or(err, tooLarge)
 }
 
-func rescale(qty *int64, factor int64, seq stream.Seq) error {
+func rescale(qty *int64, factor int64, seq uint64) error {
 	switch {
 	case *qty < 0:
 		return fmt.Errorf("%w: record %d: a quantity is negative; if its sign means a sale, store quantities without "+
@@ -274,7 +248,7 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 		if !s.side.IsStandard {
 			e.side, e.sidePlace = shapes.Side(s.side.Of(v[ofSide][i])), s.side.Place(v[ofSide][i])
 		}
-		e.stream, e.seq, e.isFill = rows.Stream(i), rows.Seq(i), isFill
+		e.orderPlace, e.isFill = placeIn(rows, i), isFill
 		if isFill {
 			e.kind = shapes.Execute
 		} else if !s.run.hasKinds {
@@ -288,7 +262,7 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 			return nil, err
 		}
 		if len(s.amended) > 0 && e.isTrade() {
-			e.net = s.amended[e.recordPlace]
+			e.net = s.amended[e.orderPlace]
 		}
 		if e.net != nil && s.run.isReports && e.net.flags&withdrawalBits == withdrawalBits {
 			if e.net.flags&fixrecord.Confirms != 0 { // its session has reported that fill already
@@ -381,7 +355,7 @@ func (s *orderSource) appendParties(events []orderEvent, e orderEvent, rows *Row
 	for k := range s.names {
 		n := &s.names[k]
 		previous := e.order
-		e.order, e.entrySeq = n.id(rows, i), stream.Seq(rows.vals[n.at][i])
+		e.order, e.entrySeq = n.id(rows, i), uint64(rows.vals[n.at][i])
 		// A sequence number of 0 usually means no order. But a visible trade always has a maker, so a maker of 0
 		// refers to record 0.
 		isFirstOrder := n.isOfMaker && e.flags&shapes.FlagHidden == 0

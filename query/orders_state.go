@@ -49,7 +49,7 @@ const (
 	markReported  // rareOrderState.report holds a reported state, which overrides the summed events
 	markUnsureID  // the records may belong to two orders
 	markAmended   // the order has a bust or correction; in a stream of order states, a fill has no price
-	markIdle      // the order has had no event since orderRun.markIdle ran, so it may be evicted
+	markIdle      // the order has had no event since MarkIdle ran, so it may be evicted
 
 	notesPrinted = markBegun - 1
 	// With any of these notes, the open quantity of an order that has not ended is unknown.
@@ -92,9 +92,9 @@ type orderState struct {
 	entry, firstFill     int64
 	last, lastEvent      int64 // last is the time of the last event; lastEvent also counts busts and corrections
 	more                 *rareOrderState
-	decided              recordPlace // the position of the execution report that shows the most progress
-	number               uint32      // the index in orderTable.states; after a merge, that of the surviving order
-	day                  uint32      // the trading day of the last record, as YYYYMMDD
+	decided              orderPlace // the position of the execution report that shows the most progress
+	number               uint32     // the index in orderTable.states; after a merge, that of the surviving order
+	day                  uint32     // the trading day of the last record, as YYYYMMDD
 	order, client        nameID
 	accepted             nameID // the OrderID in the order's acknowledgement (its New record)
 	fillClient           nameID // the ClOrdID in the execution report of the last fill
@@ -124,15 +124,15 @@ type rareOrderState struct {
 	// captured sums the fills in trade captures or state records; copied sums replayed fills. The two may overlap.
 	captured, copied fillTotal
 	unreduced        int64 // quantity that has traded, but that the feed has not yet removed from the book
-	events           []int // indexes in OrderOptions.Events, or the order's numbers in findOpen's first pass
+	events           []int // Marks.Tags, or the order's numbers among the Candidates
 	amended          []amendedFill
 	queue            *amendmentQueue // nil while amended is short
 	former           []tableName     // the IDs that the order has given up in a replacement, or lost to other orders
 	report           stateReport     // the order's merged state, if the records have state fields
 	sinceReport      int64           // the quantity filled in the stream of fills since the last state record
-	records          []eventPlace    // see orderRun.keepsRecords
+	records          []eventPlace    // see orderRules.keepsRecords
 	opening          openingMarks
-	matched          uint64 // bit i is set if a record of the order is in orderRun.alternatives[i]
+	matched          uint64 // see Row.Matched
 }
 
 func (t *orderTable) rare(s *orderState) *rareOrderState {
@@ -160,24 +160,6 @@ func (s *orderState) isOver() bool {
 	return s.qty > 0 && traded >= total && s.notes&(markAmended|noteLegs) == 0
 }
 
-func (e *orderEvent) isTrade() bool {
-	return e.kind == shapes.Execute || e.kind == shapes.Print || e.kind == shapes.KindFilled
-}
-
-func (e *orderEvent) isCopy() bool { return e.kind == shapes.Memo && e.flags&shapes.FlagReplay != 0 }
-
-func (e *orderEvent) isImmediate() bool {
-	return e.kind == shapes.IOC || e.kind == shapes.FOK || e.kind == shapes.Market
-}
-
-func (e *orderEvent) enters() bool {
-	return e.kind == shapes.New || e.kind == shapes.Limit || e.kind == shapes.PostOnly || e.isImmediate()
-}
-
-func (e *orderEvent) opens() bool {
-	return e.prior == 0 && (e.kind == shapes.New || e.kind == shapes.Pending || e.kind == shapes.Reject)
-}
-
 func (t *orderTable) apply(s *orderState, e *orderEvent) error {
 	switch {
 	case t.isReports:
@@ -196,7 +178,7 @@ func (t *orderTable) apply(s *orderState, e *orderEvent) error {
 	s.last, s.lastEvent, s.day = e.ts, max(s.lastEvent, e.ts), e.day
 	t.today = e.day
 	if s.filled < 0 || s.qty < 0 {
-		return fmt.Errorf("%w: record %d: the order's quantity exceeds 63 bits", ErrInvalid, e.seq)
+		return RecordError(fmt.Sprintf("record %d: the order's quantity exceeds 63 bits", e.seq))
 	}
 	if bytes := t.uncharged; bytes > 0 {
 		t.uncharged = 0

@@ -11,7 +11,6 @@ import (
 	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
-	"example.com/ledger/stream"
 )
 
 // This file decides which order an event belongs to. Senders reuse IDs, so each ID maps to the last order that had it.
@@ -32,7 +31,7 @@ type nameTable struct {
 func (t *nameTable) width() int { return len(t.scope) + max(1, t.words) }
 
 // empty returns a new, empty table with the same field and scope.
-func (t *nameTable) empty(mem *Budget) *nameTable {
+func (t *nameTable) empty(mem *budget.Budget) *nameTable {
 	other := *t
 	other.Table = keytable.New(t.width(), []uint64{0}, mem)
 	return &other
@@ -40,19 +39,16 @@ func (t *nameTable) empty(mem *Budget) *nameTable {
 
 func (t *nameTable) wordsOf(id nameID) []uint64 { return t.Key(uint32(id - 1))[len(t.scope):] }
 
-// describe returns a numeric ID as a Value. A text or UUID ID is appended to text instead.
-func (t *nameTable) describe(id nameID, text []byte) (Value, []byte) {
-	if id == 0 {
-		return Value{}, text
+// appendText appends a text or UUID ID. It appends nothing for 0, and if the IDs are numbers.
+func (t *nameTable) appendText(text []byte, id nameID) []byte {
+	if id == 0 || !t.field.Kind.IsID() {
+		return text
 	}
-	if !t.field.Kind.IsID() {
-		return fieldValue(t.wordsOf(id)[0], t.field.Kind, t.field.Scale), text
-	}
-	var stored [idSizeMax]byte
+	var stored [64]byte // the widest ID
 	for i, word := range t.wordsOf(id) {
-		binary.LittleEndian.PutUint64(stored[wordSize*i:], word)
+		binary.LittleEndian.PutUint64(stored[8*i:], word)
 	}
-	return Value{}, t.field.AppendID(text, stored[:t.field.Kind.Size()])
+	return t.field.AppendID(text, stored[:t.field.Kind.Size()])
 }
 
 // orderRules describe how to interpret the records of a stream. They are fixed before any event is applied.
@@ -63,11 +59,13 @@ type orderRules struct {
 	hasKinds    bool // each record is an event with a kind, such as a cancellation: see orderOfRequest
 
 	// Where the fills are.
-	isFeed         bool // the stream is a venue's market data feed, which reports every fill
-	tradesInOrders bool // the stream of orders has trade records, which reduce the open quantities
-	fillsApart     bool // the fills are in a separate stream
-	hasLastFills   bool // each state record also holds the fill that caused it
-	fillNaming
+	isFeed           bool // the stream is a venue's market data feed, which reports every fill
+	tradesInOrders   bool // the stream of orders has trade records, which reduce the open quantities
+	fillsApart       bool // the fills are in a separate stream
+	hasLastFills     bool // each state record also holds the fill that caused it
+	bySeq            bool // the stream of fills refers to orders by sequence number, not by ID
+	sidesAgree       bool // as a rule, a fill has the side of its taker, so one that contradicts an order is odd
+	fillsHaveSymbols bool // and so have the orders
 
 	// How field values are interpreted.
 	hasSides       bool  // the stream has a field for the side
@@ -75,17 +73,27 @@ type orderRules struct {
 	hasImportKinds bool  // the stream is an imported feed, which may use KindLeft and KindFilled
 	hasNullPrices  bool  // the stream with the fills declares a null price, which becomes 0 in an event
 
-	isCheck  bool                                // the run compares fills with totals for another query: see orders_check.go
-	edits    *reportEdits                        // collects duplicate and busted fills in a check; otherwise nil
-	suspects suspectSet                          // the orders that must remember their single fills
-	days     map[int64]sessionDays               // the last active days of each session, for execution reports
-	areApart func(*orderState, *orderEvent) bool // reports whether Lifecycle put an event in another order; may be nil
+	// See openingMarks.
+	hasOpening     bool
+	isOpeningWhole bool // an unknown ID is that of a closed order, which no request or event of a book can reopen
+
+	// What the table keeps besides the states.
+	keepsHistory bool       // each order's first record and former IDs, which Candidates need
+	keepsRecords bool       // all records of each order: see orderTable.OpenRecords
+	edits        *fillEdits // if not nil, it collects the repeated and the busted fills
+	suspects     suspectSet // the orders that must remember their single fills
+
+	days      map[int64]sessionDays     // by session, for execution reports
+	LearnDays func(session int64) error // ensures that days has a session
+	Mark      func(*orderEvent) Marks   // nil selects all orders
+	// areApart, if not nil, reports whether an event is of another order than the one with a tag.
+	areApart func(tag int, e *orderEvent) bool
 }
 
 // An orderTable holds the orders that a replay has seen so far, and finds them by ID.
 type orderTable struct {
 	orderRules
-	mem          *Budget
+	mem          *budget.Budget
 	ids, clients *nameTable
 	shared       map[sharedName]uint64        // earlier orders whose ID was reused, as day<<32 | order number; 0 means none
 	states       budget.PagedList[orderState] // indexed from 1
@@ -94,23 +102,29 @@ type orderTable struct {
 	beforeGap    uint32                   // orders numbered up to this value may have lost records to retention
 	entries      []orderMark              // maps a record's sequence number to its order; used only with bySeq
 	clears       map[[2]int64][]orderMark // the Clear records of each book, which is a symbol and a venue
-	strays       []orderEvent             // fills that have matched no order yet; see orderRun.retryStrays
-	rebased      orderEvent               // the buffer for the result of orderState.rebase
-	uncharged    int64                    // bytes not yet reserved from the budget
+	strays       []orderEvent             // fills that have matched no order yet; see RetryStrays
+	fillCounts   fillCounts
+	preview      struct {
+		state orderState
+		more  rareOrderState
+	} // see copyOf
+	rebased   orderEvent // the buffer for the result of orderState.rebase
+	uncharged int64      // bytes not yet reserved from the budget
 
 	// These fields are used only when the table evicts orders.
-	knowsRivals  bool          // an earlier pass has already added the warnings about ambiguous IDs
-	keepsHistory bool          // whether to remember each order's first record and former IDs
-	firsts       []recordPlace // the first record of each order
-	horizon      int64         // the latest event time of any evicted order
-	spare        []*rareOrderState
-	numbers      []uint32
-	movers       [2]nameMover
+	knowsRivals bool         // an earlier pass has already added the warnings about ambiguous IDs
+	forgetting  *forgetting  // nil if the table keeps all orders
+	firsts      []orderPlace // the first record of each order
+	horizon     int64        // the latest event time of any evicted order
+	spare       []*rareOrderState
+	numbers     []uint32
+	movers      [2]nameMover
 }
 
-func newOrderTable(rules orderRules, mem *Budget, ids, clients *nameTable) orderTable {
-	return orderTable{orderRules: rules, mem: mem, ids: ids, clients: clients, firsts: make([]recordPlace, 1),
-		horizon: math.MinInt64}
+// newOrderTable returns a table without orders. names give the form of the IDs, by ofIDs and ofClients.
+func newOrderTable(rules orderRules, mem *budget.Budget, names [2]*nameTable) *orderTable {
+	return &orderTable{orderRules: rules, mem: mem, ids: names[ofIDs].empty(mem), clients: names[ofClients].empty(mem),
+		firsts: make([]orderPlace, 1), horizon: math.MinInt64}
 }
 
 // A tableName is an ID with the index of its table.
@@ -135,7 +149,8 @@ func (n sharedName) behind() sharedName {
 	return n
 }
 
-const sharedNameBytes = 64
+// The memory of an entry in orderTable.shared and in orderTable.clears.
+const sharedNameBytes, clearBytes = 64, 256
 
 type orderMark struct {
 	at    int64
@@ -158,7 +173,7 @@ func (t *orderTable) add(e *orderEvent) *orderState {
 		entry: e.ts, last: e.ts, lastEvent: e.ts,
 		firstFill: math.MaxInt64, day: e.day}
 	if t.keepsHistory {
-		t.firsts = append(t.firsts, e.recordPlace)
+		t.firsts = append(t.firsts, e.orderPlace)
 	}
 	return s
 }
@@ -339,9 +354,9 @@ func (t *orderTable) orderOf(e *orderEvent) (*orderState, error) {
 			t.clears = map[[2]int64][]orderMark{}
 		}
 		t.clears[book] = append(t.clears[book], orderMark{e.ts, t.count})
-		return nil, t.mem.Reserve(amendedBytes)
+		return nil, t.mem.Reserve(clearBytes)
 	case t.isFeed && e.order != 0 && isTopOfBook(t.ids.wordsOf(e.order)[0]):
-		return nil, fmt.Errorf("%w: record %d is of a top-of-book feed, which has no orders", ErrInvalid, e.seq)
+		return nil, RecordError(fmt.Sprintf("record %d is of a top-of-book feed, which has no orders", e.seq))
 	}
 	s := t.orderOfRequest(e)
 	if t.bySeq && e.kind != shapes.Cancel {
@@ -427,7 +442,7 @@ func (t *orderTable) free(id nameID, s *orderState) {
 // fill to t.strays and returns nil.
 func (t *orderTable) orderOfFill(e *orderEvent) (*orderState, error) {
 	if t.bySeq {
-		compare := func(m orderMark, seq stream.Seq) int { return cmp.Compare(stream.Seq(m.at), seq) }
+		compare := func(m orderMark, seq uint64) int { return cmp.Compare(uint64(m.at), seq) }
 		i, found := slices.BinarySearchFunc(t.entries, e.entrySeq, compare)
 		if found && t.entries[i].order == 0 { // the fill refers to a trade (a Print) that has no order
 			return nil, nil

@@ -95,8 +95,7 @@ func (n *node) asksForOpen() bool {
 
 // A testedOrder is an order with its values encoded as records, so that a Filter can match them.
 type testedOrder struct {
-	*orderState
-	status         string
+	*Row
 	terms, amounts []byte // the order's own fields and its computed amounts, each encoded as a record
 }
 
@@ -195,7 +194,7 @@ func negatedIf(negate bool, n *node) Pred {
 
 func (r *orderRun) hasStatus(row *testedOrder, v statusValue) bool {
 	switch {
-	case !slices.Contains(v.statuses, row.status):
+	case !slices.Contains(v.statuses, row.Status):
 		return false
 	case v.key == nil:
 		return true
@@ -204,7 +203,7 @@ func (r *orderRun) hasStatus(row *testedOrder, v statusValue) bool {
 		// value. The order's standard status has matched above, so accept any key that stands for a known status.
 		return r.o.stateNames.own.Of(*v.key) != 0
 	}
-	return row.more != nil && row.more.report.key == *v.key
+	return row.StatusKey != nil && *row.StatusKey == *v.key
 }
 
 // otherTest compiles a filter part that ignores the order's state, such as venue == 3 in filled > 0 || venue == 3.
@@ -225,7 +224,7 @@ func (r *orderRun) otherTest(ctx context.Context, n *node, negate bool) (orderTe
 	records, err := r.findRecords(ctx, f.t)
 	bit := uint64(1) << len(r.alternatives)
 	r.alternatives = append(r.alternatives, records)
-	return func(row *testedOrder) bool { return (row.more != nil && row.more.matched&bit != 0) != negate }, err
+	return func(row *testedOrder) bool { return (row.Matched&bit != 0) != negate }, err
 }
 
 func (r *orderRun) findRecords(ctx context.Context, where *tree) (records recordSet, _ error) {
@@ -239,7 +238,7 @@ func (r *orderRun) findRecords(ctx context.Context, where *tree) (records record
 	matching := From(r.q.snapshots()...).Workers(r.q.workers).Within(r.mem).Where(where.pred())
 	return records, matching.eachRows(ctx, []string{"seq"}, func(rows *Rows) error {
 		for i := range rows.Len() {
-			word, mask := r.bitOf(records, recordPlace{rows.Stream(i), rows.Seq(i)})
+			word, mask := r.bitOf(records, placeIn(rows, i))
 			*word |= mask
 		}
 		return nil
@@ -253,8 +252,8 @@ func (r *orderRun) columnsOf(names []string) (ids []int) {
 	return ids
 }
 
-func (r *orderRun) bitOf(records recordSet, at recordPlace) (word *uint64, mask uint64) {
-	n := at.seq - r.q.snapshots()[at.stream].Oldest()
+func (r *orderRun) bitOf(records recordSet, at orderPlace) (word *uint64, mask uint64) {
+	n := at.seq - uint64(r.q.snapshots()[at.stream].Oldest())
 	return &records[at.stream][n/64], 1 << (n % 64)
 }
 
@@ -262,20 +261,19 @@ func (r *orderRun) isAmong(records recordSet, e *orderEvent) bool {
 	if e.isFill {
 		return false
 	}
-	word, mask := r.bitOf(records, e.recordPlace)
+	word, mask := r.bitOf(records, e.orderPlace)
 	return *word&mask != 0
 }
 
 // selects reports whether an order in its final state passes all conditions except OrderOptions.Open.
-func (r *orderRun) selects(s *orderState) bool {
-	isOld := r.o.Since != nil && s.lastEvent < *r.o.Since
-	if !s.isSelected || isOld {
+func (r *orderRun) selects(row *Row) bool {
+	if r.o.Since != nil && row.Last < *r.o.Since {
 		return false
 	}
 	if len(r.tests) == 0 {
 		return true
 	}
-	r.row.orderState = s
+	r.row.Row = row
 	r.putTerms(&r.row)
 	if r.o.stateNames != nil {
 		r.putState(&r.row)
@@ -285,35 +283,33 @@ func (r *orderRun) selects(s *orderState) bool {
 
 func (r *orderRun) putTerms(row *testedOrder) {
 	rec := sized(&row.terms, r.q.s.Width())
-	for i, value := range [...]int64{row.account, row.sym, int64(row.side), row.px, row.qty / r.own.qtyFactor} {
+	for i, value := range [...]int64{row.Account, row.Symbol, int64(row.Side), row.Price, row.Quantity / r.own.qtyFactor} {
 		if i == ofSide && !r.own.side.IsStandard {
-			putValue(rec, &r.own.side.Codes, row.sidePlace)
+			putValue(rec, &r.own.side.Codes, row.SidePlace)
 		} else if texts := r.own.texts[i]; texts != nil {
 			texts.put(r.own.members[i].Bytes(rec), value)
 		} else if m := &r.own.members[i]; m.Name != "" {
 			if i != ofSide {
-				value = exchanged(value, r.own.q.nulls[m.Name]) // orderState stores a null as 0, so convert it back
+				value = exchanged(value, r.own.q.nulls[m.Name]) // a row has a null as 0, so convert it back
 			}
 			_ = r.q.s.PutBits(rec, m.Index, value) // the value came from that field, so it fits
 		}
 	}
 }
 
-// putState sets row.status and row.amounts to the values that Orders returns. An unknown amount matches no comparison.
+// putState sets row.amounts to the values that Orders returns. An unknown amount matches no comparison.
 func (r *orderRun) putState(row *testedOrder) {
 	names := r.o.stateNames
 	rec := sized(&row.amounts, names.amounts.Width())
-	status, open := r.statusOf(row.orderState)
-	row.status = status
 	for i := range names.amounts.NumFields() {
-		value, isKnown := row.px, row.px != 0
+		value, isKnown := row.Price, row.Price != 0
 		switch names.roleOf[names.amounts.Field(i).Name] {
 		case roles.Filled:
-			value, isKnown = row.filled, row.knowsFills()
+			value, isKnown = row.Filled, row.KnowsFills
 		case roles.Leaves:
-			value, isKnown = open, open >= 0
+			value, isKnown = row.Open, row.Open >= 0
 		case roles.Quantity:
-			value, isKnown = row.qty, row.qty > 0
+			value, isKnown = row.Quantity, row.Quantity > 0
 		}
 		if !isKnown {
 			value = math.MinInt64

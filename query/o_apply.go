@@ -1,0 +1,183 @@
+package query
+
+import (
+	"errors"
+	"math"
+
+	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/shapes"
+)
+
+// Marks are what a caller says about an order through one of its events. The order collects those of all its events.
+type Marks struct {
+	IsExcluded bool   // this event does not select its order; another may
+	Matched    uint64 // see Row.Matched
+	Tags       []int  // see Row.Tags
+	Opening    openingMarks
+	HasGap     bool // the order may have lost records
+}
+
+// openingMarks say on which sides of an opening an order has records. An opening is a list of all orders that were open
+// at some point, whose events stand in for all earlier ones.
+type openingMarks uint8
+
+// The sides of an opening. An event of one of its orders is also before it.
+const (
+	beforeOpening openingMarks = 1 << iota
+	inOpening
+	afterOpening
+)
+
+// fillCounts count the references from fills to orders.
+type fillCounts struct {
+	matched, strays int // how many fills found their order, and how many did not and will not be retried
+}
+
+// Apply gives an event to its order, which may be a new one. A fill that finds no order waits for RetryStrays. The
+// error may be a RecordError, ErrUnordered, or that of the budget.
+func (t *orderTable) Apply(e *orderEvent) error {
+	if e.followsGap {
+		t.beforeGap, e.followsGap = t.count, false
+	}
+	s, err := t.orderOf(e)
+	if s == nil {
+		return err
+	}
+	if t.Mark == nil {
+		s.isSelected = true
+	} else if !t.takeMarks(s, e, t.Mark(e)) {
+		return nil
+	}
+	if t.keepsRecords {
+		t.keepRecord(s, e)
+	}
+	if e.isFill {
+		t.fillCounts.matched++
+		t.compareFill(s, e)
+	} else if f := t.forgetting; f != nil && f.candidates != nil {
+		t.markCandidate(s, e, f.candidates)
+	}
+	if t.isReports && s.notes&markBegun == 0 {
+		if err := t.LearnDays(e.source); err != nil {
+			return err
+		}
+	}
+	return t.apply(s, e)
+}
+
+// takeMarks returns false for a fill from before the opening that has found a later order with its ID. An opening has
+// each fill for only one of its two orders.
+func (t *orderTable) takeMarks(s *orderState, e *orderEvent, m Marks) (belongs bool) {
+	if m.Opening != 0 {
+		more := t.rare(s)
+		if e.isFill && m.Opening != afterOpening {
+			return more.opening&beforeOpening != 0 || s.entry <= e.ts
+		}
+		more.opening |= m.Opening
+	}
+	if m.Matched != 0 || m.Tags != nil {
+		more := t.rare(s)
+		more.matched, more.events = more.matched|m.Matched, append(more.events, m.Tags...)
+	}
+	if m.HasGap {
+		s.notes |= noteGap
+	}
+	s.isSelected = s.isSelected || !m.IsExcluded
+	return true
+}
+
+// isHidden reports whether an order was closed at the opening, and nothing since has changed that.
+func (t *orderTable) isHidden(s *orderState) bool {
+	if !t.hasOpening || s.more.opening&inOpening != 0 {
+		return false
+	}
+	return s.more.opening&afterOpening == 0 || (t.isOpeningWhole && !s.hasStart)
+}
+
+// keepRecord adds the record of an event to those of its order, with its busts and corrections.
+func (t *orderTable) keepRecord(s *orderState, e *orderEvent) {
+	more := t.rare(s)
+	before := cap(more.records)
+	more.records = append(more.records, e.eventPlace)
+	for net := e.net; net != nil; net = net.before {
+		more.records = append(more.records, eventPlace{net.orderPlace, e.isFill})
+	}
+	t.uncharged += int64(cap(more.records)-before) * budget.Footprint[eventPlace]()
+}
+
+// compareFill leaves an order undecided if a fill that names it has another symbol or side.
+func (t *orderTable) compareFill(s *orderState, e *orderEvent) {
+	if !s.hasStart || e.flags&shapes.FlagHidden != 0 {
+		return
+	}
+	hasOtherSymbol := t.bySeq && t.fillsHaveSymbols && e.sym != s.sym
+	if hasOtherSymbol || (t.sidesAgree && e.isOppositeTo(s)) {
+		s.unsure |= unsureStatus | unsureFilled | unsureByFill
+	}
+}
+
+// RetryStrays retries the fills that matched no order. A fill can precede its order if the fills' clock runs behind.
+func (t *orderTable) RetryStrays() error {
+	early := t.strays
+	t.strays = t.strays[:0] // filter in place: Apply adds each fill again that still has no order
+	for _, e := range early {
+		if err := t.Apply(&e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Settle computes the final state of each order after the last event, and adds a note to orders that share an ID.
+// endsInGap means that records are missing after that event. habits is called only if a bust needs them.
+func (t *orderTable) Settle(endsInGap bool, habits func() (map[int64]bustHabit, error)) error {
+	if endsInGap {
+		t.beforeGap = t.count
+	}
+	isOneDay := true // all orders have the same session and day, so none can be the continuation of another
+	for s := range t.all {
+		t.settle(s, math.MaxUint32)
+		isOneDay = isOneDay && s.day == t.states.At(1).day && s.source == t.states.At(1).source
+	}
+	if t.holdsStates {
+		t.doubtFollowed()
+	}
+	if !t.isReports {
+		return nil
+	}
+	if !isOneDay {
+		if err := t.markNamesakes(); err != nil {
+			return err
+		}
+	}
+	return t.settleBustedRests(habits)
+}
+
+// Assign applies an execution report for a caller that only groups records. It returns a number for the order, which
+// Survivor makes final. A bust or correction changes no order. isOwn is false if its IDs may not be the order's.
+func (t *orderTable) Assign(e *orderEvent, amends bool) (order uint32, isOwn bool, _ error) {
+	if amends {
+		if s := t.orderOfAmendment(e); s != nil {
+			return s.number, false, nil
+		}
+		if err := t.states.Extend(t.mem, int(t.count)+2); err != nil {
+			return 0, false, err
+		}
+		return t.add(e).number, true, nil
+	}
+	s, err := t.orderOf(e)
+	if err != nil {
+		return 0, false, err
+	}
+	err = t.apply(s, e)
+	if _, isOfSum := errors.AsType[RecordError](err); isOfSum { // a list of records needs no valid sum
+		err = nil
+	}
+	return s.number, true, err
+}
+
+// Survivor returns the number of the order into which the order with a number was merged, or that number itself.
+func (t *orderTable) Survivor(order uint32) uint32 {
+	s, _ := t.resolve(uint64(order))
+	return s.number
+}

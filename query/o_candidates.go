@@ -1,0 +1,121 @@
+package query
+
+import "slices"
+
+// candidates are the orders that may be open after the first pass. The second pass replays their records.
+type candidates struct {
+	firsts map[orderPlace]candidate // the candidates, keyed by the position of their first record
+	counts fillCounts               // of the first pass
+	names  [2]map[string]bool       // the set of the candidates' IDs, indexed by ofIDs and ofClients
+}
+
+type candidate struct {
+	number int
+	notes  orderNotes // warnings about shared IDs; only the first pass sees enough records to find them
+}
+
+func (s *orderState) isCandidate() bool { return s.more != nil && len(s.more.events) > 0 }
+
+func newCandidates() *candidates {
+	return &candidates{firsts: map[orderPlace]candidate{}, names: [2]map[string]bool{{}, {}}}
+}
+
+func (c *candidates) add(t *orderTable, isWanted func(*orderState) bool) {
+	for s := range t.all {
+		if isWanted(s) {
+			c.firsts[t.firsts[s.number]] = candidate{int(s.number), s.notes & noteNamesake}
+		}
+	}
+	c.addNames(t, isWanted)
+}
+
+// addNames adds the IDs of the orders that isWanted accepts to c.names, and reports whether any ID is new.
+func (c *candidates) addNames(t *orderTable, isWanted func(*orderState) bool) bool {
+	before, tables := len(c.names[0])+len(c.names[1]), t.nameTables()
+	add := func(table int, id nameID, s *orderState) {
+		if id != 0 && isWanted(s) {
+			c.names[table][tables[table].keyOf(id)] = true
+		}
+	}
+	t.eachOwnedName(add)
+	for s := range t.all {
+		s.eachName(func(table int, id *nameID) { add(table, *id, s) })
+	}
+	return len(c.names[0])+len(c.names[1]) > before
+}
+
+// candidatesOf returns the orders that may be open after the first passes, and frees those passes. It returns nil if
+// most orders may be open, because scanning for their IDs would cost more than keeping all orders in memory.
+func candidatesOf(firsts []*orderTable) (c *candidates, _ error) {
+	counts, excess := firsts[0].fillCounts, 0
+	counts.strays += len(firsts[0].strays)
+	for _, f := range firsts {
+		if err := f.forget(func(s *orderState) bool { return !f.isClosed(s) }); err != nil {
+			return nil, err
+		}
+		excess += int(f.count) - f.forgetting.forgotten
+	}
+	if excess <= 0 {
+		c = newCandidates()
+		c.counts = counts
+	}
+	for _, f := range firsts {
+		if c != nil {
+			c.add(f, func(*orderState) bool { return true })
+		}
+		f.mem.Reset()
+	}
+	return c, nil
+}
+
+// addMentioned adds all IDs of one table of a replay, also those that belong to no order.
+func (t *orderTable) addMentioned(c *candidates, table int) {
+	names := t.nameTables()[table]
+	for id := range nameID(names.Len()) {
+		isEmpty := !slices.ContainsFunc(names.wordsOf(id+1), func(word uint64) bool { return word != 0 })
+		if !isEmpty { // as the prior ID is in most records
+			c.names[table][names.keyOf(id+1)] = true
+		}
+	}
+}
+
+// Len returns the number of the candidates' IDs.
+func (c *candidates) Len() int { return len(c.names[ofIDs]) + len(c.names[ofClients]) }
+
+func (t *orderTable) markCandidate(s *orderState, e *orderEvent, among *candidates) {
+	if c, isFirst := among.firsts[e.orderPlace]; isFirst {
+		t.rare(s).events = append(t.rare(s).events, c.number)
+		s.notes |= c.notes
+	}
+}
+
+// AddOpenNames adds the IDs that a second pass has revealed of its open orders, and reports whether any is new. That
+// includes an order that was open in the first pass but has ended in this one: the final report may belong to another
+// order, which the next pass would reveal.
+func (t *orderTable) AddOpenNames(c *candidates) bool {
+	return c.addNames(t, func(s *orderState) bool {
+		_, wasBegun := c.firsts[t.firsts[s.number]]
+		return s.isCandidate() && (s.ending == 0 || wasBegun)
+	})
+}
+
+// SelectCandidates ends a second pass. The other orders in the table have only some of their records.
+func (t *orderTable) SelectCandidates(c *candidates) {
+	for s := range t.all {
+		s.isSelected = s.isSelected && s.isCandidate()
+	}
+	t.strays, t.fillCounts = nil, c.counts
+}
+
+// AddBegunNames adds the IDs of the orders for whose first record begins holds, and reports whether any is new.
+func (t *orderTable) AddBegunNames(c *candidates, begins func(orderPlace) bool) bool {
+	return c.addNames(t, func(s *orderState) bool { return begins(t.firsts[s.number]) })
+}
+
+// SelectBegun leaves only the orders selected for whose first record begins holds.
+func (t *orderTable) SelectBegun(begins func(orderPlace) bool) {
+	for s := range t.all {
+		s.isSelected = s.isSelected && begins(t.firsts[s.number])
+	}
+	t.strays, t.fillCounts = nil, fillCounts{}
+}

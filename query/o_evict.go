@@ -1,0 +1,181 @@
+package query
+
+// Open orders are listed in two passes, so that closed orders need not stay in memory. The first pass evicts orders as
+// they close. The remaining orders are only candidates, because a late report of an evicted order looks like a new
+// order. The second pass replays all records with the candidates' IDs, to find out which are really open.
+
+// A forgetting is the state of a pass that evicts orders from memory.
+type forgetting struct {
+	roomUntil  uint32 // the number of orders in the table that triggers the next eviction
+	isMarked   bool   // MarkIdle has already run in preparation for the next eviction
+	checkAt    uint32 // once this many orders are idle but look open, check whether they are really open
+	forgotten  int
+	generation uint32       // the least number of new orders between two evictions
+	waiting    []orderEvent // during an eviction
+	replay     func(*candidates) (*orderTable, error)
+	kept       map[string]bool // the OrderIDs of the orders that stay although they are closed
+	candidates *candidates     // the orders that the second pass replays; nil in the first pass
+}
+
+// EvictClosed makes t a first pass, in which at least generation new orders lie between two evictions. Once checkAt
+// idle orders look open, the table asks replay for a second pass over those. The orders with the OrderIDs in kept stay.
+func (t *orderTable) EvictClosed(generation, checkAt uint32, kept map[string]bool,
+	replay func(*candidates) (*orderTable, error)) {
+	t.keepsHistory = true
+	t.forgetting = &forgetting{roomUntil: generation, generation: generation, checkAt: checkAt, kept: kept, replay: replay}
+}
+
+// EvictOthers makes t the second pass for some candidates.
+func (t *orderTable) EvictOthers(generation uint32, c *candidates) {
+	t.keepsHistory, t.knowsRivals = true, true
+	t.forgetting = &forgetting{roomUntil: generation, generation: generation, candidates: c}
+}
+
+// IsExact reports whether a first pass has evicted nothing, and so needs no second.
+func (t *orderTable) IsExact() bool { return t.forgetting.forgotten == 0 && t.fillCounts.strays == 0 }
+
+// markIdle marks all orders as idle shortly before an eviction is due. An event clears its order's mark, and
+// forgetClosed evicts only marked orders. Recently active orders thus stay in memory, where late reports can find them.
+func (t *orderTable) markIdle() {
+	f := t.forgetting
+	if f == nil || f.isMarked || t.count+f.generation/8 < f.roomUntil {
+		return
+	}
+	for s := range t.all {
+		s.notes |= markIdle
+	}
+	f.isMarked = true
+}
+
+// makeRoom evicts orders if an eviction is due. Eviction renumbers IDs, so events that the caller holds
+// become invalid, except the fills in waiting.
+func (t *orderTable) makeRoom(waiting []orderEvent) error {
+	f := t.forgetting
+	if f == nil || !f.isMarked || t.count < f.roomUntil {
+		t.markIdle()
+		return nil
+	}
+	if err := t.RetryStrays(); err != nil {
+		return err
+	}
+	f.waiting = waiting
+	var err error
+	if f.candidates != nil {
+		err = t.forgetNamesakes(f.candidates)
+	} else {
+		err = t.forgetClosed()
+	}
+	f.roomUntil, f.isMarked = t.count+max(f.generation, t.count/4), false
+	return err
+}
+
+// forgetClosed evicts the closed orders that have had no event since markIdle ran.
+func (t *orderTable) forgetClosed() error {
+	f, idle := t.forgetting, uint32(0)
+	t.fillCounts.strays += len(t.strays)
+	t.strays = t.strays[:0]
+	isKept := func(*orderState) bool { return false }
+	if f.kept != nil {
+		isKept = t.ordersWith(f.kept)
+	}
+	err := t.forget(func(s *orderState) bool {
+		if s.notes&markIdle == 0 || isKept(s) {
+			return true
+		}
+		if t.isClosed(s) {
+			return false
+		}
+		idle++
+		return true
+	})
+	if err != nil || idle < f.checkAt || int(t.count) > f.forgotten {
+		return err
+	}
+	before := t.count
+	err = t.forgetLateReports()
+	f.checkAt = max(f.checkAt, 2*(idle-(before-t.count)))
+	return err
+}
+
+// forgetLateReports evicts the entries that look like open orders but are only late reports of closed orders.
+func (t *orderTable) forgetLateReports() error {
+	c := newCandidates()
+	c.add(t, func(s *orderState) bool { return s.notes&markIdle != 0 })
+	check, err := t.forgetting.replay(c)
+	defer check.mem.Reset()
+	if err != nil {
+		return err
+	}
+	isLate := make([]bool, t.count+1)
+	for s := range check.all {
+		if !s.isCandidate() || !check.isClosed(s) {
+			continue
+		}
+		for _, number := range s.more.events {
+			// Keep the entry with the order's first record: without it, each later report would look like a new order.
+			isLate[number] = t.firsts[number] != check.firsts[s.number]
+		}
+	}
+	return t.forget(func(s *orderState) bool { return !isLate[s.number] })
+}
+
+// forgetNamesakes frees memory in the second pass for open orders. That pass also replays orders that merely share an
+// ID with a candidate. Such an order is evicted once no later record can refer to it.
+func (t *orderTable) forgetNamesakes(c *candidates) error {
+	isReached := make([]bool, t.count+1)
+	isSought := func(table int, id nameID) bool { return c.names[table][t.nameTables()[table].keyOf(id)] }
+	t.eachOwnedName(func(table int, id nameID, s *orderState) {
+		isReached[s.number] = isReached[s.number] || isSought(table, id)
+	})
+	for name, owner := range t.shared {
+		s, day := t.resolve(owner)
+		if s == nil {
+			continue
+		}
+		mayReturn := !s.isOver() && isSought(name.table, name.id) // keep s, or its reports would go to a candidate
+		if day == t.today || mayReturn {
+			isReached[s.number] = true
+		}
+	}
+	return t.forget(func(s *orderState) bool { return isReached[s.number] || s.isCandidate() })
+}
+
+// forget evicts the orders for which keep returns false, and renumbers the rest.
+func (t *orderTable) forget(keep func(*orderState) bool) error {
+	before := t.count
+	err := t.keepOnly(keep, t.forgetting.waiting, t.strays)
+	t.forgetting.forgotten += int(before - t.count)
+	return err
+}
+
+// isClosed reports whether an order would be closed if the records ended here.
+func (t *orderTable) isClosed(s *orderState) bool {
+	if t.isOpeningWhole && t.isHidden(s) {
+		return true
+	}
+	if s.notes&markUnsureID != 0 && t.forgetting.candidates == nil { // the records may mix two orders, one still open
+		return false
+	}
+	if t.isReports && s.more == nil && s.isOver() && s.notes&noteUnclear == 0 {
+		return true
+	}
+	_, open := t.statusOf(t.settled(s))
+	return open == 0
+}
+
+// settled returns a copy of s in its final state, as if the records ended here. The next call overwrites the copy.
+func (t *orderTable) settled(s *orderState) *orderState {
+	settled := t.copyOf(s)
+	t.settle(settled, t.today)
+	return settled
+}
+
+// copyOf returns a copy of s that may be settled. The next call overwrites the copy.
+func (t *orderTable) copyOf(s *orderState) *orderState {
+	t.preview.state = *s
+	if s.more != nil {
+		t.preview.more = *s.more
+		t.preview.state.more = &t.preview.more
+	}
+	return &t.preview.state
+}

@@ -1,0 +1,134 @@
+package query
+
+import (
+	"math"
+	"slices"
+
+	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/shapes"
+)
+
+// A Row is the state of a settled order. Its numbers have the scales of the events.
+type Row struct {
+	ID, Client              nameID
+	Account, Symbol, Source int64
+	Side                    shapes.Side
+	SidePlace               uint16 // that of the order's events
+
+	Price, Quantity int64     // 0 if no record has stated them
+	Filled          int64     // see KnowsFills
+	Open            int64     // negative if it is not known
+	Value           exact.Int // of the fills; see HasAverage
+	Status          string    // pending, open, partial, filled, cancelled, rejected, expired or unknown
+	StatusKey       *int64    // that of the state that has decided the row, or nil
+
+	Entry, FirstFill, Last int64 // times
+
+	KnowsTerms   bool // the readings of the records agree on Price and Quantity
+	KnowsFills   bool
+	HasAverage   bool
+	HasStart     bool // and so an Entry
+	HasFirstFill bool
+	IsUndecided  bool // the status is unknown, or a value is missing for a reason that Notes gives
+	Notes        []string
+
+	Matched uint64 // the union of the Marks.Matched of the order's events
+	Tags    []int  // likewise, in no particular order
+}
+
+// Counts are what Select has left.
+type Counts struct {
+	Notes   map[string]int // the orders with each note
+	Unknown int            // the orders that may or may not be open
+
+	Strays, Matched int // the references from fills that have found no order, and the others, of all orders
+}
+
+// Select narrows down the settled orders that All yields: to those that may be open, and to those that pass a test,
+// which may be nil.
+func (t *orderTable) Select(onlyOpen bool, test func(*Row) bool) Counts {
+	counts := Counts{Notes: map[string]int{}, Strays: t.fillCounts.strays + len(t.strays),
+		Matched: t.fillCounts.matched}
+	var row Row
+	for s := range t.all {
+		_, open := t.statusOf(s)
+		isExcluded := (onlyOpen && open == 0) || t.isHidden(s)
+		s.isSelected = s.isSelected && !isExcluded && (test == nil || test(t.describe(&row, s)))
+		if !s.isSelected {
+			continue
+		}
+		for note := range s.notes.all {
+			counts.Notes[note]++
+		}
+		if open == openUnknown {
+			counts.Unknown++
+		}
+	}
+	return counts
+}
+
+// All yields the selected orders, by their first record. Each Row is valid until the next.
+func (t *orderTable) All(yield func(*Row) bool) {
+	var row Row
+	for s := range t.all {
+		if s.isSelected && !yield(t.describe(&row, s)) {
+			return
+		}
+	}
+}
+
+// OrderRecords are the records of one order.
+type OrderRecords struct {
+	Places   []eventPlace // also those of its busts and corrections
+	Source   int64
+	HasStart bool
+	HasGap   bool
+}
+
+// OpenRecords yields the records of each selected order, if the table has kept them.
+func (t *orderTable) OpenRecords(yield func(OrderRecords) bool) {
+	for s := range t.all {
+		if s.isSelected && !yield(OrderRecords{s.more.records, s.source, s.hasStart, s.notes&noteGap != 0}) {
+			return
+		}
+	}
+}
+
+func (t *orderTable) statusOf(s *orderState) (status string, open int64) {
+	if t.holdsStates {
+		return s.reportedStatus()
+	}
+	return s.status()
+}
+
+func (s *orderState) knowsFills() bool {
+	return s.notes&(noteNoFills|noteLegs|noteShrunk) == 0 && s.filled != unreported && s.unsure&unsureFilled == 0
+}
+
+// describe writes the state of s into r, and returns r.
+func (t *orderTable) describe(r *Row, s *orderState) *Row {
+	r.ID, r.Client, r.Account, r.Symbol, r.Source = s.order, s.client, s.account, s.sym, s.source
+	r.Side, r.SidePlace = s.side, s.sidePlace
+	r.Price, r.Quantity, r.Filled, r.Value = s.px, s.qty, s.filled, s.value
+	r.Status, r.Open = t.statusOf(s)
+	r.Entry, r.FirstFill, r.Last = s.entry, s.firstFill, s.lastEvent
+	r.KnowsTerms, r.KnowsFills, r.HasStart = s.unsure&unsureTerms == 0, s.knowsFills(), s.hasStart
+	r.StatusKey, r.Matched, r.Tags = nil, 0, nil
+	hasSurplus := false
+	if more := s.more; more != nil {
+		r.StatusKey, r.Matched, r.Tags, hasSurplus = &more.report.key, more.matched, more.events, more.surplus > 0
+	}
+	hasPrices := !t.holdsStates || t.fillsApart || s.hasAllLastFills()
+	r.HasAverage = r.KnowsFills && hasPrices && !hasSurplus && s.filled != 0 && s.notes&(noteUnpriced|noteUnstored) == 0
+	r.HasFirstFill = hasPrices && s.firstFill != math.MaxInt64 && s.notes&noteUnstored == 0
+	lacksAverage := s.notes&(noteUnpriced|noteUnstored|noteSurplus|noteLegs|noteShrunk) != 0 && !r.HasAverage
+	r.IsUndecided = r.Status == "unknown" || s.unsure != 0 || lacksAverage
+	r.Notes = r.Notes[:0]
+	if s.notes&notesPrinted != 0 {
+		r.Notes = slices.AppendSeq(r.Notes, s.notes.all)
+	}
+	if s.unsure&unsureByFill != 0 {
+		r.Notes = append(r.Notes, "contradicting fill")
+	}
+	return r
+}
