@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -44,8 +45,8 @@ func (q *Query) isEntry(rec []byte) bool {
 		if kinds.Field.Name == "" {
 			return true
 		}
-		e := orderEvent{kind: shapes.Kind(kinds.In(rec))}
-		return e.enters() || e.opens()
+		e := orders.Event{Kind: shapes.Kind(kinds.In(rec))}
+		return e.Enters() || e.Opens()
 	}
 	filled, statuses := q.role(roles.Filled), q.codes(roles.Status)
 	if filled.Name == "" {

@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/format/fixrecord"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -27,12 +28,12 @@ type orderName struct {
 // An orderReport is a record that the search has read.
 type orderReport struct {
 	tradeRecord
-	event        orderEvent
+	event        orders.Event
 	session, day uint64
 	names        []orderName // from prior, order and client, as far as they are set
 	amends       bool
 	asked        bool   // it has the ID that the caller gave
-	order        uint32 // its number in the orderTable
+	order        uint32 // its number in the Table
 }
 
 // isPlaceholder reports whether senders write id where they have none. "0" can also be a real ID.
@@ -226,7 +227,7 @@ func (s *orderSearch) run(ctx context.Context, asked Pred) ([]*orderReport, erro
 
 // fetch adds the records for which p holds. The last scan, in events, reports what is missing.
 func (s *orderSearch) fetch(ctx context.Context, p Pred, asked bool) error {
-	var events []orderEvent
+	var events []orders.Event
 	for rows, err := range s.query(p).storedRows(ctx, s.grouping.own.fields...) {
 		if err == nil {
 			events, err = s.grouping.own.read(events[:0], rows)
@@ -241,7 +242,7 @@ func (s *orderSearch) fetch(ctx context.Context, p Pred, asked bool) error {
 	return nil
 }
 
-func (s *orderSearch) add(rows *Rows, i int, e *orderEvent, asked bool) error {
+func (s *orderSearch) add(rows *Rows, i int, e *orders.Event, asked bool) error {
 	at := recordPlace{rows.Stream(i), rows.Seq(i)}
 	if s.read[at] {
 		return nil
@@ -267,7 +268,7 @@ func (s *orderSearch) add(rows *Rows, i int, e *orderEvent, asked bool) error {
 func (s *orderSearch) group() ([]*orderReport, error) {
 	slices.SortFunc(s.records, func(x, y *orderReport) int { return compareByTime(&x.tradeRecord, &y.tradeRecord) })
 	t := s.grouping.table
-	t.clear()
+	t.Clear()
 	var asked []*orderReport
 	for _, r := range s.records {
 		order, isOwn, err := t.Assign(&r.event, r.amends)

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -74,7 +75,7 @@ func (s *requestSearch) needsGrouping(list []Event) bool {
 		if first == nil {
 			first = e.Record
 		}
-		if kinds.Field.Name != "" && new(orderEvent{kind: shapes.Kind(kinds.In(e.Record))}).enters() {
+		if kinds.Field.Name != "" && new(orders.Event{Kind: shapes.Kind(kinds.In(e.Record))}).Enters() {
 			entries++
 		}
 		for _, role := range []string{roles.Symbol, roles.Account, "venue"} {
@@ -128,7 +129,7 @@ func (s *requestSearch) withReplacements(ctx context.Context, named []Event) ([]
 	if err != nil {
 		return nil, err
 	}
-	isNamed := map[eventPlace]bool{}
+	isNamed := map[orders.Origin]bool{}
 	for _, e := range named {
 		isNamed[e.origin()] = true
 	}
@@ -194,7 +195,7 @@ func (s *requestSearch) neighbour(ctx context.Context, rec []byte, from, to sche
 				break
 			}
 			renames := textOf(prior, found) != "" && s.idIn(prior, found).text != s.idIn(order, found).text
-			enters := new(orderEvent{kind: shapes.Kind(kinds.In(found))}).enters()
+			enters := new(orders.Event{Kind: shapes.Kind(kinds.In(found))}).Enters()
 			if renames || (enters && !isForward) {
 				return found, nil
 			}

@@ -8,6 +8,7 @@ import (
 	"iter"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/stream"
 )
 
@@ -116,8 +117,8 @@ func (r *orderRun) learnNaming(ctx context.Context, fills *Query) error {
 	}
 	known := cmp.Or(r.o.From, new(OrderCheckpoint)).saved.Naming
 	naming, err := findNaming(ctx, r.q, fills, r.q.field(roles.Order), r.o.FillFields, known)
-	r.bySeq, r.sidesAgree = naming.bySeq, naming.sidesAgree
-	if err == nil && r.bySeq && r.q.several != nil {
+	r.BySeq, r.SidesAgree = naming.bySeq, naming.sidesAgree
+	if err == nil && r.BySeq && r.q.several != nil {
 		err = errSeqsInSet
 	}
 	if err != nil {
@@ -192,11 +193,11 @@ func (r *orderRun) listAtOnce(ctx context.Context) (list *OrderList, err error) 
 }
 
 func newOrderRun(q *Query, o *OrderOptions) *orderRun {
-	r := &orderRun{q: q, o: o, habits: new(map[int64]bustHabit), witnesses: map[int64][]orderPlace{}}
-	r.prepared, r.mem, r.days = r, q.budget, map[int64]sessionDays{}
-	r.isReports, r.holdsStates = q.holdsExecutions(), q.resolver().HoldsStates()
-	r.hasKinds = q.role("kind").Name != "" && !r.holdsStates
-	r.hasSides, r.perSecond = q.hasRole(roles.Side), q.s.Unit().PerSecond()
+	r := &orderRun{q: q, o: o, habits: new(map[int64]orders.BustHabit), witnesses: map[int64][]orders.Place{}}
+	r.prepared, r.mem, r.Days = r, q.budget, map[int64]orders.SessionDays{}
+	r.IsReports, r.HoldsStates = q.holdsExecutions(), q.resolver().HoldsStates()
+	r.HasKinds = q.role("kind").Name != "" && !r.HoldsStates
+	r.HasSides, r.PerSecond = q.hasRole(roles.Side), q.s.Unit().PerSecond()
 	return r
 }
 
@@ -224,12 +225,12 @@ func checkOrderStreams(orders, fills *Query, o *OrderOptions) error {
 
 // An orderRun holds the state of one call of Orders. Each pass over the records works on a copy made by fork.
 type orderRun struct {
-	orderRules
-	table        *orderTable   // of this pass; nil before the first
-	names        [2]*nameTable // by ofIDs and ofClients: those of table, or before the first pass their forms
+	orders.Rules
+	table        *orders.Table    // of this pass; nil before the first
+	names        [2]*orders.Names // by OrderIDs and ClientIDs: those of table, or before the first pass their forms
 	mem          *Budget
-	isCheck      bool                   // the run compares fills with totals for another query: see orders_check.go
-	witnesses    map[int64][]orderPlace // by session: see addWitness
+	isCheck      bool                     // the run compares fills with totals for another query: see orders_check.go
+	witnesses    map[int64][]orders.Place // by session: see addWitness
 	q            *Query
 	o            *OrderOptions
 	own, fills   *orderSource // fills may be nil
@@ -238,22 +239,22 @@ type orderRun struct {
 	tests        []orderTest
 	matches      recordSet   // the records that match the filter (nil means all); an order needs one to be selected
 	alternatives []recordSet // the matching records of each condition that OR or NOT combines with a state test
-	eventPlaces  map[eventPlace][]int
+	eventPlaces  map[orders.Origin][]int
 	isSearch     bool // the run only groups records into orders, for Lifecycle
-	isUnordered  bool // a pass has failed with errReportsUnordered, so later passes sort the records by time
+	isUnordered  bool // a pass has failed with ErrUnordered, so later passes sort the records by time
 
 	opening        *orderOpening // may be nil
 	areGapsEarlier bool          // no missing record concerns the orders of OrderOptions.Events
 
 	// These two fields select the orders of a list of doubts. nil selects all.
-	concerns  *tree               // holds for some record of each such order
-	concerned map[orderPlace]bool // those records, among the records of the pass
+	concerns  *tree                 // holds for some record of each such order
+	concerned map[orders.Place]bool // those records, among the records of the pass
 
 	periods  int64 // the number of time ranges scanned at once, which share the memory budget; 0 means 1
 	prepared *orderRun
-	habits   *map[int64]bustHabit // by session; the parts of a list learn them once
-	waiting  []orderEvent         // fills that have been read but not yet applied
-	row      testedOrder          // scratch space for orderRun.selects, reused for each order
+	habits   *map[int64]orders.BustHabit // by session; the parts of a list learn them once
+	waiting  []orders.Event              // fills that have been read but not yet applied
+	row      testedOrder                 // scratch space for orderRun.selects, reused for each order
 }
 
 // needsMarks reports whether mark says more than that each order is selected.
@@ -262,10 +263,10 @@ func (r *orderRun) needsMarks() bool {
 }
 
 // mark returns what the filter, the lifecycle and the opening say about an event.
-func (r *orderRun) mark(e *orderEvent) (m Marks) {
+func (r *orderRun) mark(e *orders.Event) (m orders.Marks) {
 	isMatch := r.matches == nil || r.isAmong(r.matches, e)
 	if r.concerned != nil {
-		isMatch = r.concerned[e.orderPlace]
+		isMatch = r.concerned[e.Place]
 	}
 	for i, records := range r.alternatives {
 		if r.isAmong(records, e) {
@@ -273,11 +274,11 @@ func (r *orderRun) mark(e *orderEvent) (m Marks) {
 		}
 	}
 	if r.o.Events != nil {
-		m.Tags = r.eventPlaces[e.eventPlace]
+		m.Tags = r.eventPlaces[e.Origin]
 		isMatch = isMatch && m.Tags != nil
 	}
 	if r.opening != nil {
-		m.Opening, m.HasGap = r.opening.sideOf(e.eventPlace)
+		m.Opening, m.HasGap = r.opening.sideOf(e.Origin)
 	}
 	m.IsExcluded = !isMatch
 	return m
@@ -286,27 +287,29 @@ func (r *orderRun) mark(e *orderEvent) (m Marks) {
 // finish settles the orders after the last record.
 func (r *orderRun) finish(ctx context.Context) error {
 	endsInGap := r.own.hasGap || cmp.Or(r.fills, r.own).hasGap
-	return r.table.Settle(endsInGap, func() (map[int64]bustHabit, error) { return r.bustHabits(ctx) })
+	return r.table.Settle(endsInGap, func() (map[int64]orders.BustHabit, error) { return r.bustHabits(ctx) })
 }
 
 // placeIn returns the place of a row.
-func placeIn(rows *Rows, i int) orderPlace {
-	return orderPlace{stream: rows.Stream(i), seq: uint64(rows.Seq(i))}
+func placeIn(rows *Rows, i int) orders.Place {
+	return orders.Place{Stream: rows.Stream(i), Seq: uint64(rows.Seq(i))}
 }
 
-func placeOf(at recordPlace) orderPlace { return orderPlace{stream: at.stream, seq: uint64(at.seq)} }
+func placeOf(at recordPlace) orders.Place {
+	return orders.Place{Stream: at.stream, Seq: uint64(at.seq)}
+}
 
-func recordAt(at orderPlace) recordPlace { return recordPlace{at.stream, stream.Seq(at.seq)} }
+func recordAt(at orders.Place) recordPlace { return recordPlace{at.Stream, stream.Seq(at.Seq)} }
 
 // narrow limits the scans to the records of OrderOptions.Events.
 func (r *orderRun) narrow() {
-	r.eventPlaces = map[eventPlace][]int{}
+	r.eventPlaces = map[orders.Origin][]int{}
 	seqs := map[bool][]stream.Seq{}
 	for i, e := range r.o.Events {
 		at := e.origin()
 		r.eventPlaces[at], seqs[e.Fill] = append(r.eventPlaces[at], i), append(seqs[e.Fill], e.Seq)
 	}
-	r.areApart = r.areOfTwoLifecycles
+	r.AreApart = r.areOfTwoLifecycles
 	r.own.q.Where(r.withClears(In("seq", seqs[false]...)))
 	if r.fills != nil {
 		r.fills.q.Where(In("seq", seqs[true]...))
@@ -314,13 +317,13 @@ func (r *orderRun) narrow() {
 }
 
 // areOfTwoLifecycles reports whether Lifecycle put e in another order than the event with an index.
-func (r *orderRun) areOfTwoLifecycles(index int, e *orderEvent) bool {
-	indexes := r.eventPlaces[e.eventPlace]
+func (r *orderRun) areOfTwoLifecycles(index int, e *orders.Event) bool {
+	indexes := r.eventPlaces[e.Origin]
 	return len(indexes) > 0 && r.o.Events[indexes[0]].Order != r.o.Events[index].Order
 }
 
-func (e *Event) origin() eventPlace {
-	return eventPlace{orderPlace: placeOf(e.place()), isFill: e.Fill}
+func (e *Event) origin() orders.Origin {
+	return orders.Origin{Place: placeOf(e.place()), IsFill: e.Fill}
 }
 
 func (r *orderRun) hasRecord(ctx context.Context, p Pred) (bool, error) {

@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -81,13 +82,13 @@ func (q *Query) findReportEdits(ctx context.Context) (*reportEdits, error) {
 	all := &reportEdits{doubted: map[string]bool{}}
 	examine := func(f *orderRun, sought map[string]bool) error {
 		for d := range f.table.Doubts(sought) {
-			all.doubted[f.names[ofIDs].keyOf(d.ID)] = true
+			all.doubted[f.names[orders.OrderIDs].KeyOf(d.ID)] = true
 		}
-		for _, at := range f.table.edits.omitted {
+		for _, at := range f.table.Edits.Omitted {
 			all.omitted = append(all.omitted, recordAt(at))
 		}
-		for _, b := range f.table.edits.busts {
-			all.busts = append(all.busts, reportedBust{bust: recordAt(b.bust), fill: recordAt(b.fill), left: b.left})
+		for _, b := range f.table.Edits.Busts {
+			all.busts = append(all.busts, reportedBust{bust: recordAt(b.At), fill: recordAt(b.Fill), left: b.Left})
 		}
 		return nil
 	}
@@ -123,7 +124,7 @@ func (internalAPI) FillDoubts(ctx context.Context, q *Query) (doubts []FillDoubt
 		return nil, err
 	}
 	list := r.newDoubtList(where)
-	if r.isReports {
+	if r.IsReports {
 		concerned := And(r.concerns.pred(), Ge("ts", list.since))
 		if r.mayHaveTotals(ctx, concerned) {
 			err = r.examineSuspects(ctx, concerned, list.add)
@@ -165,7 +166,7 @@ func (r *orderRun) examineSuspects(ctx context.Context, where Pred, visit examin
 	var batch []string
 	size := int(max(1, r.mem.Limit()/suspectBytes))
 	err := r.screen(ctx, where, func(id []uint64) error {
-		batch = append(batch, keyOfWords(id))
+		batch = append(batch, orders.Key(id))
 		if len(batch) < size {
 			return nil
 		}
@@ -196,17 +197,17 @@ func (r *orderRun) examine(ctx context.Context, ids []string, visit examiner) er
 
 // examineAtOnce repeats the replay for as long as it reveals further IDs of the suspects, as a replacement does.
 func (r *orderRun) examineAtOnce(ctx context.Context, ids []string, visit examiner) error {
-	c := newCandidates()
+	c := orders.NewCandidates()
 	for _, id := range ids {
-		c.names[ofIDs][id] = true
+		c.Names[orders.OrderIDs][id] = true
 	}
-	suspects := maps.Clone(c.names[ofIDs])
+	suspects := maps.Clone(c.Names[orders.OrderIDs])
 	for search := 1; ; search++ {
 		f, err := r.pass(ctx, func(f *orderRun) error { return f.limitTo(ctx, c) })
 		isComplete := false
 		if err == nil {
-			leavesRest := r.isReports && search == searchesMax // to orderRun.confirm
-			isComplete = leavesRest || !f.table.addFurtherIDs(c, suspects)
+			leavesRest := r.IsReports && search == searchesMax // to orderRun.confirm
+			isComplete = leavesRest || !f.table.AddFurtherIDs(c, suspects)
 			if isComplete {
 				err = visit(f, suspects)
 			}
@@ -219,8 +220,8 @@ func (r *orderRun) examineAtOnce(ctx context.Context, ids []string, visit examin
 }
 
 // limitTo prepares a pass for the records with the IDs of c.
-func (r *orderRun) limitTo(ctx context.Context, c *candidates) error {
-	r.table.keepsHistory, r.table.edits = true, new(fillEdits)
+func (r *orderRun) limitTo(ctx context.Context, c *orders.Candidates) error {
+	r.table.KeepsHistory, r.table.Edits = true, new(orders.Edits)
 	if err := r.mem.Reserve(int64(c.Len()) * soughtBytes); err != nil {
 		return err
 	}

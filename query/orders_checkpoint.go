@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/stream"
 )
 
@@ -89,7 +90,7 @@ func ParseOrderCheckpoint(text []byte) (*OrderCheckpoint, error) {
 func (r *orderRun) describeEnds(ctx context.Context, fills *Query) (savedOrders, error) {
 	s := savedOrders{Version: savedOrdersVersion, Latest: math.MinInt64}
 	mode := cmp.Or(r.o.Amendments, new(AmendmentOptions)).Mode
-	s.Rules = fmt.Sprintf("states=%t amendments=%t", r.holdsStates, mode != IgnoreAmendments)
+	s.Rules = fmt.Sprintf("states=%t amendments=%t", r.HoldsStates, mode != IgnoreAmendments)
 	for _, q := range []*Query{r.q, fills} {
 		if q == nil {
 			continue
@@ -163,8 +164,8 @@ func (r *orderRun) checkpoint(ctx context.Context, fills *Query, s savedOrders) 
 	q.pred, q.budget = Pred{}, r.q.budget.Step()
 	defer q.budget.Reset()
 	all := newOrderRun(&q, &o)
-	all.bySeq, all.sidesAgree, all.keepsRecords = r.bySeq, r.sidesAgree, true
-	all.opening, all.hasOpening, all.isOpeningWhole = r.opening, r.hasOpening, r.isOpeningWhole
+	all.BySeq, all.SidesAgree, all.KeepsRecords = r.BySeq, r.SidesAgree, true
+	all.opening, all.HasOpening, all.IsOpeningWhole = r.opening, r.HasOpening, r.IsOpeningWhole
 	if err := all.prepare(ctx, fills); err != nil {
 		return nil, err
 	}
@@ -179,17 +180,17 @@ func (r *orderRun) checkpoint(ctx context.Context, fills *Query, s savedOrders) 
 	if err := f.addContext(ctx, uses); err != nil {
 		return nil, err
 	}
-	if r.bySeq {
+	if r.BySeq {
 		s.Naming = roles.BySeq
-	} else if r.sidesAgree {
+	} else if r.SidesAgree {
 		s.Naming = roles.ByID
 	}
 	return &OrderCheckpoint{s}, r.copyRecords(fills, &s, uses)
 }
 
 // usesOfOpen returns the records of the orders that may be open.
-func (r *orderRun) usesOfOpen(saved *savedOrders) map[eventPlace]recordUse {
-	uses := map[eventPlace]recordUse{}
+func (r *orderRun) usesOfOpen(saved *savedOrders) map[orders.Origin]recordUse {
+	uses := map[orders.Origin]recordUse{}
 	r.table.Select(true, nil)
 	for order := range r.table.OpenRecords {
 		use := ofOpen
@@ -201,7 +202,7 @@ func (r *orderRun) usesOfOpen(saved *savedOrders) map[eventPlace]recordUse {
 			uses[at] = max(uses[at], use)
 		}
 		for _, witness := range r.witnesses[order.Source] {
-			at := eventPlace{orderPlace: witness}
+			at := orders.Origin{Place: witness}
 			uses[at] = max(uses[at], asContext)
 		}
 	}
@@ -210,17 +211,17 @@ func (r *orderRun) usesOfOpen(saved *savedOrders) map[eventPlace]recordUse {
 
 // addContext adds a trade, which shows that the stream of orders reports those. It also adds the fills that are not
 // older than the last order. The two streams do not end at one moment, so such a fill's order may be stored later.
-func (r *orderRun) addContext(ctx context.Context, uses map[eventPlace]recordUse) error {
+func (r *orderRun) addContext(ctx context.Context, uses map[orders.Origin]recordUse) error {
 	add := func(q *Query, isFill bool) error {
 		return q.eachRows(ctx, []string{"seq"}, func(rows *Rows) error {
 			for i := range rows.Len() {
-				at := eventPlace{orderPlace: placeIn(rows, i), isFill: isFill}
+				at := orders.Origin{Place: placeIn(rows, i), IsFill: isFill}
 				uses[at] = max(uses[at], asContext)
 			}
 			return nil
 		})
 	}
-	if r.tradesInOrders {
+	if r.TradesInOrders {
 		if err := add(r.upToEnd(r.q).Where(r.isTradeRecord()).Reverse().Limit(1), false); err != nil {
 			return err
 		}
@@ -235,19 +236,19 @@ func (r *orderRun) addContext(ctx context.Context, uses map[eventPlace]recordUse
 	return add(From(r.fills.q.snapshots()...).Where(Ge("ts", latest)), true)
 }
 
-func (r *orderRun) copyRecords(fills *Query, s *savedOrders, uses map[eventPlace]recordUse) (err error) {
-	places := slices.SortedFunc(maps.Keys(uses), func(a, b eventPlace) int { return cmp.Compare(a.seq, b.seq) })
+func (r *orderRun) copyRecords(fills *Query, s *savedOrders, uses map[orders.Origin]recordUse) (err error) {
+	places := slices.SortedFunc(maps.Keys(uses), func(a, b orders.Origin) int { return cmp.Compare(a.Seq, b.Seq) })
 	for _, at := range places {
 		q, parts := r.q, s.Orders
-		if at.isFill {
+		if at.IsFill {
 			q, parts = fills, s.Fills
 		}
-		if at.stream >= len(parts) {
+		if at.Stream >= len(parts) {
 			return fmt.Errorf("%w: another partition amends a fill of an open order; save the whole set", ErrInvalid)
 		}
-		p := &parts[at.stream]
-		p.Seqs = append(p.Seqs, stream.Seq(r.opening.part(at).original(at.seq)))
-		if p.Rows, err = q.snapshots()[at.stream].Get(p.Rows, stream.Seq(at.seq)); err != nil {
+		p := &parts[at.Stream]
+		p.Seqs = append(p.Seqs, stream.Seq(r.opening.part(at).original(at.Seq)))
+		if p.Rows, err = q.snapshots()[at.Stream].Get(p.Rows, stream.Seq(at.Seq)); err != nil {
 			return err
 		}
 	}
@@ -268,10 +269,10 @@ func (r *orderRun) copyRecords(fills *Query, s *savedOrders, uses map[eventPlace
 // savedRowFactor is the memory of a saved row, with its JSON, in multiples of its size.
 const savedRowFactor = 4
 
-func usesIn(places []eventPlace, uses map[eventPlace]recordUse, partition int, isFill bool) string {
+func usesIn(places []orders.Origin, uses map[orders.Origin]recordUse, partition int, isFill bool) string {
 	var own []recordUse
 	for _, at := range places {
-		if at.stream == partition && at.isFill == isFill {
+		if at.Stream == partition && at.IsFill == isFill {
 			own = append(own, uses[at])
 		}
 	}

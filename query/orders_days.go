@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/shapes"
 )
 
 // learnDays reads a session's last active days from the stream, and caches them in r.days.
 func (r *orderRun) learnDays(ctx context.Context, session int64) error {
-	if _, isKnown := r.days[session]; isKnown {
+	if _, isKnown := r.Days[session]; isKnown {
 		return nil
 	}
 	day := r.own.members[ofDay].Name
@@ -43,12 +44,12 @@ func (r *orderRun) learnDays(ctx context.Context, session int64) error {
 	if err != nil {
 		return err
 	}
-	days := sessionDays{last: max(last, lastTraded), secondTraded: secondTraded, hasOnlyFills: !hasEvents}
-	if days.previous, err = lastDay(Lt(day, days.last)); err != nil {
+	days := orders.SessionDays{Last: max(last, lastTraded), SecondTraded: secondTraded, HasOnlyFills: !hasEvents}
+	if days.Previous, err = lastDay(Lt(day, days.Last)); err != nil {
 		return err
 	}
-	days.hasPaused, err = r.pausesBetween(ctx, session, days.previous, days.last)
-	r.days[session] = days
+	days.HasPaused, err = r.pausesBetween(ctx, session, days.Previous, days.Last)
+	r.Days[session] = days
 	return err
 }
 
@@ -72,7 +73,7 @@ func (r *orderRun) pausesBetween(ctx context.Context, session int64, earlier, la
 			r.addWitness(session, rows)
 		}
 	}
-	return times[1]-times[0] >= int64(time.Hour/time.Second)*r.perSecond, nil
+	return times[1]-times[0] >= int64(time.Hour/time.Second)*r.PerSecond, nil
 }
 
 // addWitness remembers that the first of some rows has shown a day of a session. A checkpoint keeps such records.

@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/base/parallel"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/stream"
 )
 
@@ -53,7 +54,7 @@ func (r *orderRun) firstPasses(ctx context.Context, starts []int64) ([]*orderRun
 				f.own.q.Where(Between("ts", starts[i], endOfPeriod(starts, i))).Workers(1)
 			}
 			checkAt := min(f.softLimit()/candidateBytes, candidatesMost)
-			f.table.EvictClosed(f.generation(), uint32(checkAt), nil, func(c *candidates) (*orderTable, error) {
+			f.table.EvictClosed(f.generation(), uint32(checkAt), nil, func(c *orders.Candidates) (*orders.Table, error) {
 				second, err := f.prepared.replayCandidates(ctx, c)
 				return second.table, err
 			})
@@ -75,8 +76,8 @@ func endOfPeriod(starts []int64, i int) int64 {
 // detach returns a copy of r that shares no mutable state with r, so that several time ranges can be scanned at once.
 func (r *orderRun) detach(periods int) *orderRun {
 	d := *r
-	d.prepared, d.periods, d.days = &d, int64(periods), maps.Clone(r.days)
-	d.witnesses = map[int64][]orderPlace{} // the second pass finds them again
+	d.prepared, d.periods, d.Days = &d, int64(periods), maps.Clone(r.Days)
+	d.witnesses = map[int64][]orders.Place{} // the second pass finds them again
 	s := r.own.fork(&d)
 	d.own = s
 	s.side.scratch, s.kind.scratch = nil, nil

@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/stream"
 )
 
@@ -18,13 +19,13 @@ type doubtList struct {
 	since, until int64 // the first and the last time that the condition allows
 	isOfOrders   bool  // the condition selects all fills of an order or none, apart from their times
 	hasDropped   bool
-	ids          map[string]bool          // the OrderIDs of those found
-	found        map[orderPlace]FillDoubt // by the order's first record
+	ids          map[string]bool            // the OrderIDs of those found
+	found        map[orders.Place]FillDoubt // by the order's first record
 }
 
 // newDoubtList also sets r.concerns.
 func (r *orderRun) newDoubtList(where *tree) *doubtList {
-	l := &doubtList{found: map[orderPlace]FillDoubt{}, ids: map[string]bool{}}
+	l := &doubtList{found: map[orders.Place]FillDoubt{}, ids: map[string]bool{}}
 	l.since, l.until = where.times()
 	if _, hasPeriod := where.conjunct(colTime); hasPeriod {
 		where = where.without(colTime)
@@ -54,7 +55,7 @@ func (r *orderRun) findConcerned(ctx context.Context, named Pred) error {
 	if r.concerns == nil || r.concerns == always {
 		return nil
 	}
-	r.concerned = map[orderPlace]bool{}
+	r.concerned = map[orders.Place]bool{}
 	return r.upToEnd(r.q).Where(And(named, r.concerns.pred())).eachRows(ctx, []string{"seq"}, func(rows *Rows) error {
 		for i := range rows.Len() {
 			r.concerned[placeIn(rows, i)] = true
@@ -82,7 +83,7 @@ func (l *doubtList) add(f *orderRun, sought map[string]bool) error {
 		if found.Lacking > 0 && l.isOfOrders && isWhole {
 			d.Lacking = intValue(exact.Of(found.Lacking), f.qtyScale)
 		}
-		l.found[found.First], l.ids[f.names[ofIDs].keyOf(found.ID)] = d, true
+		l.found[found.First], l.ids[f.names[orders.OrderIDs].KeyOf(found.ID)] = d, true
 	}
 	return nil
 }
@@ -90,8 +91,8 @@ func (l *doubtList) add(f *orderRun, sought map[string]bool) error {
 // confirm finds the doubts of a list again in a replay of all execution reports. Where a sender uses its IDs again,
 // only that replay gives each report to its order. It forgets the closed orders, except those with the list's IDs.
 func (r *orderRun) confirm(ctx context.Context, l *doubtList) error {
-	c := newCandidates()
-	c.names[ofIDs] = l.ids
+	c := orders.NewCandidates()
+	c.Names[orders.OrderIDs] = l.ids
 	f, err := r.pass(ctx, func(f *orderRun) error {
 		f.table.EvictClosed(f.generation(), math.MaxUint32, l.ids, nil)
 		if err := f.findConcerned(ctx, f.own.naming(c)); err != nil {
@@ -120,13 +121,13 @@ func (r *orderRun) storedKey(column int, value int64) uint64 {
 	return uint64(exchanged(value, r.own.q.nulls[r.own.members[column].Name]))
 }
 
-func (r *orderRun) nameOfOrder(id nameID) string {
-	ids := r.names[ofIDs]
-	if ids.field.Kind.IsID() {
-		return string(ids.appendText(nil, id))
+func (r *orderRun) nameOfOrder(id orders.ID) string {
+	ids := r.names[orders.OrderIDs]
+	if ids.Field.Kind.IsID() {
+		return string(ids.AppendText(nil, id))
 	}
-	if hasStrings(r.o.OrderDictionary, ids.field.Name) {
-		if name, found := r.o.OrderDictionary.Text(ids.field.Name, ids.wordsOf(id)[0]); found {
+	if hasStrings(r.o.OrderDictionary, ids.Field.Name) {
+		if name, found := r.o.OrderDictionary.Text(ids.Field.Name, ids.WordsOf(id)[0]); found {
 			return name
 		}
 	}

@@ -5,10 +5,11 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/trading/orders"
 )
 
 func (r *orderRun) list() *OrderList {
-	var test func(*Row) bool
+	var test func(*orders.Row) bool
 	if r.o.Since != nil || len(r.tests) > 0 {
 		test = r.selects
 	}
@@ -30,15 +31,15 @@ func (r *orderRun) list() *OrderList {
 }
 
 // numberOfID returns an ID that is a number, and otherwise null.
-func numberOfID(ids *nameTable, id nameID) Value {
-	if id == 0 || ids.field.Kind.IsID() {
+func numberOfID(ids *orders.Names, id orders.ID) Value {
+	if id == 0 || ids.Field.Kind.IsID() {
 		return Value{}
 	}
-	return fieldValue(ids.wordsOf(id)[0], ids.field.Kind, ids.field.Scale)
+	return fieldValue(ids.WordsOf(id)[0], ids.Field.Kind, ids.Field.Scale)
 }
 
 // describe writes a row into o, and returns o.
-func (r *orderRun) describe(o *Order, row *Row) *Order {
+func (r *orderRun) describe(o *Order, row *orders.Row) *Order {
 	// These helpers write through pointers, because copying the Values took a tenth of the time to list orders.
 	number := func(v *Value, n int64, scale uint8, isKnown bool) {
 		v.num, v.set, v.scale, v.digits = exact.Of(n), isKnown, scale, scale
@@ -51,9 +52,9 @@ func (r *orderRun) describe(o *Order, row *Row) *Order {
 		v.num, v.scale, v.digits = exact.FromBits(uint64(n), m.Kind.Signed()), m.Scale, m.Scale
 		v.set = isKnown && m.Name != "" && !m.Kind.IsID()
 	}
-	ids, clients := r.names[ofIDs], r.names[ofClients]
-	o.ID, o.IDText = numberOfID(ids, row.ID), ids.appendText(o.IDText[:0], row.ID)
-	o.Client, o.ClientText = numberOfID(clients, row.Client), clients.appendText(o.ClientText[:0], row.Client)
+	ids, clients := r.names[orders.OrderIDs], r.names[orders.ClientIDs]
+	o.ID, o.IDText = numberOfID(ids, row.ID), ids.AppendText(o.IDText[:0], row.ID)
+	o.Client, o.ClientText = numberOfID(clients, row.Client), clients.AppendText(o.ClientText[:0], row.Client)
 	field(&o.Account, ofAccount, row.Account, true)
 	field(&o.Symbol, ofSymbol, row.Symbol, true)
 	field(&o.Side, ofSide, int64(row.Side), true)
@@ -69,7 +70,7 @@ func (r *orderRun) describe(o *Order, row *Row) *Order {
 	o.Average = Value{}
 	if row.HasAverage {
 		priced := &cmp.Or(r.fills, r.own).members[ofPrice]
-		if r.holdsStates && !r.fillsApart {
+		if r.HoldsStates && !r.FillsApart {
 			priced = &r.own.states.lastPx
 		}
 		o.Average = quotient(row.Value, exact.Of(row.Filled), priced.Scale, priced.Scale+moreDigits)

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -17,9 +18,9 @@ import (
 // A nameColumn is a field with the IDs of orders.
 type nameColumn struct {
 	schema.Member
-	table     int      // the field's ID table: ofIDs or ofClients
+	table     int      // the field's ID table: OrderIDs or ClientIDs
 	at, words int      // the index of the ID's first 64-bit word in orderSource.fields, and the word count
-	ids       []uint32 // for each row of the current batch, the index of its ID in the table (nameID - 1)
+	ids       []uint32 // for each row of the current batch, the index of its ID in the table (ID - 1)
 	isOfMaker bool     // the field is a fill's, and names the order that has rested
 	isEmpty   bool     // the field is empty in all rows of the current batch
 	hasShort  bool     // a row of the current batch may have a placeholder ID, such as NONE
@@ -29,16 +30,16 @@ type nameColumn struct {
 // reports that is the session. Otherwise it is the venue and symbol and, for order states, the account. If the IDs are
 // text, a column that is empty in any record is left out.
 func (r *orderRun) findScope(ctx context.Context, order schema.Member) (scope []int, err error) {
-	if r.isReports {
+	if r.IsReports {
 		return []int{ofSource}, nil
 	}
 	columns := []int{ofSource, ofSymbol}
-	if r.holdsStates {
+	if r.HoldsStates {
 		columns = append(columns, ofAccount)
 	}
 	for _, column := range columns {
 		name := r.own.members[column].Name
-		isOmitted := name == "" || (!r.bySeq && cmp.Or(r.fills, r.own).members[column].Name == "")
+		isOmitted := name == "" || (!r.BySeq && cmp.Or(r.fills, r.own).members[column].Name == "")
 		if !isOmitted && (order.Kind.IsID() || hasStrings(r.o.OrderDictionary, order.Name)) {
 			if isOmitted, err = r.hasRecord(ctx, isEmpty(r.own.members[column])); err != nil {
 				return nil, err
@@ -54,35 +55,35 @@ func (r *orderRun) findScope(ctx context.Context, order schema.Member) (scope []
 func (r *orderRun) bindNames(ctx context.Context) error {
 	order, client, prior := r.q.role(roles.Order), r.q.role(roles.Client), r.q.role(roles.Prior)
 	scope, err := r.findScope(ctx, order)
-	r.names = [2]*nameTable{{field: order, scope: scope}, {field: client, scope: scope}}
-	if r.holdsStates && client.Name != "" { // ignore prior: it holds an OrigClOrdID, but orderOfState needs an OrderID
+	r.names = [2]*orders.Names{{Field: order, Scope: scope}, {Field: client, Scope: scope}}
+	if r.HoldsStates && client.Name != "" { // ignore prior: it holds an OrigClOrdID, but orderOfState needs an OrderID
 		prior = schema.Member{}
 	}
-	priors := ofIDs
-	if r.isReports {
-		priors = ofClients
+	priors := orders.OrderIDs
+	if r.IsReports {
+		priors = orders.ClientIDs
 		r.own.ref = r.own.addWords(r.q.role("ref"))
 	}
-	err = cmp.Or(err, r.own.addName(order, ofIDs), r.own.addName(client, ofClients), r.own.addName(prior, priors))
+	err = cmp.Or(err, r.own.addName(order, orders.OrderIDs), r.own.addName(client, orders.ClientIDs), r.own.addName(prior, priors))
 	for i := 0; r.fills != nil && i < len(r.o.FillFields); i++ {
 		m, found := r.fills.q.s.Member(r.o.FillFields[i])
 		if !found {
 			return noField(r.fills.q.s, r.o.FillFields[i], 0)
 		}
-		err = cmp.Or(err, r.fills.addName(m, ofIDs))
+		err = cmp.Or(err, r.fills.addName(m, orders.OrderIDs))
 	}
 	return err
 }
 
 func (s *orderSource) addName(m schema.Member, table int) error {
 	n, t := nameColumn{Member: m}, s.run.names[table]
-	if m.Name != "" && t.field.Name != "" {
-		if m.Kind.IsID() != t.field.Kind.IsID() || isText(m.Kind) != isText(t.field.Kind) {
+	if m.Name != "" && t.Field.Name != "" {
+		if m.Kind.IsID() != t.Field.Kind.IsID() || isText(m.Kind) != isText(t.Field.Kind) {
 			return fmt.Errorf("%w: %s (%v) cannot hold the IDs of %s (%v)", ErrInvalid, m.Name, m.Kind,
-				t.field.Name, t.field.Kind)
+				t.Field.Name, t.Field.Kind)
 		}
 		n = s.addWords(m)
-		t.words = max(t.words, n.words)
+		t.Words = max(t.Words, n.words)
 	}
 	n.table, n.ids = table, make([]uint32, rowsWindow)
 	n.isOfMaker = s == s.run.fills && s.q.resolver().IsOfMaker(m.Name)
@@ -104,41 +105,41 @@ func (s *orderSource) addWords(m schema.Member) nameColumn {
 }
 
 // name sets the OrderID, ClOrdID and OrigClOrdID of e from row i. Keep it consistent with executionRoles.orderIDs.
-func (s *orderSource) name(e *orderEvent, rows *Rows, i int) {
+func (s *orderSource) name(e *orders.Event, rows *Rows, i int) {
 	order, client, prior := &s.names[0], &s.names[1], &s.names[2]
-	e.order, e.client = order.id(rows, i), client.id(rows, i)
+	e.Order, e.Client = order.id(rows, i), client.id(rows, i)
 	if !prior.isEmpty {
-		e.prior = prior.id(rows, i)
+		e.Prior = prior.id(rows, i)
 	}
-	if !s.run.isReports {
+	if !s.run.IsReports {
 		if !order.Kind.IsID() { // 0 is a valid numeric order ID, but nameColumn.id has treated it as no ID
-			e.order = nameID(order.ids[i] + 1)
+			e.Order = orders.ID(order.ids[i] + 1)
 		}
 		return
 	}
-	if e.isCopy() {
-		exec := s.run.names[ofClients].appendText(nil, e.prior)
-		e.net, e.prior = s.byExec[dayExec{e.day, string(exec)}], 0
+	if e.IsCopy() {
+		exec := s.run.names[orders.ClientIDs].AppendText(nil, e.Prior)
+		e.Net, e.Prior = s.byExec[dayExec{e.Day, string(exec)}], 0
 	}
-	if e.prior == e.client {
-		e.prior = 0
+	if e.Prior == e.Client {
+		e.Prior = 0
 	}
 	if order.hasShort || client.hasShort || prior.hasShort {
 		s.dropPlaceholders(e, rows, i)
 	}
 }
 
-func (s *orderSource) dropPlaceholders(e *orderEvent, rows *Rows, i int) {
+func (s *orderSource) dropPlaceholders(e *orders.Event, rows *Rows, i int) {
 	order, client, prior := &s.names[0], &s.names[1], &s.names[2]
-	if e.kind != shapes.Replace && s.placeholder(prior, rows, i) != "" {
-		e.prior = 0
+	if e.Kind != shapes.Replace && s.placeholder(prior, rows, i) != "" {
+		e.Prior = 0
 	}
-	isUndecided := e.kind == shapes.Reject || e.kind == shapes.Pending
+	isUndecided := e.Kind == shapes.Reject || e.Kind == shapes.Pending
 	if text := s.placeholder(order, rows, i); text != "" && (isUndecided || text == "NONE") {
-		e.order = 0
+		e.Order = 0
 	}
 	if text := s.placeholder(client, rows, i); text != "" && text != "0" {
-		e.client = 0
+		e.Client = 0
 	}
 }
 
@@ -148,8 +149,8 @@ func (s *orderSource) numberNames(rows *Rows, numbers *[orderNumbers][]int64) er
 	padding := wordsOf(noValues[:])
 	hasValue := func(word []int64) bool { return !slices.Equal(word[:rows.n], noValues[:rows.n]) }
 	var scope [][]uint64
-	for _, column := range s.run.names[ofIDs].scope {
-		if s.run.bySeq && s == s.run.fills {
+	for _, column := range s.run.names[orders.OrderIDs].Scope {
+		if s.run.BySeq && s == s.run.fills {
 			return nil
 		}
 		scope = append(scope, wordsOf(numbers[column]))
@@ -163,9 +164,9 @@ func (s *orderSource) numberNames(rows *Rows, numbers *[orderNumbers][]int64) er
 		}
 		keys, table := slices.Clone(scope), s.run.names[n.table]
 		for word := range n.words {
-			keys = append(keys, s.recoded(rows, n.at+word, table.field))
+			keys = append(keys, s.recoded(rows, n.at+word, table.Field))
 		}
-		keys = append(keys, slices.Repeat([][]uint64{padding}, table.words-n.words)...)
+		keys = append(keys, slices.Repeat([][]uint64{padding}, table.Words-n.words)...)
 		if err := table.Insert(keys, n.ids[:rows.n]); err != nil {
 			return err
 		}
@@ -222,9 +223,9 @@ func (s *orderSource) recoded(rows *Rows, column int, to schema.Member) []uint64
 }
 
 // id returns the number of the ID in a row, or 0 if the field is empty.
-func (n *nameColumn) id(rows *Rows, i int) nameID {
+func (n *nameColumn) id(rows *Rows, i int) orders.ID {
 	if n.isSet(rows, i) {
-		return nameID(n.ids[i] + 1)
+		return orders.ID(n.ids[i] + 1)
 	}
 	return 0
 }
@@ -249,7 +250,7 @@ func (s *orderSource) placeholder(n *nameColumn, rows *Rows, i int) string {
 	if !n.hasShort || !mayBePlaceholder(rows.vals[n.at][i]) {
 		return ""
 	}
-	if text := s.run.names[n.table].appendText(nil, n.id(rows, i)); isPlaceholder(string(text)) {
+	if text := s.run.names[n.table].AppendText(nil, n.id(rows, i)); isPlaceholder(string(text)) {
 		return string(text)
 	}
 	return ""

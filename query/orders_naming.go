@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/shapes"
 )
 
@@ -14,29 +15,29 @@ import (
 
 // withClears extends p to also match Clear records, which cancel all orders of a book.
 func (r *orderRun) withClears(p Pred) Pred {
-	if r.isReports || !r.hasKinds {
+	if r.IsReports || !r.HasKinds {
 		return p
 	}
 	return Or(p, oneOf(r.own.kind.Codes, uint8(shapes.Clear)))
 }
 
 // fillsOf returns a predicate for the fills of the orders in c. The predicate "named" selects those orders' records.
-func (r *orderRun) fillsOf(ctx context.Context, c *candidates, named Pred) (Pred, error) {
-	if r.bySeq {
-		return seqsOfOrder(ctx, r.q, named, r.fills.q, r.o.FillFields, r.opening.part(eventPlace{}))
+func (r *orderRun) fillsOf(ctx context.Context, c *orders.Candidates, named Pred) (Pred, error) {
+	if r.BySeq {
+		return seqsOfOrder(ctx, r.q, named, r.fills.q, r.o.FillFields, r.opening.part(orders.Origin{}))
 	}
 	return r.fills.naming(c), nil
 }
 
 // naming returns a predicate that matches the records with any ID of the candidate orders.
-func (s *orderSource) naming(c *candidates) Pred {
+func (s *orderSource) naming(c *orders.Candidates) Pred {
 	var terms []Pred
 	for i := range s.names {
 		n := &s.names[i]
 		if n.words == 0 {
 			continue
 		}
-		keys := slices.Collect(maps.Keys(c.names[n.table]))
+		keys := slices.Collect(maps.Keys(c.Names[n.table]))
 		if n.Kind.IsID() {
 			terms = append(terms, In(n.Name, s.textsOf(n, keys)...))
 			continue
@@ -50,9 +51,9 @@ func (s *orderSource) naming(c *candidates) Pred {
 	return Or(terms...)
 }
 
-// textsOf converts keys made by nameTable.keyOf to ID strings. It omits the IDs that do not fit in the field n.
+// textsOf converts keys made by Names.KeyOf to ID strings. It omits the IDs that do not fit in the field n.
 func (s *orderSource) textsOf(n *nameColumn, keys []string) (texts []string) {
-	field := s.run.names[n.table].field
+	field := s.run.names[n.table].Field
 	for _, key := range keys {
 		var stored [idSizeMax]byte
 		copy(stored[:], key)
@@ -63,9 +64,9 @@ func (s *orderSource) textsOf(n *nameColumn, keys []string) (texts []string) {
 	return texts
 }
 
-// codesOf converts ID keys (see nameTable.keyOf) to the integers that the field n stores, such as dictionary codes.
+// codesOf converts ID keys (see Names.KeyOf) to the integers that the field n stores, such as dictionary codes.
 func (s *orderSource) codesOf(n *nameColumn, keys []string) (codes []uint64) {
-	field, theirs := s.run.names[n.table].field.Name, s.run.own.strings
+	field, theirs := s.run.names[n.table].Field.Name, s.run.own.strings
 	for _, key := range keys {
 		code := binary.LittleEndian.Uint64([]byte(key))
 		if !s.recodes(n.Name, field) {

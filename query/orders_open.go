@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/trading/orders"
 )
 
 // This file runs the two passes that list the open orders: see package orders.
@@ -56,11 +57,11 @@ func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, b
 	if len(firsts) == 1 && firsts[0].table.IsExact() {
 		return firsts[0], true, nil
 	}
-	var tables []*orderTable
+	var tables []*orders.Table
 	for _, f := range firsts {
 		tables = append(tables, f.table)
 	}
-	c, err := candidatesOf(tables)
+	c, err := orders.CandidatesOf(tables)
 	if err != nil {
 		return nil, false, err
 	}
@@ -90,7 +91,7 @@ func (r *orderRun) generation() uint32 {
 }
 
 // replayCandidates runs the second pass for open orders: it replays only the records with the candidates' IDs.
-func (r *orderRun) replayCandidates(ctx context.Context, c *candidates) (*orderRun, error) {
+func (r *orderRun) replayCandidates(ctx context.Context, c *orders.Candidates) (*orderRun, error) {
 	return r.pass(ctx, func(f *orderRun) error {
 		f.table.EvictOthers(f.generation(), c)
 		if err := f.mem.Reserve(int64(c.Len()) * soughtBytes); err != nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/stream"
 )
 
@@ -29,18 +30,18 @@ func (p *carriedPart) original(seq uint64) uint64 {
 }
 
 // part returns the part of a record, or nil. o may be nil.
-func (o *orderOpening) part(at eventPlace) *carriedPart {
+func (o *orderOpening) part(at orders.Origin) *carriedPart {
 	if o == nil {
 		return nil
 	}
 	parts := o.orders
-	if at.isFill {
+	if at.IsFill {
 		parts = o.fills
 	}
-	if at.stream >= len(parts) { // the set has grown
+	if at.Stream >= len(parts) { // the set has grown
 		return nil
 	}
-	return &parts[at.stream]
+	return &parts[at.Stream]
 }
 
 // checkOpening refuses a checkpoint that does not belong to the run. now describes the run's own end.
@@ -64,7 +65,7 @@ func (r *orderRun) checkOpening(fills *Query, now savedOrders) error {
 	case had.Rules != now.Rules:
 		return fmt.Errorf("%w: it was saved with other fields, meanings or options (%.200q, now %q)", ErrCheckpoint,
 			had.Rules, now.Rules)
-	case had.Naming != roles.Unstated && r.bySeq != (had.Naming == roles.BySeq):
+	case had.Naming != roles.Unstated && r.BySeq != (had.Naming == roles.BySeq):
 		return fmt.Errorf("%w: it was saved when the fills named their orders in another way", ErrCheckpoint)
 	case had.Partial && r.o.OnMissing == nil:
 		return fmt.Errorf("%w: it was saved with --partial, and lacks records; give --partial again", ErrCheckpoint)
@@ -111,9 +112,9 @@ func (p *savedPart) fits(v *stream.Snapshot) bool {
 func (r *orderRun) resume(fills *Query) (err error) {
 	had := &r.o.From.saved
 	// A late report or a bust may concern an order that was closed, so reports keep their stored history.
-	keepsStored := r.isReports || r.holdsStates
-	r.opening, r.hasOpening = new(orderOpening), true
-	r.isOpeningWhole = !keepsStored && !had.Partial && !had.LacksStarts
+	keepsStored := r.IsReports || r.HoldsStates
+	r.opening, r.HasOpening = new(orderOpening), true
+	r.IsOpeningWhole = !keepsStored && !had.Partial && !had.LacksStarts
 	if r.opening.orders, err = substitute(r.q, had.Orders, keepsStored); err != nil || fills == nil {
 		return err
 	}
@@ -150,14 +151,14 @@ func endOfGaps(v *stream.Snapshot, before stream.Seq) stream.Seq {
 }
 
 // sideOf returns where a record is, and whether its order may have lost records.
-func (o *orderOpening) sideOf(at eventPlace) (_ openingMarks, hasGap bool) {
+func (o *orderOpening) sideOf(at orders.Origin) (_ orders.OpeningSides, hasGap bool) {
 	p := o.part(at)
-	if p == nil || stream.Seq(at.seq) >= p.End {
-		return afterOpening, false
+	if p == nil || stream.Seq(at.Seq) >= p.End {
+		return orders.AfterOpening, false
 	}
-	i, isSaved := slices.BinarySearch(p.Seqs, stream.Seq(p.original(at.seq)))
+	i, isSaved := slices.BinarySearch(p.Seqs, stream.Seq(p.original(at.Seq)))
 	if !isSaved || p.Uses[i] == asContext {
-		return beforeOpening, false
+		return orders.BeforeOpening, false
 	}
-	return beforeOpening | inOpening, p.Uses[i] == ofUnsure
+	return orders.BeforeOpening | orders.InOpening, p.Uses[i] == ofUnsure
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/stream"
 )
 
@@ -69,13 +70,13 @@ func (p *orderParts) list(ctx context.Context) (*OrderList, error) {
 
 // replayPart returns a finished run in which only orders that begin within a range are selected.
 func (r *orderRun) replayPart(ctx context.Context, within Pred) (*orderRun, error) {
-	c := newCandidates()
+	c := orders.NewCandidates()
 	for search := 0; search <= partSearchesMax; search++ {
 		f, begins, err := r.replayNamed(ctx, within, c)
 		isComplete := err == nil && !f.table.AddBegunNames(c, begins)
 		if err == nil && search == 0 { // a replacement names an earlier ID that no order of the range has had
-			f.table.addMentioned(c, ofIDs)
-			f.table.addMentioned(c, ofClients)
+			f.table.AddMentioned(c, orders.OrderIDs)
+			f.table.AddMentioned(c, orders.ClientIDs)
 			isComplete = false
 		}
 		if isComplete {
@@ -94,11 +95,11 @@ func (r *orderRun) replayPart(ctx context.Context, within Pred) (*orderRun, erro
 }
 
 // replayNamed replays the records of a range, and those with the IDs of c. begins tells the orders of the range.
-func (r *orderRun) replayNamed(ctx context.Context, within Pred, c *candidates) (
-	_ *orderRun, begins func(orderPlace) bool, _ error) {
+func (r *orderRun) replayNamed(ctx context.Context, within Pred, c *orders.Candidates) (
+	_ *orderRun, begins func(orders.Place) bool, _ error) {
 	var inRange recordSet
 	f, err := r.pass(ctx, func(f *orderRun) error {
-		f.table.keepsHistory = true
+		f.table.KeepsHistory = true
 		filter, err := f.q.filter(within)
 		if err == nil {
 			inRange, err = f.findRecords(ctx, filter.t)
@@ -115,7 +116,7 @@ func (r *orderRun) replayNamed(ctx context.Context, within Pred, c *candidates) 
 		f.own.q.Where(f.withClears(named))
 		return err
 	})
-	return f, func(first orderPlace) bool {
+	return f, func(first orders.Place) bool {
 		word, mask := f.bitOf(inRange, first)
 		return *word&mask != 0
 	}, err

@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/base/parallel"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/stream"
 )
 
@@ -24,7 +25,7 @@ func (r *orderRun) pass(ctx context.Context, prepare func(*orderRun) error) (*or
 		if err == nil {
 			err = f.applyAll(ctx)
 		}
-		if f.isUnordered || !errors.Is(err, errReportsUnordered) {
+		if f.isUnordered || !errors.Is(err, orders.ErrUnordered) {
 			return f, err
 		}
 		f.mem.Reset()
@@ -43,7 +44,7 @@ func (r *orderRun) applyAll(ctx context.Context) error {
 		replay = r.replaySorted
 	}
 	err := replay(ctx)
-	if _, isOfRecord := errors.AsType[RecordError](err); isOfRecord {
+	if _, isOfRecord := errors.AsType[orders.RecordError](err); isOfRecord {
 		return fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	return err
@@ -53,8 +54,8 @@ func (r *orderRun) applyAll(ctx context.Context) error {
 func (r *orderRun) fork() *orderRun {
 	f := *r
 	f.mem = r.q.budget.Step()
-	f.table = newOrderTable(r.orderRules, f.mem, r.names)
-	f.names = f.table.nameTables()
+	f.table = orders.NewTable(r.Rules, f.mem, r.names)
+	f.names = f.table.Names()
 	f.own = r.own.fork(&f)
 	if r.fills != nil {
 		f.fills = r.fills.fork(&f)
@@ -75,7 +76,7 @@ func (r *orderRun) replay(ctx context.Context) error {
 				r.waiting, err, more = next()
 				continue
 			}
-			if r.waiting[0].ts > last {
+			if r.waiting[0].TS > last {
 				break
 			}
 			err = r.table.Apply(&r.waiting[0])
@@ -97,14 +98,14 @@ func (r *orderRun) takeAll(ctx context.Context, source *orderSource, takeFills f
 	for events, err := range source.batches(ctx) {
 		for i := 0; i < len(events) && err == nil; i++ {
 			if takeFills != nil {
-				err = takeFills(events[i].ts - 1)
+				err = takeFills(events[i].TS - 1)
 			}
 			if err == nil {
 				err = r.table.Apply(&events[i])
 			}
 		}
 		if err == nil {
-			err = r.table.makeRoom(r.waiting)
+			err = r.table.MakeRoom(r.waiting)
 		}
 		if err != nil {
 			return err
@@ -116,7 +117,7 @@ func (r *orderRun) takeAll(ctx context.Context, source *orderSource, takeFills f
 // replaySorted is like replay, for records that are not stored in timestamp order. It sorts one time range at a time.
 func (r *orderRun) replaySorted(ctx context.Context) error {
 	const mostEvents = 1 << 18
-	size := int(min(max(r.softLimit()/16/budget.Footprint[orderEvent](), 1), mostEvents))
+	size := int(min(max(r.softLimit()/16/budget.Footprint[orders.Event](), 1), mostEvents))
 	starts, afterGaps, err := r.own.periods(ctx, size)
 	if err != nil {
 		return err
@@ -140,10 +141,10 @@ func (r *orderRun) replaySorted(ctx context.Context) error {
 
 // periods splits the stream into time ranges of about the given number of records each, and returns their start times.
 // It also returns the positions of the records that directly follow dropped records.
-func (s *orderSource) periods(ctx context.Context, size int) (starts []int64, afterGaps map[orderPlace]bool, _ error) {
+func (s *orderSource) periods(ctx context.Context, size int) (starts []int64, afterGaps map[orders.Place]bool, _ error) {
 	const samplesPerPeriod = 64
 	var samples []int64
-	afterGaps = map[orderPlace]bool{}
+	afterGaps = map[orders.Place]bool{}
 	stride, next := max(size/samplesPerPeriod, 1), 0
 	for rows, err := range s.rows(ctx, "ts") {
 		if err != nil {
@@ -175,7 +176,7 @@ func (s *orderSource) periods(ctx context.Context, size int) (starts []int64, af
 
 // An eventSorter buffers the events of one time range, and applies them in timestamp order.
 type eventSorter struct {
-	events budget.PagedList[orderEvent]
+	events budget.PagedList[orders.Event]
 	times  []timedIndex
 }
 
@@ -193,7 +194,7 @@ func (x *eventSorter) takeAll(ctx context.Context, r *orderRun, period *orderSou
 		for i := 0; i < len(events) && err == nil; i++ {
 			index := uint32(len(x.times))
 			*x.events.At(index) = events[i]
-			err = budget.Append(r.mem, &x.times, timedIndex{events[i].ts, index})
+			err = budget.Append(r.mem, &x.times, timedIndex{events[i].TS, index})
 		}
 		if err != nil {
 			return err
@@ -207,13 +208,13 @@ func (x *eventSorter) takeAll(ctx context.Context, r *orderRun, period *orderSou
 	})
 	for i, next := range x.times {
 		if i == len(x.times)*7/8 {
-			r.table.markIdle()
+			r.table.MarkIdle()
 		}
 		if err := r.table.Apply(x.events.At(next.index)); err != nil {
 			return err
 		}
 	}
-	return r.table.makeRoom(r.waiting)
+	return r.table.MakeRoom(r.waiting)
 }
 
 // rows scans the source's records, and sets s.hasGap when the scan skips dropped records.
@@ -232,18 +233,18 @@ func (s *orderSource) rows(ctx context.Context, fields ...string) iter.Seq2[*Row
 }
 
 // batches yields the source's events in batches. Each batch is valid until the next is yielded.
-func (s *orderSource) batches(ctx context.Context) iter.Seq2[[]orderEvent, error] {
-	return func(yield func([]orderEvent, error) bool) {
-		var events []orderEvent
+func (s *orderSource) batches(ctx context.Context) iter.Seq2[[]orders.Event, error] {
+	return func(yield func([]orders.Event, error) bool) {
+		var events []orders.Event
 		for rows, err := range s.rows(ctx, s.fields...) {
 			if err == nil {
 				events, err = s.read(events[:0], rows)
 			}
 			if len(events) > 0 {
-				events[0].followsGap, s.hasGap = s.hasGap, false
+				events[0].FollowsGap, s.hasGap = s.hasGap, false
 			}
 			for i := 0; len(s.afterGaps) > 0 && i < len(events); i++ {
-				events[i].followsGap = s.afterGaps[events[i].orderPlace]
+				events[i].FollowsGap = s.afterGaps[events[i].Place]
 			}
 			if !yield(events, err) || err != nil {
 				return

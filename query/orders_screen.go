@@ -9,6 +9,7 @@ import (
 	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/shapes"
 )
 
@@ -94,7 +95,7 @@ func (r *orderRun) newScreen(part shard, mem *Budget) *totalsScreen {
 	x := &totalsScreen{shard: part, source: s, order: s.names[0], prior: s.names[2]}
 	x.totals = keytable.New(1, make([]uint64, screenedWords), mem)
 	unused := []nameColumn{s.names[1]}
-	if r.isReports {
+	if r.IsReports {
 		unused, x.prior = s.names[1:], nameColumn{}
 	}
 	s.fields, s.names, s.onMissing = slices.Clone(s.fields), nil, nil
@@ -116,7 +117,7 @@ func (x *totalsScreen) take(rows *Rows, visit func(id []uint64) error) error {
 		return err
 	}
 	s.states.begin(rows)
-	var e orderEvent
+	var e orders.Event
 	var suspects [][]uint64
 	for k, i := range x.places {
 		order := screenedOrder(x.totals.Value(x.ids[k]))
@@ -131,7 +132,7 @@ func (x *totalsScreen) take(rows *Rows, visit func(id []uint64) error) error {
 			continue
 		}
 		order[screenedOwner] |= isSuspect
-		id := make([]uint64, s.run.names[ofIDs].words)
+		id := make([]uint64, s.run.names[orders.OrderIDs].Words)
 		for word := range x.order.words {
 			id[word] = uint64(rows.vals[x.order.at+word][i])
 		}
@@ -154,7 +155,7 @@ func (x *totalsScreen) findTotals(rows *Rows, numbers *[orderNumbers][]int64) er
 			hashes[i] = keytable.Hash(hashes[i] ^ uint64(word))
 		}
 	}
-	for _, column := range x.source.run.names[ofIDs].scope {
+	for _, column := range x.source.run.names[orders.OrderIDs].Scope {
 		mix(numbers[column])
 	}
 	for word := range x.order.words {
@@ -176,10 +177,10 @@ func (x *totalsScreen) findTotals(rows *Rows, numbers *[orderNumbers][]int64) er
 }
 
 // follow adds row i to its order, and reports whether the order is still regular. e is scratch space.
-func (x *totalsScreen) follow(order screenedOrder, e *orderEvent, rows *Rows, v *[orderNumbers][]int64, i int) (bool, error) {
+func (x *totalsScreen) follow(order screenedOrder, e *orders.Event, rows *Rows, v *[orderNumbers][]int64, i int) (bool, error) {
 	s := x.source
-	e.seq, e.qty, e.flags, e.Totals = uint64(rows.Seq(i)), v[ofQuantity][i], uint32(v[ofFlags][i]), fixrecord.Totals{}
-	e.kind = shapes.Kind(v[ofKind][i])
+	e.Seq, e.Qty, e.Flags, e.Totals = uint64(rows.Seq(i)), v[ofQuantity][i], uint32(v[ofFlags][i]), fixrecord.Totals{}
+	e.Kind = shapes.Kind(v[ofKind][i])
 	if err := s.scaleQuantity(e); err != nil {
 		return false, err
 	}
@@ -187,11 +188,11 @@ func (x *totalsScreen) follow(order screenedOrder, e *orderEvent, rows *Rows, v 
 		s.readTotals(e, rows, i)
 	}
 	if s.states != nil {
-		if err := s.states.read(e, rows, i, &s.run.orderRules); err != nil {
+		if err := s.states.read(e, rows, i, &s.run.Rules); err != nil {
 			return false, err
 		}
 	}
-	if s.run.isReports {
+	if s.run.IsReports {
 		return order.followExecution(e, uint64(v[ofDay][i])), nil
 	}
 	owner := fold(fold(keytable.Hash(uint64(v[ofAccount][i])), uint64(v[ofSymbol][i])), uint64(v[ofSide][i]))
@@ -200,54 +201,54 @@ func (x *totalsScreen) follow(order screenedOrder, e *orderEvent, rows *Rows, v 
 }
 
 // followState adds a state with its fill. owner is a hash of the account, the symbol and the side.
-func (o screenedOrder) followState(e *orderEvent, owner uint64) bool {
-	r, total, before := e.report, int64(o[screenedTotal]), o[screenedOwner]
+func (o screenedOrder) followState(e *orders.Event, owner uint64) bool {
+	r, total, before := e.Report, int64(o[screenedTotal]), o[screenedOwner]
 	o[screenedOwner] = owner << screenedFlags
 	if before != 0 && before != o[screenedOwner] { // the owner has changed, or a record follows an end with 0
 		return false
 	}
-	mayOmitTotal := r.status == roles.StatusCancelled && r.filled == 0 && r.lastFill.qty == 0
+	mayOmitTotal := r.Status == roles.StatusCancelled && r.Filled == 0 && r.LastFill.Qty == 0
 	if mayOmitTotal && total > 0 {
 		o[screenedOwner] |= hasZeroEnd
-		return total < e.qty // the cancellation of a filled order can be a bust
+		return total < e.Qty // the cancellation of a filled order can be a bust
 	}
-	o[screenedTotal] = uint64(r.filled)
-	return r.lastFill.qty >= 0 && r.filled == total+r.lastFill.qty && r.filled != unreported
+	o[screenedTotal] = uint64(r.Filled)
+	return r.LastFill.Qty >= 0 && r.Filled == total+r.LastFill.Qty && r.Filled != orders.Unreported
 }
 
 // followExecution adds an execution report of a trading day.
-func (o screenedOrder) followExecution(e *orderEvent, day uint64) bool {
+func (o screenedOrder) followExecution(e *orders.Event, day uint64) bool {
 	isOtherDay := o[screenedOwner] != day<<screenedFlags
 	o[screenedOwner] = day << screenedFlags
-	isEntry := e.kind == shapes.New || e.kind == shapes.Pending
+	isEntry := e.Kind == shapes.New || e.Kind == shapes.Pending
 	if isOtherDay && isEntry && e.CumQty == 0 { // many venues use the IDs again each day
 		o[screenedTotal] = 0
 	}
-	if e.kind == shapes.Execute && e.flags&amendmentBits == 0 {
-		o[screenedTotal] += uint64(e.qty)
+	if e.Kind == shapes.Execute && e.Flags&amendmentBits == 0 {
+		o[screenedTotal] += uint64(e.Qty)
 	}
 	total := int64(o[screenedTotal])
 	if e.CumQty > 0 {
 		return e.CumQty == total
 	}
-	saysFilled := e.kind != shapes.Execute && e.flags&fixrecord.Filled != 0
-	return !saysFilled || total == e.qty
+	saysFilled := e.Kind != shapes.Execute && e.Flags&fixrecord.Filled != 0
+	return !saysFilled || total == e.Qty
 }
 
 // findSuspects lets a replay of states forget the single fills of all orders but the suspects.
 func (r *orderRun) findSuspects(ctx context.Context) error {
 	const wordsMax = 1 << 16
 	changesIDs := r.own.names[2].words > 0 // an order can then become a suspect under a later ID
-	if !r.hasLastFills || r.fillsApart || r.o.Events != nil || changesIDs {
+	if !r.HasLastFills || r.FillsApart || r.o.Events != nil || changesIDs {
 		return nil
 	}
 	set, err := budget.Make[uint64](r.mem, int(max(1, min(r.mem.Limit()/256, wordsMax))))
 	if err != nil {
 		return err
 	}
-	r.suspects = set
+	r.Suspects = set
 	return r.screen(ctx, Pred{}, func(id []uint64) error {
-		r.suspects.Add(id)
+		r.Suspects.Add(id)
 		return nil
 	})
 }

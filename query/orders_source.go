@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -52,14 +53,14 @@ type orderSource struct {
 	states     *stateSource // nil unless the records hold order states
 	qtyFactor  int64        // the multiplier that converts a quantity to the result's decimal scale
 	amends     bool
-	amended    map[orderPlace]*netFill
-	amendedIDs []string                  // the stored OrderID of each bust in executions
-	byExec     map[dayExec]*netFill      // amended fills by day and ExecID, so that a re-sent fill is amended too
-	texts      [orderNumbers]*textColumn // the code tables of account, symbol and source, if stored as text or UUIDs
+	amended    map[orders.Place]*orders.NetFill
+	amendedIDs []string                    // the stored OrderID of each bust in executions
+	byExec     map[dayExec]*orders.NetFill // amended fills by day and ExecID, so that a re-sent fill is amended too
+	texts      [orderNumbers]*textColumn   // the code tables of account, symbol and source, if stored as text or UUIDs
 
 	onMissing func(*stream.DroppedError)
-	hasGap    bool                // records were dropped since the last event
-	afterGaps map[orderPlace]bool // if not nil, the first record after each gap; used instead of hasGap
+	hasGap    bool                  // records were dropped since the last event
+	afterGaps map[orders.Place]bool // if not nil, the first record after each gap; used instead of hasGap
 }
 
 // fork returns a copy of s for a new scan by the run r.
@@ -86,14 +87,14 @@ func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
 	if err := r.bindNames(ctx); err != nil {
 		return err
 	}
-	if r.hasKinds && !r.isReports {
-		r.tradesInOrders, err = r.hasRecord(ctx, r.isTradeRecord())
+	if r.HasKinds && !r.IsReports {
+		r.TradesInOrders, err = r.hasRecord(ctx, r.isTradeRecord())
 	}
-	r.fillsApart, r.isFeed = fills != nil, r.q.hasRole(roles.Trade) && r.hasKinds
+	r.FillsApart, r.IsFeed = fills != nil, r.q.hasRole(roles.Trade) && r.HasKinds
 	traded := cmp.Or(fills, r.q)
-	_, r.hasNullPrices = traded.nulls[traded.field(roles.Price)]
-	r.fillsHaveSymbols = fills != nil && r.own.members[ofSymbol].Name != "" && r.fills.members[ofSymbol].Name != ""
-	r.hasImportKinds = hasField(r.q.s, "venue_seq")
+	_, r.HasNullPrices = traded.nulls[traded.field(roles.Price)]
+	r.FillsHaveSymbols = fills != nil && r.own.members[ofSymbol].Name != "" && r.fills.members[ofSymbol].Name != ""
+	r.HasImportKinds = hasField(r.q.s, "venue_seq")
 	if r.o.Events != nil {
 		r.narrow()
 	}
@@ -139,7 +140,7 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 	s := &orderSource{run: r, q: r.upToEnd(q).Where(holds), strings: d, fields: []string{"ts"},
 		onMissing: r.o.OnMissing}
 	more := []string{"kind", "flags", "", "venue"}
-	if r.isReports {
+	if r.IsReports {
 		more = []string{"kind", "flags", "day", "session"}
 	}
 	var texts []int
@@ -153,7 +154,7 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 			texts = append(texts, i)
 		case s.members[i].Name != "":
 			s.places[i], s.fields = len(s.fields), append(s.fields, s.members[i].Name)
-		case q == r.q && r.holdsStates: // a stream of order states needs no price or quantity field
+		case q == r.q && r.HoldsStates: // a stream of order states needs no price or quantity field
 		case (i == ofPrice || i == ofQuantity) && !r.isSearch:
 			return nil, noField(q.s, role, 0)
 		}
@@ -185,11 +186,11 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 			}
 		}
 	}
-	if s.states != nil && s.run.holdsStates { // later state records already reflect any correction
+	if s.states != nil && s.run.HoldsStates { // later state records already reflect any correction
 		return nil
 	}
 	s.amends = options.Mode != IgnoreAmendments && (s.q.holdsExecutions() || s.q.applies(options.Mode))
-	s.amended, s.byExec = map[orderPlace]*netFill{}, map[dayExec]*netFill{}
+	s.amended, s.byExec = map[orders.Place]*orders.NetFill{}, map[dayExec]*orders.NetFill{}
 	s.amendedIDs = nil
 	px, qty, exec := s.members[ofPrice], s.members[ofQuantity], s.q.role("exec")
 	a := &amender{q: s.q}
@@ -200,15 +201,15 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 		if !counts(m) {
 			return
 		}
-		net := &netFill{moment: moment{orderPlace: placeOf(recordPlace{m.Stream, m.Seq}), ts: m.Time}, lacksTime: m.Time <= m.TradeTime,
-			flags: uint32(numberOf(s.members[ofFlags], rec)), before: s.amended[placeOf(trade.place())]}
-		net.earliest = m.Time - 60*s.run.perSecond
+		net := &orders.NetFill{Moment: orders.Moment{Place: placeOf(recordPlace{m.Stream, m.Seq}), TS: m.Time}, LacksTime: m.Time <= m.TradeTime,
+			Flags: uint32(numberOf(s.members[ofFlags], rec)), Before: s.amended[placeOf(trade.place())]}
+		net.Earliest = m.Time - 60*s.run.PerSecond
 		if !m.Bust {
-			net.px, net.qty = storedBits(s.q.s, rec, px.Index), storedBits(s.q.s, rec, qty.Index)
-			tooLarge = cmp.Or(tooLarge, rescale(&net.qty, s.qtyFactor, uint64(m.Seq)))
+			net.Px, net.Qty = storedBits(s.q.s, rec, px.Index), storedBits(s.q.s, rec, qty.Index)
+			tooLarge = cmp.Or(tooLarge, rescale(&net.Qty, s.qtyFactor, uint64(m.Seq)))
 		}
 		s.amended[placeOf(trade.place())] = net
-		if order := s.names[0].Member; s.run.isReports && m.Bust && order.Kind.IsID() {
+		if order := s.names[0].Member; s.run.IsReports && m.Bust && order.Kind.IsID() {
 			s.amendedIDs = append(s.amendedIDs, string(order.Bytes(rec)))
 		}
 		s.byExec[dayExec{uint32(numberOf(s.members[ofDay], trade.rec)), textOf(exec, trade.rec)}] = net
@@ -230,7 +231,7 @@ func rescale(qty *int64, factor int64, seq uint64) error {
 }
 
 // read converts rows to events, and appends them to events.
-func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error) {
+func (s *orderSource) read(events []orders.Event, rows *Rows) ([]orders.Event, error) {
 	v, err := s.readNumbers(rows)
 	if err != nil {
 		return nil, err
@@ -239,45 +240,45 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 	isFill := s == s.run.fills
 	events = slices.Grow(events, rows.n)
 	for i, ts := range rows.Bits(0) {
-		events = append(events, orderEvent{})
+		events = append(events, orders.Event{})
 		e := &events[len(events)-1] // build the event in place: copying it would take a tenth of the replay time
-		e.ts, e.px, e.qty = ts, v[ofPrice][i], v[ofQuantity][i]
-		e.account, e.sym, e.source = v[ofAccount][i], v[ofSymbol][i], v[ofSource][i]
-		e.day, e.flags = uint32(v[ofDay][i]), uint32(v[ofFlags][i])
-		e.kind, e.side = shapes.Kind(min(uint64(v[ofKind][i]), math.MaxUint8)), shapes.Side(v[ofSide][i])
+		e.TS, e.Px, e.Qty = ts, v[ofPrice][i], v[ofQuantity][i]
+		e.Account, e.Sym, e.Source = v[ofAccount][i], v[ofSymbol][i], v[ofSource][i]
+		e.Day, e.Flags = uint32(v[ofDay][i]), uint32(v[ofFlags][i])
+		e.Kind, e.Side = shapes.Kind(min(uint64(v[ofKind][i]), math.MaxUint8)), shapes.Side(v[ofSide][i])
 		if !s.side.IsStandard {
-			e.side, e.sidePlace = shapes.Side(s.side.Of(v[ofSide][i])), s.side.Place(v[ofSide][i])
+			e.Side, e.SidePlace = shapes.Side(s.side.Of(v[ofSide][i])), s.side.Place(v[ofSide][i])
 		}
-		e.orderPlace, e.isFill = placeIn(rows, i), isFill
+		e.Place, e.IsFill = placeIn(rows, i), isFill
 		if isFill {
-			e.kind = shapes.Execute
-		} else if !s.run.hasKinds {
-			e.kind = shapes.Limit
+			e.Kind = shapes.Execute
+		} else if !s.run.HasKinds {
+			e.Kind = shapes.Limit
 		}
-		if s.amends && e.flags&amendmentBits != 0 && (e.isTrade() || e.isCopy()) {
+		if s.amends && e.Flags&amendmentBits != 0 && (e.IsTrade() || e.IsCopy()) {
 			events = events[:len(events)-1]
 			continue
 		}
 		if err := s.scaleQuantity(e); err != nil && !s.run.isSearch {
 			return nil, err
 		}
-		if len(s.amended) > 0 && e.isTrade() {
-			e.net = s.amended[e.orderPlace]
+		if len(s.amended) > 0 && e.IsTrade() {
+			e.Net = s.amended[e.Place]
 		}
-		if e.net != nil && s.run.isReports && e.net.flags&withdrawalBits == withdrawalBits {
-			if e.net.flags&fixrecord.Confirms != 0 { // its session has reported that fill already
+		if e.Net != nil && s.run.IsReports && e.Net.Flags&withdrawalBits == withdrawalBits {
+			if e.Net.Flags&fixrecord.Confirms != 0 { // its session has reported that fill already
 				events = events[:len(events)-1]
 				continue
 			}
-			e.kind, e.flags, e.net = shapes.Memo, e.flags&^fixrecord.Duplicate|shapes.FlagReplay, nil
+			e.Kind, e.Flags, e.Net = shapes.Memo, e.Flags&^fixrecord.Duplicate|shapes.FlagReplay, nil
 		}
 		if isFill {
 			events = s.appendParties(events[:len(events)-1], *e, rows, i)
 			continue
 		}
 		s.name(e, rows, i)
-		if s.run.bySeq {
-			e.entrySeq = s.run.opening.part(e.eventPlace).original(e.seq)
+		if s.run.BySeq {
+			e.EntrySeq = s.run.opening.part(e.Origin).original(e.Seq)
 		}
 		if s.ref.words > 0 && rows.vals[s.ref.at][i] != 0 {
 			s.readTotals(e, rows, i)
@@ -285,7 +286,7 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 		if s.states == nil {
 			continue
 		}
-		if err := s.states.read(e, rows, i, &s.run.orderRules); err != nil {
+		if err := s.states.read(e, rows, i, &s.run.Rules); err != nil {
 			return nil, err
 		}
 	}
@@ -293,14 +294,14 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 }
 
 // scaleQuantity converts the quantity of e to the decimals of the result.
-func (s *orderSource) scaleQuantity(e *orderEvent) error {
-	if e.qty >= 0 && s.qtyFactor == 1 {
+func (s *orderSource) scaleQuantity(e *orders.Event) error {
+	if e.Qty >= 0 && s.qtyFactor == 1 {
 		return nil
 	}
 	if s.run.isCheck { // a check needs only the size, and a negative quantity may mean a sale
-		e.qty = max(e.qty, -e.qty)
+		e.Qty = max(e.Qty, -e.Qty)
 	}
-	return rescale(&e.qty, s.qtyFactor, e.seq)
+	return rescale(&e.Qty, s.qtyFactor, e.Seq)
 }
 
 // readNumbers returns the values of each column in s.members, and assigns numbers to the IDs in rows.
@@ -340,7 +341,7 @@ func (s *orderSource) readNumbers(rows *Rows) (v [orderNumbers][]int64, err erro
 }
 
 // readTotals sets CumQty, LeavesQty and the other values in e that the FIX import packed into the field "ref".
-func (s *orderSource) readTotals(e *orderEvent, rows *Rows, i int) {
+func (s *orderSource) readTotals(e *orders.Event, rows *Rows, i int) {
 	var ref [idSizeMax]byte
 	for w, column := range rows.vals[s.ref.at:][:s.ref.words] {
 		binary.LittleEndian.PutUint64(ref[wordSize*w:], uint64(column[i]))
@@ -350,22 +351,22 @@ func (s *orderSource) readTotals(e *orderEvent, rows *Rows, i int) {
 
 // appendParties appends one copy of the fill e for each order that it refers to, such as the maker and the taker. Each
 // has the side that its order should have.
-func (s *orderSource) appendParties(events []orderEvent, e orderEvent, rows *Rows, i int) []orderEvent {
-	ofTaker := e.side
+func (s *orderSource) appendParties(events []orders.Event, e orders.Event, rows *Rows, i int) []orders.Event {
+	ofTaker := e.Side
 	for k := range s.names {
 		n := &s.names[k]
-		previous := e.order
-		e.order, e.entrySeq = n.id(rows, i), uint64(rows.vals[n.at][i])
+		previous := e.Order
+		e.Order, e.EntrySeq = n.id(rows, i), uint64(rows.vals[n.at][i])
 		// A sequence number of 0 usually means no order. But a visible trade always has a maker, so a maker of 0
 		// refers to record 0.
-		isFirstOrder := n.isOfMaker && e.flags&shapes.FlagHidden == 0
-		isNamed := e.order != 0 && e.order != previous
-		if s.run.bySeq {
-			isNamed = e.entrySeq != 0 || isFirstOrder
+		isFirstOrder := n.isOfMaker && e.Flags&shapes.FlagHidden == 0
+		isNamed := e.Order != 0 && e.Order != previous
+		if s.run.BySeq {
+			isNamed = e.EntrySeq != 0 || isFirstOrder
 		}
-		e.side = ofTaker
+		e.Side = ofTaker
 		if n.isOfMaker && ofTaker <= shapes.Sell {
-			e.side = ofTaker.Opposite()
+			e.Side = ofTaker.Opposite()
 		}
 		if isNamed {
 			events = append(events, e)

@@ -6,6 +6,7 @@ import (
 
 	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/schema"
 )
 
@@ -18,8 +19,8 @@ type stateSource struct {
 	lastQty        amountColumn
 	lastPx         schema.Member // the fill price field; its Name is empty if the stream has none
 	lastPxAt       int           // the index of lastPx in orderSource.fields
-	reports        [rowsWindow]stateReport
-	keys           []int64 // the raw status value (stateReport.key) of each row in the current batch
+	reports        [rowsWindow]orders.Report
+	keys           []int64 // the raw status value (Report.key) of each row in the current batch
 	isRequest      []bool  // for each status value, whether it means pending cancel or replace
 	hasFillSize    bool    // the stream has fields for both LastQty and OrderQty
 }
@@ -39,15 +40,15 @@ func (s *orderSource) bindStates(q *Query) error {
 		return err
 	}
 	px, qty := q.role(roles.Price), q.role(roles.Quantity)
-	if s.run.holdsStates && q.resolver().Holds().HasLastFill && !qty.Kind.IsID() {
-		s.states.lastQty, s.run.hasLastFills = s.addAmount(qty), true
+	if s.run.HoldsStates && q.resolver().Holds().HasLastFill && !qty.Kind.IsID() {
+		s.states.lastQty, s.run.HasLastFills = s.addAmount(qty), true
 		if strings.HasPrefix(roles.Fold(px.Name), "last") && !px.Kind.IsID() {
 			s.states.lastPx, s.states.lastPxAt = px, len(s.fields)
 			s.fields = append(s.fields, px.Name)
 		}
 	}
 	status := q.role(roles.Status)
-	if status.Name == "" || (s.run.hasKinds && !q.resolver().HasStatusBesideKind()) {
+	if status.Name == "" || (s.run.HasKinds && !q.resolver().HasStatusBesideKind()) {
 		return nil
 	}
 	if status.Kind == schema.UUID {
@@ -62,7 +63,7 @@ func (s *orderSource) bindStates(q *Query) error {
 }
 
 func (s *orderSource) addAmount(m schema.Member) amountColumn {
-	if m.Name == "" || (m.Kind.IsID() && s.run.hasKinds) {
+	if m.Name == "" || (m.Kind.IsID() && s.run.HasKinds) {
 		return amountColumn{}
 	}
 	s.fields = append(s.fields, m.Name)
@@ -80,11 +81,11 @@ func (s *stateSource) columns() []int {
 
 func (c amountColumn) read(rows *Rows, i int, seq uint64) (int64, error) {
 	if c.at == 0 {
-		return unreported, nil
+		return orders.Unreported, nil
 	}
 	amount := rows.Bits(c.at)[i]
 	if null := rows.nulls[c.at]; null != nil && *null == amount {
-		return unreported, nil
+		return orders.Unreported, nil
 	}
 	if c.dropsSign {
 		amount = max(amount, -amount)
@@ -101,47 +102,47 @@ func (s *stateSource) begin(rows *Rows) {
 }
 
 // read parses the order state in row i, and attaches it to e.
-func (s *stateSource) read(e *orderEvent, rows *Rows, i int, rules *orderRules) (err error) {
+func (s *stateSource) read(e *orders.Event, rows *Rows, i int, rules *orders.Rules) (err error) {
 	r := &s.reports[i]
-	*r = stateReport{ts: e.ts, status: roles.StatusOpen}
+	*r = orders.Report{TS: e.TS, Status: roles.StatusOpen}
 	if s.keys != nil {
-		r.key, r.status = s.keys[i], uint8(s.status.Of(s.keys[i]))
+		r.Key, r.Status = s.keys[i], uint8(s.status.Of(s.keys[i]))
 	}
-	if r.filled, err = s.filled.read(rows, i, e.seq); err != nil {
+	if r.Filled, err = s.filled.read(rows, i, e.Seq); err != nil {
 		return err
 	}
-	if r.leaves, err = s.leaves.read(rows, i, e.seq); err != nil {
+	if r.Leaves, err = s.leaves.read(rows, i, e.Seq); err != nil {
 		return err
 	}
-	if !rules.holdsStates {
-		r.besideKind(e, rules.isReports)
+	if !rules.HoldsStates {
+		r.BesideKind(e, rules.IsReports)
 		return nil
 	}
 	if s.lastQty.at != 0 {
-		r.lastFill = s.readLastFill(rows, i)
+		r.LastFill = s.readLastFill(rows, i)
 	}
-	if s.keys != nil && r.status == roles.StatusOpen {
-		place := s.status.Place(r.key) - 1
-		r.isPartial, r.isRequest = isPartialWord(s.status.Values[place].Text), s.isRequest[place]
+	if s.keys != nil && r.Status == roles.StatusOpen {
+		place := s.status.Place(r.Key) - 1
+		r.IsPartial, r.IsRequest = isPartialWord(s.status.Values[place].Text), s.isRequest[place]
 	}
-	isBare := s.filled.at == 0 && s.leaves.at == 0 && r.status == roles.StatusOpen
-	if isBare && !s.hasFillSize && !r.isPartial { // without quantities, an open order counts as unfilled
-		r.filled = 0
+	isBare := s.filled.at == 0 && s.leaves.at == 0 && r.Status == roles.StatusOpen
+	if isBare && !s.hasFillSize && !r.IsPartial { // without quantities, an open order counts as unfilled
+		r.Filled = 0
 	}
-	r.complete(e.qty, s.keys != nil)
-	e.report = r
+	r.Complete(e.Qty, s.keys != nil)
+	e.Report = r
 	return nil
 }
 
 // readLastFill returns the fill in row i. A quantity that would overflow when scaled becomes 0. That is not an error,
 // because the order's state does not need that quantity.
-func (s *stateSource) readLastFill(rows *Rows, i int) (fill lastFill) {
+func (s *stateSource) readLastFill(rows *Rows, i int) (fill orders.LastFill) {
 	qty, most := rows.Bits(s.lastQty.at)[i], math.MaxInt64/s.lastQty.factor
 	if -most <= qty && qty <= most {
-		fill.qty = qty * s.lastQty.factor
+		fill.Qty = qty * s.lastQty.factor
 	}
 	if s.lastPxAt != 0 {
-		fill.px = rows.Bits(s.lastPxAt)[i]
+		fill.Px = rows.Bits(s.lastPxAt)[i]
 	}
 	return fill
 }

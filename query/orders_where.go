@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/schema"
 )
 
@@ -95,7 +96,7 @@ func (n *node) asksForOpen() bool {
 
 // A testedOrder is an order with its values encoded as records, so that a Filter can match them.
 type testedOrder struct {
-	*Row
+	*orders.Row
 	terms, amounts []byte // the order's own fields and its computed amounts, each encoded as a record
 }
 
@@ -111,7 +112,7 @@ func (r *orderRun) bindSelection(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !r.isReports && r.fills == nil { // filter early on fields, such as the symbol, that an order never changes
+	if !r.IsReports && r.fills == nil { // filter early on fields, such as the symbol, that an order never changes
 		r.own.q.Where(p.where.on(r.columnsOf(r.scope)).pred())
 	}
 	terms := []*tree{p.where}
@@ -198,7 +199,7 @@ func (r *orderRun) hasStatus(row *testedOrder, v statusValue) bool {
 		return false
 	case v.key == nil:
 		return true
-	case r.isReports:
+	case r.IsReports:
 		// v.key is a status value as the stream stores it, but an order built from execution reports does not keep that
 		// value. The order's standard status has matched above, so accept any key that stands for a known status.
 		return r.o.stateNames.own.Of(*v.key) != 0
@@ -252,21 +253,21 @@ func (r *orderRun) columnsOf(names []string) (ids []int) {
 	return ids
 }
 
-func (r *orderRun) bitOf(records recordSet, at orderPlace) (word *uint64, mask uint64) {
-	n := at.seq - uint64(r.q.snapshots()[at.stream].Oldest())
-	return &records[at.stream][n/64], 1 << (n % 64)
+func (r *orderRun) bitOf(records recordSet, at orders.Place) (word *uint64, mask uint64) {
+	n := at.Seq - uint64(r.q.snapshots()[at.Stream].Oldest())
+	return &records[at.Stream][n/64], 1 << (n % 64)
 }
 
-func (r *orderRun) isAmong(records recordSet, e *orderEvent) bool {
-	if e.isFill {
+func (r *orderRun) isAmong(records recordSet, e *orders.Event) bool {
+	if e.IsFill {
 		return false
 	}
-	word, mask := r.bitOf(records, e.orderPlace)
+	word, mask := r.bitOf(records, e.Place)
 	return *word&mask != 0
 }
 
 // selects reports whether an order in its final state passes all conditions except OrderOptions.Open.
-func (r *orderRun) selects(row *Row) bool {
+func (r *orderRun) selects(row *orders.Row) bool {
 	if r.o.Since != nil && row.Last < *r.o.Since {
 		return false
 	}

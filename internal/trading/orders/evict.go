@@ -1,4 +1,4 @@
-package query
+package orders
 
 // Open orders are listed in two passes, so that closed orders need not stay in memory. The first pass evicts orders as
 // they close. The remaining orders are only candidates, because a late report of an evicted order looks like a new
@@ -10,33 +10,33 @@ type forgetting struct {
 	isMarked   bool   // MarkIdle has already run in preparation for the next eviction
 	checkAt    uint32 // once this many orders are idle but look open, check whether they are really open
 	forgotten  int
-	generation uint32       // the least number of new orders between two evictions
-	waiting    []orderEvent // during an eviction
-	replay     func(*candidates) (*orderTable, error)
+	generation uint32  // the least number of new orders between two evictions
+	waiting    []Event // during an eviction
+	replay     func(*Candidates) (*Table, error)
 	kept       map[string]bool // the OrderIDs of the orders that stay although they are closed
-	candidates *candidates     // the orders that the second pass replays; nil in the first pass
+	candidates *Candidates     // the orders that the second pass replays; nil in the first pass
 }
 
 // EvictClosed makes t a first pass, in which at least generation new orders lie between two evictions. Once checkAt
 // idle orders look open, the table asks replay for a second pass over those. The orders with the OrderIDs in kept stay.
-func (t *orderTable) EvictClosed(generation, checkAt uint32, kept map[string]bool,
-	replay func(*candidates) (*orderTable, error)) {
-	t.keepsHistory = true
+func (t *Table) EvictClosed(generation, checkAt uint32, kept map[string]bool,
+	replay func(*Candidates) (*Table, error)) {
+	t.KeepsHistory = true
 	t.forgetting = &forgetting{roomUntil: generation, generation: generation, checkAt: checkAt, kept: kept, replay: replay}
 }
 
 // EvictOthers makes t the second pass for some candidates.
-func (t *orderTable) EvictOthers(generation uint32, c *candidates) {
-	t.keepsHistory, t.knowsRivals = true, true
+func (t *Table) EvictOthers(generation uint32, c *Candidates) {
+	t.KeepsHistory, t.knowsRivals = true, true
 	t.forgetting = &forgetting{roomUntil: generation, generation: generation, candidates: c}
 }
 
 // IsExact reports whether a first pass has evicted nothing, and so needs no second.
-func (t *orderTable) IsExact() bool { return t.forgetting.forgotten == 0 && t.fillCounts.strays == 0 }
+func (t *Table) IsExact() bool { return t.forgetting.forgotten == 0 && t.fillCounts.strays == 0 }
 
-// markIdle marks all orders as idle shortly before an eviction is due. An event clears its order's mark, and
+// MarkIdle marks all orders as idle shortly before an eviction is due. An event clears its order's mark, and
 // forgetClosed evicts only marked orders. Recently active orders thus stay in memory, where late reports can find them.
-func (t *orderTable) markIdle() {
+func (t *Table) MarkIdle() {
 	f := t.forgetting
 	if f == nil || f.isMarked || t.count+f.generation/8 < f.roomUntil {
 		return
@@ -47,12 +47,12 @@ func (t *orderTable) markIdle() {
 	f.isMarked = true
 }
 
-// makeRoom evicts orders if an eviction is due. Eviction renumbers IDs, so events that the caller holds
+// MakeRoom evicts orders if an eviction is due. Eviction renumbers IDs, so events that the caller holds
 // become invalid, except the fills in waiting.
-func (t *orderTable) makeRoom(waiting []orderEvent) error {
+func (t *Table) MakeRoom(waiting []Event) error {
 	f := t.forgetting
 	if f == nil || !f.isMarked || t.count < f.roomUntil {
-		t.markIdle()
+		t.MarkIdle()
 		return nil
 	}
 	if err := t.RetryStrays(); err != nil {
@@ -69,8 +69,8 @@ func (t *orderTable) makeRoom(waiting []orderEvent) error {
 	return err
 }
 
-// forgetClosed evicts the closed orders that have had no event since markIdle ran.
-func (t *orderTable) forgetClosed() error {
+// forgetClosed evicts the closed orders that have had no event since MarkIdle ran.
+func (t *Table) forgetClosed() error {
 	f, idle := t.forgetting, uint32(0)
 	t.fillCounts.strays += len(t.strays)
 	t.strays = t.strays[:0]
@@ -98,8 +98,8 @@ func (t *orderTable) forgetClosed() error {
 }
 
 // forgetLateReports evicts the entries that look like open orders but are only late reports of closed orders.
-func (t *orderTable) forgetLateReports() error {
-	c := newCandidates()
+func (t *Table) forgetLateReports() error {
+	c := NewCandidates()
 	c.add(t, func(s *orderState) bool { return s.notes&markIdle != 0 })
 	check, err := t.forgetting.replay(c)
 	defer check.mem.Reset()
@@ -121,10 +121,10 @@ func (t *orderTable) forgetLateReports() error {
 
 // forgetNamesakes frees memory in the second pass for open orders. That pass also replays orders that merely share an
 // ID with a candidate. Such an order is evicted once no later record can refer to it.
-func (t *orderTable) forgetNamesakes(c *candidates) error {
+func (t *Table) forgetNamesakes(c *Candidates) error {
 	isReached := make([]bool, t.count+1)
-	isSought := func(table int, id nameID) bool { return c.names[table][t.nameTables()[table].keyOf(id)] }
-	t.eachOwnedName(func(table int, id nameID, s *orderState) {
+	isSought := func(table int, id ID) bool { return c.Names[table][t.Names()[table].KeyOf(id)] }
+	t.eachOwnedName(func(table int, id ID, s *orderState) {
 		isReached[s.number] = isReached[s.number] || isSought(table, id)
 	})
 	for name, owner := range t.shared {
@@ -141,7 +141,7 @@ func (t *orderTable) forgetNamesakes(c *candidates) error {
 }
 
 // forget evicts the orders for which keep returns false, and renumbers the rest.
-func (t *orderTable) forget(keep func(*orderState) bool) error {
+func (t *Table) forget(keep func(*orderState) bool) error {
 	before := t.count
 	err := t.keepOnly(keep, t.forgetting.waiting, t.strays)
 	t.forgetting.forgotten += int(before - t.count)
@@ -149,14 +149,14 @@ func (t *orderTable) forget(keep func(*orderState) bool) error {
 }
 
 // isClosed reports whether an order would be closed if the records ended here.
-func (t *orderTable) isClosed(s *orderState) bool {
-	if t.isOpeningWhole && t.isHidden(s) {
+func (t *Table) isClosed(s *orderState) bool {
+	if t.IsOpeningWhole && t.isHidden(s) {
 		return true
 	}
 	if s.notes&markUnsureID != 0 && t.forgetting.candidates == nil { // the records may mix two orders, one still open
 		return false
 	}
-	if t.isReports && s.more == nil && s.isOver() && s.notes&noteUnclear == 0 {
+	if t.IsReports && s.more == nil && s.isOver() && s.notes&noteUnclear == 0 {
 		return true
 	}
 	_, open := t.statusOf(t.settled(s))
@@ -164,14 +164,14 @@ func (t *orderTable) isClosed(s *orderState) bool {
 }
 
 // settled returns a copy of s in its final state, as if the records ended here. The next call overwrites the copy.
-func (t *orderTable) settled(s *orderState) *orderState {
+func (t *Table) settled(s *orderState) *orderState {
 	settled := t.copyOf(s)
 	t.settle(settled, t.today)
 	return settled
 }
 
 // copyOf returns a copy of s that may be settled. The next call overwrites the copy.
-func (t *orderTable) copyOf(s *orderState) *orderState {
+func (t *Table) copyOf(s *orderState) *orderState {
 	t.preview.state = *s
 	if s.more != nil {
 		t.preview.more = *s.more

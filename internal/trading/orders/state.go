@@ -1,4 +1,4 @@
-package query
+package orders
 
 import (
 	"cmp"
@@ -87,17 +87,17 @@ func (t *fillTotal) add(other fillTotal) {
 type orderState struct {
 	fillTotal
 	px, qty              int64
-	left                 int64 // the open quantity; with execution reports it is unset until orderTable.settle runs
+	left                 int64 // the open quantity; with execution reports it is unset until Table.settle runs
 	account, sym, source int64
 	entry, firstFill     int64
 	last, lastEvent      int64 // last is the time of the last event; lastEvent also counts busts and corrections
 	more                 *rareOrderState
-	decided              orderPlace // the position of the execution report that shows the most progress
-	number               uint32     // the index in orderTable.states; after a merge, that of the surviving order
-	day                  uint32     // the trading day of the last record, as YYYYMMDD
-	order, client        nameID
-	accepted             nameID // the OrderID in the order's acknowledgement (its New record)
-	fillClient           nameID // the ClOrdID in the execution report of the last fill
+	decided              Place  // the position of the execution report that shows the most progress
+	number               uint32 // the index in Table.states; after a merge, that of the surviving order
+	day                  uint32 // the trading day of the last record, as YYYYMMDD
+	order, client        ID
+	accepted             ID // the OrderID in the order's acknowledgement (its New record)
+	fillClient           ID // the ClOrdID in the execution report of the last fill
 	notes                orderNotes
 	ending               shapes.Kind // how the order ended: Cancel, Reject, Expire or Execute (filled); else 0
 	side                 shapes.Side
@@ -128,14 +128,14 @@ type rareOrderState struct {
 	amended          []amendedFill
 	queue            *amendmentQueue // nil while amended is short
 	former           []tableName     // the IDs that the order has given up in a replacement, or lost to other orders
-	report           stateReport     // the order's merged state, if the records have state fields
+	report           Report          // the order's merged state, if the records have state fields
 	sinceReport      int64           // the quantity filled in the stream of fills since the last state record
-	records          []eventPlace    // see orderRules.keepsRecords
-	opening          openingMarks
+	records          []Origin        // see Rules.KeepsRecords
+	opening          OpeningSides
 	matched          uint64 // see Row.Matched
 }
 
-func (t *orderTable) rare(s *orderState) *rareOrderState {
+func (t *Table) rare(s *orderState) *rareOrderState {
 	switch last := len(t.spare) - 1; {
 	case s.more != nil:
 	case last >= 0:
@@ -160,25 +160,25 @@ func (s *orderState) isOver() bool {
 	return s.qty > 0 && traded >= total && s.notes&(markAmended|noteLegs) == 0
 }
 
-func (t *orderTable) apply(s *orderState, e *orderEvent) error {
+func (t *Table) apply(s *orderState, e *Event) error {
 	switch {
-	case t.isReports:
+	case t.IsReports:
 		t.applyReport(s, e)
-	case t.holdsStates:
+	case t.HoldsStates:
 		t.applyState(s, e)
 	default:
 		t.applyRequest(s, e)
 		t.takeReport(s, e)
 	}
 	s.notes = s.notes&^markIdle | markBegun
-	if !e.isFill {
-		s.order, s.client = cmp.Or(s.order, e.order), cmp.Or(s.client, e.client)
-		s.account, s.sym = cmp.Or(s.account, e.account), cmp.Or(s.sym, e.sym)
+	if !e.IsFill {
+		s.order, s.client = cmp.Or(s.order, e.Order), cmp.Or(s.client, e.Client)
+		s.account, s.sym = cmp.Or(s.account, e.Account), cmp.Or(s.sym, e.Sym)
 	}
-	s.last, s.lastEvent, s.day = e.ts, max(s.lastEvent, e.ts), e.day
-	t.today = e.day
+	s.last, s.lastEvent, s.day = e.TS, max(s.lastEvent, e.TS), e.Day
+	t.today = e.Day
 	if s.filled < 0 || s.qty < 0 {
-		return RecordError(fmt.Sprintf("record %d: the order's quantity exceeds 63 bits", e.seq))
+		return RecordError(fmt.Sprintf("record %d: the order's quantity exceeds 63 bits", e.Seq))
 	}
 	if bytes := t.uncharged; bytes > 0 {
 		t.uncharged = 0
@@ -189,62 +189,62 @@ func (t *orderTable) apply(s *orderState, e *orderEvent) error {
 
 // applyRequest applies an event from a stream of order requests or book events. In such a stream, the quantity of a
 // replacement is the new open quantity, not the order's total.
-func (t *orderTable) applyRequest(s *orderState, e *orderEvent) {
+func (t *Table) applyRequest(s *orderState, e *Event) {
 	switch {
-	case e.kind >= shapes.KindLeft && !t.hasImportKinds:
+	case e.Kind >= shapes.KindLeft && !t.HasImportKinds:
 		s.notes |= noteUnclear
-	case e.isTrade():
+	case e.IsTrade():
 		t.applyTrade(s, e)
-	case e.kind == shapes.New && s.isAccepted:
-	case e.enters(), e.kind == shapes.Replace:
+	case e.Kind == shapes.New && s.isAccepted:
+	case e.Enters(), e.Kind == shapes.Replace:
 		t.applyTerms(s, e)
-	case e.kind == shapes.KindLeft:
-		if e.qty < s.left && !t.fillsApart {
+	case e.Kind == shapes.KindLeft:
+		if e.Qty < s.left && !t.FillsApart {
 			s.notes |= noteShrunk
 		}
-		s.left = min(s.left, e.qty)
-	case e.kind == shapes.Reduce:
-		s.reduce(e.qty)
-	case e.kind != shapes.Memo:
+		s.left = min(s.left, e.Qty)
+	case e.Kind == shapes.Reduce:
+		s.reduce(e.Qty)
+	case e.Kind != shapes.Memo:
 		s.applyAnswer(e)
 	}
 }
 
-func (t *orderTable) applyTerms(s *orderState, e *orderEvent) {
+func (t *Table) applyTerms(s *orderState, e *Event) {
 	isRefill := s.more != nil && s.more.unreduced > 0
 	if isRefill {
 		s.more.unreduced = 0
 	}
 	hasEnded := s.hasStart && !isRefill && (s.left == 0 || s.ending != 0)
-	if e.kind == shapes.Replace && hasEnded {
+	if e.Kind == shapes.Replace && hasEnded {
 		return
 	}
 	s.accept(e)
-	s.hasStart = s.hasStart || e.enters()
-	if s.hasStart && e.qty > 0 {
-		s.qty, s.left = s.qty-s.left+e.qty, e.qty
+	s.hasStart = s.hasStart || e.Enters()
+	if s.hasStart && e.Qty > 0 {
+		s.qty, s.left = s.qty-s.left+e.Qty, e.Qty
 	}
 	switch {
-	case e.enters() && (e.qty == 0 || e.side > shapes.Sell):
+	case e.Enters() && (e.Qty == 0 || e.Side > shapes.Sell):
 		s.ending = shapes.Reject
-	case e.isImmediate(), e.qty == 0:
+	case e.isImmediate(), e.Qty == 0:
 		s.ending = shapes.Cancel
-	case e.kind == shapes.PostOnly && !t.isFeed:
+	case e.Kind == shapes.PostOnly && !t.IsFeed:
 		s.notes |= notePostOnly
 	}
 }
 
-func (t *orderTable) applyTrade(s *orderState, e *orderEvent) {
-	if e.isFill == t.fillsApart {
+func (t *Table) applyTrade(s *orderState, e *Event) {
+	if e.IsFill == t.FillsApart {
 		s.fill(&s.fillTotal, e)
 	}
-	if e.isFill != t.tradesInOrders && e.kind != shapes.Print {
-		s.left -= min(s.left, e.qty)
+	if e.IsFill != t.TradesInOrders && e.Kind != shapes.Print {
+		s.left -= min(s.left, e.Qty)
 	}
-	if e.kind == shapes.KindFilled {
-		t.rare(s).unreduced += e.qty
+	if e.Kind == shapes.KindFilled {
+		t.rare(s).unreduced += e.Qty
 	}
-	if e.px == 0 && (!s.hasStart || t.hasNullPrices) {
+	if e.Px == 0 && (!s.hasStart || t.HasNullPrices) {
 		s.notes |= noteUnpriced
 	}
 }
@@ -265,50 +265,50 @@ func (s *orderState) reduce(qty int64) {
 }
 
 // accept marks s as accepted and open. It copies e's IDs, account, price and (the first time) side, but not quantity.
-func (s *orderState) accept(e *orderEvent) {
+func (s *orderState) accept(e *Event) {
 	if !s.isAccepted {
-		s.side, s.sidePlace = e.side, e.sidePlace
+		s.side, s.sidePlace = e.Side, e.SidePlace
 	}
-	s.order, s.client = cmp.Or(e.order, s.order), cmp.Or(e.client, s.client)
-	s.account, s.px = cmp.Or(e.account, s.account), cmp.Or(e.px, s.px)
+	s.order, s.client = cmp.Or(e.Order, s.order), cmp.Or(e.Client, s.client)
+	s.account, s.px = cmp.Or(e.Account, s.account), cmp.Or(e.Px, s.px)
 	s.isAccepted, s.ending = true, 0
 }
 
 // applyAnswer applies a Pending, Cancel, Expire or Reject event. These mean the same in every type of stream.
-func (s *orderState) applyAnswer(e *orderEvent) {
+func (s *orderState) applyAnswer(e *Event) {
 	isWorking := s.isAccepted || s.firstFill != math.MaxInt64
-	if e.opens() && !isWorking && !s.hasStart {
-		s.hasStart, s.px, s.qty, s.left = true, e.px, e.qty, e.qty
+	if e.Opens() && !isWorking && !s.hasStart {
+		s.hasStart, s.px, s.qty, s.left = true, e.Px, e.Qty, e.Qty
 	}
-	switch e.kind {
+	switch e.Kind {
 	case shapes.Pending:
 	case shapes.Cancel, shapes.Expire:
-		s.ending = e.kind
+		s.ending = e.Kind
 	case shapes.Reject: // the venue rejects the order, a request to change the order, or a duplicate
-		isOfOther := s.filled > 0 || differ(e.client, s.client) || e.order != s.order
-		if e.prior == 0 && (!isWorking || !isOfOther) {
-			s.ending = cmp.Or(s.ending, e.kind)
+		isOfOther := s.filled > 0 || differ(e.Client, s.client) || e.Order != s.order
+		if e.Prior == 0 && (!isWorking || !isOfOther) {
+			s.ending = cmp.Or(s.ending, e.Kind)
 		}
 	default:
 		s.notes |= noteUnclear
 	}
 }
 
-func (s *orderState) fill(total *fillTotal, e *orderEvent) {
-	net := netFill{moment: e.moment(), px: e.px, qty: e.qty}
-	if e.net != nil {
-		net = *e.net
+func (s *orderState) fill(total *fillTotal, e *Event) {
+	net := NetFill{Moment: e.moment(), Px: e.Px, Qty: e.Qty}
+	if e.Net != nil {
+		net = *e.Net
 	}
-	if net.qty > 0 {
-		s.firstFill = min(s.firstFill, e.ts)
+	if net.Qty > 0 {
+		s.firstFill = min(s.firstFill, e.TS)
 	}
-	s.lastEvent = max(s.lastEvent, net.ts)
-	total.filled += net.qty
-	total.value.AddMul(uint64(net.px), uint64(net.qty), true, true)
+	s.lastEvent = max(s.lastEvent, net.TS)
+	total.filled += net.Qty
+	total.value.AddMul(uint64(net.Px), uint64(net.Qty), true, true)
 }
 
 // merge combines two entries that have turned out to be the same order, and returns the result. s may be nil.
-func (t *orderTable) merge(s, other *orderState) *orderState {
+func (t *Table) merge(s, other *orderState) *orderState {
 	if s == nil {
 		return other
 	}
@@ -336,7 +336,7 @@ func (t *orderTable) merge(s, other *orderState) *orderState {
 	} else if other.isAccepted || s.qty == 0 || other.notes&markLeaves != 0 {
 		s.px, s.qty = cmp.Or(other.px, s.px), other.qty
 	}
-	if other.decided.seq > s.decided.seq {
+	if other.decided.Seq > s.decided.Seq {
 		s.decided = other.decided
 	}
 	s.accepted, s.ending = cmp.Or(s.accepted, other.accepted), cmp.Or(s.ending, other.ending)
@@ -349,8 +349,8 @@ func (t *orderTable) merge(s, other *orderState) *orderState {
 }
 
 // settle computes an order's final quantities and notes after the last record, as of the given day (YYYYMMDD).
-func (t *orderTable) settle(s *orderState, now uint32) {
-	if t.holdsStates {
+func (t *Table) settle(s *orderState, now uint32) {
+	if t.HoldsStates {
 		t.settleState(s)
 		return
 	}
@@ -364,10 +364,10 @@ func (t *orderTable) settle(s *orderState, now uint32) {
 	if !s.hasStart {
 		s.notes |= noteNoStart
 	}
-	if !t.isReports && !t.isFeed && !t.tradesInOrders && !t.fillsApart {
+	if !t.IsReports && !t.IsFeed && !t.TradesInOrders && !t.FillsApart {
 		s.notes |= noteNoFills
 	}
-	if t.isReports {
+	if t.IsReports {
 		s.settleReports()
 		t.settleDay(s, now)
 	} else if s.more != nil {

@@ -1,4 +1,4 @@
-package query
+package orders
 
 import (
 	"cmp"
@@ -11,7 +11,7 @@ import (
 // In a stream of order states, a later report may have a lower filled total. Either the report is stale (delayed or
 // repeated, and stamped on arrival), or the total really fell, through a bust or a replacement that restarts it.
 //
-// By default the report is treated as stale, and the order gets a note (rule 6 in orders_rules.go). This file also
+// By default the report is treated as stale, and the order gets a note (rule 6 in rules.go). This file also
 // tracks the state that the order would have if the total really fell, and switches to it once later reports prove it.
 
 // orderTerms are the price and the quantity of an order. 0 means not stated.
@@ -19,7 +19,7 @@ type orderTerms struct{ px, qty int64 }
 
 func (s *orderState) terms() orderTerms { return orderTerms{s.px, s.qty} }
 
-func (e *orderEvent) terms() orderTerms { return orderTerms{e.px, e.qty} }
+func (e *Event) terms() orderTerms { return orderTerms{e.Px, e.Qty} }
 
 func (t orderTerms) differFrom(other orderTerms) bool {
 	return differ(t.px, other.px) || differ(t.qty, other.qty)
@@ -27,7 +27,7 @@ func (t orderTerms) differFrom(other orderTerms) bool {
 
 // A fallenState is the state that an order would have if every drop in its filled total were real, not a stale report.
 type fallenState struct {
-	report       stateReport
+	report       Report
 	terms        orderTerms
 	restartTerms orderTerms // the price and quantity of the last report that may have restarted the total
 	base         int64      // the quantity that was filled before the total restarted at 0
@@ -42,24 +42,24 @@ type fallenState struct {
 
 // lowersTotal reports whether r has a lower filled total than the given earlier report, and a bust or a replacement
 // could have caused the drop. If so, r may be genuine rather than stale.
-func (s *orderState) lowersTotal(before, r stateReport) bool {
-	isLower := r.filled != unreported && r.filled < before.filled && r.ts >= before.ts
+func (s *orderState) lowersTotal(before, r Report) bool {
+	isLower := r.Filled != Unreported && r.Filled < before.Filled && r.TS >= before.TS
 	switch {
-	case !isLower, r.isRequest, r.status == 0, r.status == roles.StatusRejected:
+	case !isLower, r.IsRequest, r.Status == 0, r.Status == roles.StatusRejected:
 		return false
 	case !r.hasEnded(): // r shows an open order; if the order had ended, a bust can reopen it only if it was filled
-		return !before.hasEnded() || before.status == roles.StatusFilled
-	case r.filled == 0: // a final report can omit the total, so its 0 is a drop only if the order had already ended
+		return !before.hasEnded() || before.Status == roles.StatusFilled
+	case r.Filled == 0: // a final report can omit the total, so its 0 is a drop only if the order had already ended
 		return before.hasEnded() && !s.more.endsWithZero
 	}
-	return before.hasEnded() || r.status != roles.StatusFilled // "filled" with a lower total is a late report
+	return before.hasEnded() || r.Status != roles.StatusFilled // "filled" with a lower total is a late report
 }
 
 // followFall applies a report to the order's alternative state, which assumes that each drop in the filled total is
 // real rather than a stale report. The first drop creates that state.
-func (t *orderTable) followFall(s *orderState, e *orderEvent) {
-	more, r := s.more, *e.report
-	if f := more.fall; f != nil && f.base > more.base && r.filled >= more.report.filled {
+func (t *Table) followFall(s *orderState, e *Event) {
+	more, r := s.more, *e.Report
+	if f := more.fall; f != nil && f.base > more.base && r.Filled >= more.report.Filled {
 		// The old price and quantity are back, so the report that seemed to restart the total was in fact stale.
 		if e.terms() == s.terms() && e.terms().differFrom(f.restartTerms) && f.terms == f.restartTerms {
 			more.fall = nil
@@ -69,7 +69,7 @@ func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 		if !s.lowersTotal(more.report, r) {
 			return
 		}
-		more.fall = &fallenState{report: more.report, terms: s.terms(), base: more.base, greatest: more.report.filled,
+		more.fall = &fallenState{report: more.report, terms: s.terms(), base: more.base, greatest: more.report.Filled,
 			lowestEnd: math.MaxInt64, resemblesBust: !e.terms().differFrom(s.terms()), isProven: more.hasFallen}
 		more.fall.countTotal(more.report, false)
 		t.charge(s, budget.Footprint[fallenState]())
@@ -77,38 +77,38 @@ func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 	f := more.fall
 	f.countTotal(r, more.endsWithZero)
 	if s.lowersTotal(f.report, r) {
-		mayBeReplacement := e.terms().differFrom(f.terms) || r.isPartial // no report is partly filled with 0 otherwise
-		if r.filled == 0 && !f.report.hasEnded() && mayBeReplacement {   // a replacement restarts the total
-			f.isNeverLate = f.isNeverLate || r.isPartial
-			f.base, f.restartTerms = f.base+f.report.filled, e.terms()
-			f.isRest = e.qty == f.report.leaves && s.hasStart && e.terms() != more.entryTerms
-			f.isProven = f.isProven || (f.isRest && r.isPartial)
+		mayBeReplacement := e.terms().differFrom(f.terms) || r.IsPartial // no report is partly filled with 0 otherwise
+		if r.Filled == 0 && !f.report.hasEnded() && mayBeReplacement {   // a replacement restarts the total
+			f.isNeverLate = f.isNeverLate || r.IsPartial
+			f.base, f.restartTerms = f.base+f.report.Filled, e.terms()
+			f.isRest = e.Qty == f.report.Leaves && s.hasStart && e.terms() != more.entryTerms
+			f.isProven = f.isProven || (f.isRest && r.IsPartial)
 		}
 		f.report = r
 	} else {
 		joined, decides := f.report.join(r)
 		isOfRest := f.isRest && !e.terms().differFrom(f.restartTerms)
-		continuesRest := isOfRest && r.filled > f.report.filled // more fills after the restart prove it was real
+		continuesRest := isOfRest && r.Filled > f.report.Filled // more fills after the restart prove it was real
 		f.report, f.isProven = joined, f.isProven || continuesRest
 		if !decides {
 			return
 		}
 	}
-	f.terms = orderTerms{cmp.Or(e.px, f.terms.px), cmp.Or(e.qty, f.terms.qty)}
+	f.terms = orderTerms{cmp.Or(e.Px, f.terms.px), cmp.Or(e.Qty, f.terms.qty)}
 }
 
 // countTotal records r's filled total, and sets f.isProven once a final report's total is below another report's.
 // A cancellation with a total of 0 may just omit the total, so it is proof only if it follows another final report.
 // Even then it is no proof if isZeroKnown, which means that an earlier final report also had a total of 0.
-func (f *fallenState) countTotal(r stateReport, isZeroKnown bool) {
-	f.greatest = max(f.greatest, r.filled)
+func (f *fallenState) countTotal(r Report, isZeroKnown bool) {
+	f.greatest = max(f.greatest, r.Filled)
 	switch {
-	case !r.hasEnded(), r.status == roles.StatusRejected, r.filled == unreported:
-	case r.status == roles.StatusCancelled && r.filled == 0:
+	case !r.hasEnded(), r.Status == roles.StatusRejected, r.Filled == Unreported:
+	case r.Status == roles.StatusCancelled && r.Filled == 0:
 		isSecondEnd := f.lowestEnd != math.MaxInt64 && !isZeroKnown
 		f.isProven = f.isProven || isSecondEnd
 	default:
-		f.lowestEnd = min(f.lowestEnd, r.filled)
+		f.lowestEnd = min(f.lowestEnd, r.Filled)
 	}
 	f.isProven = f.isProven || f.lowestEnd < f.greatest
 }
@@ -121,7 +121,7 @@ func (s *orderState) adoptFall() bool {
 		return false
 	}
 	stored := more.captured.filled
-	hasItsFills := stored > more.base+f.greatest && stored == f.base+f.report.filled
+	hasItsFills := stored > more.base+f.greatest && stored == f.base+f.report.Filled
 	if !f.isProven && !hasItsFills {
 		return false
 	}
@@ -139,11 +139,11 @@ func (s *orderState) doubtFall() {
 		return
 	}
 	kept, fallen := more.report, f.report
-	if more.base+kept.filled != f.base+fallen.filled {
+	if more.base+kept.Filled != f.base+fallen.Filled {
 		s.unsure |= unsureFilled
 	}
-	bothHaveEnded := kept.hasEnded() && kept.status == fallen.status
-	if !bothHaveEnded && (s.unsure != 0 || kept.status != fallen.status || kept.leaves != fallen.leaves) {
+	bothHaveEnded := kept.hasEnded() && kept.Status == fallen.Status
+	if !bothHaveEnded && (s.unsure != 0 || kept.Status != fallen.Status || kept.Leaves != fallen.Leaves) {
 		s.unsure |= unsureStatus
 	}
 	if f.terms != s.terms() {
@@ -158,5 +158,5 @@ func (s *orderState) doubtFall() {
 // replacement. That is likely if the order's current price and quantity are the ones in that report.
 func (s *orderState) mayHaveRestarted() bool {
 	f := s.more.fall
-	return f != nil && f.base > s.more.base && f.restartTerms == s.terms() && s.more.report.filled > 0
+	return f != nil && f.base > s.more.base && f.restartTerms == s.terms() && s.more.report.Filled > 0
 }

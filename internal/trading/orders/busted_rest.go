@@ -1,4 +1,4 @@
-package query
+package orders
 
 import "example.com/ledger/shapes"
 
@@ -6,11 +6,11 @@ import "example.com/ledger/shapes"
 // order without a later report does not tell which. The other orders of its session do: their next LeavesQty after a
 // bust either includes the quantity or lacks it.
 
-// A bustHabit is what the orders of a session have shown.
-type bustHabit struct{ returns, keeps bool }
+// A BustHabit is what the orders of a session have shown.
+type BustHabit struct{ returns, keeps bool }
 
 // settleBustedRests corrects the open quantity of the settled orders that no report has followed since a bust.
-func (t *orderTable) settleBustedRests(learn func() (map[int64]bustHabit, error)) error {
+func (t *Table) settleBustedRests(learn func() (map[int64]BustHabit, error)) error {
 	for s := range t.all {
 		if s.notes&noteReopened == 0 || s.more == nil {
 			continue
@@ -23,7 +23,7 @@ func (t *orderTable) settleBustedRests(learn func() (map[int64]bustHabit, error)
 		case habit.keeps && habit.returns:
 			s.unsure |= unsureStatus
 		case habit.keeps:
-			s.left = max(0, s.left-s.bustedSince(moment{s.decided, s.last}))
+			s.left = max(0, s.left-s.bustedSince(Moment{s.decided, s.last}))
 			s.notes &^= noteReopened
 			if s.left == 0 {
 				s.ending, s.unsure = shapes.Cancel, 0
@@ -34,18 +34,18 @@ func (t *orderTable) settleBustedRests(learn func() (map[int64]bustHabit, error)
 }
 
 // bustedSince returns the quantity by which busts and corrections have reduced the order's fills after a report.
-func (s *orderState) bustedSince(report moment) (busted int64) {
+func (s *orderState) bustedSince(report Moment) (busted int64) {
 	for _, fill := range s.more.amended {
 		if !fill.net.precedes(report) {
 			_, most := fill.at(report)
-			busted += max(0, most-fill.net.qty)
+			busted += max(0, most-fill.net.Qty)
 		}
 	}
 	return busted
 }
 
 // AddBustHabits adds what the orders with some IDs show to the habits of their sessions.
-func (t *orderTable) AddBustHabits(habits map[int64]bustHabit, ids map[string]bool) {
+func (t *Table) AddBustHabits(habits map[int64]BustHabit, ids map[string]bool) {
 	isSought := t.ordersWith(ids)
 	for s := range t.all {
 		if s.more == nil || s.notes&markLeaves == 0 || !s.hasStart || !isSought(s) {
@@ -54,7 +54,7 @@ func (t *orderTable) AddBustHabits(habits map[int64]bustHabit, ids map[string]bo
 		busted := int64(0)
 		for _, fill := range s.more.amended {
 			if fill.net.precedes(s.more.leavesAt) {
-				busted += max(0, fill.qty-fill.net.qty)
+				busted += max(0, fill.qty-fill.net.Qty)
 			}
 		}
 		habit := habits[s.source]

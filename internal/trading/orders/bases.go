@@ -1,4 +1,4 @@
-package query
+package orders
 
 import (
 	"container/heap"
@@ -23,26 +23,26 @@ func (s *orderState) netFilled() int64 {
 // restartsTotals reports whether e is a replacement that restarts CumQty at 0. For example, after 70 of 100 are filled,
 // e has OrderQty 30 and CumQty 0. A replacement that preceded the fills but was reported late looks the same, so the
 // IDs, timestamps and sequence numbers are used to tell the two apart.
-func (s *orderState) restartsTotals(e *orderEvent) bool {
-	isUntraded := e.kind == shapes.Replace && e.CumQty == 0 && e.HasLeaves && e.Leaves == e.qty
-	if !isUntraded || s.netFilled() == 0 || s.isOver() || e.flags&shapes.FlagImplied != 0 {
+func (s *orderState) restartsTotals(e *Event) bool {
+	isUntraded := e.Kind == shapes.Replace && e.CumQty == 0 && e.HasLeaves && e.Leaves == e.Qty
+	if !isUntraded || s.netFilled() == 0 || s.isOver() || e.Flags&shapes.FlagImplied != 0 {
 		return false
 	}
-	isStoredLater := e.stream != s.decided.stream || e.seq > s.decided.seq
-	if e.prior != 0 && e.prior == s.fillClient { // e replaces the last fill's ClOrdID, so a later seq or ts is enough
-		return isStoredLater || e.ts > s.last
+	isStoredLater := e.Stream != s.decided.Stream || e.Seq > s.decided.Seq
+	if e.Prior != 0 && e.Prior == s.fillClient { // e replaces the last fill's ClOrdID, so a later seq or ts is enough
+		return isStoredLater || e.TS > s.last
 	}
-	hasTraded := e.client != 0 && e.client == s.fillClient
-	isNext := (e.prior == s.client && !hasTraded) || differ(e.order, s.order)
-	return isNext && isStoredLater && e.ts > s.last && e.flags&fixrecord.Late == 0
+	hasTraded := e.Client != 0 && e.Client == s.fillClient
+	isNext := (e.Prior == s.client && !hasTraded) || differ(e.Order, s.order)
+	return isNext && isStoredLater && e.TS > s.last && e.Flags&fixrecord.Late == 0
 }
 
 // rebase returns a copy of e whose quantities include the fills from before a replacement restarted CumQty at 0.
-func (s *orderState) rebase(e orderEvent) orderEvent {
-	base, filled, ordered := s.more.base, s.netFilled(), e.qty
-	isFill := e.kind == shapes.Execute || e.isCopy()
+func (s *orderState) rebase(e Event) Event {
+	base, filled, ordered := s.more.base, s.netFilled(), e.Qty
+	isFill := e.Kind == shapes.Execute || e.IsCopy()
 	if isFill {
-		filled, ordered = filled+e.qty, e.Quantity
+		filled, ordered = filled+e.Qty, e.Quantity
 	}
 	// After a replacement, some venues send only the remainder as OrderQty, but keep the older fills in CumQty.
 	restartsOnlyQuantity := e.HasLeaves && ordered != 0 && ordered+base == e.CumQty+e.Leaves
@@ -57,8 +57,8 @@ func (s *orderState) rebase(e orderEvent) orderEvent {
 	if e.Quantity != 0 {
 		e.Quantity += base
 	}
-	if !isFill && e.qty != 0 {
-		e.qty += base
+	if !isFill && e.Qty != 0 {
+		e.Qty += base
 	}
 	return e
 }
@@ -66,42 +66,42 @@ func (s *orderState) rebase(e orderEvent) orderEvent {
 // An amendedFill is a fill that was busted or corrected. It holds the original quantity and the latest amendment.
 type amendedFill struct {
 	qty int64
-	net *netFill
+	net *NetFill
 }
 
-// A moment is the timestamp of a record and its position in the stream.
-type moment struct {
-	orderPlace
-	ts int64
+// A Moment is the timestamp of a record and its position in the stream.
+type Moment struct {
+	Place
+	TS int64
 }
 
-func (e *orderEvent) moment() moment { return moment{e.orderPlace, e.ts} }
+func (e *Event) moment() Moment { return Moment{e.Place, e.TS} }
 
 // precedes reports whether the bust or correction n took effect before the given moment. It normally compares
 // timestamps. If n has no timestamp of its own and both records are in one stream, it compares sequence numbers.
-func (n *netFill) precedes(other moment) bool {
-	if n.lacksTime && n.stream == other.stream {
-		return n.seq < other.seq
+func (n *NetFill) precedes(other Moment) bool {
+	if n.LacksTime && n.Stream == other.Stream {
+		return n.Seq < other.Seq
 	}
-	return n.ts < other.ts
+	return n.TS < other.TS
 }
 
 // mayPrecede reports whether the bust or correction n may have taken effect before a report.
-func (n *netFill) mayPrecede(report moment) bool {
-	isStoredBefore := n.stream == report.stream && n.seq < report.seq
-	return n.ts <= report.ts || (isStoredBefore && n.earliest <= report.ts)
+func (n *NetFill) mayPrecede(report Moment) bool {
+	isStoredBefore := n.Stream == report.Stream && n.Seq < report.Seq
+	return n.TS <= report.TS || (isStoredBefore && n.Earliest <= report.TS)
 }
 
 // The method at returns the minimum and maximum quantity that the fill may have had at the time of a report. The two
 // differ if it is unclear whether the fill was busted or corrected before or after the report, for example because the
 // timestamps are equal. Callers accept the whole range, to avoid a false warning.
-func (f amendedFill) at(report moment) (least, most int64) {
+func (f amendedFill) at(report Moment) (least, most int64) {
 	least = f.qty
-	for net := f.net; net != nil; net = net.before {
+	for net := f.net; net != nil; net = net.Before {
 		if net.mayPrecede(report) {
-			least, most = min(least, net.qty), max(most, net.qty)
+			least, most = min(least, net.Qty), max(most, net.Qty)
 		}
-		if net.ts < report.ts && net.precedes(report) {
+		if net.TS < report.TS && net.precedes(report) {
 			return least, most
 		}
 	}
@@ -110,7 +110,7 @@ func (f amendedFill) at(report moment) (least, most int64) {
 
 // filledAt returns the order's filled quantity at the time of a report. A fill whose bust or correction may have come
 // either before or after the report counts with its smallest quantity.
-func (s *orderState) filledAt(report moment) int64 {
+func (s *orderState) filledAt(report Moment) int64 {
 	filled, unqueued := s.filled, s.more.amended
 	if len(unqueued) > unqueuedAmendmentsMax {
 		if s.more.queue == nil {
@@ -121,7 +121,7 @@ func (s *orderState) filledAt(report moment) int64 {
 	}
 	for _, fill := range unqueued {
 		least, _ := fill.at(report)
-		filled += least - fill.net.qty
+		filled += least - fill.net.Qty
 	}
 	return filled
 }
@@ -137,17 +137,17 @@ type amendmentQueue struct {
 	chains        []amendedFill // those with several amendments, which have no single moment
 }
 
-func (q *amendmentQueue) advance(amended []amendedFill, report moment) {
+func (q *amendmentQueue) advance(amended []amendedFill, report Moment) {
 	for _, fill := range amended[q.taken:] {
-		if fill.net.before != nil {
+		if fill.net.Before != nil {
 			q.chains = append(q.chains, fill)
 			continue
 		}
-		change := fill.qty - fill.net.qty
+		change := fill.qty - fill.net.Qty
 		q.excess += change
 		if change > 0 {
-			heap.Push(&q.byTime, dueAmendment{fill.net.ts, fill.net, &change})
-			heap.Push(&q.bySeq, dueAmendment{int64(fill.net.seq), fill.net, &change})
+			heap.Push(&q.byTime, dueAmendment{fill.net.TS, fill.net, &change})
+			heap.Push(&q.bySeq, dueAmendment{int64(fill.net.Seq), fill.net, &change})
 		}
 	}
 	q.taken = len(amended)
@@ -161,7 +161,7 @@ func (q *amendmentQueue) advance(amended []amendedFill, report moment) {
 
 type dueAmendment struct {
 	key    int64
-	net    *netFill
+	net    *NetFill
 	change *int64 // by which it reduces its fill; 0 once either heap has yielded it
 }
 
@@ -180,12 +180,12 @@ func (h *dueAmendments) Pop() any {
 }
 
 // wasReducedBefore reports whether a bust or correction reduced a fill after the order's last report and before e.
-func (s *orderState) wasReducedBefore(e *orderEvent) bool {
+func (s *orderState) wasReducedBefore(e *Event) bool {
 	if s.more == nil {
 		return false
 	}
 	for _, f := range slices.Backward(s.more.amended) { // most concern a recent fill
-		if f.net.qty < f.qty && !f.net.precedes(moment{s.decided, s.last}) && f.net.precedes(e.moment()) {
+		if f.net.Qty < f.qty && !f.net.precedes(Moment{s.decided, s.last}) && f.net.precedes(e.moment()) {
 			return true
 		}
 	}
@@ -202,9 +202,9 @@ func (s *orderState) settleAmendment() {
 	switch {
 	case hasLaterRest:
 		s.notes &^= noteReopened
-	case last.flags&fixrecord.Endings != 0:
-		s.applyEnding(last.flags)
-	case s.ending == shapes.Execute && !last.precedes(moment{s.decided, s.last}):
+	case last.Flags&fixrecord.Endings != 0:
+		s.applyEnding(last.Flags)
+	case s.ending == shapes.Execute && !last.precedes(Moment{s.decided, s.last}):
 		s.ending = 0
 	}
 }

@@ -1,4 +1,4 @@
-package query
+package orders
 
 import (
 	"math"
@@ -10,7 +10,7 @@ import (
 
 // A Row is the state of a settled order. Its numbers have the scales of the events.
 type Row struct {
-	ID, Client              nameID
+	ID, Client              ID
 	Account, Symbol, Source int64
 	Side                    shapes.Side
 	SidePlace               uint16 // that of the order's events
@@ -46,7 +46,7 @@ type Counts struct {
 
 // Select narrows down the settled orders that All yields: to those that may be open, and to those that pass a test,
 // which may be nil.
-func (t *orderTable) Select(onlyOpen bool, test func(*Row) bool) Counts {
+func (t *Table) Select(onlyOpen bool, test func(*Row) bool) Counts {
 	counts := Counts{Notes: map[string]int{}, Strays: t.fillCounts.strays + len(t.strays),
 		Matched: t.fillCounts.matched}
 	var row Row
@@ -68,7 +68,7 @@ func (t *orderTable) Select(onlyOpen bool, test func(*Row) bool) Counts {
 }
 
 // All yields the selected orders, by their first record. Each Row is valid until the next.
-func (t *orderTable) All(yield func(*Row) bool) {
+func (t *Table) All(yield func(*Row) bool) {
 	var row Row
 	for s := range t.all {
 		if s.isSelected && !yield(t.describe(&row, s)) {
@@ -79,14 +79,14 @@ func (t *orderTable) All(yield func(*Row) bool) {
 
 // OrderRecords are the records of one order.
 type OrderRecords struct {
-	Places   []eventPlace // also those of its busts and corrections
+	Places   []Origin // also those of its busts and corrections
 	Source   int64
 	HasStart bool
 	HasGap   bool
 }
 
 // OpenRecords yields the records of each selected order, if the table has kept them.
-func (t *orderTable) OpenRecords(yield func(OrderRecords) bool) {
+func (t *Table) OpenRecords(yield func(OrderRecords) bool) {
 	for s := range t.all {
 		if s.isSelected && !yield(OrderRecords{s.more.records, s.source, s.hasStart, s.notes&noteGap != 0}) {
 			return
@@ -94,19 +94,19 @@ func (t *orderTable) OpenRecords(yield func(OrderRecords) bool) {
 	}
 }
 
-func (t *orderTable) statusOf(s *orderState) (status string, open int64) {
-	if t.holdsStates {
+func (t *Table) statusOf(s *orderState) (status string, open int64) {
+	if t.HoldsStates {
 		return s.reportedStatus()
 	}
 	return s.status()
 }
 
 func (s *orderState) knowsFills() bool {
-	return s.notes&(noteNoFills|noteLegs|noteShrunk) == 0 && s.filled != unreported && s.unsure&unsureFilled == 0
+	return s.notes&(noteNoFills|noteLegs|noteShrunk) == 0 && s.filled != Unreported && s.unsure&unsureFilled == 0
 }
 
 // describe writes the state of s into r, and returns r.
-func (t *orderTable) describe(r *Row, s *orderState) *Row {
+func (t *Table) describe(r *Row, s *orderState) *Row {
 	r.ID, r.Client, r.Account, r.Symbol, r.Source = s.order, s.client, s.account, s.sym, s.source
 	r.Side, r.SidePlace = s.side, s.sidePlace
 	r.Price, r.Quantity, r.Filled, r.Value = s.px, s.qty, s.filled, s.value
@@ -116,9 +116,9 @@ func (t *orderTable) describe(r *Row, s *orderState) *Row {
 	r.StatusKey, r.Matched, r.Tags = nil, 0, nil
 	hasSurplus := false
 	if more := s.more; more != nil {
-		r.StatusKey, r.Matched, r.Tags, hasSurplus = &more.report.key, more.matched, more.events, more.surplus > 0
+		r.StatusKey, r.Matched, r.Tags, hasSurplus = &more.report.Key, more.matched, more.events, more.surplus > 0
 	}
-	hasPrices := !t.holdsStates || t.fillsApart || s.hasAllLastFills()
+	hasPrices := !t.HoldsStates || t.FillsApart || s.hasAllLastFills()
 	r.HasAverage = r.KnowsFills && hasPrices && !hasSurplus && s.filled != 0 && s.notes&(noteUnpriced|noteUnstored) == 0
 	r.HasFirstFill = hasPrices && s.firstFill != math.MaxInt64 && s.notes&noteUnstored == 0
 	lacksAverage := s.notes&(noteUnpriced|noteUnstored|noteSurplus|noteLegs|noteShrunk) != 0 && !r.HasAverage

@@ -1,4 +1,4 @@
-package query
+package orders
 
 import (
 	"cmp"
@@ -9,23 +9,23 @@ import (
 )
 
 // This file handles streams whose records hold an order's state (status, filled or remaining quantity), with or without
-// an event kind. The rules are in orders_rules.go.
+// an event kind. The rules are in rules.go.
 
-// unreported stands for a quantity that the record does not state.
-const unreported = -1
+// Unreported stands for a quantity that the record does not state.
+const Unreported = -1
 
-// A stateReport is the state of an order according to one record.
-type stateReport struct {
-	ts             int64
-	lastFill       lastFill
-	filled, leaves int64 // CumQty and LeavesQty; each may be unreported
-	key            int64 // the stored status value, encoded like roles.Value.Key
-	status         uint8 // a roles.Status constant; 0 if the stored status is not recognized
-	isPartial      bool  // the status says that the order is partly filled
-	isRequest      bool  // the status says that a cancellation or a replacement is pending
+// A Report is the state of an order according to one record.
+type Report struct {
+	TS             int64
+	LastFill       LastFill
+	Filled, Leaves int64 // CumQty and LeavesQty; each may be unreported
+	Key            int64 // the stored status value, encoded like roles.Value.Key
+	Status         uint8 // a roles.Status constant; 0 if the stored status is not recognized
+	IsPartial      bool  // the status says that the order is partly filled
+	IsRequest      bool  // the status says that a cancellation or a replacement is pending
 }
 
-func (r stateReport) hasEnded() bool { return r.status > roles.StatusOpen }
+func (r Report) hasEnded() bool { return r.Status > roles.StatusOpen }
 
 // A stateHistory holds the facts that an order keeps from its earlier states.
 type stateHistory struct {
@@ -42,7 +42,7 @@ type stateHistory struct {
 }
 
 // charge counts bytes of an order's history against the memory budget.
-func (t *orderTable) charge(s *orderState, bytes int64) {
+func (t *Table) charge(s *orderState, bytes int64) {
 	s.more.charged += bytes
 	t.uncharged += bytes
 }
@@ -51,82 +51,82 @@ func (t *orderTable) charge(s *orderState, bytes int64) {
 var endingFlags = [...]uint32{roles.StatusFilled: fixrecord.Filled, roles.StatusCancelled: fixrecord.Cancelled,
 	roles.StatusRejected: fixrecord.Rejected, roles.StatusExpired: fixrecord.Expired}
 
-// besideKind adds the order state r to e, for a stream that has both event kinds and state fields. It usually ignores a
+// BesideKind adds the order state r to e, for a stream that has both event kinds and state fields. It usually ignores a
 // LeavesQty or filled total of 0, because many writers leave those fields unset in most kinds of event.
-func (r *stateReport) besideKind(e *orderEvent, isExecution bool) {
-	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject
-	isCaptured := isExecution && e.flags&fixrecord.Capture != 0
+func (r *Report) BesideKind(e *Event, isExecution bool) {
+	isRequest := e.Kind == shapes.Pending || e.Kind == shapes.Reject
+	isCaptured := isExecution && e.Flags&fixrecord.Capture != 0
 	if isRequest || isCaptured {
 		return
 	}
-	isUsedUp := e.isTrade() && (r.filled != 0 || r.status == roles.StatusFilled)
-	if r.leaves == 0 && !isUsedUp {
-		r.leaves = unreported
+	isUsedUp := e.IsTrade() && (r.Filled != 0 || r.Status == roles.StatusFilled)
+	if r.Leaves == 0 && !isUsedUp {
+		r.Leaves = Unreported
 	}
 	if !isExecution {
-		if e.kind == shapes.Cancel && r.status == roles.StatusOpen && r.leaves == unreported {
-			r.status = roles.StatusCancelled
+		if e.Kind == shapes.Cancel && r.Status == roles.StatusOpen && r.Leaves == Unreported {
+			r.Status = roles.StatusCancelled
 		}
-		e.report = r
+		e.Report = r
 		return
 	}
-	if r.filled > 0 {
-		e.CumQty = r.filled
+	if r.Filled > 0 {
+		e.CumQty = r.Filled
 	}
-	if r.leaves != unreported {
-		e.Leaves, e.HasLeaves = r.leaves, true
+	if r.Leaves != Unreported {
+		e.Leaves, e.HasLeaves = r.Leaves, true
 	}
-	if e.flags&fixrecord.Endings == 0 {
-		e.flags |= endingFlags[r.status]
+	if e.Flags&fixrecord.Endings == 0 {
+		e.Flags |= endingFlags[r.Status]
 	}
 }
 
 // takeReport merges the state fields of an order book event, such as its filled quantity, into the event's order.
-func (t *orderTable) takeReport(s *orderState, e *orderEvent) {
-	if e.net != nil {
+func (t *Table) takeReport(s *orderState, e *Event) {
+	if e.Net != nil {
 		s.notes |= markAmended
 	}
-	if e.isFill && s.more != nil && e.ts > s.more.report.ts && !t.tradesInOrders {
-		s.more.sinceReport += e.qty
+	if e.IsFill && s.more != nil && e.TS > s.more.report.TS && !t.TradesInOrders {
+		s.more.sinceReport += e.Qty
 	}
-	if e.report == nil {
+	if e.Report == nil {
 		return
 	}
 	more := t.rare(s)
 	// joinReport would treat a lower filled total as stale. Unless e is older, bypass it after a bust or correction,
 	// for a replacement, and for a total of 0 in any event but the order's entry, because that 0 is an unset field.
-	startsAgain := s.notes&markAmended != 0 || e.kind == shapes.Replace || (e.report.filled == 0 && !e.enters())
+	startsAgain := s.notes&markAmended != 0 || e.Kind == shapes.Replace || (e.Report.Filled == 0 && !e.Enters())
 	switch {
-	case s.notes&markReported == 0, startsAgain && e.ts >= more.report.ts:
-		more.report, more.sinceReport = *e.report, 0
-	case s.joinReport(*e.report):
+	case s.notes&markReported == 0, startsAgain && e.TS >= more.report.TS:
+		more.report, more.sinceReport = *e.Report, 0
+	case s.joinReport(*e.Report):
 		more.sinceReport = 0
 	}
 	s.notes |= markReported
 }
 
 // settleReport overrides the quantities summed from the order's events with the reported state, if there is one.
-func (t *orderTable) settleReport(s *orderState) {
+func (t *Table) settleReport(s *orderState) {
 	if s.notes&markReported == 0 {
 		return
 	}
 	r, later := s.more.report, s.more.sinceReport
-	if r.filled != unreported {
+	if r.Filled != Unreported {
 		s.notes &^= noteNoFills
 	}
 	switch {
-	case r.filled <= 0, s.notes&markAmended != 0:
-	case r.filled > s.filled:
-		s.left, s.filled = max(0, s.left-(r.filled-s.filled)), r.filled
+	case r.Filled <= 0, s.notes&markAmended != 0:
+	case r.Filled > s.filled:
+		s.left, s.filled = max(0, s.left-(r.Filled-s.filled)), r.Filled
 		s.notes |= noteUnstored
-	case r.filled < s.filled && !t.fillsApart:
-		s.more.surplus, s.filled = s.filled-r.filled, r.filled
+	case r.Filled < s.filled && !t.FillsApart:
+		s.more.surplus, s.filled = s.filled-r.Filled, r.Filled
 		s.notes |= noteSurplus
-	case t.fillsApart: // stored fills beyond the reported total must have happened after the report
-		later = s.filled - r.filled
+	case t.FillsApart: // stored fills beyond the reported total must have happened after the report
+		later = s.filled - r.Filled
 	}
-	if r.leaves != unreported && !r.hasEnded() {
-		s.left, s.ending = max(0, r.leaves-later), 0
+	if r.Leaves != Unreported && !r.hasEnded() {
+		s.left, s.ending = max(0, r.Leaves-later), 0
 		s.notes |= markLeaves
 		if s.left == 0 {
 			s.ending = shapes.Execute
@@ -136,41 +136,41 @@ func (t *orderTable) settleReport(s *orderState) {
 	}
 	if r.hasEnded() {
 		s.ending = 0
-		s.applyEnding(endingFlags[r.status])
+		s.applyEnding(endingFlags[r.Status])
 	}
 }
 
-// complete infers the values that the report omits. qty is the order's quantity, or 0 if unknown.
-func (r *stateReport) complete(qty int64, hasStatus bool) {
-	if r.status == roles.StatusOpen && r.leaves == unreported && r.filled != unreported && qty > 0 {
-		r.leaves = max(0, qty-r.filled)
+// Complete infers the values that the report omits. qty is the order's quantity, or 0 if unknown.
+func (r *Report) Complete(qty int64, hasStatus bool) {
+	if r.Status == roles.StatusOpen && r.Leaves == Unreported && r.Filled != Unreported && qty > 0 {
+		r.Leaves = max(0, qty-r.Filled)
 	}
-	if r.status == roles.StatusOpen && r.leaves == 0 {
-		r.status = r.statusWithoutLeaves(qty, hasStatus)
+	if r.Status == roles.StatusOpen && r.Leaves == 0 {
+		r.Status = r.statusWithoutLeaves(qty, hasStatus)
 	}
-	if r.status == 0 && qty > 0 && r.filled >= qty { // a completely filled order is filled, even with an unknown status
-		r.status = roles.StatusFilled
+	if r.Status == 0 && qty > 0 && r.Filled >= qty { // a completely filled order is filled, even with an unknown status
+		r.Status = roles.StatusFilled
 	}
 	switch {
-	case r.filled != unreported:
-	case r.status == roles.StatusRejected:
-		r.filled = 0
-	case r.status == roles.StatusFilled && qty > 0:
-		r.filled = qty
-	case r.status == roles.StatusOpen && r.leaves != unreported && qty >= r.leaves:
-		r.filled = qty - r.leaves
+	case r.Filled != Unreported:
+	case r.Status == roles.StatusRejected:
+		r.Filled = 0
+	case r.Status == roles.StatusFilled && qty > 0:
+		r.Filled = qty
+	case r.Status == roles.StatusOpen && r.Leaves != Unreported && qty >= r.Leaves:
+		r.Filled = qty - r.Leaves
 	}
 }
 
 // statusWithoutLeaves infers the status of an order that has LeavesQty 0 but no final status.
-func (r stateReport) statusWithoutLeaves(qty int64, hasStatus bool) uint8 {
-	isShort := r.filled != unreported && r.filled < qty
+func (r Report) statusWithoutLeaves(qty int64, hasStatus bool) uint8 {
+	isShort := r.Filled != Unreported && r.Filled < qty
 	switch {
 	case isShort && hasStatus: // return unknown: the status says open, yet nothing is left and the order is not filled
 		return 0
 	case isShort:
 		return roles.StatusCancelled
-	case r.filled == unreported && !hasStatus:
+	case r.Filled == Unreported && !hasStatus:
 		return statusEnded
 	}
 	return roles.StatusFilled
@@ -179,16 +179,16 @@ func (r stateReport) statusWithoutLeaves(qty int64, hasStatus bool) uint8 {
 // statusEnded is the status of an order that has ended, when it is unknown whether it was filled or cancelled.
 const statusEnded = roles.StatusExpired + 1
 
-func (t *orderTable) applyState(s *orderState, e *orderEvent) {
-	if e.isFill {
+func (t *Table) applyState(s *orderState, e *Event) {
+	if e.IsFill {
 		t.applyTrade(s, e)
 		return
 	}
-	more, r := s.more, e.report
-	isOtherID := e.order != s.order
-	isReplaced := s.isAccepted && isOtherID && (e.prior == s.order || e.ts > more.report.ts)
+	more, r := s.more, e.Report
+	isOtherID := e.Order != s.order
+	isReplaced := s.isAccepted && isOtherID && (e.Prior == s.order || e.TS > more.report.TS)
 	meaning := meansNothing
-	if !t.fillsApart {
+	if !t.FillsApart {
 		meaning = t.takeLastFill(s, e)
 	}
 	if r.hasEnded() { // add the note "renewed" now; settleState removes it unless the order has reopened
@@ -200,7 +200,7 @@ func (t *orderTable) applyState(s *orderState, e *orderEvent) {
 		more.report, more.entryTerms = *r, e.terms()
 	case isReplaced: // a replacement with a new order ID restarts the filled total
 		more.report, more.fall = *r, nil
-	case isOtherID && e.ts < more.report.ts: // a late report under the ID that was replaced
+	case isOtherID && e.TS < more.report.TS: // a late report under the ID that was replaced
 		decides = false
 	case meaning == meansBust:
 		s.applyBust(e)
@@ -215,22 +215,22 @@ func (t *orderTable) applyState(s *orderState, e *orderEvent) {
 			s.followRenewal(before, e, isSameDay)
 		}
 	}
-	s.entry = min(s.entry, e.ts)
-	s.hasStart = s.hasStart || r.filled == 0
+	s.entry = min(s.entry, e.TS)
+	s.hasStart = s.hasStart || r.Filled == 0
 	t.keepTerms(s, e)
-	more.endsWithZero = more.endsWithZero || (r.hasEnded() && r.filled == 0)
+	more.endsWithZero = more.endsWithZero || (r.hasEnded() && r.Filled == 0)
 	if decides {
 		s.accept(e)
-		s.qty = cmp.Or(e.qty, s.qty)
+		s.qty = cmp.Or(e.Qty, s.qty)
 	}
 }
 
 // followRenewal keeps the doubt about an order that is open again on the day of its end. With the times of arrival, a
 // late report looks the same. A further fill ends the doubt.
-func (s *orderState) followRenewal(before stateReport, e *orderEvent, isSameDay bool) {
+func (s *orderState) followRenewal(before Report, e *Event, isSameDay bool) {
 	more := s.more
 	switch {
-	case more.report.hasEnded(), more.report.filled > before.filled:
+	case more.report.hasEnded(), more.report.Filled > before.Filled:
 		more.renewal = 0
 	case before.hasEnded() && isSameDay, more.renewal != 0:
 		more.renewal |= unsureStatus
@@ -241,28 +241,28 @@ func (s *orderState) followRenewal(before stateReport, e *orderEvent, isSameDay 
 }
 
 // isOutdated reports whether to ignore e: it predates a bust, or is a duplicate that would wrongly change the order.
-func (t *orderTable) isOutdated(s *orderState, e *orderEvent, meaning fillMeaning) bool {
-	state, r := s.more.report, e.report
-	if s.more.fills.hasBust && e.ts < s.more.fills.bustedAt {
+func (t *Table) isOutdated(s *orderState, e *Event, meaning fillMeaning) bool {
+	state, r := s.more.report, e.Report
+	if s.more.fills.hasBust && e.TS < s.more.fills.bustedAt {
 		return true
 	}
 	if r.hasEnded() { // ignore a repeated final report whose filled total is 0
-		return r.filled == 0 && s.more.endsWithZero && r.status == state.status && state.filled > 0
+		return r.Filled == 0 && s.more.endsWithZero && r.Status == state.Status && state.Filled > 0
 	}
 	if meaning != meansRepeat {
 		return false
 	}
 	wouldRenew := state.hasEnded() && !t.isOnLaterDay(s, e)
-	return r.filled != state.filled || wouldRenew
+	return r.Filled != state.Filled || wouldRenew
 }
 
 // settleState computes an order's final quantities from its merged reports and its stored fills. Fills in excess of the
 // reported total are assumed to have happened after the last report.
-func (t *orderTable) settleState(s *orderState) {
+func (t *Table) settleState(s *orderState) {
 	r := &s.more.report
-	s.left = r.leaves
+	s.left = r.Leaves
 	s.findFirstFill()
-	hasItsFills := t.hasLastFills && s.more.captured.filled == s.more.base+r.filled
+	hasItsFills := t.HasLastFills && s.more.captured.filled == s.more.base+r.Filled
 	if s.mayHaveRestarted() && !hasItsFills {
 		s.notes |= noteOverruled
 	}
@@ -272,33 +272,33 @@ func (t *orderTable) settleState(s *orderState) {
 	if !r.hasEnded() {
 		s.unsure |= s.more.renewal
 	}
-	if base := s.more.base; base > 0 && r.filled != unreported {
-		r.filled += base
+	if base := s.more.base; base > 0 && r.Filled != Unreported {
+		r.Filled += base
 		if s.qty > 0 {
 			s.qty += base
 		}
 	}
 	switch {
-	case !t.fillsApart:
-		s.filled, s.value = r.filled, s.more.captured.value
-		if t.hasLastFills {
+	case !t.FillsApart:
+		s.filled, s.value = r.Filled, s.more.captured.value
+		if t.HasLastFills {
 			s.compareLastFills()
 		}
-	case r.filled > s.filled:
-		s.filled = r.filled
+	case r.Filled > s.filled:
+		s.filled = r.Filled
 		s.notes |= noteUnstored
-	case r.leaves == unreported && s.qty > 0:
+	case r.Leaves == Unreported && s.qty > 0:
 		s.left = max(0, s.qty-s.filled)
-	case r.leaves != unreported && r.filled != unreported:
-		s.left = max(0, r.leaves-(s.filled-r.filled))
+	case r.Leaves != Unreported && r.Filled != Unreported:
+		s.left = max(0, r.Leaves-(s.filled-r.Filled))
 	}
-	if r.status == roles.StatusOpen && s.left == 0 {
-		r.status = roles.StatusFilled
+	if r.Status == roles.StatusOpen && s.left == 0 {
+		r.Status = roles.StatusFilled
 	}
 	if s.qty > 0 && s.filled > s.qty {
 		s.notes |= noteOverfilled
 	}
-	if r.status == 0 {
+	if r.Status == 0 {
 		s.notes |= noteUnclear
 	}
 	if r.hasEnded() {
@@ -312,12 +312,12 @@ func (t *orderTable) settleState(s *orderState) {
 func (s *orderState) reportedStatus() (status string, open int64) {
 	r := s.more.report
 	switch {
-	case r.status == statusEnded:
+	case r.Status == statusEnded:
 		return "unknown", 0
 	case s.unsure&unsureStatus != 0:
 		return "unknown", openUnknown
 	case r.hasEnded():
-		return roles.StatusWord(r.status), 0
+		return roles.StatusWord(r.Status), 0
 	case s.notes&notesUnknown != 0:
 		return "unknown", openUnknown
 	}
@@ -325,7 +325,7 @@ func (s *orderState) reportedStatus() (status string, open int64) {
 	if s.filled > 0 {
 		status = "partial"
 	}
-	if open == unreported {
+	if open == Unreported {
 		open = openUnstated
 	}
 	return status, open

@@ -1,4 +1,4 @@
-package query
+package orders
 
 import (
 	"slices"
@@ -7,21 +7,21 @@ import (
 	"example.com/ledger/internal/base/keytable"
 )
 
-// ofIDs and ofClients are the indexes of the two ID tables: one for OrderIDs and one for ClOrdIDs.
+// OrderIDs and ClientIDs are the indexes of the two ID tables: one for OrderIDs and one for ClOrdIDs.
 const (
-	ofIDs = iota
-	ofClients
+	OrderIDs = iota
+	ClientIDs
 )
 
-func (t *orderTable) nameTables() [2]*nameTable { return [2]*nameTable{t.ids, t.clients} }
+func (t *Table) Names() [2]*Names { return [2]*Names{t.ids, t.clients} }
 
-// keyOf returns the bytes of an ID as a map key, without the scope columns (such as the session) that qualify the ID.
-func (t *nameTable) keyOf(id nameID) string { return keyOfWords(t.wordsOf(id)) }
+// KeyOf returns the bytes of an ID as a map key, without the scope columns (such as the session) that qualify the ID.
+func (t *Names) KeyOf(id ID) string { return Key(t.WordsOf(id)) }
 
 // eachOwnedName calls visit for each ID that belongs to an order, passing the last order that had the ID.
-func (t *orderTable) eachOwnedName(visit func(table int, id nameID, s *orderState)) {
-	for table, names := range t.nameTables() {
-		for id := range nameID(names.Len()) {
+func (t *Table) eachOwnedName(visit func(table int, id ID, s *orderState)) {
+	for table, names := range t.Names() {
+		for id := range ID(names.Len()) {
 			if s, _ := t.owner(names, id+1); s != nil {
 				visit(table, id+1, s)
 			}
@@ -30,26 +30,26 @@ func (t *orderTable) eachOwnedName(visit func(table int, id nameID, s *orderStat
 }
 
 // eachName visits the IDs that an order refers to. An ID may be 0.
-func (s *orderState) eachName(visit func(table int, id *nameID)) {
-	visit(ofIDs, &s.order)
-	visit(ofIDs, &s.accepted)
-	visit(ofClients, &s.client)
-	visit(ofClients, &s.fillClient)
+func (s *orderState) eachName(visit func(table int, id *ID)) {
+	visit(OrderIDs, &s.order)
+	visit(OrderIDs, &s.accepted)
+	visit(ClientIDs, &s.client)
+	visit(ClientIDs, &s.fillClient)
 	if s.more == nil {
 		return
 	}
-	visit(ofClients, &s.more.skipped)
+	visit(ClientIDs, &s.more.skipped)
 	for i := range s.more.former {
 		visit(s.more.former[i].table, &s.more.former[i].id)
 	}
 }
 
-// clear removes all orders. The IDs stay in their tables with the same numbers, but belong to no order.
-func (t *orderTable) clear() {
+// Clear removes all orders. The IDs stay in their tables with the same numbers, but belong to no order.
+func (t *Table) Clear() {
 	for n := range t.count {
 		t.recycle(t.states.At(n + 1))
 	}
-	for _, names := range t.nameTables() {
+	for _, names := range t.Names() {
 		for id := range uint32(names.Len()) {
 			names.Value(id)[0] = 0
 		}
@@ -57,11 +57,11 @@ func (t *orderTable) clear() {
 	t.count, t.shared = 0, nil
 }
 
-func (t *orderTable) recycle(s *orderState) {
+func (t *Table) recycle(s *orderState) {
 	if s.more == nil {
 		return
 	}
-	t.uncharged -= int64(cap(s.more.records)) * budget.Footprint[eventPlace]()
+	t.uncharged -= int64(cap(s.more.records)) * budget.Footprint[Origin]()
 	if s.more.stateHistory != nil {
 		t.uncharged -= s.more.charged
 	}
@@ -71,7 +71,7 @@ func (t *orderTable) recycle(s *orderState) {
 
 // keepOnly removes the orders for which keep returns false. It also removes the IDs that are used neither by a
 // remaining order nor by one of the given fills. The remaining orders and IDs are renumbered.
-func (t *orderTable) keepOnly(keep func(*orderState) bool, fills ...[]orderEvent) error {
+func (t *Table) keepOnly(keep func(*orderState) bool, fills ...[]Event) error {
 	numbers := t.moveOrders(keep)
 	renumber := func(owner uint64) uint64 {
 		number := numbers[uint32(owner)]
@@ -92,7 +92,7 @@ func (t *orderTable) keepOnly(keep func(*orderState) bool, fills ...[]orderEvent
 		}
 	}
 	t.mem.Release(int64(len(t.shared)-len(shared)) * sharedNameBytes)
-	eachName := func(visit func(table int, id *nameID)) {
+	eachName := func(visit func(table int, id *ID)) {
 		for s := range t.all {
 			s.eachName(visit)
 		}
@@ -101,20 +101,20 @@ func (t *orderTable) keepOnly(keep func(*orderState) bool, fills ...[]orderEvent
 		}
 		for _, list := range fills {
 			for i := range list {
-				visit(ofIDs, &list[i].order)
+				visit(OrderIDs, &list[i].Order)
 			}
 		}
 	}
-	for table, names := range t.nameTables() {
+	for table, names := range t.Names() {
 		t.movers[table].begin(names, renumber)
 	}
-	eachName(func(table int, id *nameID) { t.movers[table].ids[*id] = *id })
-	for table, names := range t.nameTables() {
+	eachName(func(table int, id *ID) { t.movers[table].ids[*id] = *id })
+	for table, names := range t.Names() {
 		if err := t.movers[table].move(names); err != nil {
 			return err
 		}
 	}
-	eachName(func(table int, id *nameID) { *id = t.movers[table].ids[*id] })
+	eachName(func(table int, id *ID) { *id = t.movers[table].ids[*id] })
 	clear(t.shared)
 	for i, name := range shared {
 		t.shared[name] = owners[i]
@@ -123,7 +123,7 @@ func (t *orderTable) keepOnly(keep func(*orderState) bool, fills ...[]orderEvent
 }
 
 // moveOrders moves the kept orders to the front of the table. It returns each order's new number, or 0 if removed.
-func (t *orderTable) moveOrders(keep func(*orderState) bool) []uint32 {
+func (t *Table) moveOrders(keep func(*orderState) bool) []uint32 {
 	numbers := zeroed(&t.numbers, int(t.count)+1)
 	kept, beforeGap := uint32(0), uint32(0)
 	for n := uint32(1); n <= t.count; n++ {
@@ -154,27 +154,27 @@ func (t *orderTable) moveOrders(keep func(*orderState) bool) []uint32 {
 	return numbers
 }
 
-// A nameMover rebuilds a nameTable so that it holds only the IDs that are still needed.
+// A nameMover rebuilds a Names so that it holds only the IDs that are still needed.
 type nameMover struct {
-	ids    []nameID // indexed by old ID number: nonzero if the ID is kept; after move, the new number
-	old    []nameID
+	ids    []ID // indexed by old ID number: nonzero if the ID is kept; after move, the new number
+	old    []ID
 	keys   [][]uint64
 	owners []uint64
 }
 
 // begin starts the rebuild after an eviction: it links each ID to its order's new number, and marks the IDs to keep.
-func (m *nameMover) begin(names *nameTable, renumber func(owner uint64) uint64) {
+func (m *nameMover) begin(names *Names, renumber func(owner uint64) uint64) {
 	zeroed(&m.ids, names.Len()+1)
 	for id := range uint32(names.Len()) {
 		owner := &names.Value(id)[0]
 		*owner = renumber(*owner)
 		if *owner != 0 {
-			m.ids[id+1] = nameID(id + 1)
+			m.ids[id+1] = ID(id + 1)
 		}
 	}
 }
 
-func (m *nameMover) move(names *nameTable) error {
+func (m *nameMover) move(names *Names) error {
 	if m.keys == nil {
 		m.keys = make([][]uint64, names.width())
 	}
@@ -203,7 +203,7 @@ func (m *nameMover) move(names *nameTable) error {
 			return err
 		}
 		for i, id := range fresh[:n] {
-			m.ids[m.old[from+i]] = nameID(id + 1)
+			m.ids[m.old[from+i]] = ID(id + 1)
 			names.Value(id)[0] = m.owners[from+i]
 		}
 	}

@@ -1,12 +1,12 @@
-package query
+package orders
 
 import "slices"
 
-// candidates are the orders that may be open after the first pass. The second pass replays their records.
-type candidates struct {
-	firsts map[orderPlace]candidate // the candidates, keyed by the position of their first record
-	counts fillCounts               // of the first pass
-	names  [2]map[string]bool       // the set of the candidates' IDs, indexed by ofIDs and ofClients
+// Candidates are the orders that may be open after the first pass. The second pass replays their records.
+type Candidates struct {
+	firsts map[Place]candidate // the candidates, keyed by the position of their first record
+	counts fillCounts          // of the first pass
+	Names  [2]map[string]bool  // the set of the candidates' IDs, indexed by OrderIDs and ClientIDs
 }
 
 type candidate struct {
@@ -16,11 +16,11 @@ type candidate struct {
 
 func (s *orderState) isCandidate() bool { return s.more != nil && len(s.more.events) > 0 }
 
-func newCandidates() *candidates {
-	return &candidates{firsts: map[orderPlace]candidate{}, names: [2]map[string]bool{{}, {}}}
+func NewCandidates() *Candidates {
+	return &Candidates{firsts: map[Place]candidate{}, Names: [2]map[string]bool{{}, {}}}
 }
 
-func (c *candidates) add(t *orderTable, isWanted func(*orderState) bool) {
+func (c *Candidates) add(t *Table, isWanted func(*orderState) bool) {
 	for s := range t.all {
 		if isWanted(s) {
 			c.firsts[t.firsts[s.number]] = candidate{int(s.number), s.notes & noteNamesake}
@@ -30,23 +30,23 @@ func (c *candidates) add(t *orderTable, isWanted func(*orderState) bool) {
 }
 
 // addNames adds the IDs of the orders that isWanted accepts to c.names, and reports whether any ID is new.
-func (c *candidates) addNames(t *orderTable, isWanted func(*orderState) bool) bool {
-	before, tables := len(c.names[0])+len(c.names[1]), t.nameTables()
-	add := func(table int, id nameID, s *orderState) {
+func (c *Candidates) addNames(t *Table, isWanted func(*orderState) bool) bool {
+	before, tables := len(c.Names[0])+len(c.Names[1]), t.Names()
+	add := func(table int, id ID, s *orderState) {
 		if id != 0 && isWanted(s) {
-			c.names[table][tables[table].keyOf(id)] = true
+			c.Names[table][tables[table].KeyOf(id)] = true
 		}
 	}
 	t.eachOwnedName(add)
 	for s := range t.all {
-		s.eachName(func(table int, id *nameID) { add(table, *id, s) })
+		s.eachName(func(table int, id *ID) { add(table, *id, s) })
 	}
-	return len(c.names[0])+len(c.names[1]) > before
+	return len(c.Names[0])+len(c.Names[1]) > before
 }
 
-// candidatesOf returns the orders that may be open after the first passes, and frees those passes. It returns nil if
+// CandidatesOf returns the orders that may be open after the first passes, and frees those passes. It returns nil if
 // most orders may be open, because scanning for their IDs would cost more than keeping all orders in memory.
-func candidatesOf(firsts []*orderTable) (c *candidates, _ error) {
+func CandidatesOf(firsts []*Table) (c *Candidates, _ error) {
 	counts, excess := firsts[0].fillCounts, 0
 	counts.strays += len(firsts[0].strays)
 	for _, f := range firsts {
@@ -56,7 +56,7 @@ func candidatesOf(firsts []*orderTable) (c *candidates, _ error) {
 		excess += int(f.count) - f.forgetting.forgotten
 	}
 	if excess <= 0 {
-		c = newCandidates()
+		c = NewCandidates()
 		c.counts = counts
 	}
 	for _, f := range firsts {
@@ -68,22 +68,22 @@ func candidatesOf(firsts []*orderTable) (c *candidates, _ error) {
 	return c, nil
 }
 
-// addMentioned adds all IDs of one table of a replay, also those that belong to no order.
-func (t *orderTable) addMentioned(c *candidates, table int) {
-	names := t.nameTables()[table]
-	for id := range nameID(names.Len()) {
-		isEmpty := !slices.ContainsFunc(names.wordsOf(id+1), func(word uint64) bool { return word != 0 })
+// AddMentioned adds all IDs of one table of a replay, also those that belong to no order.
+func (t *Table) AddMentioned(c *Candidates, table int) {
+	names := t.Names()[table]
+	for id := range ID(names.Len()) {
+		isEmpty := !slices.ContainsFunc(names.WordsOf(id+1), func(word uint64) bool { return word != 0 })
 		if !isEmpty { // as the prior ID is in most records
-			c.names[table][names.keyOf(id+1)] = true
+			c.Names[table][names.KeyOf(id+1)] = true
 		}
 	}
 }
 
 // Len returns the number of the candidates' IDs.
-func (c *candidates) Len() int { return len(c.names[ofIDs]) + len(c.names[ofClients]) }
+func (c *Candidates) Len() int { return len(c.Names[OrderIDs]) + len(c.Names[ClientIDs]) }
 
-func (t *orderTable) markCandidate(s *orderState, e *orderEvent, among *candidates) {
-	if c, isFirst := among.firsts[e.orderPlace]; isFirst {
+func (t *Table) markCandidate(s *orderState, e *Event, among *Candidates) {
+	if c, isFirst := among.firsts[e.Place]; isFirst {
 		t.rare(s).events = append(t.rare(s).events, c.number)
 		s.notes |= c.notes
 	}
@@ -92,7 +92,7 @@ func (t *orderTable) markCandidate(s *orderState, e *orderEvent, among *candidat
 // AddOpenNames adds the IDs that a second pass has revealed of its open orders, and reports whether any is new. That
 // includes an order that was open in the first pass but has ended in this one: the final report may belong to another
 // order, which the next pass would reveal.
-func (t *orderTable) AddOpenNames(c *candidates) bool {
+func (t *Table) AddOpenNames(c *Candidates) bool {
 	return c.addNames(t, func(s *orderState) bool {
 		_, wasBegun := c.firsts[t.firsts[s.number]]
 		return s.isCandidate() && (s.ending == 0 || wasBegun)
@@ -100,7 +100,7 @@ func (t *orderTable) AddOpenNames(c *candidates) bool {
 }
 
 // SelectCandidates ends a second pass. The other orders in the table have only some of their records.
-func (t *orderTable) SelectCandidates(c *candidates) {
+func (t *Table) SelectCandidates(c *Candidates) {
 	for s := range t.all {
 		s.isSelected = s.isSelected && s.isCandidate()
 	}
@@ -108,12 +108,12 @@ func (t *orderTable) SelectCandidates(c *candidates) {
 }
 
 // AddBegunNames adds the IDs of the orders for whose first record begins holds, and reports whether any is new.
-func (t *orderTable) AddBegunNames(c *candidates, begins func(orderPlace) bool) bool {
+func (t *Table) AddBegunNames(c *Candidates, begins func(Place) bool) bool {
 	return c.addNames(t, func(s *orderState) bool { return begins(t.firsts[s.number]) })
 }
 
 // SelectBegun leaves only the orders selected for whose first record begins holds.
-func (t *orderTable) SelectBegun(begins func(orderPlace) bool) {
+func (t *Table) SelectBegun(begins func(Place) bool) {
 	for s := range t.all {
 		s.isSelected = s.isSelected && begins(t.firsts[s.number])
 	}

@@ -1,4 +1,4 @@
-package query
+package orders
 
 import (
 	"errors"
@@ -13,19 +13,19 @@ type Marks struct {
 	IsExcluded bool   // this event does not select its order; another may
 	Matched    uint64 // see Row.Matched
 	Tags       []int  // see Row.Tags
-	Opening    openingMarks
+	Opening    OpeningSides
 	HasGap     bool // the order may have lost records
 }
 
-// openingMarks say on which sides of an opening an order has records. An opening is a list of all orders that were open
+// OpeningSides say on which sides of an opening an order has records. An opening is a list of all orders that were open
 // at some point, whose events stand in for all earlier ones.
-type openingMarks uint8
+type OpeningSides uint8
 
 // The sides of an opening. An event of one of its orders is also before it.
 const (
-	beforeOpening openingMarks = 1 << iota
-	inOpening
-	afterOpening
+	BeforeOpening OpeningSides = 1 << iota
+	InOpening
+	AfterOpening
 )
 
 // fillCounts count the references from fills to orders.
@@ -35,9 +35,9 @@ type fillCounts struct {
 
 // Apply gives an event to its order, which may be a new one. A fill that finds no order waits for RetryStrays. The
 // error may be a RecordError, ErrUnordered, or that of the budget.
-func (t *orderTable) Apply(e *orderEvent) error {
-	if e.followsGap {
-		t.beforeGap, e.followsGap = t.count, false
+func (t *Table) Apply(e *Event) error {
+	if e.FollowsGap {
+		t.beforeGap, e.FollowsGap = t.count, false
 	}
 	s, err := t.orderOf(e)
 	if s == nil {
@@ -48,17 +48,17 @@ func (t *orderTable) Apply(e *orderEvent) error {
 	} else if !t.takeMarks(s, e, t.Mark(e)) {
 		return nil
 	}
-	if t.keepsRecords {
+	if t.KeepsRecords {
 		t.keepRecord(s, e)
 	}
-	if e.isFill {
+	if e.IsFill {
 		t.fillCounts.matched++
 		t.compareFill(s, e)
 	} else if f := t.forgetting; f != nil && f.candidates != nil {
 		t.markCandidate(s, e, f.candidates)
 	}
-	if t.isReports && s.notes&markBegun == 0 {
-		if err := t.LearnDays(e.source); err != nil {
+	if t.IsReports && s.notes&markBegun == 0 {
+		if err := t.LearnDays(e.Source); err != nil {
 			return err
 		}
 	}
@@ -67,11 +67,11 @@ func (t *orderTable) Apply(e *orderEvent) error {
 
 // takeMarks returns false for a fill from before the opening that has found a later order with its ID. An opening has
 // each fill for only one of its two orders.
-func (t *orderTable) takeMarks(s *orderState, e *orderEvent, m Marks) (belongs bool) {
+func (t *Table) takeMarks(s *orderState, e *Event, m Marks) (belongs bool) {
 	if m.Opening != 0 {
 		more := t.rare(s)
-		if e.isFill && m.Opening != afterOpening {
-			return more.opening&beforeOpening != 0 || s.entry <= e.ts
+		if e.IsFill && m.Opening != AfterOpening {
+			return more.opening&BeforeOpening != 0 || s.entry <= e.TS
 		}
 		more.opening |= m.Opening
 	}
@@ -87,37 +87,37 @@ func (t *orderTable) takeMarks(s *orderState, e *orderEvent, m Marks) (belongs b
 }
 
 // isHidden reports whether an order was closed at the opening, and nothing since has changed that.
-func (t *orderTable) isHidden(s *orderState) bool {
-	if !t.hasOpening || s.more.opening&inOpening != 0 {
+func (t *Table) isHidden(s *orderState) bool {
+	if !t.HasOpening || s.more.opening&InOpening != 0 {
 		return false
 	}
-	return s.more.opening&afterOpening == 0 || (t.isOpeningWhole && !s.hasStart)
+	return s.more.opening&AfterOpening == 0 || (t.IsOpeningWhole && !s.hasStart)
 }
 
 // keepRecord adds the record of an event to those of its order, with its busts and corrections.
-func (t *orderTable) keepRecord(s *orderState, e *orderEvent) {
+func (t *Table) keepRecord(s *orderState, e *Event) {
 	more := t.rare(s)
 	before := cap(more.records)
-	more.records = append(more.records, e.eventPlace)
-	for net := e.net; net != nil; net = net.before {
-		more.records = append(more.records, eventPlace{net.orderPlace, e.isFill})
+	more.records = append(more.records, e.Origin)
+	for net := e.Net; net != nil; net = net.Before {
+		more.records = append(more.records, Origin{net.Place, e.IsFill})
 	}
-	t.uncharged += int64(cap(more.records)-before) * budget.Footprint[eventPlace]()
+	t.uncharged += int64(cap(more.records)-before) * budget.Footprint[Origin]()
 }
 
 // compareFill leaves an order undecided if a fill that names it has another symbol or side.
-func (t *orderTable) compareFill(s *orderState, e *orderEvent) {
-	if !s.hasStart || e.flags&shapes.FlagHidden != 0 {
+func (t *Table) compareFill(s *orderState, e *Event) {
+	if !s.hasStart || e.Flags&shapes.FlagHidden != 0 {
 		return
 	}
-	hasOtherSymbol := t.bySeq && t.fillsHaveSymbols && e.sym != s.sym
-	if hasOtherSymbol || (t.sidesAgree && e.isOppositeTo(s)) {
+	hasOtherSymbol := t.BySeq && t.FillsHaveSymbols && e.Sym != s.sym
+	if hasOtherSymbol || (t.SidesAgree && e.isOppositeTo(s)) {
 		s.unsure |= unsureStatus | unsureFilled | unsureByFill
 	}
 }
 
 // RetryStrays retries the fills that matched no order. A fill can precede its order if the fills' clock runs behind.
-func (t *orderTable) RetryStrays() error {
+func (t *Table) RetryStrays() error {
 	early := t.strays
 	t.strays = t.strays[:0] // filter in place: Apply adds each fill again that still has no order
 	for _, e := range early {
@@ -130,7 +130,7 @@ func (t *orderTable) RetryStrays() error {
 
 // Settle computes the final state of each order after the last event, and adds a note to orders that share an ID.
 // endsInGap means that records are missing after that event. habits is called only if a bust needs them.
-func (t *orderTable) Settle(endsInGap bool, habits func() (map[int64]bustHabit, error)) error {
+func (t *Table) Settle(endsInGap bool, habits func() (map[int64]BustHabit, error)) error {
 	if endsInGap {
 		t.beforeGap = t.count
 	}
@@ -139,10 +139,10 @@ func (t *orderTable) Settle(endsInGap bool, habits func() (map[int64]bustHabit, 
 		t.settle(s, math.MaxUint32)
 		isOneDay = isOneDay && s.day == t.states.At(1).day && s.source == t.states.At(1).source
 	}
-	if t.holdsStates {
+	if t.HoldsStates {
 		t.doubtFollowed()
 	}
-	if !t.isReports {
+	if !t.IsReports {
 		return nil
 	}
 	if !isOneDay {
@@ -155,7 +155,7 @@ func (t *orderTable) Settle(endsInGap bool, habits func() (map[int64]bustHabit, 
 
 // Assign applies an execution report for a caller that only groups records. It returns a number for the order, which
 // Survivor makes final. A bust or correction changes no order. isOwn is false if its IDs may not be the order's.
-func (t *orderTable) Assign(e *orderEvent, amends bool) (order uint32, isOwn bool, _ error) {
+func (t *Table) Assign(e *Event, amends bool) (order uint32, isOwn bool, _ error) {
 	if amends {
 		if s := t.orderOfAmendment(e); s != nil {
 			return s.number, false, nil
@@ -177,7 +177,7 @@ func (t *orderTable) Assign(e *orderEvent, amends bool) (order uint32, isOwn boo
 }
 
 // Survivor returns the number of the order into which the order with a number was merged, or that number itself.
-func (t *orderTable) Survivor(order uint32) uint32 {
+func (t *Table) Survivor(order uint32) uint32 {
 	s, _ := t.resolve(uint64(order))
 	return s.number
 }

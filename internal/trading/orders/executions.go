@@ -1,4 +1,4 @@
-package query
+package orders
 
 import (
 	"cmp"
@@ -8,33 +8,33 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// This file applies execution reports to their orders in timestamp order, by the rules in orders_rules.go. An order's
+// This file applies execution reports to their orders in timestamp order, by the rules in rules.go. An order's
 // quantities are summed from its fills, and corrected whenever a record has the sender's CumQty and LeavesQty. The sums
 // are needed because streams written by Ledger releases 8 and 9 have those two values in only some records.
 
 // statedTotals holds the values that an order's execution reports state, as opposed to the sums of its fills.
 type statedTotals struct {
 	cumQty         int64  // the CumQty of the report that shows the most progress
-	cumQtyAt       moment // the time and position of the report that set cumQty
+	cumQtyAt       Moment // the time and position of the report that set cumQty
 	surplus        int64  // the amount by which the sum of the stored fills exceeds the reported CumQty
 	beyond         int64  // CumQty + LeavesQty - OrderQty; negative if the venue declined part of the order
-	leavesAt       moment // the time and position of the last report with LeavesQty > 0, if there was one
+	leavesAt       Moment // the time and position of the last report with LeavesQty > 0, if there was one
 	sizedAfter     int64  // the order's CumQty when a report last set its total quantity
 	replacedAfter  int64  // the CumQty of the last replacement that was applied
-	skipped        nameID // a ClOrdID that was replaced before the report that introduces it arrived
+	skipped        ID     // a ClOrdID that was replaced before the report that introduces it arrived
 	base           int64  // the quantity that was filled before a replacement restarted CumQty at 0
 	expiry         uint32 // the expiry date (YYYYMMDD) of an order that is good beyond one day; 0 if unknown
 	isExpiryUnsure bool   // a later report without an expiry date may have extended the order
 	hasOwnAmended  bool   // a fill that is not a copy was busted or corrected
-	amendment      *netFill
+	amendment      *NetFill
 }
 
 // applyReport applies an execution report to its order. Except in a fill, e.qty is the order's total quantity.
-func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
+func (t *Table) applyReport(s *orderState, e *Event) {
 	if s.restartsTotals(e) {
 		t.rare(s).base = s.netFilled()
 		// With a new OrderID on a later day, e may instead belong to another order that reuses the ClOrdID.
-		if e.day > s.day && differ(e.order, s.order) {
+		if e.Day > s.day && differ(e.Order, s.order) {
 			s.notes |= noteNamesake | markUnsureID
 		}
 	}
@@ -42,27 +42,27 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 		t.rebased = s.rebase(*e)
 		e = &t.rebased
 	}
-	if e.day > s.day {
+	if e.Day > s.day {
 		s.beginDay(e)
 	}
 	if s.ending == shapes.Execute && e.Leaves > 0 && s.wasReducedBefore(e) { // a bust has reopened the filled order
 		s.ending = 0
 	}
 	before, known := s.ending, s.knownFilled()
-	if e.kind == shapes.Execute || e.isCopy() {
+	if e.Kind == shapes.Execute || e.IsCopy() {
 		t.applyReportedFill(s, e)
 	}
 	rank := new(reportRank)
 	rank.place(s, e, known)
 	t.applyKind(s, e, rank)
-	if e.flags&shapes.FlagImplied != 0 {
+	if e.Flags&shapes.FlagImplied != 0 {
 		s.notes |= markMultileg
 	}
 	if rank.isBehind {
 		t.applyLateTotals(s, e, known)
 	} else {
 		s.notes &^= noteOtherLeaves
-		if e.flags&fixrecord.OtherLeaves != 0 {
+		if e.Flags&fixrecord.OtherLeaves != 0 {
 			s.notes |= noteOtherLeaves
 		}
 		t.applyTotals(s, e, rank)
@@ -72,19 +72,19 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 }
 
 // applyStatus applies the order status in the flags of e. The parameter "before" is s.ending prior to e.
-func (s *orderState) applyStatus(e *orderEvent, before shapes.Kind) {
-	isUnknown := e.flags&(fixrecord.Status|fixrecord.Endings) == fixrecord.Status|fixrecord.Rejected
+func (s *orderState) applyStatus(e *Event, before shapes.Kind) {
+	isUnknown := e.Flags&(fixrecord.Status|fixrecord.Endings) == fixrecord.Status|fixrecord.Rejected
 	if isUnknown && (s.isAccepted || s.filled > 0) { // a status report says that the venue cannot find the order
 		if !s.isOver() {
 			s.notes |= noteUnclear
 		}
 		return
 	}
-	s.applyEnding(e.flags)
-	if e.flags&fixrecord.Filled != 0 && e.kind != shapes.Execute && e.CumQty == 0 {
+	s.applyEnding(e.Flags)
+	if e.Flags&fixrecord.Filled != 0 && e.Kind != shapes.Execute && e.CumQty == 0 {
 		s.notes |= markUncounted
 	}
-	isPaused := e.flags&fixrecord.DoneForDay != 0 || (e.kind == shapes.Expire && e.flags&fixrecord.Working != 0)
+	isPaused := e.Flags&fixrecord.DoneForDay != 0 || (e.Kind == shapes.Expire && e.Flags&fixrecord.Working != 0)
 	if !isPaused {
 		return
 	}
@@ -98,26 +98,26 @@ func (s *orderState) applyStatus(e *orderEvent, before shapes.Kind) {
 }
 
 // takeDuration copies the TimeInForce and the expiry date from a report to its order, if the report has them.
-func (t *orderTable) takeDuration(s *orderState, e *orderEvent) {
+func (t *Table) takeDuration(s *orderState, e *Event) {
 	switch {
-	case e.prior != 0 && e.kind != shapes.Replace: // a cancel or replace request does not set the order's duration
+	case e.Prior != 0 && e.Kind != shapes.Replace: // a cancel or replace request does not set the order's duration
 		return
-	case e.flags&shapes.FlagDay != 0, e.Duration == fixrecord.ForTheDay:
+	case e.Flags&shapes.FlagDay != 0, e.Duration == fixrecord.ForTheDay:
 		s.notes = s.notes&^markLasting | markDayOnly
-	case e.flags&shapes.FlagLasting != 0, e.Duration == fixrecord.Lasting:
+	case e.Flags&shapes.FlagLasting != 0, e.Duration == fixrecord.Lasting:
 		s.notes = s.notes&^markDayOnly | markLasting
 	default:
-		if e.kind == shapes.Replace && s.more != nil && s.more.expiry != 0 {
+		if e.Kind == shapes.Replace && s.more != nil && s.more.expiry != 0 {
 			s.more.isExpiryUnsure = true
 		}
 		return
 	}
-	isRestated := e.kind == shapes.Memo && s.more != nil && s.more.expiry != 0 && !e.isCopy()
+	isRestated := e.Kind == shapes.Memo && s.more != nil && s.more.expiry != 0 && !e.IsCopy()
 	switch {
 	case e.Expiry != 0:
 		t.rare(s).expiry, s.more.isExpiryUnsure = e.Expiry, false
 	case s.more == nil:
-	case e.kind == shapes.Replace, s.notes&markDayOnly != 0, isRestated && e.Duration == fixrecord.Lasting:
+	case e.Kind == shapes.Replace, s.notes&markDayOnly != 0, isRestated && e.Duration == fixrecord.Lasting:
 		s.more.expiry, s.more.isExpiryUnsure = 0, false
 	case isRestated: // a restatement with no stored expiry date (not sent, or no room): the old date may be stale
 		s.more.isExpiryUnsure = true
@@ -125,9 +125,9 @@ func (t *orderTable) takeDuration(s *orderState, e *orderEvent) {
 }
 
 // beginDay prepares an order for its first report of a later day.
-func (s *orderState) beginDay(e *orderEvent) {
+func (s *orderState) beginDay(e *Event) {
 	wasDoneForDay := s.ending == shapes.Expire && s.notes&markDayOnly == 0
-	if wasDoneForDay && e.kind != shapes.Reject {
+	if wasDoneForDay && e.Kind != shapes.Reject {
 		s.ending = 0
 		s.notes |= noteRenewed
 	}
@@ -145,26 +145,26 @@ func (s *orderState) beginDay(e *orderEvent) {
 }
 
 // applyKind updates the order's price, quantity and status according to the kind of the report.
-func (t *orderTable) applyKind(s *orderState, e *orderEvent, rank *reportRank) {
-	isLeg := e.flags&shapes.FlagImplied != 0
+func (t *Table) applyKind(s *orderState, e *Event, rank *reportRank) {
+	isLeg := e.Flags&shapes.FlagImplied != 0
 	switch {
-	case e.kind == shapes.Execute, e.isCopy():
-	case e.flags&fixrecord.Working != 0:
+	case e.Kind == shapes.Execute, e.IsCopy():
+	case e.Flags&fixrecord.Working != 0:
 		// e leaves the order working (for example, it rejects a duplicate). Only supply a missing price or quantity.
-		s.px, s.qty = cmp.Or(s.px, e.px), cmp.Or(s.qty, e.qty)
-	case e.kind == shapes.Memo:
-		if !isLeg && e.flags&fixrecord.Charged == 0 {
+		s.px, s.qty = cmp.Or(s.px, e.Px), cmp.Or(s.qty, e.Qty)
+	case e.Kind == shapes.Memo:
+		if !isLeg && e.Flags&fixrecord.Charged == 0 {
 			s.applyRestatement(e, rank)
 		}
-	case isLeg && s.isAccepted && (e.enters() || e.kind == shapes.Replace): // a leg cannot change the multileg order
-	case e.enters() && e.prior == 0:
+	case isLeg && s.isAccepted && (e.Enters() || e.Kind == shapes.Replace): // a leg cannot change the multileg order
+	case e.Enters() && e.Prior == 0:
 		s.applyEntry(e)
-	case e.enters(), e.kind == shapes.Replace:
+	case e.Enters(), e.Kind == shapes.Replace:
 		t.applyReplacement(s, e, rank)
 		return
 	default:
 		s.applyAnswer(e)
-		s.px, s.qty = cmp.Or(s.px, e.px), cmp.Or(s.qty, e.qty)
+		s.px, s.qty = cmp.Or(s.px, e.Px), cmp.Or(s.qty, e.Qty)
 	}
 	if !rank.isBehind || s.notes&(markDayOnly|markLasting) == 0 {
 		t.takeDuration(s, e)
@@ -172,19 +172,19 @@ func (t *orderTable) applyKind(s *orderState, e *orderEvent, rank *reportRank) {
 }
 
 // applyRestatement copies the price and quantity from a Memo record, such as a restatement or a status report.
-func (s *orderState) applyRestatement(e *orderEvent, rank *reportRank) {
-	isSplit := e.day > s.day && s.filled > 0 && differ(e.qty, s.qty) && differ(e.px, s.px)
+func (s *orderState) applyRestatement(e *Event, rank *reportRank) {
+	isSplit := e.Day > s.day && s.filled > 0 && differ(e.Qty, s.qty) && differ(e.Px, s.px)
 	if isSplit { // e looks like a stock split, which also changes CumQty, so do not treat e as stale
 		s.notes |= noteUnclear
 	} else if rank.isBehind && s.qty > 0 { // an outdated report must not change the price or quantity
 		return
 	}
-	s.px = cmp.Or(e.px, s.px)
-	s.restate(e.qty)
+	s.px = cmp.Or(e.Px, s.px)
+	s.restate(e.Qty)
 }
 
 // applyEntry applies the acknowledgement of a new order. It counts as the first report, whatever its timestamp.
-func (s *orderState) applyEntry(e *orderEvent) {
+func (s *orderState) applyEntry(e *Event) {
 	s.hasStart = true
 	if s.isAccepted && s.qty > 0 { // the acknowledgement is a duplicate, or arrived after a replacement
 		return
@@ -195,27 +195,27 @@ func (s *orderState) applyEntry(e *orderEvent) {
 		s.ending = ending
 	}
 	if s.notes&markLeaves == 0 { // take e's quantity only if no report had LeavesQty: such a report is newer than e
-		s.restate(e.qty)
+		s.restate(e.Qty)
 	}
 }
 
 // applyReplacement applies a replacement's IDs, price and quantity, unless a later replacement was already applied.
-func (t *orderTable) applyReplacement(s *orderState, e *orderEvent, rank *reportRank) {
+func (t *Table) applyReplacement(s *orderState, e *Event, rank *reportRank) {
 	if rank.isReplaced { // a later replacement arrived before e, so e is obsolete
 		return
 	}
-	if isSkipping := e.prior != s.client; isSkipping || rank.cumQty > 0 || s.more != nil {
+	if isSkipping := e.Prior != s.client; isSkipping || rank.cumQty > 0 || s.more != nil {
 		more := t.rare(s)
 		more.replacedAfter, more.skipped = rank.cumQty, 0
 		if isSkipping {
-			more.skipped = e.prior
+			more.skipped = e.Prior
 		}
 	}
 	ending := s.ending
 	s.accept(e)
 	switch {
 	case ending == 0, ending == shapes.Reject:
-	case rank.isBehind, e.ts == s.last: // the replacement may predate the order's end, so the order stays closed
+	case rank.isBehind, e.TS == s.last: // the replacement may predate the order's end, so the order stays closed
 		s.ending = ending
 	case ending == shapes.Execute: // a replacement reopens a filled order, as when 100 is raised to 120
 	case rank.isLater: // the replacement came after the cancellation or expiry, and reopens the order
@@ -225,7 +225,7 @@ func (t *orderTable) applyReplacement(s *orderState, e *orderEvent, rank *report
 	}
 	// Take the replacement's quantity, unless the replacement is stale and a newer report has set the quantity.
 	if !rank.isBehind || s.more == nil || rank.cumQty >= s.more.sizedAfter {
-		s.restate(e.qty)
+		s.restate(e.Qty)
 	}
 	if !rank.isBehind {
 		s.notes &^= markDayOnly
@@ -246,7 +246,7 @@ func (s *orderState) restate(qty int64) {
 
 // applyTotals updates the order from the CumQty and LeavesQty of e, a report that is not stale. If e is a fill, the
 // caller must have added the fill to s first.
-func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank *reportRank) {
+func (t *Table) applyTotals(s *orderState, e *Event, rank *reportRank) {
 	if !e.hasTotals() || s.accountsFor(e) {
 		return
 	}
@@ -262,10 +262,10 @@ func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank *reportRank)
 		s.notes |= noteSurplus
 	}
 	traded := cmp.Or(rank.cumQty, s.filled)
-	if wasReplaced := traded+e.Leaves != s.qty+more.beyond; wasReplaced && e.prior == 0 {
-		s.client = cmp.Or(e.client, s.client)
+	if wasReplaced := traded+e.Leaves != s.qty+more.beyond; wasReplaced && e.Prior == 0 {
+		s.client = cmp.Or(e.Client, s.client)
 	}
-	if e.kind == shapes.Execute || s.qty == 0 {
+	if e.Kind == shapes.Execute || s.qty == 0 {
 		s.qty = cmp.Or(e.Quantity, traded+e.Leaves)
 	}
 	more.beyond, more.sizedAfter = traded+e.Leaves-s.qty, rank.cumQty
@@ -274,10 +274,10 @@ func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank *reportRank)
 		return
 	}
 	more.leavesAt = e.moment()
-	if !s.hasStart && e.flags&fixrecord.Status == 0 && t.days[s.source].hasOnlyFills {
+	if !s.hasStart && e.Flags&fixrecord.Status == 0 && t.Days[s.source].HasOnlyFills {
 		s.notes |= noteOnlyFills
 	}
-	if s.isRenewedBy(e, rank) || (wasUsedUp && e.kind == shapes.Memo) {
+	if s.isRenewedBy(e, rank) || (wasUsedUp && e.Kind == shapes.Memo) {
 		s.ending = 0
 		s.notes |= noteRenewed
 	}
@@ -285,7 +285,7 @@ func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank *reportRank)
 
 // accountsFor reports whether the CumQty and LeavesQty of e just confirm the totals that s has summed from its fills.
 // That is the usual case, and the caller then saves an allocation by not storing the two values.
-func (s *orderState) accountsFor(e *orderEvent) bool {
+func (s *orderState) accountsFor(e *Event) bool {
 	if s.hasRareTotals() || !s.hasStart || e.CumQty != s.filled {
 		return false
 	}
@@ -305,8 +305,8 @@ func (s *orderState) hasRareTotals() bool {
 
 // applyLateTotals handles a late fill e whose quantity an earlier report's CumQty has already counted. The parameter
 // "known" is the order's filled quantity before e arrived.
-func (t *orderTable) applyLateTotals(s *orderState, e *orderEvent, known int64) {
-	if e.kind != shapes.Execute || s.notes&markAmended != 0 {
+func (t *Table) applyLateTotals(s *orderState, e *Event, known int64) {
+	if e.Kind != shapes.Execute || s.notes&markAmended != 0 {
 		return
 	}
 	more := t.rare(s)
@@ -318,9 +318,9 @@ func (t *orderTable) applyLateTotals(s *orderState, e *orderEvent, known int64) 
 
 // cumQtyOf returns the order's total filled quantity according to e, or 0 if e does not say. It is usually CumQty, but
 // OrderQty - LeavesQty if CumQty seems to count only the latest fills. If e is a fill, s must already include it.
-func (s *orderState) cumQtyOf(e *orderEvent) int64 {
+func (s *orderState) cumQtyOf(e *Event) int64 {
 	// An order routed to several venues may get each venue's own CumQty, which is not the order's total.
-	isOfRoute := e.kind == shapes.Execute && e.CumQty == e.qty && e.ts == s.last && s.filled > e.qty
+	isOfRoute := e.Kind == shapes.Execute && e.CumQty == e.Qty && e.TS == s.last && s.filled > e.Qty
 	if isOfRoute && !e.HasLeaves {
 		return 0
 	}
@@ -329,10 +329,10 @@ func (s *orderState) cumQtyOf(e *orderEvent) int64 {
 	}
 	ordered := s.orderedIn(e)
 	implied := ordered - e.Leaves
-	if ordered == s.qty && s.more != nil && e.kind != shapes.Replace {
+	if ordered == s.qty && s.more != nil && e.Kind != shapes.Replace {
 		implied += s.more.beyond
 	}
-	repeatsFill := e.kind == shapes.Execute && e.CumQty == e.qty && e.Quantity != 0 && implied%e.qty == 0
+	repeatsFill := e.Kind == shapes.Execute && e.CumQty == e.Qty && e.Quantity != 0 && implied%e.Qty == 0
 	mayLackBusted := s.notes&markAmended != 0 // at some venues a busted quantity is neither filled nor left
 	if implied > e.CumQty && (implied == s.filled || (repeatsFill && !mayLackBusted)) {
 		return implied
@@ -341,20 +341,20 @@ func (s *orderState) cumQtyOf(e *orderEvent) int64 {
 }
 
 // orderedIn returns the order's total quantity according to e, which must have a LeavesQty.
-func (s *orderState) orderedIn(e *orderEvent) int64 {
-	if e.kind == shapes.Execute {
+func (s *orderState) orderedIn(e *Event) int64 {
+	if e.Kind == shapes.Execute {
 		return cmp.Or(e.Quantity, e.CumQty+e.Leaves)
 	}
-	if e.isCopy() {
+	if e.IsCopy() {
 		return s.qty
 	}
-	return cmp.Or(e.qty, s.qty)
+	return cmp.Or(e.Qty, s.qty)
 }
 
 // isUntradedIn reports whether e claims that nothing has traded, although the order has a filled quantity. CumQty 0
 // could be just an omitted value, so the function also requires that filled + LeavesQty exceeds the order's quantity.
-func (s *orderState) isUntradedIn(e *orderEvent, filled int64) bool {
-	return e.HasLeaves && e.CumQty == 0 && e.kind != shapes.Execute && filled > 0 && filled+e.Leaves > s.orderedIn(e)
+func (s *orderState) isUntradedIn(e *Event, filled int64) bool {
+	return e.HasLeaves && e.CumQty == 0 && e.Kind != shapes.Execute && filled > 0 && filled+e.Leaves > s.orderedIn(e)
 }
 
 // applyEnding sets s.ending if the flags of a report hold a final status, such as cancelled or filled.
@@ -371,41 +371,41 @@ func (s *orderState) applyEnding(flags uint32) {
 	}
 }
 
-func (t *orderTable) applyReportedFill(s *orderState, e *orderEvent) {
-	isOpposite := e.side <= shapes.Sell && e.side == s.side.Opposite()
+func (t *Table) applyReportedFill(s *orderState, e *Event) {
+	isOpposite := e.Side <= shapes.Sell && e.Side == s.side.Opposite()
 	// A fill for another symbol is a leg of a spread only if it has no LeavesQty and no final status.
-	isOtherSymbol := differ(e.sym, s.sym) && !e.HasLeaves && e.flags&fixrecord.Endings == 0
-	if isOtherSymbol || isOpposite || e.flags&shapes.FlagImplied != 0 {
+	isOtherSymbol := differ(e.Sym, s.sym) && !e.HasLeaves && e.Flags&fixrecord.Endings == 0
+	if isOtherSymbol || isOpposite || e.Flags&shapes.FlagImplied != 0 {
 		s.notes |= noteLegs
 	}
-	s.fillClient = e.client
-	px, flags := e.px, e.flags
-	if e.net != nil {
-		px, flags = e.net.px, e.net.flags
+	s.fillClient = e.Client
+	px, flags := e.Px, e.Flags
+	if e.Net != nil {
+		px, flags = e.Net.Px, e.Net.Flags
 	}
 	if px == 0 && flags&fixrecord.Unpriced == fixrecord.Unpriced {
 		s.notes |= noteUnpriced
 	}
-	if e.net != nil && e.net.qty < e.qty {
+	if e.Net != nil && e.Net.Qty < e.Qty {
 		s.notes |= noteReopened
 	}
-	if e.net != nil {
+	if e.Net != nil {
 		s.notes |= markAmended
 		more := t.rare(s)
-		if !e.isCopy() || !more.hasOwnAmended { // a repeat of the order's own fill must not count that fill again
-			more.amended = append(more.amended, amendedFill{e.qty, e.net})
+		if !e.IsCopy() || !more.hasOwnAmended { // a repeat of the order's own fill must not count that fill again
+			more.amended = append(more.amended, amendedFill{e.Qty, e.Net})
 		}
-		more.hasOwnAmended = more.hasOwnAmended || !e.isCopy()
-		if more.amendment == nil || !e.net.precedes(more.amendment.moment) {
-			more.amendment = e.net
+		more.hasOwnAmended = more.hasOwnAmended || !e.IsCopy()
+		if more.amendment == nil || !e.Net.precedes(more.amendment.Moment) {
+			more.amendment = e.Net
 		}
 		t.uncharged += budget.Footprint[amendedFill]()
 	}
 	switch {
-	case e.isCopy() && e.flags&(fixrecord.Capture|fixrecord.Confirms) != 0:
-	case e.isCopy():
+	case e.IsCopy() && e.Flags&(fixrecord.Capture|fixrecord.Confirms) != 0:
+	case e.IsCopy():
 		s.fill(&t.rare(s).copied, e)
-	case e.flags&fixrecord.Capture != 0:
+	case e.Flags&fixrecord.Capture != 0:
 		s.fill(&t.rare(s).captured, e)
 	default:
 		s.fill(&s.fillTotal, e)
@@ -441,8 +441,8 @@ func (s *orderState) settleFilled() int64 {
 	stated, unamended := more.cumQty, s.filled
 	for _, fill := range more.amended {
 		_, most := fill.at(more.cumQtyAt)
-		stated -= most - fill.net.qty
-		unamended += fill.qty - fill.net.qty
+		stated -= most - fill.net.Qty
+		unamended += fill.qty - fill.net.Qty
 	}
 	switch {
 	case more.surplus > 0:

@@ -1,4 +1,4 @@
-package query
+package orders
 
 import (
 	"cmp"
@@ -11,12 +11,12 @@ import (
 // Reports can arrive late or twice, with timestamps from different clocks. So an order's state comes from the report
 // that shows the most progress, which need not be the last:
 //
-//  1. Reports with the same OrderID and ClOrdID belong to one order: see orderEvent.claimByBothIDs.
-//  2. The filled total never falls, except through a bust, a correction or a replacement: see orders_falls.go,
-//     orders_last_fills.go and orders_bases.go.
+//  1. Reports with the same OrderID and ClOrdID belong to one order: see Event.claimByBothIDs.
+//  2. The filled total never falls, except through a bust, a correction or a replacement: see falls.go,
+//     last_fills.go and bases.go.
 //  3. An order that has ended stays closed, unless a bust, a replacement or a renewal reopens it.
 //  4. Quantities take precedence over the status, and timestamps only break ties.
-//  5. Only a report or a stated TimeInForce or expiry date ends an order: see orderTable.settleDay.
+//  5. Only a report or a stated TimeInForce or expiry date ends an order: see Table.settleDay.
 //  6. If rule 2 or 3 overrules a report with a later timestamp and sequence number, the order gets a note. In states,
 //     which tell no bust from a late report, the cells that depend on the choice are empty.
 //
@@ -42,7 +42,7 @@ const (
 // judge compares a report with its order's state. isLater means the report has a later timestamp and sequence number.
 func judge(state, report progress, isLater bool) ruling {
 	growth := 0
-	if state.filled != unreported && report.filled != unreported {
+	if state.filled != Unreported && report.filled != Unreported {
 		growth = cmp.Compare(report.filled, state.filled)
 	}
 	switch {
@@ -62,21 +62,21 @@ func judge(state, report progress, isLater bool) ruling {
 
 // joinReport merges r into the order's state. It reports whether r wins, and so should also set the order's other
 // values, such as the price. Reports must be passed in sequence order.
-func (s *orderState) joinReport(r stateReport) (decides bool) {
+func (s *orderState) joinReport(r Report) (decides bool) {
 	old := s.more.report
 	s.more.report, decides = old.join(r)
-	hasLess := r.filled > 0 && r.filled < old.filled // ignore 0, which final reports often use for an unknown total
+	hasLess := r.Filled > 0 && r.Filled < old.Filled // ignore 0, which final reports often use for an unknown total
 	switch {
-	case r.ts <= old.ts:
+	case r.TS <= old.TS:
 	case old.ignores(r):
-		mayRenew := r.status == 0 && old.status != roles.StatusFilled // an unknown status may mean the order reopened
+		mayRenew := r.Status == 0 && old.Status != roles.StatusFilled // an unknown status may mean the order reopened
 		s.noteDoubt(mayRenew, false)
 		if mayRenew && s.more.stateHistory != nil {
 			s.unsure |= unsureStatus
 		}
 	default:
 		isOverruled := !decides || hasLess
-		confirms := decides && r.filled >= old.filled
+		confirms := decides && r.Filled >= old.Filled
 		s.noteDoubt(isOverruled, confirms)
 		if confirms {
 			s.unsure &^= unsureStatus
@@ -87,24 +87,24 @@ func (s *orderState) joinReport(r stateReport) (decides bool) {
 
 // ignores reports whether the given report adds nothing to the state r. Two cases qualify: an unknown status after the
 // order has ended, and a pending cancel or replace that arrives after further fills or after the order's end.
-func (r stateReport) ignores(next stateReport) bool {
+func (r Report) ignores(next Report) bool {
 	if r.hasEnded() { // for example, "archived" or "pending cancel" after "cancelled"
-		return (next.status == 0 || next.isRequest) && next.filled <= r.filled
+		return (next.Status == 0 || next.IsRequest) && next.Filled <= r.Filled
 	}
-	return next.isRequest && next.filled != unreported && next.filled < r.filled
+	return next.IsRequest && next.Filled != Unreported && next.Filled < r.Filled
 }
 
 // join merges the given report into the state r. The bool is true if the report takes precedence over r.
-func (r stateReport) join(next stateReport) (joined stateReport, decides bool) {
+func (r Report) join(next Report) (joined Report, decides bool) {
 	if r.ignores(next) {
 		return r, false
 	}
-	switch judge(r.progressBeside(next), next.progressBeside(r), next.ts > r.ts) {
+	switch judge(r.progressBeside(next), next.progressBeside(r), next.TS > r.TS) {
 	case advances, renews:
 		decides = true
 	case ties:
-		decides = next.ts >= r.ts
-		if wasFilled := r.status == roles.StatusFilled; wasFilled != (next.status == roles.StatusFilled) {
+		decides = next.TS >= r.TS
+		if wasFilled := r.Status == roles.StatusFilled; wasFilled != (next.Status == roles.StatusFilled) {
 			decides = !wasFilled // with equal totals, "filled" wins over any other status
 		}
 	}
@@ -112,20 +112,20 @@ func (r stateReport) join(next stateReport) (joined stateReport, decides bool) {
 	if decides {
 		joined = next
 	}
-	if next.filled != unreported && r.filled != unreported {
-		joined.filled = max(next.filled, r.filled)
+	if next.Filled != Unreported && r.Filled != Unreported {
+		joined.Filled = max(next.Filled, r.Filled)
 	}
 	return joined, decides
 }
 
 // progressBeside returns the progress of r for a comparison with other, correcting two cases where r would mislead.
-func (r stateReport) progressBeside(other stateReport) progress {
-	p := progress{r.filled, r.hasEnded()}
-	isOpen := r.status == roles.StatusOpen && other.status == roles.StatusOpen
+func (r Report) progressBeside(other Report) progress {
+	p := progress{r.Filled, r.hasEnded()}
+	isOpen := r.Status == roles.StatusOpen && other.Status == roles.StatusOpen
 	switch {
-	case r.status == roles.StatusFilled && r.filled > 0 && r.filled < other.filled: // the order has since traded more
+	case r.Status == roles.StatusFilled && r.Filled > 0 && r.Filled < other.Filled: // the order has since traded more
 		p.hasEnded = false
-	case isOpen && r.filled == unreported && other.filled == 0: // r is probably a partial fill, so rank it higher
+	case isOpen && r.Filled == Unreported && other.Filled == 0: // r is probably a partial fill, so rank it higher
 		p.filled = 1
 	}
 	return p
@@ -151,7 +151,7 @@ type reportRank struct {
 	wasOver    bool  // the order had ended or was completely filled before the report
 }
 
-func (e *orderEvent) hasTotals() bool { return e.CumQty > 0 || e.HasLeaves }
+func (e *Event) hasTotals() bool { return e.CumQty > 0 || e.HasLeaves }
 
 // knownFilled returns the order's filled quantity so far: the sum of its fills, corrected by the reported CumQty.
 func (s *orderState) knownFilled() int64 {
@@ -163,68 +163,68 @@ func (s *orderState) knownFilled() int64 {
 
 // place ranks the report e against its order s, and stores the result in r. If e is a fill, the caller must have added
 // it to s. The parameter "known" is the order's filled quantity before e.
-func (r *reportRank) place(s *orderState, e *orderEvent, known int64) {
-	isStoredLater := e.stream != s.decided.stream || e.seq > s.decided.seq
-	r.cumQty, r.known, r.isLater, r.wasOver = s.cumQtyOf(e), known, e.ts > s.last && isStoredLater, s.isOver()
+func (r *reportRank) place(s *orderState, e *Event, known int64) {
+	isStoredLater := e.Stream != s.decided.Stream || e.Seq > s.decided.Seq
+	r.cumQty, r.known, r.isLater, r.wasOver = s.cumQtyOf(e), known, e.TS > s.last && isStoredLater, s.isOver()
 	isStated := r.cumQty > 0 || s.isUntradedIn(e, known)
 	hasLess := isStated && judge(progress{filled: known}, progress{filled: r.cumQty}, r.isLater) == lags
 	switch {
-	case e.kind == shapes.New && e.CumQty == 0: // an acknowledgement is stale after a fill, cancel or replacement
+	case e.Kind == shapes.New && e.CumQty == 0: // an acknowledgement is stale after a fill, cancel or replacement
 		isUnanswered := s.ending != 0 && s.ending != shapes.Reject && !s.isAccepted
-		wasReplaced := s.isAccepted && (differ(e.qty, s.qty) || differ(e.client, s.client))
+		wasReplaced := s.isAccepted && (differ(e.Qty, s.qty) || differ(e.Client, s.client))
 		r.isBehind = known > 0 || isUnanswered || wasReplaced
-	case e.kind == shapes.Pending, e.kind == shapes.Reject: // stale only if CumQty is lower
+	case e.Kind == shapes.Pending, e.Kind == shapes.Reject: // stale only if CumQty is lower
 		r.isBehind = hasLess
 	case s.notes&markAmended != 0:
 		// After a bust or correction a lower CumQty may be genuine. Call it stale only if e's time is unreliable.
-		hasFalseTime := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0 || e.ts == s.last || !isStoredLater
+		hasFalseTime := e.Flags&(fixrecord.Late|fixrecord.Rebuilt) != 0 || e.TS == s.last || !isStoredLater
 		lacksFills := s.more == nil || r.cumQty < s.filledAt(e.moment()) // no bust or correction explains the CumQty
-		isOvertaken := e.kind == shapes.Execute && r.cumQty == known && !isStoredLater && s.notes&markLeaves != 0 &&
+		isOvertaken := e.Kind == shapes.Execute && r.cumQty == known && !isStoredLater && s.notes&markLeaves != 0 &&
 			s.more.surplus == 0
 		r.isBehind = (hasLess && hasFalseTime && lacksFills) || isOvertaken
-	case e.kind == shapes.Replace && r.cumQty == 0 && r.isLater && (e.prior == s.client || differ(e.order, s.order)):
+	case e.Kind == shapes.Replace && r.cumQty == 0 && r.isLater && (e.Prior == s.client || differ(e.Order, s.order)):
 		// The replacement restarts CumQty at 0, so it is not stale.
-	case e.kind == shapes.Execute && r.cumQty == known && known > 0: // an earlier CumQty may already include this fill
+	case e.Kind == shapes.Execute && r.cumQty == known && known > 0: // an earlier CumQty may already include this fill
 		r.isBehind = s.notes&markLeaves != 0
 	default:
 		r.isBehind = hasLess
 	}
-	if e.kind == shapes.Replace && s.more != nil {
-		isSkipped := e.client != 0 && e.client == s.more.skipped && e.prior != s.client
+	if e.Kind == shapes.Replace && s.more != nil {
+		isSkipped := e.Client != 0 && e.Client == s.more.skipped && e.Prior != s.client
 		r.isReplaced = isSkipped || (r.isBehind && r.cumQty < s.more.replacedAfter)
 		r.isBehind = r.isBehind || r.isReplaced
 	}
 }
 
 // isRenewedBy reports whether e, a report with an open quantity, reopens an order that has ended.
-func (s *orderState) isRenewedBy(e *orderEvent, r *reportRank) bool {
+func (s *orderState) isRenewedBy(e *Event, r *reportRank) bool {
 	switch s.ending {
 	case 0:
 		return false
 	case shapes.Reject: // a later report shows that the venue rejected only a duplicate of the order
-		return e.ts > s.last
+		return e.TS > s.last
 	}
 	state, report := progress{r.known, true}, progress{cmp.Or(r.cumQty, s.filled), false}
-	return e.kind != shapes.Execute && judge(state, report, r.isLater) == renews
+	return e.Kind != shapes.Execute && judge(state, report, r.isLater) == renews
 }
 
 // recordOutcome does the bookkeeping after the report e is applied. It warns if e was ignored as stale despite a later
 // timestamp, and remembers e's position if e advanced the order. The parameter "before" is s.ending prior to e.
-func (s *orderState) recordOutcome(e *orderEvent, r *reportRank, before shapes.Kind) {
-	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject // these often carry dummy CumQty and LeavesQty
-	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0      // e may have the resend's time, not the event's
+func (s *orderState) recordOutcome(e *Event, r *reportRank, before shapes.Kind) {
+	isRequest := e.Kind == shapes.Pending || e.Kind == shapes.Reject // these often carry dummy CumQty and LeavesQty
+	isResent := e.Flags&(fixrecord.Late|fixrecord.Rebuilt) != 0      // e may have the resend's time, not the event's
 	staysEnded := before != 0 && s.ending != 0
 	hasLess := r.isBehind && r.cumQty < r.known
-	claimsRest := e.Leaves > 0 || (e.kind == shapes.New && r.isBehind)
-	isOverruled := hasLess || (staysEnded && claimsRest && e.flags&fixrecord.DoneForDay == 0)
+	claimsRest := e.Leaves > 0 || (e.Kind == shapes.New && r.isBehind)
+	isOverruled := hasLess || (staysEnded && claimsRest && e.Flags&fixrecord.DoneForDay == 0)
 	if r.isLater && !isRequest && !isResent {
 		s.noteDoubt(isOverruled, e.hasTotals() && !r.isBehind)
 	}
-	isFurther := !r.isBehind && !staysEnded && (e.hasTotals() || e.kind == shapes.Execute)
+	isFurther := !r.isBehind && !staysEnded && (e.hasTotals() || e.Kind == shapes.Execute)
 	if isFurther || (before == 0 && s.ending != 0) {
-		s.decided = e.orderPlace
+		s.decided = e.Place
 	}
-	if e.kind == shapes.Execute && !r.isBehind && before == 0 { // a new fill proves that a reopened order is working
+	if e.Kind == shapes.Execute && !r.isBehind && before == 0 { // a new fill proves that a reopened order is working
 		s.notes &^= noteRenewed
 	}
 }

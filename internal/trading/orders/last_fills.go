@@ -1,4 +1,4 @@
-package query
+package orders
 
 import (
 	"iter"
@@ -21,15 +21,15 @@ const (
 	indexedFillBytes = 96 // for each fill in a fillIndex
 )
 
-// A lastFill is the LastPx and LastQty of an order state record. qty keeps its stored sign, and is 0 without a fill.
-type lastFill struct{ px, qty int64 }
+// A LastFill is the LastPx and LastQty of an order state record. qty keeps its stored sign, and is 0 without a fill.
+type LastFill struct{ Px, Qty int64 }
 
-func (f lastFill) size() int64 { return max(f.qty, -f.qty) }
+func (f LastFill) size() int64 { return max(f.Qty, -f.Qty) }
 
 // A heldFill is a fill or bust that an order remembers, so that later duplicates and busts can be matched to it.
 type heldFill struct {
-	orderPlace
-	lastFill
+	Place
+	LastFill
 	terms        orderTerms
 	ts           int64
 	account, sym int64
@@ -41,7 +41,7 @@ type heldFill struct {
 
 // isOfSameBook reports whether e has the same account and symbol as the fill. These fields can differ within one order:
 // if some records omit them, the replay groups records by their order ID alone.
-func (f *heldFill) isOfSameBook(e *orderEvent) bool { return f.account == e.account && f.sym == e.sym }
+func (f *heldFill) isOfSameBook(e *Event) bool { return f.account == e.Account && f.sym == e.Sym }
 
 type heldFills struct {
 	list            []heldFill
@@ -58,7 +58,7 @@ type heldFills struct {
 // A fillIndex has the places in heldFills.list, in ascending order.
 type fillIndex struct {
 	byTotal map[int64][]int32
-	live    map[lastFill][]int32 // by the price and the quantity that is left; it may have places that no longer fit
+	live    map[LastFill][]int32 // by the price and the quantity that is left; it may have places that no longer fit
 }
 
 func (x *fillIndex) add(held *heldFill, place int) {
@@ -70,7 +70,7 @@ func (x *fillIndex) addLive(held *heldFill, place int) {
 	if x == nil || held.left == 0 {
 		return
 	}
-	key := lastFill{held.px, held.left}
+	key := LastFill{held.Px, held.left}
 	at, _ := slices.BinarySearch(x.live[key], int32(place))
 	x.live[key] = slices.Insert(x.live[key], at, int32(place))
 }
@@ -95,9 +95,9 @@ func (h *heldFills) withTotal(total int64) iter.Seq[*heldFill] {
 }
 
 // lastLive returns the place of the latest unbusted fill with the price and the size of e's fill, or -1.
-func (h *heldFills) lastLive(e *orderEvent) int {
-	key := lastFill{e.report.lastFill.px, e.report.lastFill.size()}
-	isLive := func(place int) bool { return h.list[place].px == key.px && h.list[place].left == key.qty }
+func (h *heldFills) lastLive(e *Event) int {
+	key := LastFill{e.Report.LastFill.Px, e.Report.LastFill.size()}
+	isLive := func(place int) bool { return h.list[place].Px == key.Px && h.list[place].left == key.Qty }
 	if h.index == nil {
 		for place := len(h.list) - 1; place >= 0; place-- {
 			if isLive(place) && h.list[place].mayBeBustedBy(e) {
@@ -119,8 +119,8 @@ func (h *heldFills) lastLive(e *orderEvent) int {
 	return -1
 }
 
-func (f *heldFill) mayBeBustedBy(e *orderEvent) bool {
-	return !differ(f.account, e.account) && !differ(f.sym, e.sym)
+func (f *heldFill) mayBeBustedBy(e *Event) bool {
+	return !differ(f.account, e.Account) && !differ(f.sym, e.Sym)
 }
 
 // A fillMeaning classifies the last fill of a report: no fill, a new fill, a repeat or a bust.
@@ -134,11 +134,11 @@ const (
 )
 
 // meaningOf decides whether the LastQty of a report is a new fill, a duplicate, a bust, or absent.
-func (t *orderTable) meaningOf(s *orderState, e *orderEvent) fillMeaning {
-	fill, fills := e.report.lastFill, &s.more.fills
-	isLower := e.report.filled < s.more.report.filled
+func (t *Table) meaningOf(s *orderState, e *Event) fillMeaning {
+	fill, fills := e.Report.LastFill, &s.more.fills
+	isLower := e.Report.Filled < s.more.report.Filled
 	switch {
-	case fill.qty == 0:
+	case fill.Qty == 0:
 		return meansNothing
 	case s.repeatsFill(e):
 		return meansRepeat
@@ -147,11 +147,11 @@ func (t *orderTable) meaningOf(s *orderState, e *orderEvent) fillMeaning {
 			return meansBust
 		}
 	case fills.isSigned:
-		if fill.qty > 0 && isLower {
+		if fill.Qty > 0 && isLower {
 			return meansBust
 		}
-	case fill.qty < 0:
-		maySell := e.side == shapes.Sell || !t.hasSides
+	case fill.Qty < 0:
+		maySell := e.Side == shapes.Sell || !t.HasSides
 		if isLower || !maySell || s.more.captured.filled > 0 {
 			return meansBust
 		}
@@ -159,8 +159,8 @@ func (t *orderTable) meaningOf(s *orderState, e *orderEvent) fillMeaning {
 	return meansFill
 }
 
-func (e *orderEvent) isOppositeTo(s *orderState) bool {
-	return e.side <= shapes.Sell && e.side == s.side.Opposite()
+func (e *Event) isOppositeTo(s *orderState) bool {
+	return e.Side <= shapes.Sell && e.Side == s.side.Opposite()
 }
 
 // currentBase returns the quantity that was filled before a replacement restarted the order's filled total at 0. It
@@ -173,29 +173,29 @@ func (more *rareOrderState) currentBase() int64 {
 }
 
 // repeatsFill reports whether an order already has the fill or the bust of a report.
-func (s *orderState) repeatsFill(e *orderEvent) bool {
-	more, r := s.more, e.report
-	if r.filled > more.fills.greatest {
+func (s *orderState) repeatsFill(e *Event) bool {
+	more, r := s.more, e.Report
+	if r.Filled > more.fills.greatest {
 		return false
 	}
-	omitsTotal := r.hasEnded() && r.filled == 0 // a final report with total 0 may repeat the previous report's fill
-	return s.repeatsFillAt(e, r.filled) || (omitsTotal && s.repeatsFillAt(e, more.report.filled))
+	omitsTotal := r.hasEnded() && r.Filled == 0 // a final report with total 0 may repeat the previous report's fill
+	return s.repeatsFillAt(e, r.Filled) || (omitsTotal && s.repeatsFillAt(e, more.report.Filled))
 }
 
 // repeatsFillAt is repeatsFill for the fills and busts that had one filled total.
-func (s *orderState) repeatsFillAt(e *orderEvent, at int64) bool {
-	more, r := s.more, e.report
-	total, size := more.report.filled, r.lastFill.size()
+func (s *orderState) repeatsFillAt(e *Event, at int64) bool {
+	more, r := s.more, e.Report
+	total, size := more.report.Filled, r.LastFill.size()
 	for held := range more.fills.withTotal(at) {
-		if held.lastFill != r.lastFill || held.side != e.side || !held.isOfSameBook(e) {
+		if held.LastFill != r.LastFill || held.side != e.Side || !held.isOfSameBook(e) {
 			continue
 		}
 		// After a bust, the same fill can happen again. An identical record then counts as new if it has a later
 		// timestamp and changes the filled total by its own quantity.
-		isNextFill := total+size == r.filled
+		isNextFill := total+size == r.Filled
 		if held.isVoid || (more.fills.hasBust && isNextFill) {
-			isNextBust := total-size == r.filled && more.fills.lastLive(e) >= 0
-			return e.ts <= held.ts || (!isNextFill && !isNextBust)
+			isNextBust := total-size == r.Filled && more.fills.lastLive(e) >= 0
+			return e.TS <= held.ts || (!isNextFill && !isNextBust)
 		}
 		isCounted := held.total >= size // false if the source does not maintain a running filled total
 		if isCounted && (held.base == more.currentBase() || held.terms == e.terms()) {
@@ -206,10 +206,10 @@ func (s *orderState) repeatsFillAt(e *orderEvent, at int64) bool {
 }
 
 // takeLastFill adds the fill of a report to its order, or applies its bust.
-func (t *orderTable) takeLastFill(s *orderState, e *orderEvent) fillMeaning {
-	meaning, more, fill := t.meaningOf(s, e), s.more, e.report.lastFill
-	held := heldFill{orderPlace: e.orderPlace, lastFill: fill, terms: e.terms(), ts: e.ts, total: e.report.filled,
-		base: more.currentBase(), side: e.side, account: e.account, sym: e.sym}
+func (t *Table) takeLastFill(s *orderState, e *Event) fillMeaning {
+	meaning, more, fill := t.meaningOf(s, e), s.more, e.Report.LastFill
+	held := heldFill{Place: e.Place, LastFill: fill, terms: e.terms(), ts: e.TS, total: e.Report.Filled,
+		base: more.currentBase(), side: e.Side, account: e.Account, sym: e.Sym}
 	switch meaning {
 	case meansNothing:
 		return meaning
@@ -222,9 +222,9 @@ func (t *orderTable) takeLastFill(s *orderState, e *orderEvent) fillMeaning {
 		t.voidFills(s, e)
 	case meansFill:
 		held.left = fill.size()
-		more.fills.isSigned = more.fills.isSigned || (fill.qty < 0 && more.captured.filled == 0)
-		s.fill(&more.captured, &orderEvent{ts: e.ts, px: fill.px, qty: held.left})
-		if fill.px == 0 {
+		more.fills.isSigned = more.fills.isSigned || (fill.Qty < 0 && more.captured.filled == 0)
+		s.fill(&more.captured, &Event{TS: e.TS, Px: fill.Px, Qty: held.left})
+		if fill.Px == 0 {
 			s.notes |= markAmended // here the mark means that a fill has no price: see hasAllLastFills
 		}
 	}
@@ -234,15 +234,15 @@ func (t *orderTable) takeLastFill(s *orderState, e *orderEvent) fillMeaning {
 
 // mayBeOtherOrder reports whether e, which looks like a duplicate of an ended order's first fill, may instead start a
 // new order with the same ID. That is plausible on a later day, or if the ID is 0, which often means no ID.
-func (t *orderTable) mayBeOtherOrder(s *orderState, e *orderEvent) bool {
-	if e.report.filled != e.report.lastFill.size() || !s.more.report.hasEnded() {
+func (t *Table) mayBeOtherOrder(s *orderState, e *Event) bool {
+	if e.Report.Filled != e.Report.LastFill.size() || !s.more.report.hasEnded() {
 		return false
 	}
-	isZeroID := !t.ids.field.Kind.IsID() && t.ids.wordsOf(e.order)[0] == 0
+	isZeroID := !t.ids.Field.Kind.IsID() && t.ids.WordsOf(e.Order)[0] == 0
 	return isZeroID || t.isOnLaterDay(s, e)
 }
 
-func (t *orderTable) hold(s *orderState, held heldFill) {
+func (t *Table) hold(s *orderState, held heldFill) {
 	fills := &s.more.fills
 	if fills.isRegular {
 		return
@@ -252,7 +252,7 @@ func (t *orderTable) hold(s *orderState, held heldFill) {
 	t.charge(s, int64(cap(fills.list)-before)*budget.Footprint[heldFill]())
 	unindexed := len(fills.list) - 1
 	if fills.index == nil && len(fills.list) > unindexedFillsMax {
-		fills.index, unindexed = &fillIndex{byTotal: map[int64][]int32{}, live: map[lastFill][]int32{}}, 0
+		fills.index, unindexed = &fillIndex{byTotal: map[int64][]int32{}, live: map[LastFill][]int32{}}, 0
 	}
 	for place := unindexed; fills.index != nil && place < len(fills.list); place++ {
 		fills.index.add(&fills.list[place], place)
@@ -262,7 +262,7 @@ func (t *orderTable) hold(s *orderState, held heldFill) {
 
 // inheritFills copies the fills of an earlier order with the same ID to the new order s. If the two are really one
 // order, s can then recognize duplicates of those fills. The copies do not count towards the quantity of s.
-func (t *orderTable) inheritFills(s, earlier *orderState) {
+func (t *Table) inheritFills(s, earlier *orderState) {
 	for _, held := range earlier.more.fills.list {
 		if held.left > 0 {
 			held.base, held.left = -1, 0
@@ -272,17 +272,17 @@ func (t *orderTable) inheritFills(s, earlier *orderState) {
 }
 
 // omit adds e to the records that queries must not count as trades. It does nothing outside a check.
-func (t *orderTable) omit(e *orderEvent) {
-	if t.edits != nil {
-		t.edits.omitted = append(t.edits.omitted, e.orderPlace)
-		t.uncharged += 2 * budget.Footprint[orderPlace]()
+func (t *Table) omit(e *Event) {
+	if t.Edits != nil {
+		t.Edits.Omitted = append(t.Edits.Omitted, e.Place)
+		t.uncharged += 2 * budget.Footprint[Place]()
 	}
 }
 
 // voidFills subtracts the quantity of a bust from the order's fills, newest first. It prefers fills with the bust's
 // price and quantity, then fills with its price, then fills with its quantity, and then any fill.
-func (t *orderTable) voidFills(s *orderState, e *orderEvent) {
-	more, bust := s.more, e.report.lastFill
+func (t *Table) voidFills(s *orderState, e *Event) {
+	more, bust := s.more, e.Report.LastFill
 	isBookedBack := e.isOppositeTo(s) // a bust stored as an opposite trade offsets its fill, so positions count both
 	if !isBookedBack {
 		t.omit(e)
@@ -294,13 +294,13 @@ func (t *orderTable) voidFills(s *orderState, e *orderEvent) {
 		rest, held.left, held.isVoid = rest-taken, held.left-taken, true
 		fills.index.addLive(held, place)
 		more.captured.filled -= taken
-		more.captured.value.AddMul(uint64(held.px), uint64(-taken), true, true)
-		if t.edits != nil && !isBookedBack {
-			t.edits.busts = append(t.edits.busts, fillBust{bust: e.orderPlace, fill: held.orderPlace,
-				left: held.left * (held.qty / held.size())})
+		more.captured.value.AddMul(uint64(held.Px), uint64(-taken), true, true)
+		if t.Edits != nil && !isBookedBack {
+			t.Edits.Busts = append(t.Edits.Busts, Bust{At: e.Place, Fill: held.Place,
+				Left: held.left * (held.Qty / held.size())})
 		}
 	}
-	lacksFills := more.captured.filled < more.base+e.report.filled+rest
+	lacksFills := more.captured.filled < more.base+e.Report.Filled+rest
 	if place := fills.lastLive(e); place >= 0 {
 		reduce(place)
 	}
@@ -310,7 +310,7 @@ func (t *orderTable) voidFills(s *orderState, e *orderEvent) {
 		}
 		for i := len(fills.list) - 1; i >= max(0, len(fills.list)-searchedFillsMax) && rest > 0; i-- {
 			held := &fills.list[i]
-			isUnlike := (needs.px && held.px != bust.px) || (needs.qty && held.left != rest)
+			isUnlike := (needs.px && held.Px != bust.Px) || (needs.qty && held.left != rest)
 			if held.left > 0 && held.mayBeBustedBy(e) && !isUnlike {
 				reduce(i)
 			}
@@ -334,14 +334,14 @@ func (s *orderState) findFirstFill() {
 
 // applyBust sets the order's state to the state in a bust report. The bust overrides all reports stored before it,
 // whatever its timestamp, unless a report with a later timestamp already reflects the bust.
-func (s *orderState) applyBust(e *orderEvent) {
+func (s *orderState) applyBust(e *Event) {
 	more := s.more
-	at := max(e.ts, more.report.ts)
-	isShown := e.ts < at && more.base+more.report.filled == more.captured.filled
+	at := max(e.TS, more.report.TS)
+	isShown := e.TS < at && more.base+more.report.Filled == more.captured.filled
 	more.fills.hasBust, more.fills.bustedAt, more.fall = true, at, nil
 	if !isShown {
-		more.report = *e.report
-		more.report.ts = at
+		more.report = *e.Report
+		more.report.TS = at
 		s.notes &^= noteOverruled | noteRenewed
 	}
 }
@@ -349,7 +349,7 @@ func (s *orderState) applyBust(e *orderEvent) {
 // compareLastFills adds a note to the order if its stored fills do not add up to its final filled quantity.
 func (s *orderState) compareLastFills() {
 	switch stored := s.more.captured.filled; {
-	case s.filled == unreported:
+	case s.filled == Unreported:
 	case stored < s.filled:
 		s.notes |= noteUnstored
 	case stored > s.filled:
@@ -362,14 +362,14 @@ func (s *orderState) hasAllLastFills() bool {
 	return s.filled > 0 && s.filled == s.more.captured.filled && s.notes&markAmended == 0
 }
 
-// fillEdits are the records of a stream of states that do not count as fills as they are stored.
-type fillEdits struct {
-	omitted []orderPlace // repeated reports, and busts
-	busts   []fillBust
+// Edits are the records of a stream of states that do not count as fills as they are stored.
+type Edits struct {
+	Omitted []Place // repeated reports, and busts
+	Busts   []Bust
 }
 
-// A fillBust is what a bust has done to one fill.
-type fillBust struct {
-	bust, fill orderPlace
-	left       int64 // the fill's quantity afterwards, with its stored sign
+// A Bust is what a bust has done to one fill.
+type Bust struct {
+	At, Fill Place
+	Left     int64 // the fill's quantity afterwards, with its stored sign
 }
