@@ -376,7 +376,7 @@ func (d composing) Assign(field, text string) (uint64, error) {
 		return d.Dictionary.Assign(field, text)
 	}
 	first, err := builtin.Before(d.e.history, d.Dictionary, field, []dictionary.Entry{{Text: text}},
-		func() (bool, error) { return d.Dictionary.HoldsCodes(field) })
+		func() (bool, error) { return d.HoldsCodes(field) })
 	for i := 0; i < len(first) && err == nil; i++ {
 		_, err = d.Dictionary.Assign(field, first[i].Text)
 	}
