@@ -73,7 +73,7 @@ func (c *localCatalogue) open(fsys disk.FS, path string, first uint64, file disk
 // current returns the sequence ranges of the catalogue's groups (batches of cached headers) that need no rewriting. A
 // group is out of date if any segment in its range had to be opened to get its header.
 func (c *localCatalogue) current(files []sealed) (ranges []journal.Range) {
-	opened := func(f sealed) bool { return !f.File.Listed() }
+	opened := func(f sealed) bool { return !f.Listed() }
 	for _, g := range c.groups {
 		r := journal.Range{From: g.First(0), To: g.End(g.Len() - 1)}
 		if within := filesIn(files, r); len(within) > 0 && !slices.ContainsFunc(within, opened) {
@@ -201,7 +201,7 @@ func (s *Stream) checkChosen(chosen []retention.Dropped) error {
 	files := s.versions.files()
 	for _, d := range chosen {
 		for _, f := range filesIn(files, journal.Range{From: d.First, To: d.End}) {
-			if !f.File.Listed() {
+			if !f.Listed() {
 				continue
 			}
 			if _, err := s.reopen(f.File); err != nil && !errors.Is(err, fs.ErrNotExist) {
