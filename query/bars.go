@@ -156,7 +156,7 @@ func (b *barBuilder) add(r *Rows) error {
 			}
 			t.volume.AddInt(qty[i])
 			if signed {
-				addSignedProduct(&t.notional, px[i], qty[i])
+				t.notional.AddProduct(px[i], qty[i])
 			} else {
 				t.notional.AddMul(uint64(px[i]), uint64(qty[i]), false, false)
 			}

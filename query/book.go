@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -318,14 +319,13 @@ func (r *bookReplay) add(rows *Rows) error {
 		}
 		venue := uint64(venues[i])
 		s := *r.cached(uint64(instrument), venue)
-		if s == nil || s.instrument != uint64(instrument) || s.venue != venue || len(s.pending) == cap(s.pending) {
+		if s == nil || s.instrument != uint64(instrument) || s.venue != venue || s.IsFull() {
 			var err error
 			if s, err = r.book(uint64(instrument), venue); err != nil {
 				return err
 			}
 		}
-		s.pending = s.pending[:len(s.pending)+1]
-		rec := &s.pending[len(s.pending)-1]
+		rec := s.Next()
 		rec.id, rec.prior, rec.px, rec.qty = uint64(id[i]), r.priorCodes.of(uint64(prior[i])), px[i], qty[i]
 		rec.kind, rec.side = shapes.Kind(kind[i]), shapes.Side(min(uint64(side[i]), uint64(shapes.NoSide)))
 		if uint64(kind[i]) > math.MaxUint8 || flags[i]&amendmentBits != 0 && rec.kind == shapes.Execute {
@@ -343,23 +343,6 @@ func (r *bookReplay) add(rows *Rows) error {
 		}
 	}
 	return nil
-}
-
-// takeAnyPrice adapts a record whose price is null. A new order then rests at no level.
-func (o *orderRecord) takeAnyPrice() {
-	isTop := o.id == shapes.TopBid || o.id == shapes.TopAsk
-	switch {
-	case o.kind == shapes.Limit && isTop:
-		o.kind = shapes.Cancel
-	case o.kind == shapes.Limit, o.kind == shapes.IOC:
-		o.kind = shapes.Market
-	case o.kind == shapes.PostOnly:
-		o.qty = 0
-	case o.kind == shapes.FOK && o.side == shapes.Buy:
-		o.px = math.MaxInt64
-	case o.kind == shapes.FOK:
-		o.px = -math.MaxInt64
-	}
 }
 
 // quote applies a book's pending record, and yields the best levels if they changed.
@@ -389,21 +372,14 @@ func (r *bookReplay) book(instrument, venue uint64) (s *bookState, err error) {
 		}
 	}
 	*r.cached(instrument, venue) = s
-	switch n := len(s.pending); {
-	case n < cap(s.pending):
-	case 4*n > pendingLimit(s.mem, len(r.books)):
-		err = s.flush()
-	default:
-		s.pending, err = budget.Grow(s.mem, s.pending, max(1, 3*n))
-	}
-	return s, err
+	return s, s.MakeRoom(len(r.books))
 }
 
 func (r *bookReplay) addBook(s *bookState) error {
 	if len(r.books) >= r.q.groups {
 		return fmt.Errorf("%w: more than %d books", ErrTooMany, r.q.groups)
 	}
-	s.bookRules, s.mem = r.rules, r.q.budget
+	s.Use(r.rules, r.q.budget)
 	slot, i := r.index.find(s.instrument)
 	if first := slot.value; first != nil {
 		s.sibling, first.sibling = first.sibling, s
@@ -411,5 +387,12 @@ func (r *bookReplay) addBook(s *bookState) error {
 		slot.value, s.sibling = s, s
 		r.index.set(i, s.instrument, 1)
 	}
-	return cmp.Or(r.index.reserve(s.mem), budget.Append(s.mem, &r.books, s))
+	return cmp.Or(r.index.reserve(r.q.budget), budget.Append(r.q.budget, &r.books, s))
+}
+
+func (r *bookReplay) level(t priceLevel) BookLevel {
+	if t.orders == 0 {
+		return BookLevel{Price: Value{scale: r.px, digits: r.px}, Quantity: intValue(exact.Int{}, r.qty)}
+	}
+	return BookLevel{Price: intValue(exact.Of(t.px), r.px), Quantity: intValue(t.qty, r.qty), Orders: t.orders}
 }

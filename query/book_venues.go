@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -37,37 +38,44 @@ func (s *bookState) onVenue(venue uint64) *bookState {
 
 // consolidate returns the sum of an instrument's books.
 func (r *bookReplay) consolidate(first *bookState) (Book, error) {
-	book, last := Book{Instrument: first.instrument}, first
+	sum, last := Book{Instrument: first.instrument}, first
+	var books []*orderBook
 	for s := range first.venues {
-		book.Venues++
-		book.Unknown += s.unknown
+		books = append(books, &s.orderBook)
+		sum.Venues++
+		sum.Unknown += s.unknown
 		if s.stream == last.stream && s.seq > last.seq || s.stream != last.stream && s.time > last.time {
 			last = s
 		}
 	}
-	sides, err := r.depth(first)
-	book.Stream, book.Seq, book.Time = last.stream, last.seq, last.time
-	book.Bids, book.Asks = sides[shapes.Buy], sides[shapes.Sell]
-	return book, err
+	sides, err := Depth(books, r.o.Depth, r.q.budget)
+	sum.Stream, sum.Seq, sum.Time = last.stream, last.seq, last.time
+	if err == nil {
+		sum.Bids, err = r.levels(sides[shapes.Buy])
+	}
+	if err == nil {
+		sum.Asks, err = r.levels(sides[shapes.Sell])
+	}
+	return sum, err
+}
+
+// levels converts the levels of one side, and releases them.
+func (r *bookReplay) levels(side []priceLevel) (levels []BookLevel, err error) {
+	if levels, err = budget.Grow(r.q.budget, levels, len(side)); err != nil {
+		return nil, err
+	}
+	for _, l := range side {
+		levels = append(levels, r.level(l))
+	}
+	r.q.budget.Release(int64(cap(side)) * budget.Footprint[priceLevel]())
+	return levels, nil
 }
 
 // bestOfVenues returns the best levels of all books of the instrument together.
 func (s *bookState) bestOfVenues() (best [2]priceLevel, err error) {
 	for b := range s.venues {
-		if !b.indexed { // it is new, or comes from a checkpoint
-			if err := b.reserve(); err != nil {
-				return best, err
-			}
-		}
-		for side, level := range b.best {
-			switch sum := &best[side]; {
-			case level.orders == 0:
-			case sum.orders == 0 || priceRank(shapes.Side(side), level.px) < priceRank(shapes.Side(side), sum.px):
-				*sum = level
-			case level.px == sum.px:
-				sum.qty.Add(level.qty)
-				sum.orders += level.orders
-			}
+		if err := b.AddBest(&best); err != nil {
+			return best, err
 		}
 	}
 	return best, nil

@@ -80,38 +80,51 @@ func (b *orderBook) requote() (changed bool) {
 	return changed
 }
 
-// depth returns the best levels of both sides over all venues, as many as the options ask for.
-func (r *bookReplay) depth(b *bookState) (sides [2][]BookLevel, err error) {
+// Depth returns the best levels of both sides of some books together, at most depth of each, or with 0 all.
+func Depth(books []*orderBook, depth int, mem *budget.Budget) (sides [2][]priceLevel, err error) {
 	var levels [2]levelTable
-	for s := range b.venues {
-		if err := s.sumLevels(&levels, r.o.Depth); err != nil {
+	for _, s := range books {
+		if err := s.sumLevels(&levels, depth); err != nil {
 			return sides, err
 		}
 	}
 	for side, t := range levels {
 		var prices orderQueue
-		if prices, err = budget.Grow(b.mem, prices, t.n); err != nil {
+		if prices, err = budget.Grow(mem, prices, t.n); err != nil {
 			return sides, err
 		}
 		for l := range t.all {
 			prices.push(queuedOrder{rank: priceRank(shapes.Side(side), int64(l.id)), id: l.id})
 		}
-		n := min(t.n, cmp.Or(r.o.Depth, t.n))
-		if sides[side], err = budget.Grow(b.mem, sides[side], n); err != nil {
+		n := min(t.n, cmp.Or(depth, t.n))
+		if sides[side], err = budget.Grow(mem, sides[side], n); err != nil {
 			return sides, err
 		}
 		for range n {
-			sides[side] = append(sides[side], r.level(t.level(int64(prices[0].id))))
+			sides[side] = append(sides[side], t.level(int64(prices[0].id)))
 			prices.pop()
 		}
-		b.mem.Release(t.bytes() + int64(cap(prices))*budget.Footprint[queuedOrder]())
+		mem.Release(t.bytes() + int64(cap(prices))*budget.Footprint[queuedOrder]())
 	}
 	return sides, nil
 }
 
-func (r *bookReplay) level(t priceLevel) BookLevel {
-	if t.orders == 0 {
-		return BookLevel{Price: Value{scale: r.px, digits: r.px}, Quantity: intValue(exact.Int{}, r.qty)}
+// AddBest adds the best levels of the book to those of other books.
+func (b *orderBook) AddBest(best *[2]priceLevel) error {
+	if !b.indexed { // the book is new, or comes from a checkpoint
+		if err := b.reserve(); err != nil {
+			return err
+		}
 	}
-	return BookLevel{Price: intValue(exact.Of(t.px), r.px), Quantity: intValue(t.qty, r.qty), Orders: t.orders}
+	for side, level := range b.best {
+		switch sum := &best[side]; {
+		case level.orders == 0:
+		case sum.orders == 0 || priceRank(shapes.Side(side), level.px) < priceRank(shapes.Side(side), sum.px):
+			*sum = level
+		case level.px == sum.px:
+			sum.qty.Add(level.qty)
+			sum.orders += level.orders
+		}
+	}
+	return nil
 }

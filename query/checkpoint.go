@@ -51,7 +51,7 @@ func (c *BookCheckpoint) Size() int { return int(min(bytesOfBooks(c.books), math
 // bytesOfBooks returns the size of what cloneBooks copies.
 func bytesOfBooks(books []*bookState) (n int64) {
 	for _, s := range books {
-		n += budget.Footprint[bookState]() + s.orders.bytes() + s.used.flipped.bytes() + 8*int64(len(s.used.rising))
+		n += budget.Footprint[bookState]() + s.Bytes()
 	}
 	return n
 }
@@ -62,8 +62,7 @@ func cloneBooks(books []*bookState) []*bookState {
 	for i, s := range books {
 		c := *s
 		c.sibling = nil
-		c.orderBook = orderBook{orders: s.orders.clone(), arrivals: s.arrivals, unknown: s.unknown,
-			used: idSet{slices.Clip(slices.Clone(s.used.rising)), s.used.highest, s.used.flipped.clone()}}
+		c.orderBook = s.Clone()
 		all[i] = &c
 	}
 	return all
@@ -109,7 +108,7 @@ func (r *bookReplay) finish() {
 		r.next[i] = min(v.End(), r.end)
 	}
 	for _, s := range r.books {
-		s.queues, s.levels, s.pending, s.mem = [2]orderQueue{}, [2]levelTable{}, nil, nil
+		s.Shrink()
 	}
 	c := r.checkpoint(r.books)
 	for i, v := range r.q.snapshots() {

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
@@ -144,15 +145,13 @@ func appendUvarints(b []byte, values ...uint64) []byte {
 // order of their arrival. Ids and prices are differences from the previous one. Prices and
 // quantities are divided by their greatest common divisor, which the header has.
 func (s *bookState) encode(b []byte) []byte {
-	orders := slices.SortedFunc(s.orders.all, func(x, y *idSlot[restingOrder]) int {
-		return cmp.Compare(x.value.stamp, y.value.stamp)
-	})
+	orders := s.Orders()
 	var tick, lot uint64
 	for _, r := range orders {
-		tick, lot = commonDivisor(uint64(max(r.value.px, -r.value.px)), tick), commonDivisor(uint64(r.amount), lot)
+		tick, lot = commonDivisor(uint64(max(r.Px, -r.Px)), tick), commonDivisor(uint64(r.Qty), lot)
 	}
 	tick, lot = max(tick, 1), max(lot, 1)
-	used := s.used.sorted()
+	used := s.UsedIDs()
 	b = appendUvarints(b, s.instrument, uint64(s.stream), uint64(s.seq), uint64(s.time), uint64(s.unknown),
 		tick, lot, uint64(len(used)), uint64(len(orders)))
 	previous := uint64(0)
@@ -161,9 +160,9 @@ func (s *bookState) encode(b []byte) []byte {
 	}
 	id, px := uint64(0), int64(0)
 	for _, r := range orders {
-		b, id = binary.AppendVarint(b, int64(r.id-id)), r.id
-		b, px = binary.AppendVarint(b, r.value.px/int64(tick)-px), r.value.px/int64(tick)
-		b = binary.AppendUvarint(b, uint64(r.amount)/lot*2+uint64(r.value.side()))
+		b, id = binary.AppendVarint(b, int64(r.ID-id)), r.ID
+		b, px = binary.AppendVarint(b, r.Px/int64(tick)-px), r.Px/int64(tick)
+		b = binary.AppendUvarint(b, uint64(r.Qty)/lot*2+uint64(r.Side))
 	}
 	return b
 }
@@ -208,27 +207,26 @@ func (d *bookDecoder) book(next []stream.Position) *bookState {
 	tick, lot, used, orders := d.unsigned(), d.unsigned(), d.unsigned(), d.unsigned()
 	d.require(snapshot < uint64(len(next)) && s.seq < next[snapshot].Seq, "a record beyond its end")
 	d.require(s.unknown >= 0 && tick > 0 && lot > 0 && max(used, orders) <= uint64(len(d.data)), "an invalid header")
+	var ids []uint64
 	if d.err = cmp.Or(d.err, d.mem.Reserve(budget.Footprint[bookState]())); d.err == nil {
-		s.used.rising, d.err = budget.Make[uint64](d.mem, int(used))
+		ids, d.err = budget.Make[uint64](d.mem, int(used))
 	}
-	for i := range s.used.rising {
-		id := s.used.highest + d.unsigned()
-		d.require(i == 0 || id > s.used.highest, "used ids out of order")
-		s.used.rising[i], s.used.highest = id, id
+	highest := uint64(0)
+	for i := range ids {
+		ids[i] = highest + d.unsigned()
+		d.require(i == 0 || ids[i] > highest, "used ids out of order")
+		highest = ids[i]
 	}
+	s.RestoreUsedIDs(ids)
 	id, px := uint64(0), int64(0)
-	for s.arrivals < orders {
-		if d.err = cmp.Or(d.err, s.orders.reserve(d.mem)); d.err != nil {
-			break
-		}
+	for n := uint64(0); n < orders && d.err == nil; n++ {
 		id, px = id+uint64(d.signed()), px+d.signed()
 		sized := d.unsigned()
-		r, i := s.orders.find(id)
-		d.require(r.amount == 0, "an order twice")
+		o := RestingOrder{ID: id, Side: shapes.Side(sized % 2), Px: px * int64(tick), Qty: int64(sized / 2 * lot)}
+		isNew, err := s.RestoreOrder(o, d.mem)
+		d.err = cmp.Or(d.err, err)
+		d.require(isNew, "an order twice")
 		d.require(sized/2 > 0 && sized/2 <= math.MaxInt64/lot, "an invalid quantity")
-		s.arrivals++
-		r.value = restingOrder{px * int64(tick), 2*s.arrivals + sized%2}
-		s.orders.set(i, id, int64(sized/2*lot))
 	}
 	return s
 }

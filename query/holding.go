@@ -25,21 +25,11 @@ type tradedTotal struct{ lo, hi uint64 }
 
 func (t tradedTotal) wide() exact.Int { return exact.Int{t.lo, t.hi, uint64(int64(t.hi) >> 63)} }
 
-// addSignedProduct is AddMul without branches, which the signs of trades would mispredict.
-func addSignedProduct(n *exact.Int, a, b int64) {
-	hi, lo := bits.Mul64(uint64(a), uint64(b))
-	hi -= uint64(a>>63&b + b>>63&a)
-	sign := uint64(int64(hi) >> 63)
-	lo, carry := bits.Add64(n[0], lo, 0)
-	hi, carry = bits.Add64(n[1], hi, carry)
-	n[0], n[1], n[2] = lo, hi, n[2]+sign+carry
-}
-
 // count adds a trade to the totals. Here and below, qty is negative for a sale.
 func (h *holding) count(px, qty int64) {
 	h.trades++
 	h.quantity.AddInt(qty)
-	addSignedProduct(&h.paid, px, qty)
+	h.paid.AddProduct(px, qty)
 	t := &h.traded[uint64(qty)>>63]
 	lo, carry := bits.Add64(t.lo, uint64(max(qty, -qty)), 0)
 	t.lo, t.hi = lo, t.hi+carry
@@ -64,10 +54,10 @@ func (h *holding) tradeAverage(px, qty int64) {
 	size, closed := uint64(max(open, -open)), uint64(max(qty, -qty))
 	switch {
 	case int64(h.quantity[2])^qty >= 0 || narrow && open == 0:
-		addSignedProduct(&h.cost, px, qty)
+		h.cost.AddProduct(px, qty)
 	case narrow && closed >= size:
 		h.cost = exact.Int{}
-		addSignedProduct(&h.cost, px, open+qty)
+		h.cost.AddProduct(px, open+qty)
 	case narrow && h.cost[2] == uint64(int64(h.cost[1])>>63):
 		removeShare(&h.cost, closed, size)
 	default:

@@ -24,23 +24,17 @@ type pendingLeg struct {
 	holding uint32
 }
 
-// pendingLimit returns how many records each of a number of buffers may hold back. Together they
-// take a small part of the budget.
-func pendingLimit(mem *Budget, buffers int) int {
-	return min(4096, int(min(1<<20, mem.Limit()>>9))/buffers)
-}
-
 // makeRoom empties or enlarges pending.
-func (s *holdingShard) makeRoom(mem *Budget, m CostMethod, shards int) (err error) {
-	if len(s.pending) > 0 && 4*len(s.pending) > pendingLimit(mem, shards) {
-		return s.book(mem, m)
+func (s *holdingShard) makeRoom(mem *budget.Budget, isFIFO bool, shards int) (err error) {
+	if len(s.pending) > 0 && 4*len(s.pending) > budget.PendingLimit(mem, shards) {
+		return s.book(mem, isFIFO)
 	}
 	s.pending, err = budget.Grow(mem, s.pending, max(16, 3*len(s.pending)))
 	return err
 }
 
 // book applies the pending trades.
-func (s *holdingShard) book(mem *Budget, m CostMethod) error {
+func (s *holdingShard) book(mem *budget.Budget, isFIFO bool) error {
 	if len(s.pending) >= shardHoldings {
 		s.prefetch()
 	}
@@ -48,7 +42,7 @@ func (s *holdingShard) book(mem *Budget, m CostMethod) error {
 		if err := s.lots.reserve(mem, len(legs)); err != nil {
 			return err
 		}
-		if m == FIFO {
+		if isFIFO {
 			s.bookFIFO(legs)
 			continue
 		}
@@ -76,7 +70,7 @@ func (s *holdingShard) bookFIFO(legs []pendingLeg) {
 		h.closed += closes
 		h.count(l.px, l.qty)
 		legs[n] = pendingLeg{l.px, opens, l.holding}
-		n += bit(opens > 0)
+		n += uint64(-opens) >> 63
 	}
 	s.openLots(legs[:n])
 }
@@ -111,8 +105,8 @@ func (s *holdingShard) prefetch() {
 }
 
 // finish books the remaining trades and adds up the cost of the open lots.
-func (s *holdingShard) finish(mem *Budget, m CostMethod, withLots bool) error {
-	if err := s.book(mem, m); err != nil {
+func (s *holdingShard) finish(mem *budget.Budget, isFIFO bool, lotBytes int64) error {
+	if err := s.book(mem, isFIFO); err != nil {
 		return err
 	}
 	mem.Release(int64(cap(s.pending)) * budget.Footprint[pendingLeg]())
@@ -122,12 +116,9 @@ func (s *holdingShard) finish(mem *Budget, m CostMethod, withLots bool) error {
 		h := &s.holdings[i]
 		h.closed = s.lots.take(&h.lots, h.closed)
 		for l := range s.lots.all(h.lots) {
-			addSignedProduct(&h.cost, l.px, int64(h.quantity.Sign())*l.qty)
+			h.cost.AddProduct(l.px, int64(h.quantity.Sign())*l.qty)
 			lots++
 		}
 	}
-	if withLots {
-		return mem.Reserve(lots * budget.Footprint[Lot]())
-	}
-	return nil
+	return mem.Reserve(lots * lotBytes)
 }

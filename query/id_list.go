@@ -266,3 +266,6 @@ func foldedBitmap(n int, key func(i int) []uint64) kernel.Bitmap {
 
 // fold adds a word to the hash of a key's earlier words.
 func fold(hash, word uint64) uint64 { return bits.RotateLeft64(hash*memberHash, 32) + word }
+
+// idMultiplier spreads the words of an ID over the high bits of a product.
+const idMultiplier = 0x9e3779b97f4a7c15

@@ -7,8 +7,8 @@ import (
 	"example.com/ledger/internal/base/budget"
 )
 
-// idMultiplier spreads ids over the high bits of a product.
-const idMultiplier = 0x9e3779b97f4a7c15
+// spreader spreads ids over the high bits of a product.
+const spreader = 0x9e3779b97f4a7c15
 
 // An idTable is a hash table with linear probing. Unlike a keytable.Table it supports removal,
 // and unlike a map it can be prefetched and charged to a budget. Call reserve before any other method.
@@ -24,8 +24,8 @@ type idSlot[V any] struct {
 }
 
 func (t *idTable[V]) home(id uint64) int {
-	id *= idMultiplier
-	i, _ := bits.Mul64((id^id>>32)*idMultiplier, uint64(len(t.slots)))
+	id *= spreader
+	i, _ := bits.Mul64((id^id>>32)*spreader, uint64(len(t.slots)))
 	return int(i)
 }
 
@@ -66,7 +66,7 @@ func (t *idTable[V]) room() int {
 }
 
 // reserve makes room for two ids.
-func (t *idTable[V]) reserve(mem *Budget) error {
+func (t *idTable[V]) reserve(mem *budget.Budget) error {
 	if t.room() >= 2 {
 		return nil
 	}
@@ -96,67 +96,3 @@ func (t *idTable[V]) all(yield func(*idSlot[V]) bool) {
 func (t *idTable[V]) bytes() int64 { return int64(len(t.slots)) * budget.Footprint[idSlot[V]]() }
 
 func (t *idTable[V]) clone() idTable[V] { return idTable[V]{slices.Clone(t.slots), t.n} }
-
-// An idSet is a set of ids that mostly arrive in rising order. An id is a member if it is in
-// exactly one of rising and flipped.
-type idSet struct {
-	rising  []uint64
-	highest uint64            // the last of rising, or 0
-	flipped idTable[struct{}] // bitmaps of 64 ids, none above highest
-}
-
-func (s *idSet) has(id uint64) bool {
-	if id > s.highest {
-		return false
-	}
-	return containsSorted(s.rising, id) != s.isFlipped(id)
-}
-
-// containsSorted starts by interpolating, because ids mostly grow evenly.
-func containsSorted(ids []uint64, id uint64) bool {
-	if len(ids) == 0 || id < ids[0] {
-		return false
-	}
-	last := float64(len(ids) - 1)
-	density, at := last/(float64(ids[len(ids)-1]-ids[0])+1), 0
-	for range 4 {
-		at = int(max(0, min(last, float64(at)+float64(int64(id-ids[at]))*density)))
-	}
-	if near := ids[max(0, at-4):min(len(ids), at+5)]; near[0] <= id && id <= near[len(near)-1] {
-		return slices.Contains(near, id)
-	}
-	_, found := slices.BinarySearch(ids, id)
-	return found
-}
-
-func (s *idSet) isFlipped(id uint64) bool {
-	if s.flipped.n == 0 {
-		return false
-	}
-	word, _ := s.flipped.find(id / 64)
-	return word.amount>>(id%64)&1 != 0
-}
-
-// flip adds an id that is not a member, or removes one that is.
-func (s *idSet) flip(id uint64) {
-	if id > s.highest {
-		s.rising, s.highest = append(s.rising, id), id
-		return
-	}
-	word, i := s.flipped.find(id / 64)
-	s.flipped.set(i, id/64, word.amount^1<<(id%64))
-}
-
-// sorted returns the members.
-func (s *idSet) sorted() []uint64 {
-	ids := slices.DeleteFunc(slices.Clone(s.rising), s.isFlipped)
-	for word := range s.flipped.all {
-		for rest := uint64(word.amount); rest != 0; rest &= rest - 1 {
-			if id := word.id*64 + uint64(bits.TrailingZeros64(rest)); s.has(id) {
-				ids = append(ids, id)
-			}
-		}
-	}
-	slices.Sort(ids)
-	return ids
-}

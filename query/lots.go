@@ -9,6 +9,7 @@ import (
 )
 
 // A lot is a quantity at one price; the holding knows its direction.
+// A lot is an open quantity at one price. The quantity is above 0: the holding has the direction.
 type lot struct{ px, qty int64 }
 
 // A lotQueue has the indexes of a holding's oldest and newest lot. Both are 0 if it is empty.
@@ -29,10 +30,10 @@ type lotPool struct {
 }
 
 // reserve makes room for n calls of push.
-func (p *lotPool) reserve(mem *Budget, n int) error {
+func (p *lotPool) reserve(mem *budget.Budget, n int) error {
 	need := int64(p.used) + int64(n+1)*chunkLots
 	if need > math.MaxInt32 {
-		return fmt.Errorf("%w: more than %d open lots", ErrTooMany, p.used)
+		return fmt.Errorf("%w: more than %d open lots", budget.ErrTooMany, p.used)
 	}
 	for int64(len(p.pages))*pageLots < need {
 		if err := mem.Reserve(pageLots * budget.Footprint[lot]()); err != nil {

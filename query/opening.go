@@ -54,73 +54,45 @@ func (a *accounts) open(o *Opening) error {
 		if a.makerOnly(p.Account) { // the taker's field may have the name by now
 			p.Account = a.makerCodes.of(p.Account - MakerAccounts)
 		}
-		known := a.keys.Len()
-		ids, err := a.find([]uint64{p.Account}, []uint64{p.Instrument})
+		totals, open, fits := a.inUnits(&p)
+		id, isOpened, err := a.holdings.Open(p.Account, p.Instrument, totals, open)
 		if err != nil {
 			return err
 		}
-		h, lots := a.holding(ids[0])
-		if err := lots.reserve(a.mem, len(p.Lots)); err != nil {
-			return err
-		}
-		if a.keys.Len() == known || !h.open(a, lots, &p) {
+		if !fits || !isOpened {
 			return fmt.Errorf("%w: the opening position of account %d in instrument %d doesn't fit the fields, "+
 				"its lots or another position", ErrInvalid, p.Account, p.Instrument)
 		}
 		if a.fees == nil {
 			continue
 		}
-		if err := a.fees.open(ids[0], &p, a.px, a.qty); err != nil {
+		if err := a.openFees(id, &p); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// open sets a holding to a position. It reports whether that is one of a.
-func (h *holding) open(a *accounts, lots *lotPool, p *Position) bool {
+// inUnits returns a position in the decimals of the fields. fits is false if a value has more, or is too large.
+func (a *accounts) inUnits(p *Position) (t Totals, open []lot, fits bool) {
+	fits = true
+	units := func(v Value, scale uint8) exact.Int {
+		n, ok := v.scaled(scale)
+		fits = fits && ok
+		return n
+	}
+	narrow := func(v Value, scale uint8) int64 {
+		n, ok := units(v, scale).Int64()
+		fits = fits && ok
+		return n
+	}
 	money := a.px + a.qty
-	var bought, sold, realised exact.Int
-	for _, x := range []struct {
-		to    *exact.Int
-		v     Value
-		scale uint8
-	}{
-		{&h.quantity, p.Quantity, a.qty}, {&bought, p.Bought, a.qty}, {&sold, p.Sold, a.qty},
-		{&h.cost, p.Cost, money}, {&realised, p.Realised, money},
-	} {
-		var ok bool
-		if *x.to, ok = x.v.scaled(x.scale); !ok {
-			return false
-		}
+	t = Totals{Quantity: units(p.Quantity, a.qty), Bought: units(p.Bought, a.qty), Sold: units(p.Sold, a.qty),
+		Cost: units(p.Cost, money), Realised: units(p.Realised, money), Trades: p.Trades}
+	for i := 0; i < len(p.Lots) && a.rules.IsFIFO; i++ {
+		open = append(open, lot{px: narrow(p.Lots[i].Price, a.px), qty: narrow(p.Lots[i].Quantity, a.qty)})
 	}
-	h.traded = [2]tradedTotal{{bought[0], bought[1]}, {sold[0], sold[1]}}
-	if h.traded[0].wide() != bought || h.traded[1].wide() != sold {
-		return false
-	}
-	h.paid = realised.Neg()
-	h.paid.Add(h.cost)
-	h.trades = max(p.Trades, 0)
-	if a.method != FIFO {
-		return true
-	}
-	var quantity, cost exact.Int
-	sign := int64(h.quantity.Sign())
-	for _, l := range p.Lots {
-		px, pxOK := l.Price.scaled(a.px)
-		qty, qtyOK := l.Quantity.scaled(a.qty)
-		price, pxFits := px.Int64()
-		n, qtyFits := qty.Int64()
-		if !pxOK || !qtyOK || !pxFits || !qtyFits || n <= 0 || sign == 0 {
-			return false
-		}
-		quantity.AddInt(sign * n)
-		cost.AddMul(uint64(price), uint64(sign*n), true, true)
-		lots.push(&h.lots, price, n)
-	}
-	ok := quantity == h.quantity && cost == h.cost
-	h.cost = exact.Int{} // the lots have it
-	return ok
+	return t, open, fits
 }
 
 // ends returns the records that o includes. o may be nil.

@@ -34,7 +34,7 @@ type orderBook struct {
 	indexed bool          // queues and levels agree with orders
 	moved   [2]bool       // with quotes: best may be out of date
 	best    [2]priceLevel
-	mem     *Budget
+	mem     *budget.Budget
 }
 
 type restingOrder struct {
@@ -51,6 +51,30 @@ type orderRecord struct {
 	unpriced  bool // a Replace keeps the order's price
 	id, prior uint64
 	px, qty   int64
+}
+
+// Use gives the book its rules and its budget. Call it before all else, also for the result of Clone.
+func (b *orderBook) Use(rules bookRules, mem *budget.Budget) { b.bookRules, b.mem = rules, mem }
+
+// IsFull reports whether MakeRoom must precede Next.
+func (b *orderBook) IsFull() bool { return len(b.pending) == cap(b.pending) }
+
+// MakeRoom applies the pending records, or lets more of them wait. All books of a run share the memory for that.
+func (b *orderBook) MakeRoom(books int) (err error) {
+	switch n := len(b.pending); {
+	case n < cap(b.pending):
+	case 4*n > budget.PendingLimit(b.mem, books):
+		err = b.flush()
+	default:
+		b.pending, err = budget.Grow(b.mem, b.pending, max(1, 3*n))
+	}
+	return err
+}
+
+// Next returns a record for the caller to fill in whole. It is pending until the book applies it.
+func (b *orderBook) Next() *orderRecord {
+	b.pending = b.pending[:len(b.pending)+1]
+	return &b.pending[len(b.pending)-1]
 }
 
 // flush applies the pending records.
@@ -312,4 +336,21 @@ func (b *orderBook) reduce(i int, qty int64) int64 {
 	}
 	b.orders.set(i, r.id, r.amount-qty)
 	return qty
+}
+
+// takeAnyPrice adapts a record whose price is null. A new order then rests at no level.
+func (o *orderRecord) takeAnyPrice() {
+	isTop := o.id == shapes.TopBid || o.id == shapes.TopAsk
+	switch {
+	case o.kind == shapes.Limit && isTop:
+		o.kind = shapes.Cancel
+	case o.kind == shapes.Limit, o.kind == shapes.IOC:
+		o.kind = shapes.Market
+	case o.kind == shapes.PostOnly:
+		o.qty = 0
+	case o.kind == shapes.FOK && o.side == shapes.Buy:
+		o.px = math.MaxInt64
+	case o.kind == shapes.FOK:
+		o.px = -math.MaxInt64
+	}
 }

@@ -250,12 +250,15 @@ func FuzzBookCheckpoint(f *testing.F) {
 			t.Fatal(err)
 		}
 		for _, s := range c.books {
-			s.bookRules, s.mem = bookRules{match: true, quotes: true}, NewBudget(nil, MemoryDefault)
+			s.Use(bookRules{match: true, quotes: true}, NewBudget(nil, MemoryDefault))
 			for _, o := range events {
-				if err := s.reserve(); err != nil {
+				if err := s.MakeRoom(1); err != nil {
 					t.Fatal(err)
 				}
-				s.apply(&orderRecord{o.Kind, o.Side, false, o.Order, o.Prior, o.Px, o.Qty})
+				*s.Next() = orderRecord{kind: o.Kind, side: o.Side, id: o.Order, prior: o.Prior, px: o.Px, qty: o.Qty}
+				if err := s.flush(); err != nil {
+					t.Fatal(err)
+				}
 				s.requote()
 			}
 			s.unknown = 0

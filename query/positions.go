@@ -3,14 +3,13 @@ package query
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"math"
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/shapes"
 )
@@ -215,7 +214,8 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 		return nil, err
 	}
 	a := &p.empty
-	a.method, a.limit, a.px, a.qty, a.mem = o.Method, q.groups, px.scale, qty.scale, q.budget
+	a.rules = lotRules{IsFIFO: o.Method == FIFO, Limit: q.groups}
+	a.px, a.qty, a.mem = px.scale, qty.scale, q.budget
 	a.takerMask = -1
 	if o.Taker == "" && o.Maker == "" && q.resolver().IsOneAccount() {
 		a.takerMask, p.fields[3] = 0, p.fields[1]
@@ -272,13 +272,10 @@ func (p *positionRun) bindFee() (err error) {
 func (p *positionRun) newAccounts() (*accounts, error) {
 	a := p.empty
 	if p.o.Fee != "" {
-		a.fees = newFeeBook(a.mem, a.method, len(p.fields)-len(p.fee.fields), p.fee)
-		a.fees.memos = p.memoFees
+		a.fees = newFeeBook(len(p.fields)-len(p.fee.fields), p.fee)
+		a.fees.memos, a.rules.FeeFactor = p.memoFees, a.fees.factor
 	}
-	a.keys = keytable.New(2, nil, a.mem)
-	if a.helpers > 0 { // a sparse index for each shard would cost as much to build as it saves
-		a.keys = keytable.NewShard(2, nil, a.mem)
-	}
+	a.holdings = NewHoldings(a.rules, a.mem)
 	if p.o.Opening == nil {
 		return &a, nil
 	}
@@ -300,8 +297,7 @@ func (q *Query) optional(fields *[]string, name, byDefault string) int {
 
 // The accounts have their holdings.
 type accounts struct {
-	method     CostMethod
-	limit      int
+	rules      lotRules
 	instrument int // columns of the rows; -1 is none
 	maker      int
 	time       int
@@ -311,10 +307,7 @@ type accounts struct {
 	isFeed     bool  // the stream has a venue's order events, whose fills without an account are those of others
 	px, qty    uint8 // decimals
 	mem        *Budget
-	keys       *keytable.Table // numbers the pairs of account and instrument
-	shards     []holdingShard
-	helpers    int // other accounts of a shuffle, which hold back trades too
-	legs       legBatch
+	holdings   *Holdings
 	makerCodes translation // to accounts; nil unless makers are strings
 	makers     []int64     // of the current run
 	fees       *feeBook    // may be nil
@@ -326,19 +319,8 @@ type accounts struct {
 	secondCurrency map[uint64]bool // see keepSecondCurrencies
 }
 
-const legsMax = 512
-
-// A legBatch holds trades from the view of one party each.
-type legBatch struct {
-	n                   int
-	account, instrument [legsMax]uint64
-	px, qty             [legsMax]int64 // qty is negative for a sale
-	fee                 [legsMax]int64
-	ids                 [legsMax]uint32
-}
-
 func (a *accounts) add(r *Rows) error {
-	px, qty, side, b := r.Bits(0), r.Bits(1), a.side.read(r), &a.legs
+	px, qty, side, b := r.Bits(0), r.Bits(1), a.side.read(r), a.holdings
 	makers, err := a.makersOf(r)
 	if err != nil {
 		return err
@@ -362,12 +344,12 @@ func (a *accounts) add(r *Rows) error {
 		}
 		taker, hasMaker := r.vals[3][i]&a.takerMask, a.isTakerBuyer || (makers != nil && makers[i] != 0)
 		if taker != 0 || a.isTakerBuyer || (!hasMaker && !a.isFeed) {
-			b.add(taker, instrument, px[i], signed, a.fees.of(r, i))
+			b.Add(taker, instrument, px[i], signed, a.fees.of(r, i))
 		}
 		if hasMaker && signed != 0 {
-			b.add(makers[i], instrument, px[i], -signed, 0)
+			b.Add(makers[i], instrument, px[i], -signed, 0)
 		}
-		if b.n >= legsMax-1 {
+		if b.IsFull() {
 			if err := a.flush(); err != nil {
 				return err
 			}
@@ -397,89 +379,12 @@ func (a *accounts) signedQuantity(r *Rows, i int, side int64) (int64, error) {
 	return qty * (1 - 2*side), nil
 }
 
-func (b *legBatch) add(account, instrument, px, qty, fee int64) {
-	n := b.n
-	b.account[n], b.instrument[n], b.px[n], b.qty[n] = uint64(account), uint64(instrument), px, qty
-	b.fee[n] = fee
-	b.n++
-}
+// flush books the trades that wait.
+func (a *accounts) flush() error { return invalidIfTooLarge(a.holdings.Flush()) }
 
-// removeFees removes the legs without a quantity, once their holdings are found and their fees are booked.
-func (b *legBatch) removeFees() {
-	kept := 0
-	for i := range b.n {
-		if b.qty[i] != 0 {
-			b.px[kept], b.qty[kept], b.ids[kept] = b.px[i], b.qty[i], b.ids[i]
-			kept++
-		}
+func invalidIfTooLarge(err error) error {
+	if errors.Is(err, errTooLarge) {
+		return fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
-	b.n = kept
-}
-
-// find returns the indexes of at most legsMax holdings, and creates those that are new.
-func (a *accounts) find(accounts, instruments []uint64) ([]uint32, error) {
-	ids := a.legs.ids[:len(accounts)]
-	if err := a.keys.Insert([][]uint64{accounts, instruments}, ids); err != nil {
-		return nil, err
-	}
-	if a.keys.Len() > a.limit {
-		return nil, fmt.Errorf("%w: more than %d positions", ErrTooMany, a.limit)
-	}
-	for len(a.shards)*shardHoldings < a.keys.Len() {
-		holdings, err := budget.MakeDense[holding](a.mem, shardHoldings)
-		if err != nil {
-			return nil, err
-		}
-		a.shards = append(a.shards, holdingShard{holdings: (*[shardHoldings]holding)(holdings)})
-	}
-	return ids, nil
-}
-
-func (a *accounts) holding(id uint32) (*holding, *lotPool) {
-	s := &a.shards[id/shardHoldings]
-	return &s.holdings[id%shardHoldings], &s.lots
-}
-
-// flush passes the batch to the shards.
-func (a *accounts) flush() error {
-	b := &a.legs
-	if b.n == 0 {
-		return nil
-	}
-	ids, err := a.find(b.account[:b.n], b.instrument[:b.n])
-	if err != nil {
-		return err
-	}
-	for i := 0; i < b.n && a.fees != nil; i++ {
-		if err := a.fees.book(ids[i], b.px[i], b.qty[i], b.fee[i]); err != nil {
-			return err
-		}
-	}
-	if a.fees != nil {
-		b.removeFees()
-	}
-	buffers := len(a.shards) * (1 + a.helpers)
-	for i := b.scatter(a.shards, 0); i < b.n; i = b.scatter(a.shards, i) {
-		if err := a.shards[ids[i]/shardHoldings].makeRoom(a.mem, a.method, buffers); err != nil {
-			return err
-		}
-	}
-	b.n = 0
-	return nil
-}
-
-// scatter appends the legs from i on to their shards, and returns the first one whose shard is full.
-//
-//go:noinline
-func (b *legBatch) scatter(shards []holdingShard, i int) int {
-	for ; i < b.n; i++ {
-		s := &shards[b.ids[i]/shardHoldings]
-		n := len(s.pending)
-		if n == cap(s.pending) {
-			break
-		}
-		s.pending = s.pending[:n+1]
-		s.pending[n] = pendingLeg{b.px[i], b.qty[i], b.ids[i] % shardHoldings}
-	}
-	return i
+	return err
 }

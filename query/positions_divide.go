@@ -18,7 +18,7 @@ import (
 // divide returns the division of the fills. Its key has places among p.fields. A limit on the positions needs them in
 // one table.
 func (p *positionRun) divide(ctx context.Context) division {
-	if p.all.workersMax() == 1 || p.empty.limit < math.MaxInt32 || p.all.wholeRange("positions") != nil {
+	if p.all.workersMax() == 1 || p.empty.rules.Limit < math.MaxInt32 || p.all.wholeRange("positions") != nil {
 		return division{}
 	}
 	var key []int
@@ -77,7 +77,7 @@ func (p *positionRun) mergeShards(ctx context.Context, d division, whole *accoun
 		r.accounts.keepSecondCurrencies()
 		times.include(r.times)
 		total += len(r.ids)
-		lists = append(lists, sortedIDs{r.accounts.keys, r.ids})
+		lists = append(lists, sortedIDs{r.accounts.holdings.Keys(), r.ids})
 	}
 	if p.o.ByTime {
 		sorted, err := p.inTimeOrder(ctx, whole, times)
@@ -121,7 +121,7 @@ func (p *positionRun) openShards(x *shuffle) ([]bookedShard, error) {
 	shards := make([]bookedShard, x.shards)
 	return shards, x.eachShard(func(_, shard int) error {
 		own := *p
-		own.o.Opening, own.empty.helpers = &openings[shard], x.shards-1
+		own.o.Opening, own.empty.rules.Helpers = &openings[shard], x.shards-1
 		a, err := own.newAccounts()
 		shards[shard] = bookedShard{accounts: a, times: noTimes}
 		return err

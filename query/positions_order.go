@@ -347,7 +347,7 @@ func (r *reordering) timedLegs(a *accounts, run *Rows, snapshotOf func(i int) in
 }
 
 func (a *accounts) addLeg(l timedLeg) error {
-	if a.legs.add(l.account, l.instrument, l.px, l.qty, l.fee); a.legs.n == legsMax {
+	if a.holdings.Add(l.account, l.instrument, l.px, l.qty, l.fee); a.holdings.IsFull() {
 		return a.flush()
 	}
 	return nil

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/base/exact"
-	"example.com/ledger/shapes"
 )
 
 // finish books what is pending, and returns the holdings by key.
@@ -14,16 +14,18 @@ func (a *accounts) finish(withLots bool) ([]uint32, error) {
 	if err := a.flush(); err != nil {
 		return nil, err
 	}
-	for i := range a.shards {
-		if err := a.shards[i].finish(a.mem, a.method, withLots); err != nil {
-			return nil, err
-		}
+	lotBytes := int64(0)
+	if withLots {
+		lotBytes = budget.Footprint[Lot]()
+	}
+	if err := a.holdings.Finish(lotBytes); err != nil {
+		return nil, err
 	}
 	a.secondCurrency = map[uint64]bool{}
-	for id := 0; a.names != nil && id < a.keys.Len(); id++ {
-		a.secondCurrency[a.keys.Key(uint32(id))[1]] = true
+	for id := 0; a.names != nil && id < a.holdings.Keys().Len(); id++ {
+		a.secondCurrency[a.holdings.Keys().Key(uint32(id))[1]] = true
 	}
-	return a.keys.Sorted(nil)
+	return a.holdings.Keys().Sorted(nil)
 }
 
 // keepSecondCurrencies removes the other instruments from a.secondCurrency. It is no part of finish, because a caller's
@@ -54,7 +56,7 @@ func positionsOf(rows []uint32, withLots bool, find func(row uint32) (*accounts,
 				owners[i], ids[i] = find(row)
 			}
 			for i := range batch {
-				owners[i].prefetch(ids[i])
+				owners[i].holdings.Prefetch(ids[i])
 			}
 			for i := range batch {
 				if !yield(owners[i].position(ids[i], withLots)) {
@@ -66,24 +68,23 @@ func positionsOf(rows []uint32, withLots bool, find func(row uint32) (*accounts,
 }
 
 func (a *accounts) position(id uint32, withLots bool) Position {
-	key := a.keys.Key(id)
-	h, lots := a.holding(id)
+	key := a.holdings.Keys().Key(id)
+	t := a.holdings.TotalsOf(id)
 	p := Position{
-		Account: key[0], Instrument: key[1], Trades: h.trades,
-		Quantity: intValue(h.quantity, a.qty),
-		Cost:     intValue(h.cost, a.px+a.qty),
-		Realised: intValue(h.paid.Neg(), a.px+a.qty),
-		Bought:   intValue(h.traded[shapes.Buy].wide(), a.qty),
-		Sold:     intValue(h.traded[shapes.Sell].wide(), a.qty),
+		Account: key[0], Instrument: key[1], Trades: t.Trades,
+		Quantity: intValue(t.Quantity, a.qty),
+		Cost:     intValue(t.Cost, a.px+a.qty),
+		Realised: intValue(t.Realised, a.px+a.qty),
+		Bought:   intValue(t.Bought, a.qty),
+		Sold:     intValue(t.Sold, a.qty),
 	}
 	if withLots {
-		for l := range lots.all(h.lots) {
+		for l := range a.holdings.LotsOf(id) {
 			p.Lots = append(p.Lots, Lot{intValue(exact.Of(l.px), a.px), intValue(exact.Of(l.qty), a.qty)})
 		}
 	}
-	p.Realised.num.Add(p.Cost.num)
 	if a.fees != nil {
-		a.fees.complete(&p, id, a.px, a.qty)
+		a.fees.complete(&p, a.holdings.FeesOf(id), a.px, a.qty)
 	}
 	p.SecondCurrency = a.secondCurrency[p.Instrument]
 	return p
@@ -91,14 +92,6 @@ func (a *accounts) position(id uint32, withLots bool) Position {
 
 // readAhead is how many holdings are loaded into the cache together. In the order of their keys they lie scattered.
 const readAhead = 32
-
-// prefetch reads a holding. The compiler keeps the loads only because it cannot see that the caller ignores the sum.
-//
-//go:noinline
-func (a *accounts) prefetch(id uint32) uint64 {
-	h, _ := a.holding(id)
-	return a.keys.Key(id)[0] + h.quantity[0] + uint64(h.trades)
-}
 
 // WholeValue returns a number without decimals, such as an account or an instrument, as a Value.
 func WholeValue(n uint64) Value { return intValue(exact.Int{n}, 0) }

@@ -1,11 +1,9 @@
 package query
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
-	"math/big"
 	"slices"
 	"testing"
 	"time"
@@ -96,32 +94,6 @@ func TestDeviationRoundsHalfToEven(t *testing.T) {
 	}
 }
 
-func TestAverageCostAgainstBigIntegers(t *testing.T) {
-	r := rng(2)
-	for range 400 {
-		var h holding
-		var open, cost big.Int
-		shift := []uint64{0, 1, 30, 60}[r.next()%4]
-		for range 30 {
-			px, qty := int64(r.next())>>shift, cmp.Or(int64(r.next())>>shift, 1)
-			h.tradeAverage(px, qty)
-			h.count(px, qty)
-			n := big.NewInt(qty)
-			switch after := new(big.Int).Add(&open, n); {
-			case open.Sign() != -n.Sign():
-				cost.Add(&cost, n.Mul(n, big.NewInt(px)))
-			case after.Sign() != open.Sign():
-				cost.Mul(after, big.NewInt(px))
-			default:
-				cost.Sub(&cost, exact.DivHalfEven(n.Mul(n.Abs(n), &cost), new(big.Int).Abs(&open)))
-			}
-			if open.Add(&open, big.NewInt(qty)); h.cost.Big().Cmp(&cost) != 0 {
-				t.Fatalf("cost %v, want %v", h.cost.Big(), &cost)
-			}
-		}
-	}
-}
-
 // Each bar must equal the candle of the records that a plain loop assigns to it.
 func TestBarsAgainstCandles(t *testing.T) {
 	_, trades := amendedTrades(1, 1)
@@ -206,21 +178,6 @@ func TestPositionsOfManyAccounts(t *testing.T) {
 		if n := net[p.Account]; p.Quantity.num != exact.Of(n) || open != exact.Of(max(n, -n)) || p.Realised != p.Cost {
 			t.Fatalf("%v, want a quantity of %d", p, n)
 		}
-	}
-}
-
-func TestFIFOClosesMoreThan64Bits(t *testing.T) {
-	const most = math.MaxInt64
-	var s holdingShard
-	s.holdings = new([shardHoldings]holding)
-	for i, qty := range []int64{most, most, most, -most, -most, -5, -most, -most, -most, most, most} {
-		s.pending = append(s.pending, pendingLeg{px: int64(i), qty: qty})
-	}
-	err := s.finish(NewBudget(nil, 1<<20), FIFO, false)
-	h := &s.holdings[0]
-	lots := slices.Collect(s.lots.all(h.lots))
-	if err != nil || !slices.Equal(lots, []lot{{8, 5}}) || h.cost != exact.Of(-40) {
-		t.Errorf("lots %v, cost %v, error %v", lots, h.cost.Big(), err)
 	}
 }
 

@@ -49,3 +49,9 @@ func (l *PagedList[T]) Extend(mem *Budget, n int) error {
 	}
 	return nil
 }
+
+// PendingLimit returns how many records each of a number of buffers may hold back. Together they
+// take a small part of the 
+func PendingLimit(mem *Budget, buffers int) int {
+	return min(4096, int(min(1<<20, mem.Limit()>>9))/buffers)
+}

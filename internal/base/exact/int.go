@@ -139,3 +139,13 @@ func FromBig(z *big.Int) Int {
 }
 
 var maxUint64 = new(big.Int).SetUint64(^uint64(0))
+
+// AddProduct is AddMul without branches, which the signs of trades would mispredict.
+func (n *Int) AddProduct(a, b int64) {
+	hi, lo := bits.Mul64(uint64(a), uint64(b))
+	hi -= uint64(a>>63&b + b>>63&a)
+	sign := uint64(int64(hi) >> 63)
+	lo, carry := bits.Add64(n[0], lo, 0)
+	hi, carry = bits.Add64(n[1], hi, carry)
+	n[0], n[1], n[2] = lo, hi, n[2]+sign+carry
+}
