@@ -11,7 +11,9 @@ import (
 
 	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/base/idtable"
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/trading/book"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -117,7 +119,7 @@ func (q *Query) Books(ctx context.Context, o BookOptions) ([]Book, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, err := budget.Make[Book](r.q.budget, r.index.n)
+	out, err := budget.Make[Book](r.q.budget, r.index.Len)
 	if err != nil {
 		return nil, err
 	}
@@ -163,12 +165,12 @@ type bookReplay struct {
 	prior      int
 	flags      int
 	kind, side codeColumn
-	rules      bookRules
+	rules      book.Rules
 	px, qty    uint8                       // decimals
 	yield      func(BestQuote, error) bool // of Quotes
 	books      []*bookState
-	index      idTable[*bookState] // one book of each instrument
-	recent     [1024]*bookState    // a cache of index
+	index      idtable.Table[*bookState] // one book of each instrument
+	recent     [1024]*bookState          // a cache of index
 	zeros      []int64
 	priorCodes translation // to order ids
 	unresumed  *Query      // all records, if the checkpoint lacks the venues that they have
@@ -190,7 +192,7 @@ type bookState struct {
 	stream     int
 	seq        stream.Seq
 	time       int64
-	orderBook
+	book.Book
 }
 
 func compareInstruments(a, b *bookState) int {
@@ -243,12 +245,12 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 		return nil, err
 	}
 	asked, traded := has(roles.Client), has(roles.Trade)
-	r.rules = bookRules{left: o.Left, quotes: yield != nil,
-		match: o.Records == Requests || o.Records == RecordsBySchema && asked && !traded}
+	r.rules = book.Rules{Left: o.Left, Quotes: yield != nil,
+		Match: o.Records == Requests || o.Records == RecordsBySchema && asked && !traded}
 	if r.describe(); q.applies(o.Amendments) {
 		r.flags = q.optional(&r.fields, "", "flags")
 	}
-	if r.venue = -1; !r.rules.match && !o.IgnoreVenue {
+	if r.venue = -1; !r.rules.Match && !o.IgnoreVenue {
 		r.venue = q.optional(&r.fields, "", "venue")
 	}
 	if err := q.refuseIDsBeside(r.fields, 3, 4); err != nil {
@@ -258,7 +260,7 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 	if err := cmp.Or(checkCodes(r.side.Codes), checkCodes(r.kind.Codes)); err != nil {
 		return nil, err
 	}
-	if err = r.index.reserve(r.q.budget); err == nil && o.From != nil {
+	if err = r.index.Reserve(r.q.budget); err == nil && o.From != nil {
 		err = r.resume(o.From)
 	}
 	return r, err
@@ -288,7 +290,7 @@ func (r *bookReplay) run(ctx context.Context) error {
 // flush applies the pending records of all books.
 func (r *bookReplay) flush() error {
 	for _, s := range r.books {
-		if err := s.flush(); err != nil {
+		if err := s.Flush(); err != nil {
 			return err
 		}
 	}
@@ -326,17 +328,17 @@ func (r *bookReplay) add(rows *Rows) error {
 			}
 		}
 		rec := s.Next()
-		rec.id, rec.prior, rec.px, rec.qty = uint64(id[i]), r.priorCodes.of(uint64(prior[i])), px[i], qty[i]
-		rec.kind, rec.side = shapes.Kind(kind[i]), shapes.Side(min(uint64(side[i]), uint64(shapes.NoSide)))
-		if uint64(kind[i]) > math.MaxUint8 || flags[i]&amendmentBits != 0 && rec.kind == shapes.Execute {
-			rec.kind = 0
+		rec.ID, rec.Prior, rec.Px, rec.Qty = uint64(id[i]), r.priorCodes.of(uint64(prior[i])), px[i], qty[i]
+		rec.Kind, rec.Side = shapes.Kind(kind[i]), shapes.Side(min(uint64(side[i]), uint64(shapes.NoSide)))
+		if uint64(kind[i]) > math.MaxUint8 || flags[i]&amendmentBits != 0 && rec.Kind == shapes.Execute {
+			rec.Kind = 0
 		}
-		rec.unpriced = len(r.unpriced) > 0 && r.unpriced[i]
-		if rec.unpriced {
-			rec.takeAnyPrice()
+		rec.Unpriced = len(r.unpriced) > 0 && r.unpriced[i]
+		if rec.Unpriced {
+			rec.TakeAnyPrice()
 		}
 		s.stream, s.seq, s.time, r.latest = rows.Stream(i), rows.Seq(i), ts[i], max(r.latest, ts[i])
-		if r.rules.quotes {
+		if r.rules.Quotes {
 			if err := r.quote(s); err != nil {
 				return err
 			}
@@ -364,8 +366,8 @@ func (r *bookReplay) cached(instrument, venue uint64) **bookState {
 
 // book returns a book with room for a pending record. It creates a missing book.
 func (r *bookReplay) book(instrument, venue uint64) (s *bookState, err error) {
-	slot, _ := r.index.find(instrument)
-	if s = slot.value.onVenue(venue); s == nil {
+	slot, _ := r.index.Find(instrument)
+	if s = slot.Value.onVenue(venue); s == nil {
 		s = &bookState{instrument: instrument, venue: venue}
 		if err := cmp.Or(r.q.budget.Reserve(budget.Footprint[bookState]()), r.addBook(s)); err != nil {
 			return nil, err
@@ -380,19 +382,19 @@ func (r *bookReplay) addBook(s *bookState) error {
 		return fmt.Errorf("%w: more than %d books", ErrTooMany, r.q.groups)
 	}
 	s.Use(r.rules, r.q.budget)
-	slot, i := r.index.find(s.instrument)
-	if first := slot.value; first != nil {
+	slot, i := r.index.Find(s.instrument)
+	if first := slot.Value; first != nil {
 		s.sibling, first.sibling = first.sibling, s
 	} else {
-		slot.value, s.sibling = s, s
-		r.index.set(i, s.instrument, 1)
+		slot.Value, s.sibling = s, s
+		r.index.Set(i, s.instrument, 1)
 	}
-	return cmp.Or(r.index.reserve(r.q.budget), budget.Append(r.q.budget, &r.books, s))
+	return cmp.Or(r.index.Reserve(r.q.budget), budget.Append(r.q.budget, &r.books, s))
 }
 
-func (r *bookReplay) level(t priceLevel) BookLevel {
-	if t.orders == 0 {
+func (r *bookReplay) level(t book.Level) BookLevel {
+	if t.Orders == 0 {
 		return BookLevel{Price: Value{scale: r.px, digits: r.px}, Quantity: intValue(exact.Int{}, r.qty)}
 	}
-	return BookLevel{Price: intValue(exact.Of(t.px), r.px), Quantity: intValue(t.qty, r.qty), Orders: t.orders}
+	return BookLevel{Price: intValue(exact.Of(t.Px), r.px), Quantity: intValue(t.Qty, r.qty), Orders: t.Orders}
 }

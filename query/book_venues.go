@@ -7,6 +7,7 @@ import (
 	"math"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/trading/book"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -39,16 +40,16 @@ func (s *bookState) onVenue(venue uint64) *bookState {
 // consolidate returns the sum of an instrument's books.
 func (r *bookReplay) consolidate(first *bookState) (Book, error) {
 	sum, last := Book{Instrument: first.instrument}, first
-	var books []*orderBook
+	var books []*book.Book
 	for s := range first.venues {
-		books = append(books, &s.orderBook)
+		books = append(books, &s.Book)
 		sum.Venues++
-		sum.Unknown += s.unknown
+		sum.Unknown += s.Unknown
 		if s.stream == last.stream && s.seq > last.seq || s.stream != last.stream && s.time > last.time {
 			last = s
 		}
 	}
-	sides, err := Depth(books, r.o.Depth, r.q.budget)
+	sides, err := book.Depth(books, r.o.Depth, r.q.budget)
 	sum.Stream, sum.Seq, sum.Time = last.stream, last.seq, last.time
 	if err == nil {
 		sum.Bids, err = r.levels(sides[shapes.Buy])
@@ -60,19 +61,19 @@ func (r *bookReplay) consolidate(first *bookState) (Book, error) {
 }
 
 // levels converts the levels of one side, and releases them.
-func (r *bookReplay) levels(side []priceLevel) (levels []BookLevel, err error) {
+func (r *bookReplay) levels(side []book.Level) (levels []BookLevel, err error) {
 	if levels, err = budget.Grow(r.q.budget, levels, len(side)); err != nil {
 		return nil, err
 	}
 	for _, l := range side {
 		levels = append(levels, r.level(l))
 	}
-	r.q.budget.Release(int64(cap(side)) * budget.Footprint[priceLevel]())
+	r.q.budget.Release(int64(cap(side)) * budget.Footprint[book.Level]())
 	return levels, nil
 }
 
 // bestOfVenues returns the best levels of all books of the instrument together.
-func (s *bookState) bestOfVenues() (best [2]priceLevel, err error) {
+func (s *bookState) bestOfVenues() (best [2]book.Level, err error) {
 	for b := range s.venues {
 		if err := b.AddBest(&best); err != nil {
 			return best, err
@@ -83,17 +84,17 @@ func (s *bookState) bestOfVenues() (best [2]priceLevel, err error) {
 
 // requoteVenues applies the pending record of one of an instrument's books. It returns the best levels
 // of all of them, and reports whether these changed.
-func (s *bookState) requoteVenues() (best [2]priceLevel, changed bool, err error) {
+func (s *bookState) requoteVenues() (best [2]book.Level, changed bool, err error) {
 	if s.sibling == s {
-		err = s.flush()
-		changed = err == nil && s.requote()
-		return s.best, changed, err
+		err = s.Flush()
+		changed = err == nil && s.Requote()
+		return s.Best, changed, err
 	}
 	before, err := s.bestOfVenues()
 	if err == nil {
-		err = s.flush()
+		err = s.Flush()
 	}
-	if err != nil || !s.requote() {
+	if err != nil || !s.Requote() {
 		return before, false, err
 	}
 	best, err = s.bestOfVenues()
@@ -113,8 +114,8 @@ func (r *bookReplay) assignVenues(ctx context.Context, all Query) error {
 		}
 		venues := rows.Bits(0)
 		for i, instrument := range r.optionalBits(rows, instruments) {
-			slot, _ := r.index.find(uint64(instrument))
-			s, included := slot.value, rows.Seq(i) < r.next[rows.Stream(i)]
+			slot, _ := r.index.Find(uint64(instrument))
+			s, included := slot.Value, rows.Seq(i) < r.next[rows.Stream(i)]
 			if s == nil {
 				continue
 			}

@@ -62,7 +62,7 @@ func cloneBooks(books []*bookState) []*bookState {
 	for i, s := range books {
 		c := *s
 		c.sibling = nil
-		c.orderBook = s.Clone()
+		c.Book = s.Clone()
 		all[i] = &c
 	}
 	return all

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/trading/book"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -152,7 +153,7 @@ func (s *bookState) encode(b []byte) []byte {
 	}
 	tick, lot = max(tick, 1), max(lot, 1)
 	used := s.UsedIDs()
-	b = appendUvarints(b, s.instrument, uint64(s.stream), uint64(s.seq), uint64(s.time), uint64(s.unknown),
+	b = appendUvarints(b, s.instrument, uint64(s.stream), uint64(s.seq), uint64(s.time), uint64(s.Unknown),
 		tick, lot, uint64(len(used)), uint64(len(orders)))
 	previous := uint64(0)
 	for _, id := range used {
@@ -203,10 +204,10 @@ func (d *bookDecoder) book(next []stream.Position) *bookState {
 	s := &bookState{instrument: d.unsigned()}
 	snapshot := d.unsigned()
 	s.stream, s.seq, s.time = int(snapshot), stream.Seq(d.unsigned()), int64(d.unsigned())
-	s.unknown = int64(d.unsigned())
+	s.Unknown = int64(d.unsigned())
 	tick, lot, used, orders := d.unsigned(), d.unsigned(), d.unsigned(), d.unsigned()
 	d.require(snapshot < uint64(len(next)) && s.seq < next[snapshot].Seq, "a record beyond its end")
-	d.require(s.unknown >= 0 && tick > 0 && lot > 0 && max(used, orders) <= uint64(len(d.data)), "an invalid header")
+	d.require(s.Unknown >= 0 && tick > 0 && lot > 0 && max(used, orders) <= uint64(len(d.data)), "an invalid header")
 	var ids []uint64
 	if d.err = cmp.Or(d.err, d.mem.Reserve(budget.Footprint[bookState]())); d.err == nil {
 		ids, d.err = budget.Make[uint64](d.mem, int(used))
@@ -222,7 +223,7 @@ func (d *bookDecoder) book(next []stream.Position) *bookState {
 	for n := uint64(0); n < orders && d.err == nil; n++ {
 		id, px = id+uint64(d.signed()), px+d.signed()
 		sized := d.unsigned()
-		o := RestingOrder{ID: id, Side: shapes.Side(sized % 2), Px: px * int64(tick), Qty: int64(sized / 2 * lot)}
+		o := book.Order{ID: id, Side: shapes.Side(sized % 2), Px: px * int64(tick), Qty: int64(sized / 2 * lot)}
 		isNew, err := s.RestoreOrder(o, d.mem)
 		d.err = cmp.Or(d.err, err)
 		d.require(isNew, "an order twice")

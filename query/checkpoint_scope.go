@@ -25,7 +25,7 @@ func (r *bookReplay) describe() {
 	r.scope.Through, r.end = math.MaxInt64, math.MaxUint64
 	r.scope.Fields = strings.TrimSpace(FieldChanges(r.q.snapshots()[0]) + " " + r.q.resolver().Rules())
 	r.scope.Options = fmt.Sprintf("fields=%s requests=%t left=%d amendments=%t", strings.Join(r.fields, ","),
-		r.rules.match, r.rules.left, r.q.applies(r.o.Amendments))
+		r.rules.Match, r.rules.Left, r.q.applies(r.o.Amendments))
 	if r.o.IgnoreVenue {
 		r.scope.Options += " ignore_venue=true"
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/trading/lots"
 	"example.com/ledger/stream"
 )
 
@@ -74,7 +75,7 @@ func (a *accounts) open(o *Opening) error {
 }
 
 // inUnits returns a position in the decimals of the fields. fits is false if a value has more, or is too large.
-func (a *accounts) inUnits(p *Position) (t Totals, open []lot, fits bool) {
+func (a *accounts) inUnits(p *Position) (t lots.Totals, open []lots.Lot, fits bool) {
 	fits = true
 	units := func(v Value, scale uint8) exact.Int {
 		n, ok := v.scaled(scale)
@@ -87,10 +88,10 @@ func (a *accounts) inUnits(p *Position) (t Totals, open []lot, fits bool) {
 		return n
 	}
 	money := a.px + a.qty
-	t = Totals{Quantity: units(p.Quantity, a.qty), Bought: units(p.Bought, a.qty), Sold: units(p.Sold, a.qty),
+	t = lots.Totals{Quantity: units(p.Quantity, a.qty), Bought: units(p.Bought, a.qty), Sold: units(p.Sold, a.qty),
 		Cost: units(p.Cost, money), Realised: units(p.Realised, money), Trades: p.Trades}
 	for i := 0; i < len(p.Lots) && a.rules.IsFIFO; i++ {
-		open = append(open, lot{px: narrow(p.Lots[i].Price, a.px), qty: narrow(p.Lots[i].Quantity, a.qty)})
+		open = append(open, lots.Lot{Px: narrow(p.Lots[i].Price, a.px), Qty: narrow(p.Lots[i].Quantity, a.qty)})
 	}
 	return t, open, fits
 }

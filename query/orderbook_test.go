@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/trading/book"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -250,18 +251,18 @@ func FuzzBookCheckpoint(f *testing.F) {
 			t.Fatal(err)
 		}
 		for _, s := range c.books {
-			s.Use(bookRules{match: true, quotes: true}, NewBudget(nil, MemoryDefault))
+			s.Use(book.Rules{Match: true, Quotes: true}, NewBudget(nil, MemoryDefault))
 			for _, o := range events {
 				if err := s.MakeRoom(1); err != nil {
 					t.Fatal(err)
 				}
-				*s.Next() = orderRecord{kind: o.Kind, side: o.Side, id: o.Order, prior: o.Prior, px: o.Px, qty: o.Qty}
-				if err := s.flush(); err != nil {
+				*s.Next() = book.Record{Kind: o.Kind, Side: o.Side, ID: o.Order, Prior: o.Prior, Px: o.Px, Qty: o.Qty}
+				if err := s.Flush(); err != nil {
 					t.Fatal(err)
 				}
-				s.requote()
+				s.Requote()
 			}
-			s.unknown = 0
+			s.Unknown = 0
 		}
 		first, _ := json.Marshal(c)
 		c, err = ParseBookCheckpoint(first, nil)

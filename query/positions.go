@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/trading/lots"
 	"example.com/ledger/shapes"
 )
 
@@ -214,7 +215,7 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 		return nil, err
 	}
 	a := &p.empty
-	a.rules = lotRules{IsFIFO: o.Method == FIFO, Limit: q.groups}
+	a.rules = lots.Rules{IsFIFO: o.Method == FIFO, Limit: q.groups}
 	a.px, a.qty, a.mem = px.scale, qty.scale, q.budget
 	a.takerMask = -1
 	if o.Taker == "" && o.Maker == "" && q.resolver().IsOneAccount() {
@@ -275,7 +276,7 @@ func (p *positionRun) newAccounts() (*accounts, error) {
 		a.fees = newFeeBook(len(p.fields)-len(p.fee.fields), p.fee)
 		a.fees.memos, a.rules.FeeFactor = p.memoFees, a.fees.factor
 	}
-	a.holdings = NewHoldings(a.rules, a.mem)
+	a.holdings = lots.New(a.rules, a.mem)
 	if p.o.Opening == nil {
 		return &a, nil
 	}
@@ -297,7 +298,7 @@ func (q *Query) optional(fields *[]string, name, byDefault string) int {
 
 // The accounts have their holdings.
 type accounts struct {
-	rules      lotRules
+	rules      lots.Rules
 	instrument int // columns of the rows; -1 is none
 	maker      int
 	time       int
@@ -307,7 +308,7 @@ type accounts struct {
 	isFeed     bool  // the stream has a venue's order events, whose fills without an account are those of others
 	px, qty    uint8 // decimals
 	mem        *Budget
-	holdings   *Holdings
+	holdings   *lots.Holdings
 	makerCodes translation // to accounts; nil unless makers are strings
 	makers     []int64     // of the current run
 	fees       *feeBook    // may be nil
@@ -383,7 +384,7 @@ func (a *accounts) signedQuantity(r *Rows, i int, side int64) (int64, error) {
 func (a *accounts) flush() error { return invalidIfTooLarge(a.holdings.Flush()) }
 
 func invalidIfTooLarge(err error) error {
-	if errors.Is(err, errTooLarge) {
+	if errors.Is(err, lots.ErrTooLarge) {
 		return fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	return err

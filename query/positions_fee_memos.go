@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/trading/lots"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -228,7 +229,7 @@ func (f memoFees) divide(fee int64, fills []*chainLink) {
 	}
 	rest := exact.Of(fee)
 	for _, l := range fills {
-		share := takeShare(&rest, weight(l), whole)
+		share := lots.TakeShare(&rest, weight(l), whole)
 		part, _ := share.Int64() // it is at most the fee
 		f[l.place()] += part
 		whole -= weight(l)

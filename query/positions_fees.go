@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/trading/lots"
 )
 
 // Fees are those of a Position, in the units of their field. They have its decimals, and at least 8.
@@ -98,18 +99,18 @@ func (a *accounts) openFees(id uint32, p *Position) error {
 	if !a.rules.IsFIFO {
 		open, fees = []Lot{{Quantity: p.Quantity}}, []Value{given.Open}
 	}
-	totals := FeeTotals{Paid: units(given.Paid, b.scale, feeBits), Realised: units(given.Realised, b.scale, feeBits)}
+	totals := lots.FeeTotals{Paid: units(given.Paid, b.scale, feeBits), Realised: units(given.Realised, b.scale, feeBits)}
 	rest := units(given.Open, b.scale, feeBits)
 	for i, l := range open {
 		size := int64(units(l.Quantity, qty, 63)[0])
-		opened := feeLot{lot: lot{px: int64(units(l.Price, px, 64)[0]), qty: max(size, -size)}}
+		opened := lots.FeeLot{Lot: lots.Lot{Px: int64(units(l.Price, px, 64)[0]), Qty: max(size, -size)}}
 		if i < len(fees) {
-			opened.fee = units(fees[i], b.scale, feeBits)
+			opened.Fee = units(fees[i], b.scale, feeBits)
 		}
 		if size == 0 {
 			continue
 		}
-		rest.Add(opened.fee.Neg())
+		rest.Add(opened.Fee.Neg())
 		totals.Lots = append(totals.Lots, opened)
 	}
 	if !fits || rest.Sign() != 0 {
@@ -120,16 +121,16 @@ func (a *accounts) openFees(id uint32, p *Position) error {
 }
 
 // complete adds the fees to a position. Its lots are listed again, because those of one price can differ in their fees.
-func (b *feeBook) complete(p *Position, h FeeTotals, px, qty uint8) {
+func (b *feeBook) complete(p *Position, h lots.FeeTotals, px, qty uint8) {
 	withLots := len(p.Lots) > 0
 	p.Fees = &Fees{Paid: intValue(h.Paid, b.scale), Realised: intValue(h.Realised, b.scale)}
 	p.Lots = nil
 	var open exact.Int
 	for _, l := range h.Lots {
-		open.Add(l.fee)
+		open.Add(l.Fee)
 		if withLots {
-			p.Lots = append(p.Lots, Lot{intValue(exact.Of(l.px), px), intValue(exact.Of(l.qty), qty)})
-			p.Fees.Lots = append(p.Fees.Lots, intValue(l.fee, b.scale))
+			p.Lots = append(p.Lots, Lot{intValue(exact.Of(l.Px), px), intValue(exact.Of(l.Qty), qty)})
+			p.Fees.Lots = append(p.Fees.Lots, intValue(l.Fee, b.scale))
 		}
 	}
 	p.Fees.Open = intValue(open, b.scale)

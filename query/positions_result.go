@@ -80,7 +80,7 @@ func (a *accounts) position(id uint32, withLots bool) Position {
 	}
 	if withLots {
 		for l := range a.holdings.LotsOf(id) {
-			p.Lots = append(p.Lots, Lot{intValue(exact.Of(l.px), a.px), intValue(exact.Of(l.qty), a.qty)})
+			p.Lots = append(p.Lots, Lot{intValue(exact.Of(l.Px), a.px), intValue(exact.Of(l.Qty), a.qty)})
 		}
 	}
 	if a.fees != nil {

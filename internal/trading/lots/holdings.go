@@ -1,4 +1,4 @@
-package query
+package lots
 
 import (
 	"fmt"
@@ -7,8 +7,8 @@ import (
 	"example.com/ledger/internal/base/keytable"
 )
 
-// lotRules say how Holdings book their trades.
-type lotRules struct {
+// Rules say how Holdings book their trades.
+type Rules struct {
 	IsFIFO    bool  // otherwise a trade closes at the average cost
 	Limit     int   // of the number of holdings
 	Helpers   int   // the other Holdings of a parallel run, which hold back trades too
@@ -17,7 +17,7 @@ type lotRules struct {
 
 // Holdings are the positions of accounts in instruments.
 type Holdings struct {
-	rules  lotRules
+	rules  Rules
 	mem    *budget.Budget
 	keys   *keytable.Table // numbers the pairs of account and instrument
 	shards []holdingShard
@@ -25,8 +25,8 @@ type Holdings struct {
 	fees   *feeLots // may be nil
 }
 
-// NewHoldings returns Holdings without positions.
-func NewHoldings(rules lotRules, mem *budget.Budget) *Holdings {
+// New returns Holdings without positions.
+func New(rules Rules, mem *budget.Budget) *Holdings {
 	hs := &Holdings{rules: rules, mem: mem, keys: keytable.New(2, nil, mem)}
 	if rules.Helpers > 0 { // a sparse index for each shard would cost as much to build as it saves
 		hs.keys = keytable.NewShard(2, nil, mem)

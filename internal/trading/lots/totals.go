@@ -1,4 +1,4 @@
-package query
+package lots
 
 import (
 	"iter"
@@ -18,7 +18,7 @@ type Totals struct {
 
 // Open adds a holding with an earlier position, and returns its number. With FIFO, the position needs its open lots.
 // ok is false if the holding exists, or if the totals do not fit the lots.
-func (hs *Holdings) Open(account, instrument uint64, t Totals, open []lot) (id uint32, ok bool, _ error) {
+func (hs *Holdings) Open(account, instrument uint64, t Totals, open []Lot) (id uint32, ok bool, _ error) {
 	known := hs.keys.Len()
 	ids, err := hs.find([]uint64{account}, []uint64{instrument})
 	if err != nil || hs.keys.Len() == known {
@@ -38,12 +38,12 @@ func (hs *Holdings) Open(account, instrument uint64, t Totals, open []lot) (id u
 	var quantity, cost exact.Int
 	sign := int64(h.quantity.Sign())
 	for _, l := range open {
-		if l.qty <= 0 || sign == 0 {
+		if l.Qty <= 0 || sign == 0 {
 			return 0, false, nil
 		}
-		quantity.AddInt(sign * l.qty)
-		cost.AddProduct(l.px, sign*l.qty)
-		pool.push(&h.lots, l.px, l.qty)
+		quantity.AddInt(sign * l.Qty)
+		cost.AddProduct(l.Px, sign*l.Qty)
+		pool.push(&h.lots, l.Px, l.Qty)
 	}
 	h.cost = exact.Int{} // the lots have it
 	return ids[0], ok && quantity == t.Quantity && cost == t.Cost, nil
@@ -69,7 +69,7 @@ func (hs *Holdings) TotalsOf(id uint32) Totals {
 }
 
 // LotsOf yields the open lots of a holding, oldest first, after Finish.
-func (hs *Holdings) LotsOf(id uint32) iter.Seq[lot] {
+func (hs *Holdings) LotsOf(id uint32) iter.Seq[Lot] {
 	h, pool := hs.holding(id)
 	return pool.all(h.lots)
 }

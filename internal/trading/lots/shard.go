@@ -1,4 +1,4 @@
-package query
+package lots
 
 import (
 	"math"
@@ -94,11 +94,11 @@ func (s *holdingShard) prefetch() {
 	}
 	if int(s.lots.used) < 2*chunkLots*len(s.pending) {
 		for i := uint32(0); i < s.lots.used; i += chunkLots {
-			sum += s.lots.at(i).qty
+			sum += s.lots.at(i).Qty
 		}
 	} else {
 		for i := range s.holdings {
-			sum += s.lots.at(s.holdings[i].lots.head).qty + s.lots.at(s.holdings[i].lots.tail).qty
+			sum += s.lots.at(s.holdings[i].lots.head).Qty + s.lots.at(s.holdings[i].lots.tail).Qty
 		}
 	}
 	s.touched = sum
@@ -116,7 +116,7 @@ func (s *holdingShard) finish(mem *budget.Budget, isFIFO bool, lotBytes int64) e
 		h := &s.holdings[i]
 		h.closed = s.lots.take(&h.lots, h.closed)
 		for l := range s.lots.all(h.lots) {
-			h.cost.AddProduct(l.px, int64(h.quantity.Sign())*l.qty)
+			h.cost.AddProduct(l.Px, int64(h.quantity.Sign())*l.Qty)
 			lots++
 		}
 	}

@@ -1,16 +1,18 @@
-package query
+package book
 
 import (
 	"math/bits"
 	"slices"
+
+	"example.com/ledger/internal/base/idtable"
 )
 
 // An idSet is a set of ids that mostly arrive in rising order. An id is a member if it is in
 // exactly one of rising and flipped.
 type idSet struct {
 	rising  []uint64
-	highest uint64            // the last of rising, or 0
-	flipped idTable[struct{}] // bitmaps of 64 ids, none above highest
+	highest uint64                  // the last of rising, or 0
+	flipped idtable.Table[struct{}] // bitmaps of 64 ids, none above highest
 }
 
 func (s *idSet) has(id uint64) bool {
@@ -38,11 +40,11 @@ func containsSorted(ids []uint64, id uint64) bool {
 }
 
 func (s *idSet) isFlipped(id uint64) bool {
-	if s.flipped.n == 0 {
+	if s.flipped.Len == 0 {
 		return false
 	}
-	word, _ := s.flipped.find(id / 64)
-	return word.amount>>(id%64)&1 != 0
+	word, _ := s.flipped.Find(id / 64)
+	return word.Amount>>(id%64)&1 != 0
 }
 
 // flip adds an id that is not a member, or removes one that is.
@@ -51,16 +53,16 @@ func (s *idSet) flip(id uint64) {
 		s.rising, s.highest = append(s.rising, id), id
 		return
 	}
-	word, i := s.flipped.find(id / 64)
-	s.flipped.set(i, id/64, word.amount^1<<(id%64))
+	word, i := s.flipped.Find(id / 64)
+	s.flipped.Set(i, id/64, word.Amount^1<<(id%64))
 }
 
 // sorted returns the members.
 func (s *idSet) sorted() []uint64 {
 	ids := slices.DeleteFunc(slices.Clone(s.rising), s.isFlipped)
-	for word := range s.flipped.all {
-		for rest := uint64(word.amount); rest != 0; rest &= rest - 1 {
-			if id := word.id*64 + uint64(bits.TrailingZeros64(rest)); s.has(id) {
+	for word := range s.flipped.All {
+		for rest := uint64(word.Amount); rest != 0; rest &= rest - 1 {
+			if id := word.ID*64 + uint64(bits.TrailingZeros64(rest)); s.has(id) {
 				ids = append(ids, id)
 			}
 		}

@@ -1,4 +1,4 @@
-package query
+package lots
 
 import (
 	"cmp"
@@ -48,7 +48,7 @@ func TestFIFOClosesMoreThan64Bits(t *testing.T) {
 	err := s.finish(budget.New(nil, 1<<20), true, 0)
 	h := &s.holdings[0]
 	lots := slices.Collect(s.lots.all(h.lots))
-	if err != nil || !slices.Equal(lots, []lot{{8, 5}}) || h.cost != exact.Of(-40) {
+	if err != nil || !slices.Equal(lots, []Lot{{8, 5}}) || h.cost != exact.Of(-40) {
 		t.Errorf("lots %v, cost %v, error %v", lots, h.cost.Big(), err)
 	}
 }

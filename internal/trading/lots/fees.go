@@ -1,4 +1,4 @@
-package query
+package lots
 
 import (
 	"errors"
@@ -8,8 +8,8 @@ import (
 	"example.com/ledger/internal/base/exact"
 )
 
-// errTooLarge is the error about a position of 2^63 or more, whose fees are averaged.
-var errTooLarge = errors.New("a position is too large to average its fees")
+// ErrTooLarge is the error about a position of 2^63 or more, whose fees are averaged.
+var ErrTooLarge = errors.New("a position is too large to average its fees")
 
 // feeLots follow the lots of each holding a second time, with their fees. Keeping those in the holdings would slow
 // down every query that does not ask for them.
@@ -21,16 +21,16 @@ type feeLots struct {
 }
 
 type feeHolding struct {
-	lots           []feeLot // from first on; with AverageCost at most one
+	lots           []FeeLot // from first on; with AverageCost at most one
 	first          int
 	short          bool
 	paid, realised exact.Int
 }
 
-// A feeLot is an open quantity with its share of the fees.
-type feeLot struct {
-	lot
-	fee exact.Int
+// A FeeLot is an open quantity with its share of the fees.
+type FeeLot struct {
+	Lot
+	Fee exact.Int
 }
 
 // holding returns the fees of a holding. Holdings are numbered in the order in which they appear.
@@ -44,8 +44,8 @@ func (b *feeLots) holding(id uint32) (_ *feeHolding, err error) {
 	return &b.holdings[id], nil
 }
 
-// takeShare removes part/whole of a fee, and returns it.
-func takeShare(fee *exact.Int, part, whole int64) exact.Int {
+// TakeShare removes part/whole of a fee, and returns it.
+func TakeShare(fee *exact.Int, part, whole int64) exact.Int {
 	share := *fee
 	if part == whole {
 		*fee = exact.Int{}
@@ -69,33 +69,33 @@ func (b *feeLots) book(id uint32, px, qty, stored int64) error {
 	left := size
 	for left > 0 && h.first < len(h.lots) && h.short != isSale {
 		oldest := &h.lots[h.first]
-		closed := min(left, oldest.qty)
-		h.realised.Add(takeShare(&oldest.fee, closed, oldest.qty))
+		closed := min(left, oldest.Qty)
+		h.realised.Add(TakeShare(&oldest.Fee, closed, oldest.Qty))
 		left -= closed
-		oldest.qty -= closed
-		if oldest.qty == 0 {
+		oldest.Qty -= closed
+		if oldest.Qty == 0 {
 			h.first++
 		}
 	}
-	h.realised.Add(takeShare(&fee, size-left, size))
+	h.realised.Add(TakeShare(&fee, size-left, size))
 	if left == 0 {
 		return nil
 	}
 	h.short = isSale
-	return b.push(h, feeLot{lot{px, left}, fee})
+	return b.push(h, FeeLot{Lot{px, left}, fee})
 }
 
-func (b *feeLots) push(h *feeHolding, l feeLot) (err error) {
+func (b *feeLots) push(h *feeHolding, l FeeLot) (err error) {
 	if 2*h.first >= len(h.lots) {
 		h.lots, h.first = h.lots[:copy(h.lots, h.lots[h.first:])], 0
 	}
 	if !b.isFIFO && len(h.lots) > 0 {
 		all := &h.lots[0]
-		if all.qty > math.MaxInt64-l.qty {
-			return errTooLarge
+		if all.Qty > math.MaxInt64-l.Qty {
+			return ErrTooLarge
 		}
-		all.qty += l.qty
-		all.fee.Add(l.fee)
+		all.Qty += l.Qty
+		all.Fee.Add(l.Fee)
 		return nil
 	}
 	if h.lots, err = budget.Grow(b.mem, h.lots, 1); err != nil {
@@ -108,7 +108,7 @@ func (b *feeLots) push(h *feeHolding, l feeLot) (err error) {
 // FeeTotals are the fees of a holding.
 type FeeTotals struct {
 	Paid, Realised exact.Int
-	Lots           []feeLot // with the average cost, at most one
+	Lots           []FeeLot // with the average cost, at most one
 }
 
 // FeesOf returns the fees of a holding, if the rules have any.

@@ -1,4 +1,4 @@
-package query
+package lots
 
 import (
 	"fmt"
@@ -8,9 +8,9 @@ import (
 	"example.com/ledger/internal/base/budget"
 )
 
-// A lot is a quantity at one price; the holding knows its direction.
+// A Lot is a quantity at one price; the holding knows its direction.
 // A lot is an open quantity at one price. The quantity is above 0: the holding has the direction.
-type lot struct{ px, qty int64 }
+type Lot struct{ Px, Qty int64 }
 
 // A lotQueue has the indexes of a holding's oldest and newest lot. Both are 0 if it is empty.
 type lotQueue struct{ head, tail uint32 }
@@ -24,7 +24,7 @@ const pageLots = 512
 
 // A lotPool stores queues as linked chunks. Chunk 0 is unused.
 type lotPool struct {
-	pages []*[pageLots]lot
+	pages []*[pageLots]Lot
 	used  uint32 // index of the highest chunk
 	free  uint32 // index of the first free chunk, or 0
 }
@@ -36,17 +36,17 @@ func (p *lotPool) reserve(mem *budget.Budget, n int) error {
 		return fmt.Errorf("%w: more than %d open lots", budget.ErrTooMany, p.used)
 	}
 	for int64(len(p.pages))*pageLots < need {
-		if err := mem.Reserve(pageLots * budget.Footprint[lot]()); err != nil {
+		if err := mem.Reserve(pageLots * budget.Footprint[Lot]()); err != nil {
 			return err
 		}
-		p.pages = append(p.pages, new([pageLots]lot))
+		p.pages = append(p.pages, new([pageLots]Lot))
 	}
 	return nil
 }
 
-func (p *lotPool) at(i uint32) *lot { return &p.pages[i/pageLots][i%pageLots] }
+func (p *lotPool) at(i uint32) *Lot { return &p.pages[i/pageLots][i%pageLots] }
 
-func (p *lotPool) link(i uint32) *int64 { return &p.at(i | (chunkLots - 1)).px }
+func (p *lotPool) link(i uint32) *int64 { return &p.at(i | (chunkLots - 1)).Px }
 
 func endsChunk(i uint32) bool { return i%chunkLots == chunkLots-2 }
 
@@ -71,8 +71,8 @@ func (p *lotPool) push(q *lotQueue, px, qty int64) {
 	case q.head == 0:
 		q.head = p.newChunk()
 		q.tail = q.head
-	case last.px == px && last.qty <= math.MaxInt64-qty:
-		last.qty += qty
+	case last.Px == px && last.Qty <= math.MaxInt64-qty:
+		last.Qty += qty
 		return
 	case endsChunk(q.tail):
 		i := p.newChunk()
@@ -81,7 +81,7 @@ func (p *lotPool) push(q *lotQueue, px, qty int64) {
 	default:
 		q.tail++
 	}
-	*p.at(q.tail) = lot{px, qty}
+	*p.at(q.tail) = Lot{px, qty}
 }
 
 // take removes qty from the oldest lots, and returns the part that exceeds them.
@@ -89,11 +89,11 @@ func (p *lotPool) take(q *lotQueue, qty int64) int64 {
 	for q.head != 0 {
 		i := q.head
 		l := p.at(i)
-		if l.qty > qty {
-			l.qty -= qty
+		if l.Qty > qty {
+			l.Qty -= qty
 			return 0
 		}
-		qty -= l.qty
+		qty -= l.Qty
 		if q.head = p.next(i); i == q.tail {
 			*q = lotQueue{}
 		}
@@ -105,8 +105,8 @@ func (p *lotPool) take(q *lotQueue, qty int64) int64 {
 }
 
 // all yields a queue's lots, oldest first.
-func (p *lotPool) all(q lotQueue) iter.Seq[lot] {
-	return func(yield func(lot) bool) {
+func (p *lotPool) all(q lotQueue) iter.Seq[Lot] {
+	return func(yield func(Lot) bool) {
 		for i := q.head; i != 0 && yield(*p.at(i)) && i != q.tail; {
 			i = p.next(i)
 		}

@@ -1,4 +1,4 @@
-package query
+package book
 
 import (
 	"math/bits"
