@@ -4,7 +4,6 @@ import (
 	"errors"
 	"path/filepath"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/metafile"
@@ -22,7 +21,7 @@ type template struct {
 
 // CreateLike creates an empty partition in dir, as Grow would beside the partition in like. It is for Ledger's own
 // packages, and not part of the supported API.
-func CreateLike(_ access.Key, dir, like string) error {
+func CreateLike(dir, like string) error {
 	t, err := readTemplate([]string{like})
 	if err != nil {
 		return err

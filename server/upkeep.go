@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/stream"
@@ -158,7 +157,7 @@ func (u *upkeep) setTier(k *upkept, info stream.Info) *uploader {
 		k.retired, k.uploader = k.uploader.Worker, nil
 	}
 	if k.uploader == nil && info.Tier != "" {
-		k.uploader = &uploader{Worker: tier.NewWorker(access.Key{}, info, u.r.o.Tier, &u.buckets)}
+		k.uploader = &uploader{Worker: tier.NewWorker(info, u.r.o.Tier, &u.buckets)}
 		k.uploader.Succeed(k.retired)
 		k.retired = nil
 		k.uploader.ctx, k.uploader.cancel = context.WithCancel(u.ctx)

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
@@ -66,7 +65,9 @@ type Worker struct {
 }
 
 // NewWorker returns the Worker of a tiered stream. With invalid settings each of its jobs fails.
-func NewWorker(_ access.Key, info stream.Info, o Options, buckets *Buckets) *Worker {
+//
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+func NewWorker(info stream.Info, o Options, buckets *Buckets) *Worker {
 	return newWorker(info, o, buckets, workEvery)
 }
 

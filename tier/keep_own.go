@@ -12,7 +12,6 @@ import (
 	"math"
 	"path/filepath"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
@@ -87,7 +86,7 @@ func (t *Tier) mayShorten(ctx context.Context, files []objectRef) (bool, error) 
 
 // NoteKeepDays records the present setting as the directory's own before it is replaced, and returns it. It needs no
 // bucket, because the old one may be gone. It is for Ledger's own packages, and not part of the supported API.
-func NoteKeepDays(_ access.Key, dir string) int {
+func NoteKeepDays(dir string) int {
 	m, err := readStreamFile(dir)
 	if err != nil || len(m.Tier) == 0 {
 		return 0

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/stream"
@@ -82,7 +81,7 @@ func noteRestored(fsys disk.FS, dir string) {
 // Remember records that the bucket of the stream's settings has passed bucket.Probe, so that it is never empty
 // again. With afresh it forgets the uploads to it. It is for Ledger's own packages, and not part of the
 // supported API.
-func Remember(_ access.Key, dir string, afresh bool) error {
+func Remember(dir string, afresh bool) error {
 	t, _, err := OpenStream(dir, Options{})
 	if err != nil {
 		return err

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"strings"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/tier/bucket"
 )
@@ -203,7 +202,7 @@ func (t *Tier) checkAge(ctx context.Context, root *manifest, s *source) error {
 
 // Recognize returns ErrUnavailable if the bucket of s lacks what the stream in dir, or a stream beside it, has
 // stored there. It writes nothing. It is for Ledger's own packages, and not part of the supported API.
-func Recognize(ctx context.Context, _ access.Key, dir string, s Settings) error {
+func Recognize(ctx context.Context, dir string, s Settings) error {
 	t, _, err := openSettings(dir, s, Options{Patience: -1})
 	if err != nil {
 		return err

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
@@ -97,7 +96,7 @@ func TestUnmountedBucketIsUnavailable(t *testing.T) {
 		wantUnavailable(t, name+" drop", errorOf(tr.Confirm(ctx, []retention.Dropped{{}})))
 	}
 	wantUnavailable(t, "read", errorOf(snap.Get(nil, 16)))
-	wantUnavailable(t, "tier set", Recognize(ctx, access.Key{}, a.tr.dir, Settings{URL: m.settings().URL + "/"}))
+	wantUnavailable(t, "tier set", Recognize(ctx, a.tr.dir, Settings{URL: m.settings().URL + "/"}))
 	if r := a.verify(); !mentions(r.Problems, "mount it") {
 		t.Errorf("verify: %+v", r)
 	}
@@ -131,7 +130,7 @@ func TestShareVanishesBeforeEachRequest(t *testing.T) {
 		for at, vanished := 0, true; vanished; at += longtest.Short(3, 1) {
 			m, dir := newShare(t), newStream(t, 16)
 			m.attach(dir)
-			noError(t, bucket.Probe(t.Context(), m.open()), Remember(access.Key{}, dir, false))
+			noError(t, bucket.Probe(t.Context(), m.open()), Remember(dir, false))
 			if !first {
 				noError(t, uploadDir(t, dir))
 			}
@@ -271,7 +270,7 @@ func TestLaterArchiveIsNotTheStreams(t *testing.T) {
 	before, err := os.ReadFile(record)
 	noError(t, err)
 	m.unmount()
-	noError(t, bucket.Probe(t.Context(), m.open()), Remember(access.Key{}, a.tr.dir, true), a.upload(a.fresh(), 0))
+	noError(t, bucket.Probe(t.Context(), m.open()), Remember(a.tr.dir, true), a.upload(a.fresh(), 0))
 	noError(t, os.WriteFile(record, before, 0o600))
 	wantUnavailable(t, "upload", a.upload(a.fresh(), 8))
 	wantUnavailable(t, "drop", errorOf(a.fresh().Confirm(t.Context(), []retention.Dropped{{}})))

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"example.com/ledger/internal/backup"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/partition"
@@ -32,7 +31,7 @@ const (
 // Removing prepares the removal of the stream or set in dir. Call record before it begins, and again when it has
 // succeeded. Only the bucket's owner leaves a record, so that removing a copy has no effect. It is for Ledger's own
 // packages, and not part of the supported API.
-func Removing(_ access.Key, dir string) (record func(context.Context) error) {
+func Removing(dir string) (record func(context.Context) error) {
 	owners, others := ownersIn(dir)
 	return func(ctx context.Context) error {
 		for _, t := range owners {
@@ -46,7 +45,7 @@ func Removing(_ access.Key, dir string) (record func(context.Context) error) {
 
 // Spared withdraws the recorded removal of what is left in dir. It is for Ledger's own packages, and not part of the
 // supported API.
-func Spared(ctx context.Context, _ access.Key, dir string) error {
+func Spared(ctx context.Context, dir string) error {
 	ctx, cancel := context.WithTimeout(ctx, removalTimeout)
 	defer cancel()
 	owners, _ := ownersIn(dir) // the others have recorded nothing
@@ -185,7 +184,7 @@ func (s *store) removal(ctx context.Context, key string) (r tierapi.Removal, _ e
 
 // Removals returns the removals that a bucket records, by stream ID. It warns of corrupt ones, and returns
 // ErrUnavailable for an empty bucket. It is for Ledger's own packages, and not part of the supported API.
-func Removals(ctx context.Context, _ access.Key, b bucket.Bucket, o Options) (map[string]tierapi.Removal, error) {
+func Removals(ctx context.Context, b bucket.Bucket, o Options) (map[string]tierapi.Removal, error) {
 	s := newStore(b, "", o).top()
 	if err := s.checkUsed(ctx); err != nil {
 		return nil, err

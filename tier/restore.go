@@ -74,6 +74,8 @@ func restoreStream(ctx context.Context, b bucket.Bucket, id, dest string, o Opti
 
 // RestoreOn is Restore on any disk. With partly it is Salvage, and also passes over the segments that the bucket
 // refuses, which the caller takes from elsewhere. It is for Ledger's own packages, and not part of the supported API.
+//
+// Not public: the file system is not part of the API.
 func RestoreOn(ctx context.Context, _ access.Key, fsys disk.FS, b bucket.Bucket, id, dest string, o Options,
 	partly bool) (RestoreReport, error) {
 	r := &restore{store: newStore(b, id, o), fsys: fsys, dest: dest, o: o, salvage: partly, partly: partly}

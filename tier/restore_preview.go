@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/remote/tierapi"
@@ -13,7 +12,7 @@ import (
 
 // Preview returns what Salvage would restore, without fetching a segment. It is for Ledger's own packages, and not
 // part of the supported API.
-func Preview(ctx context.Context, _ access.Key, b bucket.Bucket, id string, o Options) (tierapi.Saved, error) {
+func Preview(ctx context.Context, b bucket.Bucket, id string, o Options) (tierapi.Saved, error) {
 	r := &restore{store: newStore(b, id, o), o: o, salvage: true}
 	if err := r.readNewest(ctx); err != nil {
 		return tierapi.Saved{}, err

@@ -5,7 +5,6 @@ import (
 	"context"
 	"log/slog"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
@@ -41,10 +40,10 @@ func (Buckets) Confirm(ctx context.Context, dir string, plan []retention.Dropped
 
 // Removing implements host.Tiering.
 func (Buckets) Removing(dir string) func(context.Context) error {
-	return tier.Removing(access.Key{}, dir)
+	return tier.Removing(dir)
 }
 
 // Spared implements host.Tiering.
 func (Buckets) Spared(ctx context.Context, dir string) error {
-	return tier.Spared(ctx, access.Key{}, dir)
+	return tier.Spared(ctx, dir)
 }

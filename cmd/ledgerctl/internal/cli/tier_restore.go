@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
@@ -161,7 +160,7 @@ func (r bucketRestore) run(ctx context.Context, items []restoreItem, dest, name 
 
 // onlyUnremoved returns the ID of one of the items if the bucket proves that all others are removed, and otherwise "".
 func (r bucketRestore) onlyUnremoved(ctx context.Context, items []restoreItem) string {
-	removals, _ := tier.Removals(ctx, access.Key{}, r.bucket, tier.Options{}) // without them nothing is proven
+	removals, _ := tier.Removals(ctx, r.bucket, tier.Options{}) // without them nothing is proven
 	left := slices.DeleteFunc(slices.Clone(items), func(item restoreItem) bool {
 		members := []tier.StreamInfo{item.StreamInfo}
 		if item.set != nil {

@@ -9,7 +9,6 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/control"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -47,7 +46,7 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 	}
 	raised := false
 	for _, dir := range dirs {
-		old := tier.NoteKeepDays(access.Key{}, dir)
+		old := tier.NoteKeepDays(dir)
 		raised = raised || raises(old, s.KeepDays)
 	}
 	text := ""
@@ -62,7 +61,7 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 	}
 	for _, dir := range dirs {
 		if err == nil && text != "" {
-			err = tier.Remember(access.Key{}, dir, slices.Contains(afresh, dir))
+			err = tier.Remember(dir, slices.Contains(afresh, dir))
 		}
 	}
 	switch {
@@ -107,7 +106,7 @@ func (a *app) prepareBucket(ctx context.Context, location string, dirs []string,
 	}
 	var missing error
 	for _, dir := range dirs {
-		err := tier.Recognize(ctx, access.Key{}, dir, s)
+		err := tier.Recognize(ctx, dir, s)
 		if errors.Is(err, tier.ErrUnavailable) {
 			afresh, missing = append(afresh, dir), err
 		} else if err != nil {

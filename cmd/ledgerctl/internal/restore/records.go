@@ -258,7 +258,7 @@ func (j *job) createEmpty(ctx context.Context, index int, like string) (string, 
 	if err != nil {
 		return "", err
 	}
-	if err := partition.CreateLike(access.Key{}, created, like); err != nil {
+	if err := partition.CreateLike(created, like); err != nil {
 		return "", err
 	}
 	return dir, backup.Restore(ctx, engine.BackupEngine(j.fsys), created, dir)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"example.com/ledger/internal/backup"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/store/local"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -94,7 +93,7 @@ func TestReturnedStreamUploadsNoRemovalOfItself(t *testing.T) {
 	s.appendTo(dir, 2)
 	check(s.uploadFrom(dir))
 	b := must(bucket.Open(s.bucket.URL, bucket.Options{}))
-	if r, recorded := must(tier.Removals(t.Context(), access.Key{}, b, tier.Options{}))[id]; recorded {
+	if r, recorded := must(tier.Removals(t.Context(), b, tier.Options{}))[id]; recorded {
 		t.Errorf("the bucket records %+v", r)
 	}
 }

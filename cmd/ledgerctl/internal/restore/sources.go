@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"example.com/ledger/internal/backup"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
@@ -257,7 +256,7 @@ func (p *Plan) addArchive(ctx context.Context, place tier.Settings) *archive {
 		return a
 	}
 	hasty := tier.Options{Logger: p.o.Logger, Patience: listPatience}
-	a.removals, a.err = tier.Removals(ctx, access.Key{}, a.bucket, hasty)
+	a.removals, a.err = tier.Removals(ctx, a.bucket, hasty)
 	if a.err != nil {
 		return a
 	}
@@ -280,7 +279,7 @@ func unreadIn(a *archive, s tier.StreamInfo, err error) unread {
 }
 
 func (p *Plan) addUploaded(ctx context.Context, a *archive, s tier.StreamInfo) error {
-	found, err := tier.Preview(ctx, access.Key{}, a.bucket, s.ID, tier.Options{})
+	found, err := tier.Preview(ctx, a.bucket, s.ID, tier.Options{})
 	if err != nil {
 		return err
 	}
