@@ -7,7 +7,6 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -31,7 +30,7 @@ func (s source) scanHere(ctx context.Context, r store.ScanRequest, emit stepFunc
 		return err
 	}
 	// With the condition's first time, the server reports whether the scan reaches back to dropped records.
-	if first := query.Internal(access.Key{}).FirstTime(f.filter); first > math.MinInt64 {
+	if first := f.filter.FirstTime(); first > math.MinInt64 {
 		r.Since = &first
 	}
 	if r.Last != nil {
@@ -73,9 +72,7 @@ func (f *localFilter) bind(ctx context.Context) (err error) {
 		needed, err = f.outdated(ctx)
 	}
 	if err == nil && needed {
-		reports := report.Internal(access.Key{})
-		f.filter, f.outdated, err = reports.BindNoting(ctx, f.Condition, f.source.d.schema, f.source.Dictionary,
-			f.onUnknown)
+		f.filter, f.outdated, err = f.Condition.BindNoting(ctx, f.source.d.schema, f.source.Dictionary, f.onUnknown)
 	}
 	return err
 }

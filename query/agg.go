@@ -153,7 +153,7 @@ func (a Agg) Factors() []string {
 
 // Summarized returns the fields of which aggregates give a typical or an extreme value, and the weights of the VWAPs.
 // numbers are the fields that they and having calculate with or put in order, in groups with these keys.
-func (internalAPI) Summarized(aggs []Agg, having GroupFilter, keys []string) (fields, weights, numbers []string) {
+func Summarized(aggs []Agg, having GroupFilter, keys []string) (fields, weights, numbers []string) {
 	var visit func(*expr)
 	visit = func(e *expr) {
 		switch {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/base/timemath"
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
 
@@ -38,11 +39,11 @@ func ago(s string) (d time.Duration, ok bool) {
 	}
 	for rest != "" {
 		n := 0
-		for n < len(rest) && isDigit(rest[n]) {
+		for n < len(rest) && syntax.IsDigit(rest[n]) {
 			n++
 		}
 		end := n
-		for end < len(rest) && !isDigit(rest[end]) {
+		for end < len(rest) && !syntax.IsDigit(rest[end]) {
 			end++
 		}
 		unit, known := agoUnits[rest[n:end]]

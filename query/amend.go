@@ -154,7 +154,7 @@ type tradeRecord struct {
 // amended returns a copy of q that reads the amended records, of which the caller needs the named fields. q must
 // come from oneBudget. o and open may be nil.
 func (q *Query) amended(ctx context.Context, o *AmendmentOptions, fields []string, open openingEnds) (*Query, error) {
-	a := &amender{q: q, opening: open, pinned: q.pins}
+	a := &amender{q: q, opening: open, pinned: q.env.pins}
 	return a.run(ctx, o, fields)
 }
 
@@ -179,7 +179,7 @@ func (a *amender) run(ctx context.Context, o *AmendmentOptions, fields []string)
 		return &out, nil
 	}
 	a.own = len(q.snapshots())
-	if len(q.others) > 0 && !netsReports {
+	if len(q.env.Others) > 0 && !netsReports {
 		a.includeOthers()
 	}
 	a.edits = make([]editList, len(a.q.snapshots()))
@@ -201,10 +201,10 @@ func (a *amender) run(ctx context.Context, o *AmendmentOptions, fields []string)
 // includeOthers extends the search from one partition to its set.
 func (a *amender) includeOthers() {
 	set := *a.q
-	set.several = append([]*stream.Snapshot{set.v}, set.others...)
+	set.several = append([]*stream.Snapshot{set.v}, set.env.Others...)
 	a.q = &set
 	if a.opening != nil {
-		a.opening = append(openingEnds{a.opening.end(0)}, set.othersOpened...)
+		a.opening = append(openingEnds{a.opening.end(0)}, set.env.OthersOpened...)
 	}
 }
 
@@ -248,7 +248,7 @@ func (q *Query) recordPlan() (*plan, error) {
 	}
 	plain := From(q.snapshots()...)
 	plain.pred, plain.session, plain.nulls = q.pred, q.session, q.nulls
-	plain.names, plain.stated = q.names, q.stated
+	plain.env.Names, plain.env.Roles = q.env.Names, q.env.Roles
 	return plain.plan(nil)
 }
 
@@ -393,13 +393,13 @@ func (a *amender) report(m Amendment, r, trade *tradeRecord) {
 	if a.o.OnAmendment != nil {
 		a.o.OnAmendment(m)
 	}
-	f := a.q.bystanders
+	f := a.q.env.Unselected
 	if f == nil || m.Selected {
 		return
 	}
 	concernsTrade := trade != nil && f.Match(trade.rec)
 	if concernsTrade || f.Match(r.rec) {
-		a.q.onBystander(m)
+		a.q.env.OnUnselected(m)
 	}
 }
 

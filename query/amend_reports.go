@@ -39,7 +39,7 @@ func (a *amender) amendReports(ctx context.Context, _ []string) error {
 	if err != nil {
 		return err
 	}
-	reports := a.q.reports
+	reports := a.q.env.reports
 	if reports == nil {
 		if reports, err = a.q.findReportEdits(ctx); err != nil {
 			return err

@@ -43,7 +43,7 @@ func (a *amender) zeroIsAbsent(m schema.Member) bool {
 	if a.roles == nil { // a correction of a trade replaces all its fields
 		return false
 	}
-	hasStrings := a.q.names != nil && a.q.names.Has(m.Name)
+	hasStrings := a.q.env.Names != nil && a.q.env.Names.Has(m.Name)
 	return m == a.roles.account || m == a.sides.Field || m.Kind.IsID() || hasStrings
 }
 
@@ -86,11 +86,11 @@ func (a *amender) movesTo(correction, previous []byte) bool {
 		return false
 	}
 	isVague := numberOf(r.flags, correction)&fixrecord.Vague != 0
-	if a.q.names == nil {
+	if a.q.env.Names == nil {
 		return !isVague
 	}
-	was, _ := a.q.names.Text(r.sym.Name, from)
-	named, _ := a.q.names.Text(r.sym.Name, to)
+	was, _ := a.q.env.Names.Text(r.sym.Name, from)
+	named, _ := a.q.env.Names.Text(r.sym.Name, to)
 	terms, isPart := strings.CutPrefix(was, named)
 	if named != "" && isPart && isTerms(terms) {
 		return false

@@ -173,7 +173,7 @@ func (q *Query) amendedFor(ctx context.Context, aggs []Agg) (*Query, error) {
 	}
 	own := p.where.relaxed(func(t *tree) bool { return !t.readsJoin() })
 	stored := From(q.snapshots()...).Workers(q.workers).Within(out.budget).Where(own.pred())
-	stored.surroundings = q.surroundings
+	stored.env = q.env
 	left, err := stored.amended(ctx, q.pending, fields, nil)
 	if err != nil {
 		return nil, err

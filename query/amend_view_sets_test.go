@@ -18,7 +18,7 @@ func TestPinnedSetIsItsFirstRecords(t *testing.T) {
 		r := rand.New(rand.NewPCG(seed, 72))
 		log, a, b := dailyExecutions(r, 4), r.IntN(256), r.IntN(256)
 		pinned, model := executionsOf(t, log[:256], log[256:])(), executionsOf(t, log[:a], log[256:][:b])()
-		internalAPI{}.Pin(pinned, []stream.Seq{stream.Seq(a), stream.Seq(b)})
+		pinned.Pin([]stream.Seq{stream.Seq(a), stream.Seq(b)})
 		for _, mode := range []AmendmentMode{IgnoreAmendments, ApplyAmendments} {
 			sameAggregates(t, pinned.Amend(AmendmentOptions{Mode: mode}), model.Amend(AmendmentOptions{Mode: mode}),
 				Count(), Max("ts"), Max("day"), Sum("qty"), Quantile("px", 0.3), Distinct("order"))

@@ -8,12 +8,14 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/base/timemath"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/stream"
 )
 
@@ -43,12 +45,12 @@ type Join struct {
 // While both streams are in time order, the join keeps one record per key. Otherwise it keeps the
 // needed fields of all right records, within the memory budget.
 func (q *Query) AsOf(j Join) *Query {
-	toks, err := lex(j.Name)
+	toks, err := syntax.Lex(j.Name)
 	switch {
 	case q.join != nil:
 		q.fail("a query has at most one as-of join")
-	case err != nil || toks[0].kind != tokWord || toks[0].text != j.Name || strings.Contains(j.Name, "."):
-		q.fail("%s cannot name a joined stream: use a word such as q", quote(j.Name))
+	case err != nil || toks[0].Kind != syntax.Word || toks[0].Text != j.Name || strings.Contains(j.Name, "."):
+		q.fail("%s cannot name a joined stream: use a word such as q", strconv.Quote(j.Name))
 	case j.Right == nil || j.Right.reverse || j.Right.limit > 0 || j.Right.last > 0:
 		q.fail("an as-of join needs a right query without Reverse, Limit and Last")
 	case j.Tolerance != nil && *j.Tolerance < 0:
@@ -131,11 +133,11 @@ func (q *Query) bindJoin(p *plan) (*joinPlan, error) {
 	tick := time.Second / time.Duration(per)
 	j.leftBy, j.rightBy = per/q.s.Unit().PerSecond(), per/j.right.s.Unit().PerSecond()
 	if j.offset, j.tolerance = int64(q.join.Offset/tick), math.MaxUint64; q.join.Offset%tick != 0 {
-		return nil, badAt(0, "the as-of offset %v is finer than the times of both streams", q.join.Offset)
+		return nil, syntax.BadAt(0, "the as-of offset %v is finer than the times of both streams", q.join.Offset)
 	}
 	if lo <= hi && (!convertible(lo, j.leftBy, j.offset) || !convertible(hi, j.leftBy, j.offset)) ||
 		first <= last && !convertible(first, j.rightBy, 0) {
-		return nil, badAt(0, "the joined times do not fit 64 bits in steps of %v", tick)
+		return nil, syntax.BadAt(0, "the joined times do not fit 64 bits in steps of %v", tick)
 	}
 	if times, ok := p.where.conjunct(colTime); ok {
 		lo, hi = max(lo, int64(order(times.hull().lo, true))), min(hi, int64(order(times.hull().hi, true)))
@@ -167,12 +169,12 @@ func (j *joinPlan) bindKey(q *Query, pair string, empty bool) error {
 		return err
 	}
 	if left.scale != right.scale || left.unit+right.unit != 0 && q.s.Unit() != j.right.s.Unit() {
-		return badAt(0, "%s cannot be matched with %s: their decimals or units differ", left.name, right.name)
+		return syntax.BadAt(0, "%s cannot be matched with %s: their decimals or units differ", left.name, right.name)
 	}
 	words := right.words(j.right.s)
 	for i, key := range j.keys {
 		if key.left == left.id && j.fields[1+i] == words[0].name {
-			return badAt(0, "%s is matched twice", left.name)
+			return syntax.BadAt(0, "%s is matched twice", left.name)
 		}
 	}
 	ours, _ := q.withNames(q.join.Texts).resolver().CodesOf(left.name)

@@ -3,8 +3,10 @@ package query
 import (
 	"cmp"
 	"slices"
+	"strconv"
 
 	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/syntax"
 )
 
 // An input is one or two terms that accumulators read. Records where either is null are skipped.
@@ -75,7 +77,7 @@ func (p *plan) operand(a *Agg, name string, e *expr, pos int) (operand, error) {
 		o.term, o.divisor = x.inSteps(o.scale)
 	}
 	if o.divisor != nil && (x.den != nil || a.fn == fnStddev || !o.divisor.narrow()) {
-		return o, badAt(pos, "%s of this quotient cannot be exact: divide aggregates instead, "+
+		return o, syntax.BadAt(pos, "%s of this quotient cannot be exact: divide aggregates instead, "+
 			"or write round(%s, 8)", fnNames[a.fn], name)
 	}
 	return o, o.term.check(pos)
@@ -166,7 +168,7 @@ func (p *plan) bindFunction(b *boundAgg, x, y operand) (err error) {
 		b.from[0], b.from[1] = p.accumulator(s.as(accDot, s.a)), p.accumulator(s.as(accSum, s.b))
 	case fnNotional:
 		b.from[0], x.divisor = p.accumulator(s.as(accDot, s.a)), product(x.divisor, y.divisor)
-		b.precision, err = precisionOf(&expr{op: '*', tok: token{pos: b.pos}}, x.precision, y.precision)
+		b.precision, err = precisionOf(&expr{op: '*', tok: syntax.Token{Pos: b.pos}}, x.precision, y.precision)
 	case fnDistinct, fnMedian, fnQuantile, fnTWAP:
 		s.wide, b.term = b.wide, x.term
 		b.from[0], b.from[1] = p.accumulator(s.as(accMin, s.a)), p.accumulator(s.as(accMax, s.a))
@@ -188,7 +190,7 @@ func (p *plan) bindFunction(b *boundAgg, x, y operand) (err error) {
 		b.divisor = x.divisor.k
 	}
 	if b.fn == fnVWAP && x.divisor != nil && y.term.max*x.divisor.max > addendMax {
-		return badAt(b.pos, "this could need more than 191 bits: divide the result instead")
+		return syntax.BadAt(b.pos, "this could need more than 191 bits: divide the result instead")
 	}
 	return err
 }
@@ -202,8 +204,8 @@ func (a *Agg) quantileLevel() (rational, error) {
 	}
 	v, err := ParseValue(a.b)
 	if err != nil || !v.set || v.scale > levelDecimals || v.num.Sign() < 0 || v.num.Cmp(exact.PowersOfTen[v.scale]) > 0 {
-		return rational{}, badAt(a.posB, "the level of a quantile is from 0 to 1 with at most %d decimals, not %s",
-			levelDecimals, quote(a.b))
+		return rational{}, syntax.BadAt(a.posB, "the level of a quantile is from 0 to 1 with at most %d decimals, not %s",
+			levelDecimals, strconv.Quote(a.b))
 	}
 	return rational{v.num, exact.PowersOfTen[v.scale]}, nil
 }

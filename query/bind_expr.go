@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/format/syntax"
 )
 
 // A binder turns expressions into terms.
@@ -60,15 +61,15 @@ func (b *binder) otherUnit(f scopedField) bool {
 	return f.unit != 0 && f.unit != b.scope.Schema.Unit()
 }
 
-func (b *binder) field(t token) (amount, error) {
-	f, err := b.scope.field(t.text, t.pos)
+func (b *binder) field(t syntax.Token) (amount, error) {
+	f, err := b.scope.field(t.Text, t.Pos)
 	if err != nil {
 		return amount{}, err
 	}
 	if f.kind.IsID() {
-		return amount{}, notNumber(t.text, f.kind, t.pos)
+		return amount{}, notNumber(t.Text, f.kind, t.Pos)
 	}
-	x := decimalAmount(b.fieldTerm(f, t.text), f.scale)
+	x := decimalAmount(b.fieldTerm(f, t.Text), f.scale)
 	if b.otherUnit(f) {
 		tick := durationValue(time.Second/time.Duration(f.unit.PerSecond()), b.scope.Schema.Unit())
 		x.factor, x.precision = x.factor.Mul(x.factor, tick.Rat()), exactly(f.scale+tick.scale)
@@ -111,7 +112,7 @@ func (b *binder) amount(e *expr) (amount, error) {
 		x.num = newTerm(e.op, left, right)
 	}
 	x.precision = p
-	return x, cmp.Or(err, x.num.check(e.tok.pos), x.den.check(e.tok.pos))
+	return x, cmp.Or(err, x.num.check(e.tok.Pos), x.den.check(e.tok.Pos))
 }
 
 // align returns the numerators of two amounts over a common denominator and factor.
@@ -203,11 +204,11 @@ func (b *binder) comparison(n *node, opposite bool) (*tree, error) {
 
 func (b *binder) checkWork(pos int) error {
 	if b.work > workMax {
-		return badAt(pos, "the conditions need more than %d operations per record", workMax)
+		return syntax.BadAt(pos, "the conditions need more than %d operations per record", workMax)
 	}
 	return nil
 }
 
 func (n *node) neverNull() error {
-	return badAt(n.pos, "%s is never null here: compare it with the stored value", n.left.format(0))
+	return syntax.BadAt(n.pos, "%s is never null here: compare it with the stored value", n.left.format(0))
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/format/syntax"
 )
 
 // A condition may name sides, kinds and statuses by their words, as in side == buy. This file replaces a word with
@@ -25,14 +26,14 @@ func (f scopedField) codes() (roles.Codes, bool) {
 
 // isBareWord reports whether a token without quotes is a word for some values of f. The word wins over a field
 // of its name, as in status == filled, unless that field has such values too.
-func (c *comparand) isBareWord(f scopedField, t token) bool {
-	if t.kind != tokWord || c.peekSecond().is("(") {
+func (c *comparand) isBareWord(f scopedField, t syntax.Token) bool {
+	if t.Kind != syntax.Word || c.peekSecond().Is("(") {
 		return false
 	}
 	codes, isCoded := f.codes()
-	_, isWord := codes.Lookup(t.text)
+	_, isWord := codes.Lookup(t.Text)
 	if isCoded && isWord && c.isName(t) {
-		other, _ := c.scope.field(t.text, t.pos)
+		other, _ := c.scope.field(t.Text, t.Pos)
 		theirs, _ := other.codes()
 		return theirs.Role != codes.Role
 	}
@@ -44,7 +45,7 @@ func checkSameWords(left, right *roles.Codes, pos int) error {
 	if !left.Contradicts(right) {
 		return nil
 	}
-	return badAt(pos, "%s cannot be matched with %s, because their values mean different things: "+
+	return syntax.BadAt(pos, "%s cannot be matched with %s, because their values mean different things: "+
 		"select each by a word", left.Field.Name, right.Field.Name)
 }
 
@@ -57,22 +58,22 @@ func (c *comparand) checkWordsOf(e *expr) error {
 	ours, _ := c.sourceOf(c.left)
 	left, _ := ours.codes()
 	right, _ := theirs.codes()
-	return checkSameWords(&left, &right, e.tok.pos)
+	return checkSameWords(&left, &right, e.tok.Pos)
 }
 
 // standsForValues reports whether a literal is a word. A quoted string that the field holds stands for itself, and
 // roles.Codes.Quoted decides what any other quoted word selects.
-func standsForValues(codes *roles.Codes, t token) bool {
-	code, isWord := codes.Lookup(t.text)
-	isExact := isWord && t.text == codes.Word(code)
-	isHeld := slices.ContainsFunc(codes.Values, func(v roles.Value) bool { return v.Text == t.text })
+func standsForValues(codes *roles.Codes, t syntax.Token) bool {
+	code, isWord := codes.Lookup(t.Text)
+	isExact := isWord && t.Text == codes.Word(code)
+	isHeld := slices.ContainsFunc(codes.Values, func(v roles.Value) bool { return v.Text == t.Text })
 	switch {
-	case !isWord || t.kind == tokValue:
+	case !isWord || t.Kind == syntax.Value:
 		return false
-	case t.kind == tokWord:
+	case t.Kind == syntax.Word:
 		return true
 	case codes.IsStandard && !codes.AreStrings:
-		_, isNamed := standardCode(codes.Field.Name, t.text) // the literal finds its code by itself then
+		_, isNamed := standardCode(codes.Field.Name, t.Text) // the literal finds its code by itself then
 		return !isNamed
 	case codes.IsStated:
 		return isExact || !codes.AreStrings
@@ -85,7 +86,7 @@ func standsForValues(codes *roles.Codes, t token) bool {
 // replaceWords gives the right side stored values in place of words. It reports whether the comparison has become its
 // opposite.
 func (c *comparand) replaceWords() (negate bool, _ error) {
-	mayBeWord := func(e *expr) bool { return e.unresolved() && e.tok.kind != tokValue }
+	mayBeWord := func(e *expr) bool { return e.unresolved() && e.tok.Kind != syntax.Value }
 	f, isField := c.sourceOf(c.left)
 	if !isField || !slices.ContainsFunc(c.right, mayBeWord) {
 		return false, nil
@@ -118,9 +119,9 @@ func (c *comparand) replaceWords() (negate bool, _ error) {
 }
 
 // awaitWord tells a following scan that any new string of a field may be another value of a word. Len does that.
-func awaitWord(f scopedField, codes *roles.Codes, t token, isWord bool) {
+func awaitWord(f scopedField, codes *roles.Codes, t syntax.Token, isWord bool) {
 	d, isListed := f.texts.(Dictionary)
-	code, isKnown := codes.Lookup(t.text)
+	code, isKnown := codes.Lookup(t.Text)
 	isUnused := isKnown && len(codes.With(code)) == 0
 	if isListed && codes.AreStrings && !f.kind.IsID() && (isWord || isUnused) {
 		d.Len(f.name)
@@ -128,28 +129,28 @@ func awaitWord(f scopedField, codes *roles.Codes, t token, isWord bool) {
 }
 
 // valuesOfWord returns the literals for a word in a comparison.
-func valuesOfWord(codes *roles.Codes, word token, o op) (values []token, _ error) {
-	code, _ := codes.Lookup(word.text)
+func valuesOfWord(codes *roles.Codes, word syntax.Token, o op) (values []syntax.Token, _ error) {
+	code, _ := codes.Lookup(word.Text)
 	isOrdered := o != opEq && o != opNe && o != opIn
 	switch {
 	case codes.IsStandard:
-		return []token{{kind: tokValue, text: strconv.Itoa(int(code)), pos: word.pos}}, nil
+		return []syntax.Token{{Kind: syntax.Value, Text: strconv.Itoa(int(code)), Pos: word.Pos}}, nil
 	case isOrdered:
-		return nil, badAt(word.pos, "the words of %s have no order: compare them with ==, != or in", codes.Field.Name)
+		return nil, syntax.BadAt(word.Pos, "the words of %s have no order: compare them with ==, != or in", codes.Field.Name)
 	case !codes.IsStated && !codes.AreStrings:
-		return nil, badAt(word.pos, "the values of %s have no words; %s", codes.Field.Name, codes.Remedy("VALUE"))
+		return nil, syntax.BadAt(word.Pos, "the values of %s have no words; %s", codes.Field.Name, codes.Remedy("VALUE"))
 	}
-	if err := codes.Check(); err != nil && word.kind == tokWord {
-		return nil, badAt(word.pos, "%v", err)
+	if err := codes.Check(); err != nil && word.Kind == syntax.Word {
+		return nil, syntax.BadAt(word.Pos, "%v", err)
 	}
 	selected := codes.With(code)
-	if word.kind != tokWord {
+	if word.Kind != syntax.Word {
 		selected = codes.Quoted(code)
 	}
 	for _, v := range selected {
-		t := token{kind: tokValue, text: v.Text, pos: word.pos}
+		t := syntax.Token{Kind: syntax.Value, Text: v.Text, Pos: word.Pos}
 		if codes.AreStrings {
-			t.kind = tokString
+			t.Kind = syntax.String
 		}
 		values = append(values, t)
 	}
@@ -173,12 +174,12 @@ func (b *binder) withStatedValues(n *node) (*node, error) {
 			stored.vals = append(stored.vals, l)
 			continue
 		}
-		values, err := valuesOfWord(&codes, token{kind: tokString, text: l.text, pos: l.pos}, n.op)
+		values, err := valuesOfWord(&codes, syntax.Token{Kind: syntax.String, Text: l.text, Pos: l.pos}, n.op)
 		if err != nil {
 			return nil, err
 		}
 		for _, t := range values {
-			stored.vals = append(stored.vals, literal{form: formText, text: t.text, pos: t.pos})
+			stored.vals = append(stored.vals, literal{form: formText, text: t.Text, pos: t.Pos})
 		}
 	}
 	if len(stored.vals) == len(n.vals) {

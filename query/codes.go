@@ -15,7 +15,7 @@ func (q *Query) withNames(d Dictionary) *Query {
 		return q
 	}
 	named := *q
-	named.names = d
+	named.env.Names = d
 	return &named
 }
 

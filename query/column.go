@@ -1,6 +1,9 @@
 package query
 
 import (
+	"strconv"
+
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
@@ -60,7 +63,8 @@ func lookupAny(s *schema.Schema, name string, pos int) (column, error) {
 }
 
 func noField(s *schema.Schema, name string, pos int) error {
-	return &placedError{pos, "there is no field " + quote(name) + "; there are " + fieldNames(s), name}
+	return &syntax.Error{Pos: pos, Missing: name,
+		Msg: "there is no field " + strconv.Quote(name) + "; there are " + fieldNames(s)}
 }
 
 // head describes c as a column of results.

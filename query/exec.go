@@ -187,8 +187,8 @@ func (e *execution) listSnapshot(w *worker, snapshot int, listed func() error) (
 		return nil
 	}
 	from, to := p.seqs()
-	if snapshot < len(q.pins) { // the plan of several snapshots has one condition for all
-		to = max(from, min(to, uint64(q.pins[snapshot])))
+	if snapshot < len(q.env.pins) { // the plan of several snapshots has one condition for all
+		to = max(from, min(to, uint64(q.env.pins[snapshot])))
 	}
 	if err := q.begin(from, to); err != nil {
 		return err

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
@@ -120,14 +119,4 @@ func (r *executionRoles) kindOf(rec []byte) shapes.Kind {
 
 func (r *executionRoles) amends(rec []byte) bool {
 	return r.kindOf(rec) == shapes.Execute && numberOf(r.flags, rec)&amendmentBits != 0
-}
-
-// isInSecondCurrency reports whether a FIX import has named a symbol as in "EUR/USD USD" or "EURUSD 20261116 USD". Its
-// quantities are dollars, and its prices dollars for a euro, so their product is no amount of money.
-func isInSecondCurrency(symbol string) bool {
-	pair, terms, hasTerms := strings.Cut(symbol, " ")
-	if !hasTerms || len(pair) < len("EURUSD") || len(pair) > len("EUR/USD") {
-		return false
-	}
-	return slices.Contains(strings.Fields(terms), pair[len(pair)-len("USD"):])
 }

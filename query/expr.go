@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/syntax"
 )
 
 // An operator is the kind of a node in an expression. Binary operators are their own characters.
@@ -27,15 +28,17 @@ const (
 type expr struct {
 	op     operator
 	a, b   *expr
-	tok    token // the field, the literal or the operator
-	value  Value // of xNumber
-	digits uint8 // of xRound
-	cond   *node // of xIf
+	tok    syntax.Token // the field, the literal or the operator
+	value  Value        // of xNumber
+	digits uint8        // of xRound
+	cond   *node        // of xIf
 	agg    *Agg
 	codes  translation
 }
 
-func fieldExpr(name string, pos int) *expr { return &expr{op: xField, tok: token{tokWord, name, pos}} }
+func fieldExpr(name string, pos int) *expr {
+	return &expr{op: xField, tok: syntax.Token{syntax.Word, name, pos}}
+}
 
 // precedence follows Go, so that flags & 4 != 0 needs no brackets.
 func (o operator) precedence() int {
@@ -51,7 +54,7 @@ func (o operator) precedence() int {
 // source returns the field of which e is one value, or "".
 func (e *expr) source() string {
 	if e.op == xField {
-		return e.tok.text
+		return e.tok.Text
 	}
 	if e.op == xAggregate && e.agg.x == nil && oneValue[e.agg.fn] != 0 {
 		return e.agg.a
@@ -67,10 +70,10 @@ func (e *expr) constant() bool {
 func (e *expr) format(least int) string {
 	switch e.op {
 	case xField, xNumber:
-		if e.tok.kind == tokString {
+		if e.tok.Kind == syntax.String {
 			return e.tok.String()
 		}
-		return e.tok.text
+		return e.tok.Text
 	case xAggregate:
 		return e.agg.String()
 	case xRecode:
@@ -98,7 +101,7 @@ func (n *node) formatComparison() string {
 		return n.left.format(0) + " is null"
 	}
 	right := n.right.format(0)
-	if n.right.source() != "" && (isDigit(right[0]) || strings.EqualFold(right, "now")) {
+	if n.right.source() != "" && (syntax.IsDigit(right[0]) || strings.EqualFold(right, "now")) {
 		right = "(" + right + ")" // or it would be read as a value
 	}
 	return n.left.format(0) + " " + opNames[n.op] + " " + right
@@ -140,7 +143,7 @@ func precisionOf(e *expr, a, b precision) (p precision, err error) {
 		p = precision{a.scale - min(a.scale, b.scale), a.averaged().digits}
 	case '&', '|':
 		if a.digits+b.digits > 0 {
-			return p, badAt(e.tok.pos, "%c needs whole numbers", e.op)
+			return p, syntax.BadAt(e.tok.Pos, "%c needs whole numbers", e.op)
 		}
 	default:
 		p = precision{max(a.scale, b.scale), max(a.digits, b.digits)}
@@ -149,7 +152,7 @@ func precisionOf(e *expr, a, b precision) (p precision, err error) {
 		}
 	}
 	if p.digits > decimalsMax {
-		return p, badAt(e.tok.pos, "the result has more than %d decimals", decimalsMax)
+		return p, syntax.BadAt(e.tok.Pos, "the result has more than %d decimals", decimalsMax)
 	}
 	return p, nil
 }

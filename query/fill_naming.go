@@ -54,7 +54,7 @@ func findNaming(ctx context.Context, orders, fills *Query, idField string, fillF
 	id, _ := orders.s.Member(idField)
 	isProvable := !slices.ContainsFunc(fillFields, func(name string) bool {
 		m, found := fills.s.Member(name)
-		return !found || m.Kind.IsID() || hasStrings(fills.names, name)
+		return !found || m.Kind.IsID() || hasStrings(fills.env.Names, name)
 	})
 	switch {
 	case err != nil, stated == roles.ByID:
@@ -167,11 +167,11 @@ func (p *namingProof) weigh(ctx context.Context, fills Pred) {
 
 // inOrders gives the symbol of a fill the code that the stream of orders has for it.
 func (p *namingProof) inOrders(t orderTraits) orderTraits {
-	if len(p.traits) < 2 || !hasStrings(p.fills.names, p.fillTraits[1]) {
+	if len(p.traits) < 2 || !hasStrings(p.fills.env.Names, p.fillTraits[1]) {
 		return t
 	}
-	text, _ := p.fills.names.Text(p.fillTraits[1], uint64(t.sym))
-	if code, found := codeOfID(p.orders.names, p.traits[1], text); found {
+	text, _ := p.fills.env.Names.Text(p.fillTraits[1], uint64(t.sym))
+	if code, found := codeOfID(p.orders.env.Names, p.traits[1], text); found {
 		t.sym = int64(code)
 	}
 	return t
@@ -179,8 +179,8 @@ func (p *namingProof) inOrders(t orderTraits) orderTraits {
 
 // bare returns a query of all records of some snapshots, with the meanings that q has.
 func (q *Query) bare(snapshots ...*stream.Snapshot) *Query {
-	all := From(snapshots...).withNames(q.names)
-	all.stated = q.stated
+	all := From(snapshots...).withNames(q.env.Names)
+	all.env.Roles = q.env.Roles
 	return all
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/syntax"
 )
 
 // ErrOverflow means that an exact result has too many digits. It wraps ErrInvalid.
@@ -58,7 +59,7 @@ func (p *plan) bindFormula(e *expr) (f *formula, err error) {
 	case xAggregate:
 		a, err := p.bindAgg(*e.agg)
 		if a.id != nil {
-			return nil, notNumber(a.String(), a.col.Kind, e.tok.pos)
+			return nil, notNumber(a.String(), a.col.Kind, e.tok.Pos)
 		}
 		p.aggs = append(p.aggs, a)
 		f.index, f.precision = len(p.aggs)-1, a.precision
@@ -66,14 +67,14 @@ func (p *plan) bindFormula(e *expr) (f *formula, err error) {
 		return f, err
 	case xField:
 		keys := p.keyColumns()
-		if f.index = slices.IndexFunc(keys, func(c Column) bool { return c.Name == e.tok.text }); f.index < 0 {
-			return nil, badAt(e.tok.pos, "%s is neither grouped by nor inside an aggregate", e.tok.text)
+		if f.index = slices.IndexFunc(keys, func(c Column) bool { return c.Name == e.tok.Text }); f.index < 0 {
+			return nil, syntax.BadAt(e.tok.Pos, "%s is neither grouped by nor inside an aggregate", e.tok.Text)
 		}
 		if kind := keys[f.index].Kind; kind.IsID() {
-			return nil, notNumber(e.tok.text, kind, e.tok.pos)
+			return nil, notNumber(e.tok.Text, kind, e.tok.Pos)
 		}
 		f.precision = exactly(keys[f.index].Scale)
-		if null, ok := p.binder.nulls[e.tok.text]; ok {
+		if null, ok := p.binder.nulls[e.tok.Text]; ok {
 			f.null = &null
 		}
 		return f, nil
@@ -107,7 +108,7 @@ func (p *plan) refineRoot(f *formula, digits uint8) {
 
 func (p *plan) bindFormulas(x, y *expr) (a, b *formula, err error) {
 	if p.formulas++; p.formulas > 10*operandsMax {
-		return nil, nil, badAt(0, "more than %d operations per group", 10*operandsMax)
+		return nil, nil, syntax.BadAt(0, "more than %d operations per group", 10*operandsMax)
 	}
 	if a, err = p.bindFormula(x); err == nil {
 		b, err = p.bindFormula(y)

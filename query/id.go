@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/format/fieldname"
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
 
@@ -61,7 +62,7 @@ func hasField(s *schema.Schema, name string) bool {
 
 // notNumber refuses an ID where a number is needed.
 func notNumber(name string, kind schema.Kind, pos int) error {
-	return badAt(pos, "%s is an ID (%v), not a number: IDs work only with ==, != and in, as keys, "+
+	return syntax.BadAt(pos, "%s is an ID (%v), not a number: IDs work only with ==, != and in, as keys, "+
 		"and in count, first, last, earliest, latest and distinct", name, kind)
 }
 
@@ -83,7 +84,7 @@ func (q *Query) refuseIDs(fields ...string) error {
 // checkSameKind refuses to match an ID with anything but an ID of its kind.
 func checkSameKind(a, b column, pos int) error {
 	if a.kind != b.kind && (a.kind.IsID() || b.kind.IsID()) {
-		return badAt(pos, "%s (%v) cannot be matched with %s (%v): an ID matches only an ID of the same kind",
+		return syntax.BadAt(pos, "%s (%v) cannot be matched with %s (%v): an ID matches only an ID of the same kind",
 			a.name, a.kind, b.name, b.kind)
 	}
 	return nil
@@ -160,12 +161,12 @@ type composer interface {
 // idNode returns the comparison if one of its sides is an ID, and otherwise nil.
 func (c *comparand) idNode() (*node, error) {
 	f, isID := c.scope.id(c.left.source())
-	pos := c.left.tok.pos
+	pos := c.left.tok.Pos
 	switch {
 	case !isID:
 		return nil, c.checkNoID()
 	case c.grouped:
-		return nil, badAt(pos, "%s is an ID (%v), which only a condition on records can compare", c.name, f.kind)
+		return nil, syntax.BadAt(pos, "%s is an ID (%v), which only a condition on records can compare", c.name, f.kind)
 	}
 	literals := &node{op: c.op, field: c.left.source(), pos: pos, vals: make([]literal, 0, len(c.right))}
 	var fields []*node
@@ -174,7 +175,7 @@ func (c *comparand) idNode() (*node, error) {
 		case e.unresolved():
 			literals.vals = append(literals.vals, c.idLiteral(e.tok))
 		case e.op != xField:
-			return nil, badAt(e.tok.pos, "%s is an ID (%v): compare it with a string in quotes", c.name, f.kind)
+			return nil, syntax.BadAt(e.tok.Pos, "%s is an ID (%v): compare it with a string in quotes", c.name, f.kind)
 		case c.op == opIn:
 			fields = append(fields, &node{op: opEq, left: c.left, right: e, pos: pos})
 		default:
@@ -194,7 +195,7 @@ func (c *comparand) idNode() (*node, error) {
 func (c *comparand) checkNoID() error {
 	for _, e := range c.right {
 		if f, isID := c.scope.id(e.source()); isID {
-			return badAt(e.tok.pos, "%s cannot be matched with %s (%v): an ID matches only an ID of the same kind",
+			return syntax.BadAt(e.tok.Pos, "%s cannot be matched with %s (%v): an ID matches only an ID of the same kind",
 				c.name, e.source(), f.kind)
 		}
 	}
@@ -202,9 +203,9 @@ func (c *comparand) checkNoID() error {
 }
 
 // idLiteral takes an unquoted number as it is written, with its leading zeros.
-func (c *comparand) idLiteral(t token) literal {
+func (c *comparand) idLiteral(t syntax.Token) literal {
 	if nfc, ok := c.scope.Texts.(composer); ok {
-		t.text = nfc.Composed(t.text)
+		t.Text = nfc.Composed(t.Text)
 	}
-	return literal{form: formText, text: t.text, pos: t.pos}
+	return literal{form: formText, text: t.Text, pos: t.Pos}
 }

@@ -8,6 +8,7 @@ import (
 	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
 
@@ -39,13 +40,13 @@ func (b *binder) wordTerms(f scopedField, kind schema.Kind) []*term {
 // idWords returns the words of the ID that a literal spells.
 func (l literal) idWords(c column) ([]uint64, error) {
 	if l.form != formText {
-		return nil, badAt(l.pos, "%s is an ID (%v): compare it with a string", c.name, c.kind)
+		return nil, syntax.BadAt(l.pos, "%s is an ID (%v): compare it with a string", c.name, c.kind)
 	}
 	stored := make([]byte, c.kind.Size())
 	if c.kind != schema.UUID && len(l.text) == len(stored) { // a program can store bytes that are not text
 		copy(stored, l.text)
 	} else if err := (schema.Field{Name: c.name, Kind: c.kind}).PutID(stored, []byte(l.text)); err != nil {
-		return nil, badAt(l.pos, "%s", wording.WithoutPrefix(err, "ledger: "))
+		return nil, syntax.BadAt(l.pos, "%s", wording.WithoutPrefix(err, "ledger: "))
 	}
 	words := make([]uint64, wordCount(c.kind))
 	for i := range words {
@@ -57,7 +58,7 @@ func (l literal) idWords(c column) ([]uint64, error) {
 // idCondition binds a comparison of the ID f with literals or with another field.
 func (b *binder) idCondition(n *node, f scopedField, opposite bool) (*tree, error) {
 	if n.op != opEq && n.op != opNe && n.op != opIn && n.op != opNull {
-		return nil, badAt(n.pos, "%s is an ID (%v), and IDs have no order: compare them with ==, != or in",
+		return nil, syntax.BadAt(n.pos, "%s is an ID (%v), and IDs have no order: compare them with ==, != or in",
 			f.name, f.kind)
 	}
 	opposite = opposite != (n.op == opNe)
@@ -139,12 +140,12 @@ func (b *binder) wordEquals(t *term, k uint64, opposite bool) *tree {
 }
 
 // sameIDs compares the ID f with the field that a token names. Neither outcome holds for null.
-func (b *binder) sameIDs(f scopedField, name token, opposite bool) (*tree, error) {
-	other, err := b.scope.field(name.text, name.pos)
+func (b *binder) sameIDs(f scopedField, name syntax.Token, opposite bool) (*tree, error) {
+	other, err := b.scope.field(name.Text, name.Pos)
 	if err != nil {
 		return nil, err
 	}
-	if err := checkSameKind(f.column, other.column, name.pos); err != nil {
+	if err := checkSameKind(f.column, other.column, name.Pos); err != nil {
 		return nil, err
 	}
 	var kids []*tree
@@ -153,7 +154,7 @@ func (b *binder) sameIDs(f scopedField, name token, opposite bool) (*tree, error
 		kids = append(kids, b.wordEquals(newTerm('-', word, others[i]), 0, opposite))
 	}
 	t := combine(opAnd, []*tree{allOf(kids, opposite), b.idPresent(f), b.idPresent(other)})
-	return t, b.checkWork(name.pos)
+	return t, b.checkWork(name.Pos)
 }
 
 // joinedIDIn compares an ID of the joined stream with a list. A record without a match has no ID.

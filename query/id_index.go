@@ -159,6 +159,8 @@ func (f *Filter) lookupIn(v *stream.Snapshot) *index.Lookup {
 }
 
 // WindowEnd returns where the first n segments of [from, to) end that neither times nor the index rule out.
+//
+// Not public: its result depends on how segments and the index are laid out.
 func (internalAPI) WindowEnd(f *Filter, v *stream.Snapshot, from, to stream.Seq, n int) stream.Seq {
 	first, last := f.t.times()
 	filter := index.Filter{First: first, Last: last, Lookup: f.lookupIn(v), Uncounted: true}

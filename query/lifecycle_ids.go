@@ -1,6 +1,10 @@
 package query
 
-import "strconv"
+import (
+	"strconv"
+
+	"example.com/ledger/internal/format/syntax"
+)
 
 // An orderID is an order as it is printed, and as the stream of orders stores it.
 type orderID struct {
@@ -32,7 +36,7 @@ func (o *LifecycleOptions) inlineOrder(orders, fills *Query, orderFields, fillFi
 	}
 	words, err := literal{form: formText, text: o.Name}.idWords(first)
 	if err == nil && isZero(words) {
-		err = badAt(0, "%s is an ID (%v), and %q stands for no ID: name an order", first.name, first.kind, o.Name)
+		err = syntax.BadAt(0, "%s is an ID (%v), and %q stands for no ID: name an order", first.name, first.kind, o.Name)
 	}
 	return true, err
 }

@@ -2,9 +2,11 @@ package query
 
 import (
 	"math/bits"
+	"strconv"
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
 
@@ -46,7 +48,7 @@ func (l literal) bind(c column) (number, error) {
 		return place(l.neg, l.mag, c.kind), nil
 	case formTime:
 		if c.unit == 0 {
-			return number{}, badAt(l.pos, "%s is no time", c.name)
+			return number{}, syntax.BadAt(l.pos, "%s is no time", c.name)
 		}
 		return placeTime(l.at, c.unit, l.pos)
 	}
@@ -58,7 +60,7 @@ func (l literal) bind(c column) (number, error) {
 	if c.id == colTime || c.unit != 0 && (isDate(l.text) || isDayWord(l.text)) {
 		t, msg := readBound(l.text, c.unit, false)
 		if msg != "" {
-			return number{}, badAt(l.pos, "%s", msg)
+			return number{}, syntax.BadAt(l.pos, "%s", msg)
 		}
 		return t, nil
 	}
@@ -71,7 +73,7 @@ func (l literal) bind(c column) (number, error) {
 	neg, mag, over, msg := readDecimal(l.text, c.scale)
 	switch {
 	case msg != "":
-		return number{}, badAt(l.pos, "%s: %s %s", quote(l.text), c.name, msg)
+		return number{}, syntax.BadAt(l.pos, "%s: %s %s", strconv.Quote(l.text), c.name, msg)
 	case over && neg:
 		return number{out: -1}, nil
 	case over:
@@ -81,7 +83,7 @@ func (l literal) bind(c column) (number, error) {
 }
 
 // isDate reports whether s begins with a calendar date.
-func isDate(s string) bool { return hasForm(s[:min(len(s), len(time.DateOnly))], "0000-00-00") }
+func isDate(s string) bool { return syntax.HasForm(s[:min(len(s), len(time.DateOnly))], "0000-00-00") }
 
 // readDecimal reads a decimal times 10^scale. over means that it is more than a
 // uint64. msg is what is wrong, if anything is.

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/shapes"
 )
@@ -20,7 +21,7 @@ func (waitingTexts) Number(string, string) (uint64, bool) { return 0, false }
 
 func TestWaitingDictionaryStopsNoOtherCondition(t *testing.T) {
 	longtest.Slow(t)
-	s, list := shapes.TradeSchema(), "qty in ["+strings.Repeat("1,", longText)+"2]"
+	s, list := shapes.TradeSchema(), "qty in ["+strings.Repeat("1,", syntax.LongText)+"2]"
 	parsed := false
 	other := func() {
 		if !parsed {

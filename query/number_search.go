@@ -38,7 +38,7 @@ func (s *numberSearch) inExpression(e *expr, isNumber bool) {
 	case e == nil:
 	case e.op == xField:
 		if isNumber {
-			s.found = append(s.found, e.tok.text)
+			s.found = append(s.found, e.tok.Text)
 		}
 	case e.op == xAggregate:
 		s.inAggregate(e.agg, isNumber)

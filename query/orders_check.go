@@ -44,9 +44,9 @@ func (d FillDoubt) Note() string { return d.Reason + " in order " + d.Order }
 
 // NetReports returns a function that makes a query of the same snapshots count a repeated report once, and apply
 // busts. Such a query would otherwise search for them itself. Its condition must not be wider than that of q.
-func (internalAPI) NetReports(ctx context.Context, q *Query) (func(*Query), error) {
+func (q *Query) NetReports(ctx context.Context) (func(*Query), error) {
 	edits, err := q.oneBudget().findReportEdits(ctx)
-	return func(other *Query) { other.reports = edits }, err
+	return func(other *Query) { other.env.reports = edits }, err
 }
 
 // newCheck prepares a run on all records of q's snapshots, and returns the condition of q too. Of that condition, only
@@ -57,13 +57,13 @@ func (q *Query) newCheck(ctx context.Context) (*orderRun, *tree, error) {
 		return nil, nil, err
 	}
 	all := From(q.snapshots()...).Workers(q.workers).Within(q.budget)
-	all.surroundings = surroundings{names: q.names, stated: q.stated, others: q.others}
+	all.env = Environment{Names: q.env.Names, Roles: q.env.Roles, Others: q.env.Others}
 	if !all.holdsExecutions() && !all.resolver().HoldsStates() { // the totals are enough, whatever the statuses mean
-		all.stated = roles.Stated{}
-		maps.Copy(all.stated, q.stated)
-		all.stated[roles.Status], all.stated[roles.Kind] = "", ""
+		all.env.Roles = roles.Stated{}
+		maps.Copy(all.env.Roles, q.env.Roles)
+		all.env.Roles[roles.Status], all.env.Roles[roles.Kind] = "", ""
 	}
-	o := &OrderOptions{OrderDictionary: q.names, OnMissing: func(*stream.DroppedError) {},
+	o := &OrderOptions{OrderDictionary: q.env.Names, OnMissing: func(*stream.DroppedError) {},
 		Amendments: &AmendmentOptions{Mode: IgnoreAmendments}} // each batch finds the amendments of its own orders
 	if _, to := p.seqs(); to < math.MaxUint64 && q.several == nil {
 		o.To = new(stream.Seq(to))
@@ -104,13 +104,13 @@ func (q *Query) findReportEdits(ctx context.Context) (*reportEdits, error) {
 
 // FillDoubts returns the orders whose fills disagree with their totals, among those with a record that q may select.
 // Only executions and states with fills have such totals.
-func (internalAPI) FillDoubts(ctx context.Context, q *Query) (doubts []FillDoubt, err error) {
+func (q *Query) FillDoubts(ctx context.Context) (doubts []FillDoubt, err error) {
 	q = q.oneBudget()
 	defer q.budget.Reset()
 	if !q.hasRole(roles.Order) || !q.hasRole(roles.Quantity) {
 		return nil, nil
 	}
-	edits := q.reports
+	edits := q.env.reports
 	if edits == nil && q.holdsLastFills() {
 		if edits, err = q.findReportEdits(ctx); err != nil {
 			return nil, err

@@ -126,7 +126,7 @@ func quantityScale(orders, fills *Query) uint8 {
 // upToEnd returns an unfiltered query on q's snapshots, limited only by OrderOptions.Until and OrderOptions.To.
 func (r *orderRun) upToEnd(q *Query) *Query {
 	all := From(q.snapshots()...).Workers(q.workers).Within(r.q.budget)
-	all.surroundings = q.surroundings
+	all.env = q.env
 	if r.o.Until != nil {
 		all.Where(Lt("ts", *r.o.Until))
 	}

@@ -52,7 +52,7 @@ func stateNamesOf(q *Query, qtyScale uint8) (_ *stateNames, err error) {
 
 // ParseOrderCondition parses the filter of a list of orders. It adds the conditions on an order's state to o, and
 // returns the other conditions as a predicate for the orders query. fills may be nil.
-func (internalAPI) ParseOrderCondition(scope Scope, text string, orders, fills *Query, o *OrderOptions) (Pred, error) {
+func ParseOrderCondition(scope Scope, text string, orders, fills *Query, o *OrderOptions) (Pred, error) {
 	names, err := stateNamesOf(orders, quantityScale(orders, fills))
 	if err != nil {
 		return Pred{}, err

@@ -115,28 +115,21 @@ func quoted(text string) string {
 	return "x'" + hex.EncodeToString([]byte(text)) + "'"
 }
 
-// WithoutLists returns a condition whose lists of literals are empty. Their length adds little to its cost.
-func (internalAPI) WithoutLists(condition string) string {
-	done := takeTurn(condition)
-	defer done()
-	toks, _ := lex(condition) // the parser reports the error
-	var out strings.Builder
-	copied := 0
-	for i, t := range toks {
-		followsIn := i > 0 && toks[i-1].word("in")
-		opens := t.is("[") || (t.is("(") && followsIn)
-		if !opens {
-			continue
-		}
-		for k := i + 1; toks[k].kind == tokValue || toks[k].kind == tokString; k += 2 {
-			if toks[k+1].is("]") || toks[k+1].is(")") {
-				out.WriteString(condition[copied : t.pos+1])
-				copied = toks[k+1].pos
-			}
-			if !toks[k+1].is(",") {
-				break
-			}
-		}
+// Scaled is a parameter that counts steps of 10^-Scale, as a struct's field with that scale does. So
+// Scaled{Steps: 10100, Scale: 2} is 101.00, whereas the integer 10100 is 10100.00.
+type Scaled struct {
+	Steps int64
+	Scale uint8 // 0 to schema.ScaleMax
+}
+
+// literal has no trailing zeros, so that it suits each field that can hold the value.
+func (s Scaled) literal() (string, error) {
+	if s.Scale > schema.ScaleMax {
+		return "", fmt.Errorf("the scale is %d, and the limit is %d", s.Scale, schema.ScaleMax)
 	}
-	return out.String() + condition[copied:]
+	for s.Scale > 0 && s.Steps%10 == 0 {
+		s.Steps /= 10
+		s.Scale--
+	}
+	return string(schema.AppendDecimal(nil, s.Steps, s.Scale)), nil
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
 
@@ -26,21 +27,14 @@ func TestFillParameters(t *testing.T) {
 	}
 }
 
-func TestWithoutLists(t *testing.T) {
-	got := internalAPI{}.WithoutLists(`a in [1, "]"] && b in [1, c] && d == "[1]" && e in [1,`)
-	if got != `a in [] && b in [1, c] && d == "[1]" && e in [1,` {
-		t.Error(got)
-	}
-}
-
 func FuzzParameterIsOneValue(f *testing.F) {
 	for _, seed := range []string{"", `\`, `' || a != "`, "?", "\xff"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, value string) {
 		text, _ := Fill("x?", value)
-		toks, err := lex(text)
-		if err != nil || len(toks) != 3 || toks[1].kind != tokString || toks[1].text != value {
+		toks, err := syntax.Lex(text)
+		if err != nil || len(toks) != 3 || toks[1].Kind != syntax.String || toks[1].Text != value {
 			t.Errorf("%s: %v, %v", text, toks, err)
 		}
 	})

@@ -1,8 +1,10 @@
 package query
 
 import (
+	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
 
@@ -57,8 +59,8 @@ func (p *parser) condition() (*node, error) {
 		return nil, nil
 	}
 	n, err := p.or()
-	if t := p.peek(); err == nil && t.kind != tokEnd {
-		err = badAt(t.pos, "expected && or ||, found %v", t)
+	if t := p.peek(); err == nil && t.Kind != syntax.End {
+		err = syntax.BadAt(t.Pos, "expected && or ||, found %v", t)
 	}
 	return n, err
 }
@@ -66,7 +68,7 @@ func (p *parser) condition() (*node, error) {
 type parser struct {
 	scope Scope
 	text  string
-	toks  []token
+	toks  []syntax.Token
 	at    int
 	depth int
 
@@ -78,14 +80,14 @@ type parser struct {
 	stateNames   *stateNames // nil unless the text is a filter of orders
 }
 
-func (p *parser) peek() token { return p.toks[p.at] }
+func (p *parser) peek() syntax.Token { return p.toks[p.at] }
 
-func (p *parser) peekSecond() token { return p.toks[min(p.at+1, len(p.toks)-1)] }
+func (p *parser) peekSecond() syntax.Token { return p.toks[min(p.at+1, len(p.toks)-1)] }
 
 // next takes a token; the end stays.
-func (p *parser) next() token {
+func (p *parser) next() syntax.Token {
 	t := p.toks[p.at]
-	if t.kind != tokEnd {
+	if t.Kind != syntax.End {
 		p.at++
 	}
 	return t
@@ -93,7 +95,7 @@ func (p *parser) next() token {
 
 // take takes the next token if it is the sign.
 func (p *parser) take(sign string) bool {
-	if p.peek().is(sign) {
+	if p.peek().Is(sign) {
 		p.at++
 		return true
 	}
@@ -102,7 +104,7 @@ func (p *parser) take(sign string) bool {
 
 func (p *parser) want(sign, why string) error {
 	if t := p.peek(); !p.take(sign) {
-		return badAt(t.pos, "expected %s %s, found %v", quote(sign), why, t)
+		return syntax.BadAt(t.Pos, "expected %s %s, found %v", strconv.Quote(sign), why, t)
 	}
 	return nil
 }
@@ -117,14 +119,14 @@ func (p *parser) or() (*node, error) {
 func (p *parser) chain(o op, sign, word string, operand func() (*node, error)) (*node, error) {
 	var kids []*node
 	for {
-		from := p.peek().pos
+		from := p.peek().Pos
 		n, err := operand()
 		if err != nil {
 			return nil, err
 		}
-		n.from, n.to = from, p.peek().pos
+		n.from, n.to = from, p.peek().Pos
 		kids = append(kids, n)
-		if !p.peek().is(sign) && !p.peek().word(word) {
+		if !p.peek().Is(sign) && !p.peek().IsWord(word) {
 			break
 		}
 		p.next()
@@ -142,11 +144,11 @@ func (p *parser) not() (*node, error) {
 	defer func() { p.depth-- }()
 	t := p.peek()
 	switch {
-	case t.is("!") || t.word("not") && !p.isField():
+	case t.Is("!") || t.IsWord("not") && !p.isField():
 		p.next()
 		n, err := p.not()
 		return &node{op: opNot, kids: []*node{n}}, err
-	case t.is("(") && !p.opensOperand():
+	case t.Is("(") && !p.opensOperand():
 		p.next()
 		n, err := p.or()
 		if err != nil {
@@ -163,7 +165,7 @@ func (p *parser) not() (*node, error) {
 // keyword: there is one of that name, and something is done with it.
 func (p *parser) isField() bool {
 	t := p.peekSecond()
-	return p.isName(p.peek()) && t.followsOperand() && (t.text != "is" || !p.isName(t))
+	return p.isName(p.peek()) && followsOperand(t) && (t.Text != "is" || !p.isName(t))
 }
 
 var comparisons = map[string]op{
@@ -172,7 +174,7 @@ var comparisons = map[string]op{
 
 // CutEquality finds a term field == value that all of a condition depends on. p was parsed from text. rest is the text
 // without that term, and otherwise as it was written, because saved states compare it.
-func (internalAPI) CutEquality(p Pred, text, field string) (value, rest string, found bool) {
+func CutEquality(p Pred, text, field string) (value, rest string, found bool) {
 	n := p.node()
 	if n.isEqualityOf(field) {
 		return n.vals[0].text, "", true

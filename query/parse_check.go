@@ -1,6 +1,10 @@
 package query
 
-import "strings"
+import (
+	"strings"
+
+	"example.com/ledger/internal/format/syntax"
+)
 
 // These checks refuse expressions that have a value, but not the one that the user means.
 
@@ -24,7 +28,7 @@ func (p *parser) checkCodes(a, b *expr, pos int) error {
 			continue
 		}
 		if first != "" && name != first {
-			return badAt(pos, "if cannot mix %s and %s, which number their strings separately: "+
+			return syntax.BadAt(pos, "if cannot mix %s and %s, which number their strings separately: "+
 				"compare the fields themselves, or run one query for each", first, name)
 		}
 		first = name
@@ -40,7 +44,7 @@ func (e *expr) mayBeTime() bool {
 	case e.op == xNumber:
 		return e.isDuration()
 	case e.op == xField:
-		word := e.tok.text[1+strings.LastIndexAny(e.tok.text, "._"):]
+		word := e.tok.Text[1+strings.LastIndexAny(e.tok.Text, "._"):]
 		return word != "px" && word != "qty"
 	case e.op != xAggregate:
 		return e.a.mayBeTime() || e.b.mayBeTime()
@@ -53,6 +57,6 @@ func (e *expr) mayBeTime() bool {
 }
 
 func (e *expr) isDuration() bool {
-	_, ok := readDuration(e.tok.text)
+	_, ok := readDuration(e.tok.Text)
 	return ok
 }

@@ -2,32 +2,34 @@ package query
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/syntax"
 )
 
 // opensOperand reports whether the next bracket holds arithmetic rather than a condition.
 func (p *parser) opensOperand() bool {
 	depth := 0
 	for i, t := range p.toks[p.at:] {
-		if t.is("(") {
+		if t.Is("(") {
 			depth++
-		} else if t.is(")") {
+		} else if t.Is(")") {
 			depth--
 		}
 		if depth == 0 {
-			return p.toks[p.at+i+1].followsOperand()
+			return followsOperand(p.toks[p.at+i+1])
 		}
 	}
 	return false
 }
 
-func (t token) followsOperand() bool {
-	_, arithmetic := t.binary()
-	_, compares := comparisons[t.text]
-	isComparison := compares && t.kind == tokSign
-	return arithmetic || isComparison || slices.ContainsFunc([]string{"in", "between", "not", "is"}, t.word)
+func followsOperand(t syntax.Token) bool {
+	_, arithmetic := binaryOperator(t)
+	_, compares := comparisons[t.Text]
+	isComparison := compares && t.Kind == syntax.Sign
+	return arithmetic || isComparison || slices.ContainsFunc([]string{"in", "between", "not", "is"}, t.IsWord)
 }
 
 func (p *parser) comparison() (*node, error) {
@@ -36,7 +38,7 @@ func (p *parser) comparison() (*node, error) {
 		return nil, err
 	}
 	if left.op == xNumber {
-		return nil, badAt(left.tok.pos, "expected a field, found the value %v: write the field first", left.tok)
+		return nil, syntax.BadAt(left.tok.Pos, "expected a field, found the value %v: write the field first", left.tok)
 	}
 	c := &comparand{parser: p, left: left, name: left.format(0)}
 	negate, err := c.read()
@@ -72,26 +74,26 @@ func (e *expr) unresolved() bool { return e.op == xNumber && !e.value.set }
 
 func (c *comparand) read() (negate bool, err error) {
 	o := c.next()
-	isNull := o.word("is")
+	isNull := o.IsWord("is")
 	if isNull {
 		o = c.next()
 	}
-	if negate = o.word("not"); negate {
+	if negate = o.IsWord("not"); negate {
 		o = c.next()
 	}
-	switch known, ok := comparisons[o.text]; {
-	case isNull && o.word("null"):
+	switch known, ok := comparisons[o.Text]; {
+	case isNull && o.IsWord("null"):
 		c.op = opNull
 	case isNull:
-		err = badAt(o.pos, "expected null after is, found %v", o)
-	case o.word("in"):
+		err = syntax.BadAt(o.Pos, "expected null after is, found %v", o)
+	case o.IsWord("in"):
 		c.op, err = opIn, c.list()
-	case o.word("between"):
+	case o.IsWord("between"):
 		c.op, err = opBetween, c.bounds()
 	case negate:
-		err = badAt(o.pos, "expected in or between after not, found %v", o)
-	case !ok || o.kind != tokSign:
-		err = badAt(o.pos, "expected a comparison of %s, found %v", c.name, o)
+		err = syntax.BadAt(o.Pos, "expected in or between after not, found %v", o)
+	case !ok || o.Kind != syntax.Sign:
+		err = syntax.BadAt(o.Pos, "expected a comparison of %s, found %v", c.name, o)
 	default:
 		c.op, err = known, c.value()
 	}
@@ -110,24 +112,24 @@ func (c *comparand) sourceOf(e *expr) (scopedField, bool) {
 func (c *comparand) value() error {
 	t := c.peek()
 	f, _ := c.sourceOf(c.left)
-	_, more := c.peekSecond().binary()
+	_, more := binaryOperator(c.peekSecond())
 	switch {
-	case f.id == colTime && t.word("now"):
-		t.kind, t.text = tokValue, "now"
+	case f.id == colTime && t.IsWord("now"):
+		t.Kind, t.Text = syntax.Value, "now"
 		if c.next(); c.take("-") {
-			t.text += "-" + c.next().text
-		} else if more && c.peek().text[0] == '-' {
-			t.text += c.next().text
+			t.Text += "-" + c.next().Text
+		} else if more && c.peek().Text[0] == '-' {
+			t.Text += c.next().Text
 		}
-	case f.unit != 0 && t.kind == tokWord && isDayWord(t.text) && !c.isName(t) && !more:
-		t.kind = tokValue
+	case f.unit != 0 && t.Kind == syntax.Word && isDayWord(t.Text) && !c.isName(t) && !more:
+		t.Kind = syntax.Value
 		c.next()
 	case !more && c.isTruth(f, t):
-		t.kind, t.text = tokValue, truthValues[strings.ToLower(t.text)]
+		t.Kind, t.Text = syntax.Value, truthValues[strings.ToLower(t.Text)]
 		c.next()
-	case c.takesAnyWord && t.kind == tokWord:
+	case c.takesAnyWord && t.Kind == syntax.Word:
 		c.next()
-	case !more && (t.kind == tokValue || t.kind == tokString || c.isBareWord(f, t)):
+	case !more && (t.Kind == syntax.Value || t.Kind == syntax.String || c.isBareWord(f, t)):
 		c.next()
 	default:
 		return c.computed(f)
@@ -139,8 +141,8 @@ func (c *comparand) value() error {
 var truthValues = map[string]string{"false": "0", "true": "1"}
 
 // isTruth reports whether a token is true or false for a field that can hold a bool.
-func (c *comparand) isTruth(f scopedField, t token) bool {
-	if !t.word("true") && !t.word("false") {
+func (c *comparand) isTruth(f scopedField, t syntax.Token) bool {
+	if !t.IsWord("true") && !t.IsWord("false") {
 		return false
 	}
 	isInteger := f.name != "" && f.id >= 0 && f.scale == 0 && f.unit == 0 && !f.kind.IsID()
@@ -151,19 +153,19 @@ func (c *comparand) isTruth(f scopedField, t token) bool {
 func (c *comparand) computed(f scopedField) error {
 	t, from := c.peek(), c.at
 	e, err := c.expression("a value for " + c.name)
-	unknownWord := err != nil && t.kind == tokWord && c.at == from+1 && !c.peek().is("(") &&
-		!strings.Contains(t.text, ".")
+	unknownWord := err != nil && t.Kind == syntax.Word && c.at == from+1 && !c.peek().Is("(") &&
+		!strings.Contains(t.Text, ".")
 	switch {
 	case unknownWord && (f.kind.IsID() || f.hasTexts()):
-		return badAt(t.pos, "expected a value for %s, found %v: strings need quotes", c.name, t)
+		return syntax.BadAt(t.Pos, "expected a value for %s, found %v: strings need quotes", c.name, t)
 	case unknownWord:
-		return badAt(t.pos, "expected a value for %s, found %v", c.name, t)
+		return syntax.BadAt(t.Pos, "expected a value for %s, found %v", c.name, t)
 	case err != nil:
 		return err
 	case e.op == xNumber: // in brackets
 		e.value = Value{}
-	case f.id == colTime && e.constant() && !startsWithDate(t.text): // such as 01/05/2026
-		return badAt(t.pos, "%s is not a time: write RFC 3339, as in 2026-10-12T09:30:00Z", quote(e.format(0)))
+	case f.id == colTime && e.constant() && !syntax.StartsWithDate(t.Text): // such as 01/05/2026
+		return syntax.BadAt(t.Pos, "%s is not a time: write RFC 3339, as in 2026-10-12T09:30:00Z", strconv.Quote(e.format(0)))
 	}
 	c.right = append(c.right, e)
 	return nil
@@ -173,21 +175,21 @@ func (c *comparand) bounds() error {
 	if err := c.value(); err != nil {
 		return err
 	}
-	if t := c.next(); !t.word("and") {
-		return badAt(t.pos, "expected and between the bounds of %s, found %v", c.name, t)
+	if t := c.next(); !t.IsWord("and") {
+		return syntax.BadAt(t.Pos, "expected and between the bounds of %s, found %v", c.name, t)
 	}
 	return c.value()
 }
 
 func (c *comparand) list() error {
 	opening, closing := "[", "]"
-	if c.peek().is("(") {
+	if c.peek().Is("(") {
 		opening, closing = "(", ")"
 	}
 	err := c.want(opening, "before the values of "+c.name)
 	for err == nil && !c.take(closing) {
 		if len(c.right) > 0 {
-			err = c.want(",", "or "+quote(closing)+" after a value of "+c.name)
+			err = c.want(",", "or "+strconv.Quote(closing)+" after a value of "+c.name)
 		}
 		if err == nil {
 			err = c.value()
@@ -207,7 +209,7 @@ func (c *comparand) node() (*node, error) {
 		return n, err
 	}
 	if c.op == opNull {
-		return &node{op: opNull, left: c.left, pos: c.left.tok.pos}, nil
+		return &node{op: opNull, left: c.left, pos: c.left.tok.Pos}, nil
 	}
 	if n, err := c.withLiterals(c.op, c.right); n != nil || err != nil {
 		return n, err
@@ -223,7 +225,7 @@ func (c *comparand) node() (*node, error) {
 		}
 		n, err := c.withLiterals(o, c.right[i:i+1])
 		if n == nil && err == nil {
-			n = &node{op: o, left: c.left, pos: c.left.tok.pos}
+			n = &node{op: o, left: c.left, pos: c.left.tok.Pos}
 			n.right, err = c.resolve(right)
 		}
 		if err != nil {
@@ -243,7 +245,7 @@ func (c *comparand) withLiterals(o op, right []*expr) (*node, error) {
 	if !ok || f.joined || c.grouped || slices.ContainsFunc(right, func(e *expr) bool { return !e.unresolved() }) {
 		return nil, nil
 	}
-	n := &node{op: o, field: f.name, pos: c.left.tok.pos, vals: make([]literal, 0, len(right))}
+	n := &node{op: o, field: f.name, pos: c.left.tok.Pos, vals: make([]literal, 0, len(right))}
 	for _, e := range right {
 		l, err := c.literal(f, e.tok)
 		if err != nil {
@@ -255,9 +257,9 @@ func (c *comparand) withLiterals(o op, right []*expr) (*node, error) {
 }
 
 // literal replaces a dictionary string with its code.
-func (c *comparand) literal(f scopedField, t token) (literal, error) {
-	l := literal{form: formText, text: t.text, pos: t.pos}
-	if t.kind != tokString {
+func (c *comparand) literal(f scopedField, t syntax.Token) (literal, error) {
+	l := literal{form: formText, text: t.Text, pos: t.Pos}
+	if t.Kind != syntax.String {
 		return l, c.checkNotString(f, t)
 	}
 	if f.hasTexts() {
@@ -268,7 +270,7 @@ func (c *comparand) literal(f scopedField, t token) (literal, error) {
 
 func (c *comparand) checkUnordered(pos int) error {
 	if c.op != opEq && c.op != opNe && c.op != opIn {
-		return badAt(pos, "strings of %s have no order: compare them with ==, != or in", c.name)
+		return syntax.BadAt(pos, "strings of %s have no order: compare them with ==, != or in", c.name)
 	}
 	return nil
 }
@@ -280,7 +282,7 @@ func (c *comparand) resolve(e *expr) (*expr, error) {
 		return c.recoded(e, other, f)
 	}
 	if !e.unresolved() {
-		return e, c.checkCodes(c.left, e, e.tok.pos)
+		return e, c.checkCodes(c.left, e, e.tok.Pos)
 	}
 	l, err := c.literal(f, e.tok)
 	code, named := standardCode(f.name, l.text)
@@ -295,16 +297,16 @@ func (c *comparand) resolve(e *expr) (*expr, error) {
 	case f.id == colTime:
 		if !relative {
 			if _, msg := readBound(l.text, c.scope.Schema.Unit(), false); msg != "" {
-				return nil, badAt(l.pos, "%s", msg)
+				return nil, syntax.BadAt(l.pos, "%s", msg)
 			}
 		}
 		ts, err := ParseBound(c.scope.Schema.Unit(), l.text)
 		e.value = intValue(exact.Of(ts), 0)
 		return e, err
 	case f.unit != 0 && relative:
-		return nil, badAt(l.pos, "only ts compares with a relative time: give %s an absolute one", c.name)
+		return nil, syntax.BadAt(l.pos, "only ts compares with a relative time: give %s an absolute one", c.name)
 	case e.isDuration() && !c.left.mayBeTime():
-		return nil, badAt(l.pos, "%v is a duration, but %s is not: write the number in full", e.tok, c.name)
+		return nil, syntax.BadAt(l.pos, "%v is a duration, but %s is not: write the number in full", e.tok, c.name)
 	default:
 		return c.number(e.tok)
 	}
@@ -316,7 +318,7 @@ func (c *comparand) recoded(e *expr, from, to scopedField) (_ *expr, err error) 
 	pair := [2]string{e.source(), c.left.source()}
 	codes := c.translations[pair]
 	if codes == nil {
-		if codes, err = translate(from, to, e.tok.pos); codes == nil {
+		if codes, err = translate(from, to, e.tok.Pos); codes == nil {
 			return e, err
 		}
 		if c.translations == nil {
@@ -324,5 +326,5 @@ func (c *comparand) recoded(e *expr, from, to scopedField) (_ *expr, err error) 
 		}
 		c.translations[pair] = codes
 	}
-	return &expr{op: xRecode, a: e, codes: codes, tok: e.tok}, c.checkUnordered(e.tok.pos)
+	return &expr{op: xRecode, a: e, codes: codes, tok: e.tok}, c.checkUnordered(e.tok.Pos)
 }

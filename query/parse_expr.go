@@ -8,16 +8,17 @@ import (
 	"time"
 
 	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
 
 // operandsMax limits the operands of arithmetic in one text, and the operations of one term.
 const operandsMax = 1000
 
-// binary returns the operator that a token starts after an operand: in px-1 the token is "-1".
-func (t token) binary() (operator, bool) {
-	if t.kind == tokValue || t.kind == tokSign && len(t.text) == 1 {
-		o := operator(t.text[0])
+// binaryOperator returns the operator that a token starts after an operand: in px-1 the token is "-1".
+func binaryOperator(t syntax.Token) (operator, bool) {
+	if t.Kind == syntax.Value || t.Kind == syntax.Sign && len(t.Text) == 1 {
+		o := operator(t.Text[0])
 		return o, o.precedence() < xField.precedence()
 	}
 	return 0, false
@@ -26,7 +27,7 @@ func (t token) binary() (operator, bool) {
 // nest counts a level of recursion. The caller decrements depth afterwards.
 func (p *parser) nest() error {
 	if p.depth++; p.depth > depthMax {
-		return badAt(p.peek().pos, "nested deeper than %d", depthMax)
+		return syntax.BadAt(p.peek().Pos, "nested deeper than %d", depthMax)
 	}
 	return nil
 }
@@ -37,8 +38,8 @@ func (p *parser) expression(expected string) (*expr, error) { return p.operation
 // subject is expression where a number by itself may be the name of a field.
 func (p *parser) subject(expected string) (*expr, error) {
 	t := p.peek()
-	if _, more := p.peekSecond().binary(); !more && t.kind == tokValue && p.isName(t) {
-		return fieldExpr(p.next().text, t.pos), nil
+	if _, more := binaryOperator(p.peekSecond()); !more && t.Kind == syntax.Value && p.isName(t) {
+		return fieldExpr(p.next().Text, t.Pos), nil
 	}
 	return p.expression(expected)
 }
@@ -47,15 +48,15 @@ func (p *parser) operation(precedence int, expected string) (*expr, error) {
 	left, err := p.operand(expected)
 	for err == nil {
 		t := p.peek()
-		o, ok := t.binary()
+		o, ok := binaryOperator(t)
 		if !ok || o.precedence() < precedence {
 			break
 		}
 		if p.operands++; p.operands > operandsMax {
-			return nil, badAt(t.pos, "more than %d operations", operandsMax)
+			return nil, syntax.BadAt(t.Pos, "more than %d operations", operandsMax)
 		}
-		if t.kind == tokValue {
-			p.toks[p.at] = token{tokValue, t.text[1:], t.pos + 1}
+		if t.Kind == syntax.Value {
+			p.toks[p.at] = syntax.Token{syntax.Value, t.Text[1:], t.Pos + 1}
 		} else {
 			p.next()
 		}
@@ -65,61 +66,61 @@ func (p *parser) operation(precedence int, expected string) (*expr, error) {
 	return left, err
 }
 
-func (p *parser) isName(t token) bool {
-	return hasField(p.scope.Schema, t.text)
+func (p *parser) isName(t syntax.Token) bool {
+	return hasField(p.scope.Schema, t.Text)
 }
 
 func (p *parser) operand(expected string) (*expr, error) {
 	t := p.next()
-	if t.is("(") || t.is("-") || t.kind == tokWord && p.peek().is("(") {
+	if t.Is("(") || t.Is("-") || t.Kind == syntax.Word && p.peek().Is("(") {
 		defer func() { p.depth-- }()
 		if err := p.nest(); err != nil {
 			return nil, err
 		}
 	}
 	switch {
-	case t.is("("):
+	case t.Is("("):
 		e, err := p.expression(expected)
 		return e, cmp.Or(err, p.want(")", "to close the bracket"))
-	case t.is("-"):
+	case t.Is("-"):
 		e, err := p.operand(expected)
 		return &expr{op: xNegate, a: e, tok: t}, err
-	case t.kind == tokWord && p.peek().is("("):
+	case t.Kind == syntax.Word && p.peek().Is("("):
 		return p.call(t)
-	case t.kind == tokWord, t.kind == tokValue && !digits(t.text) && p.isName(t):
+	case t.Kind == syntax.Word, t.Kind == syntax.Value && !digits(t.Text) && p.isName(t):
 		return p.name(t)
-	case t.kind == tokValue, t.kind == tokString:
+	case t.Kind == syntax.Value, t.Kind == syntax.String:
 		return p.number(t)
 	}
-	return nil, badAt(t.pos, "expected %s, found %v", expected, t)
+	return nil, syntax.BadAt(t.Pos, "expected %s, found %v", expected, t)
 }
 
 // name resolves a word without brackets after it.
-func (p *parser) name(t token) (*expr, error) {
-	_, err := p.scope.field(t.text, t.pos)
+func (p *parser) name(t syntax.Token) (*expr, error) {
+	_, err := p.scope.field(t.Text, t.Pos)
 	if !p.grouped {
-		return fieldExpr(t.text, t.pos), err
+		return fieldExpr(t.Text, t.Pos), err
 	}
-	if at := slices.IndexFunc(p.selected, func(a Agg) bool { return a.name == t.text }); at >= 0 {
+	if at := slices.IndexFunc(p.selected, func(a Agg) bool { return a.name == t.Text }); at >= 0 {
 		return &expr{op: xAggregate, agg: new(p.selected[at]), tok: t}, nil
 	}
-	if err != nil || t.word("count") {
+	if err != nil || t.IsWord("count") {
 		return p.aggregate(t)
 	}
-	return fieldExpr(t.text, t.pos), nil
+	return fieldExpr(t.Text, t.Pos), nil
 }
 
 // call reads a function, from its opening bracket on.
-func (p *parser) call(t token) (_ *expr, err error) {
-	o, scalar := map[string]operator{"abs": xAbs, "round": xRound, "if": xIf}[strings.ToLower(t.text)]
+func (p *parser) call(t syntax.Token) (_ *expr, err error) {
+	o, scalar := map[string]operator{"abs": xAbs, "round": xRound, "if": xIf}[strings.ToLower(t.Text)]
 	switch {
 	case !scalar && p.grouped:
 		return p.aggregate(t)
-	case !scalar && slices.ContainsFunc(fnNames[:], t.word):
-		return nil, badAt(t.pos, "%s is an aggregate, but the value of one record is needed here; "+
-			"conditions on aggregates belong in having", t.text)
+	case !scalar && slices.ContainsFunc(fnNames[:], t.IsWord):
+		return nil, syntax.BadAt(t.Pos, "%s is an aggregate, but the value of one record is needed here; "+
+			"conditions on aggregates belong in having", t.Text)
 	case !scalar:
-		return nil, badAt(t.pos, "there is no function %v; there are abs, round and if, and ledger-sql has more", t)
+		return nil, syntax.BadAt(t.Pos, "there is no function %v; there are abs, round and if, and ledger-sql has more", t)
 	}
 	p.next()
 	e := &expr{op: o, tok: t}
@@ -128,7 +129,7 @@ func (p *parser) call(t token) (_ *expr, err error) {
 		err = cmp.Or(err, p.want(",", "after the condition of if"))
 	}
 	if err == nil {
-		e.a, err = p.expression("a value for " + t.text)
+		e.a, err = p.expression("a value for " + t.Text)
 	}
 	switch {
 	case err != nil:
@@ -137,21 +138,21 @@ func (p *parser) call(t token) (_ *expr, err error) {
 			e.b, err = p.expression("a second value for if")
 		}
 		if err == nil {
-			err = p.checkCodes(e.a, e.b, t.pos)
+			err = p.checkCodes(e.a, e.b, t.Pos)
 		}
 	case o == xRound && p.take(","):
 		count := p.next()
-		n, bad := strconv.ParseUint(count.text, 10, 8)
+		n, bad := strconv.ParseUint(count.Text, 10, 8)
 		if e.digits = uint8(n); bad != nil || n > schema.ScaleMax {
-			err = badAt(count.pos, "expected 0 to %d decimals, found %v", schema.ScaleMax, count)
+			err = syntax.BadAt(count.Pos, "expected 0 to %d decimals, found %v", schema.ScaleMax, count)
 		}
 	}
-	return e, cmp.Or(err, p.want(")", "after the arguments of "+t.text))
+	return e, cmp.Or(err, p.want(")", "after the arguments of "+t.Text))
 }
 
 // number reads a literal in arithmetic. Durations and dates become counts of the stream's unit.
-func (p *parser) number(t token) (*expr, error) {
-	e, text, unit := &expr{op: xNumber, tok: t}, strings.TrimPrefix(t.text, "+"), p.scope.Schema.Unit()
+func (p *parser) number(t syntax.Token) (*expr, error) {
+	e, text, unit := &expr{op: xNumber, tok: t}, strings.TrimPrefix(t.Text, "+"), p.scope.Schema.Unit()
 	if v, err := ParseValue(text); err == nil && v.set {
 		e.value = v
 	} else if n, ok := readHex(text); ok {
@@ -161,7 +162,7 @@ func (p *parser) number(t token) (*expr, error) {
 	} else if ts, err := ParseTime(unit, inFull(text, unit)); err == nil {
 		e.value = intValue(exact.Of(ts), 0)
 	} else {
-		return nil, badAt(t.pos, "%v is not a number, a duration or a time", t)
+		return nil, syntax.BadAt(t.Pos, "%v is not a number, a duration or a time", t)
 	}
 	return e, nil
 }
@@ -169,7 +170,7 @@ func (p *parser) number(t token) (*expr, error) {
 // readDuration reads a signed duration, which must have a unit.
 func readDuration(text string) (time.Duration, bool) {
 	if d, err := time.ParseDuration(text); err == nil {
-		return d, isLetter(text[len(text)-1])
+		return d, syntax.IsLetter(text[len(text)-1])
 	}
 	magnitude, negative := strings.CutPrefix(text, "-")
 	d, ok := ago("now-" + magnitude)

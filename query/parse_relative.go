@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
 
@@ -14,46 +15,35 @@ func ResolveTimes(text string, unit schema.Unit) string {
 	if !strings.Contains(text, "ts") {
 		return text
 	}
-	done := takeTurn(text)
+	done := syntax.TakeTurn(text)
 	defer done()
-	toks, err := lex(text)
+	toks, err := syntax.Lex(text)
 	if err != nil {
 		return text
 	}
 	var out strings.Builder
 	copied := 0
 	for _, value := range comparedTimes(toks) {
-		if absolute, ok := absoluteTime(value, unit); ok && value[0].pos >= copied {
-			fmt.Fprintf(&out, `%s"%s"`, text[copied:value[0].pos], absolute)
-			copied = value[len(value)-1].endIn(text)
+		if absolute, ok := absoluteTime(value, unit); ok && value[0].Pos >= copied {
+			fmt.Fprintf(&out, `%s"%s"`, text[copied:value[0].Pos], absolute)
+			copied = value[len(value)-1].EndIn(text)
 		}
 	}
 	return out.String() + text[copied:]
 }
 
-// endIn returns the position after a token of text.
-func (t token) endIn(text string) int {
-	switch {
-	case t.kind != tokString:
-		return t.pos + len(t.text)
-	case text[t.pos] == 'x':
-		return t.pos + len("x''") + 2*len(t.text)
-	}
-	return t.pos + len("''") + len(t.text)
-}
-
 func isTimestamp(name string) bool { return name == "ts" || strings.HasSuffix(name, ".ts") }
 
 // comparedTimes returns the parts of toks that ts is compared with, in their order.
-func comparedTimes(toks []token) (found [][]token) {
+func comparedTimes(toks []syntax.Token) (found [][]syntax.Token) {
 	p := &parser{toks: toks}
 	for i, t := range toks {
 		p.at = i
-		if t.kind == tokWord && isTimestamp(t.text) && p.takeSubject() {
+		if t.Kind == syntax.Word && isTimestamp(t.Text) && p.takeSubject() {
 			found = append(found, p.comparedValues()...)
 		}
 	}
-	slices.SortFunc(found, func(a, b []token) int { return a[0].pos - b[0].pos })
+	slices.SortFunc(found, func(a, b []syntax.Token) int { return a[0].Pos - b[0].Pos })
 	return found
 }
 
@@ -62,61 +52,63 @@ func (p *parser) takeSubject() bool {
 	before := p.toks[:p.at]
 	p.next()
 	for _, t := range slices.Backward(before) {
-		function := slices.IndexFunc(fnNames[:], t.word)
-		if t.is("(") && p.take(")") || function >= 0 && oneValue[fn(function)] != 0 {
+		function := slices.IndexFunc(fnNames[:], t.IsWord)
+		if t.Is("(") && p.take(")") || function >= 0 && oneValue[fn(function)] != 0 {
 			continue
 		}
-		return t.is("(") || t.is("!") || t.word("not") || t.joins()
+		return t.Is("(") || t.Is("!") || t.IsWord("not") || joinsTerms(t)
 	}
 	return true
 }
 
-func (t token) joins() bool { return t.is("&&") || t.is("||") || t.word("and") || t.word("or") }
+func joinsTerms(t syntax.Token) bool {
+	return t.Is("&&") || t.Is("||") || t.IsWord("and") || t.IsWord("or")
+}
 
 // comparedValues takes the operator of a comparison, and returns the tokens of each right side.
-func (p *parser) comparedValues() (values [][]token) {
+func (p *parser) comparedValues() (values [][]syntax.Token) {
 	o := p.next()
-	if o.word("not") {
+	if o.IsWord("not") {
 		o = p.next()
 	}
-	_, compares := comparisons[o.text]
-	opensList := o.word("in") && (p.take("[") || p.take("("))
-	for more := compares || o.word("between") || opensList; more; {
+	_, compares := comparisons[o.Text]
+	opensList := o.IsWord("in") && (p.take("[") || p.take("("))
+	for more := compares || o.IsWord("between") || opensList; more; {
 		if value := p.skipValue(); len(value) > 0 {
 			values = append(values, value)
 		}
-		more = o.word("in") && p.take(",") || o.word("between") && len(values) == 1 && p.next().word("and")
+		more = o.IsWord("in") && p.take(",") || o.IsWord("between") && len(values) == 1 && p.next().IsWord("and")
 	}
 	return values
 }
 
 // skipValue takes an expression, and returns its tokens without enclosing brackets.
-func (p *parser) skipValue() []token {
+func (p *parser) skipValue() []syntax.Token {
 	from := p.at
 	for depth := 0; depth <= depthMax; p.next() {
 		t := p.peek()
-		_, compares := comparisons[t.text]
-		if t.kind == tokEnd || depth == 0 && (t.joins() || compares || t.is(",") || t.is(")") || t.is("]")) {
+		_, compares := comparisons[t.Text]
+		if t.Kind == syntax.End || depth == 0 && (joinsTerms(t) || compares || t.Is(",") || t.Is(")") || t.Is("]")) {
 			break
 		}
-		depth += int(bit(t.is("("))) - int(bit(t.is(")")))
+		depth += int(bit(t.Is("("))) - int(bit(t.Is(")")))
 	}
 	value := p.toks[from:p.at]
-	for len(value) > 2 && value[0].is("(") && value[len(value)-1].is(")") {
-		if value = value[1 : len(value)-1]; value[0].kind == tokWord {
+	for len(value) > 2 && value[0].Is("(") && value[len(value)-1].Is(")") {
+		if value = value[1 : len(value)-1]; value[0].Kind == syntax.Word {
 			return nil // in brackets, now is a field
 		}
 	}
 	return value
 }
 
-func absoluteTime(value []token, unit schema.Unit) (string, bool) {
-	text := value[0].text
+func absoluteTime(value []syntax.Token, unit schema.Unit) (string, bool) {
+	text := value[0].Text
 	switch {
-	case value[0].word("now") && (len(value) < 3 || len(value) == 3 && value[1].is("-")):
+	case value[0].IsWord("now") && (len(value) < 3 || len(value) == 3 && value[1].Is("-")):
 		text = "now"
 		for _, t := range value[1:] {
-			text += t.text
+			text += t.Text
 		}
 	case len(value) > 1:
 		return "", false

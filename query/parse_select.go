@@ -3,9 +3,11 @@ package query
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
 
@@ -18,16 +20,16 @@ func ParseSelect(s *schema.Schema, text string) ([]Agg, error) {
 	return Scope{Schema: s}.ParseSelect(text)
 }
 
-// ParseSelect is Scope.ParseSelect for a query that groups by keys. As in SQL, the list may name those, although the
+// ParseSelectBy is Scope.ParseSelect for a query that groups by keys. As in SQL, the list may name those, although the
 // result has them anyway. zone is that of times without an offset, or nil.
-func (internalAPI) ParseSelect(s Scope, text string, keys []string, zone *time.Location) ([]Agg, error) {
+func (s Scope) ParseSelectBy(text string, keys []string, zone *time.Location) ([]Agg, error) {
 	return parse(s, text, func(p *parser) ([]Agg, error) {
 		p.keys = keys
 		for _, t := range wallTimes(p.toks, zone) {
 			var msg string
-			t.kind = tokString
-			if t.text, msg = withOffset(t.text, zone); msg != "" {
-				return nil, badAt(t.pos, "%s", msg)
+			t.Kind = syntax.String
+			if t.Text, msg = withOffset(t.Text, zone); msg != "" {
+				return nil, syntax.BadAt(t.Pos, "%s", msg)
 			}
 		}
 		return p.selectList()
@@ -38,44 +40,44 @@ func anAggregate() string { return "one of " + strings.Join(fnNames[:], " ") }
 
 // since returns the text from a position to the next token, with single spaces.
 func (p *parser) since(pos int) string {
-	return strings.Join(strings.Fields(p.text[pos:p.peek().pos]), " ")
+	return strings.Join(strings.Fields(p.text[pos:p.peek().Pos]), " ")
 }
 
 func (p *parser) selectList() (list []Agg, _ error) {
 	p.grouped = true
 	for {
-		pos := p.peek().pos
+		pos := p.peek().Pos
 		e, err := p.expression(anAggregate())
 		if err != nil {
 			return nil, err
 		}
-		isKey := e.op == xField && slices.Contains(p.keys, e.tok.text)
+		isKey := e.op == xField && slices.Contains(p.keys, e.tok.Text)
 		if isKey && p.take(",") {
 			continue
-		} else if isKey && p.peek().kind == tokEnd {
+		} else if isKey && p.peek().Kind == syntax.End {
 			return list, nil
 		}
 		if !e.hasAggregate() {
-			return nil, badAt(pos, "expected %s, found %s: for the value of each record, "+
-				"group by seq and select first(%s)", anAggregate(), quote(p.since(pos)), p.since(pos))
+			return nil, syntax.BadAt(pos, "expected %s, found %s: for the value of each record, "+
+				"group by seq and select first(%s)", anAggregate(), strconv.Quote(p.since(pos)), p.since(pos))
 		}
 		a := Agg{fn: fnFormula, a: p.since(pos), x: e, pos: pos}
 		if e.op == xAggregate {
 			a = *e.agg
 		}
-		if p.peek().word("as") {
+		if p.peek().IsWord("as") {
 			p.next()
 			t := p.next()
-			if t.kind != tokWord && t.kind != tokString || t.text == "" {
-				return nil, badAt(t.pos, "expected a name after as, found %v", t)
+			if t.Kind != syntax.Word && t.Kind != syntax.String || t.Text == "" {
+				return nil, syntax.BadAt(t.Pos, "expected a name after as, found %v", t)
 			}
-			a.name = t.text
+			a.name = t.Text
 		}
 		list = append(list, a)
-		if t := p.next(); t.kind == tokEnd {
+		if t := p.next(); t.Kind == syntax.End {
 			return list, nil
-		} else if !t.is(",") {
-			return nil, badAt(t.pos, "expected a comma, found %v", t)
+		} else if !t.Is(",") {
+			return nil, syntax.BadAt(t.Pos, "expected a comma, found %v", t)
 		}
 	}
 }
@@ -87,15 +89,15 @@ func (e *expr) hasAggregate() bool {
 var pandasNames = map[string]fn{"mean": fnAvg, "std": fnStddev, "nunique": fnDistinct}
 
 // aggregate reads the arguments of the function that t names.
-func (p *parser) aggregate(t token) (*expr, error) {
-	at := slices.IndexFunc(fnNames[:], t.word)
-	if known, ok := pandasNames[strings.ToLower(t.text)]; ok {
+func (p *parser) aggregate(t syntax.Token) (*expr, error) {
+	at := slices.IndexFunc(fnNames[:], t.IsWord)
+	if known, ok := pandasNames[strings.ToLower(t.Text)]; ok {
 		at = int(known)
 	}
 	if at < 0 {
-		return nil, badAt(t.pos, "expected %s, found %v", anAggregate(), t)
+		return nil, syntax.BadAt(t.Pos, "expected %s, found %v", anAggregate(), t)
 	}
-	a := &Agg{fn: fn(at), pos: t.pos}
+	a := &Agg{fn: fn(at), pos: t.Pos}
 	p.grouped = false
 	err := p.arguments(a, fnNames[at])
 	if p.grouped = true; err == nil { // report mistakes with their place in the text
@@ -105,31 +107,31 @@ func (p *parser) aggregate(t token) (*expr, error) {
 }
 
 func (p *parser) arguments(a *Agg, name string) (err error) {
-	if a.fn == fnCount && !p.peek().is("(") {
+	if a.fn == fnCount && !p.peek().Is("(") {
 		return nil
 	}
 	if err := p.want("(", "after "+name); err != nil {
 		return err
 	}
-	if a.fn == fnCount && (p.take("*") || p.peek().is(")") || p.peek().kind == tokEnd) {
+	if a.fn == fnCount && (p.take("*") || p.peek().Is(")") || p.peek().Kind == syntax.End) {
 		return p.want(")", "after count(")
 	}
-	hasOperand := p.peekSecond().kind == tokWord || p.peekSecond().is("(")
-	if a.fn == fnCount && p.peek().word("distinct") && hasOperand {
+	hasOperand := p.peekSecond().Kind == syntax.Word || p.peekSecond().Is("(")
+	if a.fn == fnCount && p.peek().IsWord("distinct") && hasOperand {
 		p.next()
 		a.fn = fnDistinct
 	}
-	a.posA = p.peek().pos
+	a.posA = p.peek().Pos
 	a.a, a.x, err = p.argument(name)
 	switch {
 	case err != nil:
 	case a.fn == fnQuantile:
 		err = p.want(",", "and a level such as 0.99 for quantile")
 		t := p.next()
-		a.b, a.posB = t.text, t.pos
+		a.b, a.posB = t.Text, t.Pos
 	case a.fn.fields() == 2:
 		if err = p.want(",", "and a second field for "+name); err == nil {
-			a.posB = p.peek().pos
+			a.posB = p.peek().Pos
 			a.b, a.y, err = p.argument(name)
 		}
 	}
@@ -138,10 +140,10 @@ func (p *parser) arguments(a *Agg, name string) (err error) {
 
 // argument returns a field's name, or an expression and its text.
 func (p *parser) argument(function string) (string, *expr, error) {
-	pos := p.peek().pos
+	pos := p.peek().Pos
 	e, err := p.subject("a field for " + function)
 	if err == nil && e.op == xField {
-		return e.tok.text, nil, nil
+		return e.tok.Text, nil, nil
 	}
 	return p.since(pos), e, err
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
 
@@ -39,11 +40,11 @@ func isStateRole(role string) bool { return role == roles.Filled || role == role
 func (p *parser) orderComparison() (*node, error) {
 	from, first := p.at, p.peek()
 	read := p.amountComparison
-	if first.kind == tokWord && slices.Contains(p.stateNames.statuses, first.text) {
+	if first.Kind == syntax.Word && slices.Contains(p.stateNames.statuses, first.Text) {
 		read = p.statusComparison
 	}
 	n, err := read()
-	isOnlyOfRow := !p.isName(first) && slices.ContainsFunc([]string{"status", "filled", "open"}, first.word)
+	isOnlyOfRow := !p.isName(first) && slices.ContainsFunc([]string{"status", "filled", "open"}, first.IsWord)
 	if err == nil && n != nil {
 		return n, nil
 	} else if err != nil && isOnlyOfRow {
@@ -62,8 +63,8 @@ func (p *parser) amountComparison() (*node, error) {
 		return nil, err
 	}
 	tokens := p.toks[p.at:ofRow.at]
-	isOfState := func(t token) bool { return t.kind == tokWord && isStateRole(p.stateNames.roleOf[t.text]) }
-	isOfRecord := func(t token) bool { return t.word("ts") || t.word("seq") }
+	isOfState := func(t syntax.Token) bool { return t.Kind == syntax.Word && isStateRole(p.stateNames.roleOf[t.Text]) }
+	isOfRecord := func(t syntax.Token) bool { return t.IsWord("ts") || t.IsWord("seq") }
 	if !slices.ContainsFunc(tokens, isOfState) || slices.ContainsFunc(tokens, isOfRecord) {
 		return nil, nil
 	}
@@ -73,13 +74,13 @@ func (p *parser) amountComparison() (*node, error) {
 
 func (p *parser) statusComparison() (*node, error) {
 	name := p.next()
-	c := &comparand{parser: p, left: &expr{op: xNumber, tok: name}, name: name.text, takesAnyWord: true}
+	c := &comparand{parser: p, left: &expr{op: xNumber, tok: name}, name: name.Text, takesAnyWord: true}
 	negate, err := c.read()
 	if err != nil {
 		return nil, err
 	}
 	if c.op != opEq && c.op != opNe && c.op != opIn {
-		return nil, badAt(name.pos, "compare %s with ==, != or in", name.text)
+		return nil, syntax.BadAt(name.Pos, "compare %s with ==, != or in", name.Text)
 	}
 	n := &node{op: opTest, ofState: &stateComparison{}}
 	for _, e := range c.right {
@@ -96,18 +97,18 @@ func (p *parser) statusComparison() (*node, error) {
 }
 
 // statusValue reads a status of the row, a plain word such as canceled, or a value that the stream stores.
-func (c *comparand) statusValue(t token) (statusValue, error) {
+func (c *comparand) statusValue(t syntax.Token) (statusValue, error) {
 	own := &c.stateNames.own
-	isHeld := t.kind != tokWord && slices.ContainsFunc(own.Values, func(v roles.Value) bool { return v.Text == t.text })
-	switch word := roles.PlainWord(roles.Status, t.text); {
-	case slices.Contains(orderStatuses, t.text):
-		return statusValue{statuses: statusesOf(t.text)}, nil
-	case word != "" && !isHeld && isPartialWord(t.text):
+	isHeld := t.Kind != syntax.Word && slices.ContainsFunc(own.Values, func(v roles.Value) bool { return v.Text == t.Text })
+	switch word := roles.PlainWord(roles.Status, t.Text); {
+	case slices.Contains(orderStatuses, t.Text):
+		return statusValue{statuses: statusesOf(t.Text)}, nil
+	case word != "" && !isHeld && isPartialWord(t.Text):
 		return statusValue{statuses: statusesOf("partial")}, nil
 	case word != "" && !isHeld:
 		return statusValue{statuses: statusesOf(word)}, nil
-	case own.Field.Name == "", t.kind == tokWord:
-		return statusValue{}, badAt(t.pos, "%v is no status; an order is %s", t, strings.Join(orderStatuses, ", "))
+	case own.Field.Name == "", t.Kind == syntax.Word:
+		return statusValue{}, syntax.BadAt(t.Pos, "%v is no status; an order is %s", t, strings.Join(orderStatuses, ", "))
 	}
 	key, err := c.storedStatus(t)
 	switch code := uint8(own.Of(key)); code {
@@ -121,19 +122,19 @@ func (c *comparand) statusValue(t token) (statusValue, error) {
 }
 
 // storedStatus returns the key of a literal: see roles.Value.
-func (c *comparand) storedStatus(t token) (int64, error) {
+func (c *comparand) storedStatus(t syntax.Token) (int64, error) {
 	own := &c.stateNames.own
 	if own.Field.Kind.IsID() {
-		return own.KeyOfText([]byte(t.text)), nil
+		return own.KeyOfText([]byte(t.Text)), nil
 	}
-	f, _ := c.scope.field(own.Field.Name, t.pos) // the stream has it
+	f, _ := c.scope.field(own.Field.Name, t.Pos) // the stream has it
 	l, err := c.literal(f, t)
 	if err != nil || l.form == formInt {
 		return int64(l.mag), err
 	}
-	key, err := own.Field.ParseValue(t.text)
+	key, err := own.Field.ParseValue(t.Text)
 	if err != nil {
-		return 0, badAt(t.pos, "%v", err)
+		return 0, syntax.BadAt(t.Pos, "%v", err)
 	}
 	return key, nil
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
 
@@ -158,7 +159,7 @@ func (p *plan) midOf(price column, other string) (column, error) {
 		return c, err
 	}
 	if price.id < 0 || c.id < 0 || price.scale != c.scale {
-		return c, badAt(0, "the mean of %s and %s needs two fields with the same decimals", price.name, c.name)
+		return c, syntax.BadAt(0, "the mean of %s and %s needs two fields with the same decimals", price.name, c.name)
 	}
 	p.mid = [2]int{price.id, c.id}
 	for i, name := range []string{price.name, c.name} {

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
-	"slices"
-	"strings"
 
 	"example.com/ledger/internal/format/roles"
 )
@@ -47,49 +45,4 @@ func ofAccounts(list iter.Seq[Position], selects func(account uint64) bool) iter
 			}
 		}
 	}
-}
-
-// CutTerms divides the text of a condition at its outermost && into the terms that have a name, and the others. A text
-// that is no condition is left for the parser to refuse.
-func CutTerms(text, name string) (with, without string) {
-	toks, err := lex(text)
-	if err != nil {
-		return "", text
-	}
-	var named, others []string
-	for _, term := range termsOf(toks) {
-		own := strings.TrimSpace(text[term[0].pos:term[len(term)-1].pos])
-		if slices.ContainsFunc(term, func(t token) bool { return t.kind == tokWord && t.text == name }) {
-			named = append(named, own)
-		} else {
-			others = append(others, own)
-		}
-	}
-	if named == nil || slices.Contains(others, "") {
-		return "", text
-	}
-	return strings.Join(named, " && "), strings.Join(others, " && ")
-}
-
-// termsOf returns the operands of the outermost &&, each with the token that follows it.
-func termsOf(toks []token) (terms [][]token) {
-	depth, start, awaitsBound := 0, 0, false
-	for i, t := range toks {
-		switch {
-		case t.is("("), t.is("["):
-			depth++
-		case t.is(")"), t.is("]"):
-			depth--
-		case depth > 0:
-		case t.is("||"), t.word("or"):
-			return [][]token{toks}
-		case t.word("between"):
-			awaitsBound = true
-		case t.word("and") && awaitsBound:
-			awaitsBound = false
-		case t.is("&&"), t.word("and"):
-			terms, start = append(terms, toks[start:i+1]), i+1
-		}
-	}
-	return append(terms, toks[start:])
 }

@@ -32,8 +32,8 @@ func (p *positionRun) findMemoFees(ctx context.Context, q *Query) ([]memoFees, e
 	if p.o.Fee == "" || !q.holdsExecutions() || q.checkRetired("exec", "session", "day", "sym", "order") != nil {
 		return nil, nil
 	}
-	a := &amender{q: q, opening: p.o.Opening.ends(), pinned: q.pins, roles: q.executionRoles(), own: len(q.snapshots())}
-	if len(q.others) > 0 {
+	a := &amender{q: q, opening: p.o.Opening.ends(), pinned: q.env.pins, roles: q.executionRoles(), own: len(q.snapshots())}
+	if len(q.env.Others) > 0 {
 		a.includeOthers()
 	}
 	if err := a.bind(memberNames(q.s), "session"); err != nil {
@@ -121,8 +121,8 @@ func (c *executionChains) addMemoFees(ctx context.Context, all memoFees, field s
 	}
 	now, lost := c.passFees(list, field)
 	for _, memo := range lost {
-		if c.q.onLostFee != nil {
-			c.q.onLostFee(memo.seq)
+		if c.q.env.OnLostFee != nil {
+			c.q.env.OnLostFee(memo.seq)
 		}
 	}
 	opened := slices.DeleteFunc(list, func(l *chainLink) bool { return !c.inOpening(&l.tradeRecord) })

@@ -66,7 +66,7 @@ func (s *feeSum) stated() Pred {
 }
 
 // FeeFields returns the condition that a record has one of the fees of PositionOptions.Fee, and their most decimals.
-func (internalAPI) FeeFields(s *schema.Schema, text string) (stated Pred, decimals uint8, _ error) {
+func FeeFields(s *schema.Schema, text string) (stated Pred, decimals uint8, _ error) {
 	sum, err := parseFeeSum(s, text)
 	return sum.stated(), sum.scale, err
 }

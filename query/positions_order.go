@@ -104,7 +104,7 @@ func (p *positionRun) inTimeOrder(ctx context.Context, a *accounts, times select
 	}
 	directionMatters := times.unsorted || times.tied || p.o.Opening != nil
 	if directionMatters && !times.isEmpty() {
-		if err := r.line.judge(ctx, times.earliest, times.latest, p.q.fileEnds); err != nil {
+		if err := r.line.judge(ctx, times.earliest, times.latest, p.q.env.FileEnds); err != nil {
 			return nil, err
 		}
 	}

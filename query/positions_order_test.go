@@ -70,7 +70,7 @@ func TestFilesInAnyOrderAndDirection(t *testing.T) {
 		for _, where := range []Pred{{}, Eq("sym", 1), Lt("ts", 15*testDay), Between("ts", 16*testDay, 17*testDay-1)} {
 			q := stored().Where(where)
 			if withEnds {
-				q.fileEnds = func(int) []stream.Seq { return ends }
+				q.env.FileEnds = func(int) []stream.Seq { return ends }
 			}
 			want := positionsText(t, model().Where(where), PositionOptions{Lots: true}, nil)
 			if got := positionsText(t, q, usualOrder, nil); got != want {

@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/fixrecord"
 )
 
 // finish books what is pending, and returns the holdings by key.
@@ -33,7 +34,7 @@ func (a *accounts) finish(withLots bool) ([]uint32, error) {
 func (a *accounts) keepSecondCurrencies() {
 	maps.DeleteFunc(a.secondCurrency, func(instrument uint64, _ bool) bool {
 		symbol, _ := a.names.Text(a.symbolField, instrument)
-		return !isInSecondCurrency(symbol)
+		return !fixrecord.IsInSecondCurrency(symbol)
 	})
 }
 

@@ -80,7 +80,7 @@ func (q *Query) newTimeline(skipAmendments bool) *timeline {
 		t.fields = append(t.fields, "flags")
 	}
 	for _, v := range q.snapshots() {
-		t.fills = append(t.fills, From(v).Workers(q.workers).withNames(q.names).trades())
+		t.fills = append(t.fills, From(v).Workers(q.workers).withNames(q.env.Names).trades())
 	}
 	return t
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/base/keytable"
-	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -52,22 +52,8 @@ type Query struct {
 
 	pending *AmendmentOptions // of Amend, until they have become edits
 	edits   map[*stream.Snapshot]editList
-	watched []stream.Seq // see internalAPI.WatchAmendments
-	surroundings
-}
-
-// surroundings are what a query's caller knows beyond its snapshots. internalAPI describes them. All are optional.
-type surroundings struct {
-	names        Dictionary
-	others       []*stream.Snapshot
-	othersOpened []stream.Seq
-	fileEnds     func(snapshot int) []stream.Seq
-	bystanders   *Filter
-	onBystander  func(Amendment)
-	pins         []stream.Seq
-	onLostFee    func(stream.Seq)
-	stated       roles.Stated
-	reports      *reportEdits
+	watched []stream.Seq // see WatchAmendments
+	env     Environment
 }
 
 const (
@@ -231,7 +217,7 @@ func (q *Query) bind(aggs []Agg, spread bool) (*plan, error) {
 		p.join, err = q.bindJoin(p)
 	}
 	if err == nil && q.top > 0 && p.aggs[q.topBy].id != nil {
-		err = badAt(0, "%v is an ID, and IDs have no order to take the top by", aggs[q.topBy])
+		err = syntax.BadAt(0, "%v is an ID, and IDs have no order to take the top by", aggs[q.topBy])
 	}
 	p.complete()
 	p.hasHomes = q.several != nil && p.ordered()

@@ -1,8 +1,10 @@
 package query
 
 import (
+	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
 
@@ -46,9 +48,9 @@ func (s Scope) ParseHaving(text string, selected ...Agg) (GroupFilter, error) {
 }
 
 func parse[T any](s Scope, text string, rule func(*parser) (T, error)) (zero T, _ error) {
-	done := takeTurn(text)
+	done := syntax.TakeTurn(text)
 	defer done()
-	toks, err := lex(text)
+	toks, err := syntax.Lex(text)
 	if err != nil {
 		return zero, inText(err, text)
 	}
@@ -73,7 +75,7 @@ func (s Scope) field(name string, pos int) (scopedField, error) {
 		return scopedField{column: c, texts: s.Texts}, err
 	}
 	if alias != s.Join.Name || s.Join.Right == nil || s.Join.Right.s == nil {
-		return scopedField{}, badAt(pos, "no stream is joined as %s", quote(alias))
+		return scopedField{}, syntax.BadAt(pos, "no stream is joined as %s", strconv.Quote(alias))
 	}
 	c, err := lookupAny(s.Join.Right.s, inner, pos)
 	return scopedField{c, true, s.Join.RightTexts}, err
@@ -99,14 +101,14 @@ func translate(from, to scopedField, pos int) (translation, error) {
 	source, fromListed := from.texts.(Dictionary)
 	target, toListed := to.texts.(Dictionary)
 	if !fromListed && from.hasTexts() || !toListed && to.hasTexts() {
-		return nil, badAt(pos, "comparing the strings of %s and %s needs a Dictionary", to.name, from.name)
+		return nil, syntax.BadAt(pos, "comparing the strings of %s and %s needs a Dictionary", to.name, from.name)
 	}
 	fromNamed, toNamed := fromListed && source.Len(from.name) > 0, toListed && target.Len(to.name) > 0
 	switch {
 	case !fromNamed && !toNamed:
 		return nil, nil
 	case fromNamed != toNamed:
-		return nil, badAt(pos, "%s cannot be matched with %s: one holds strings and the other numbers",
+		return nil, syntax.BadAt(pos, "%s cannot be matched with %s: one holds strings and the other numbers",
 			to.name, from.name)
 	}
 	codes := make(translation, 1+max(source.Len(from.name), target.Len(to.name)))

@@ -23,8 +23,8 @@ func (q *Query) of(i int) *Query {
 	}
 	one := *q
 	one.v, one.several, one.place = q.several[i], nil, metafile.InStream(i)
-	if i < len(q.pins) {
-		one.Where(Lt("seq", q.pins[i]))
+	if i < len(q.env.pins) {
+		one.Where(Lt("seq", q.env.pins[i]))
 	}
 	if i < len(q.after) {
 		one.Where(Ge("seq", q.after[i]))

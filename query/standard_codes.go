@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/shapes"
 )
 
@@ -28,12 +29,12 @@ func (c *comparand) withBuiltInKinds(n *node, f scopedField, right []*expr) *nod
 		return n
 	}
 	for _, e := range right {
-		code, named := shapes.ParseCode(f.name, e.tok.text)
-		if !named || e.tok.kind != tokString || !f.hasTexts() || d.Len(f.name) == 0 {
+		code, named := shapes.ParseCode(f.name, e.tok.Text)
+		if !named || e.tok.Kind != syntax.String || !f.hasTexts() || d.Len(f.name) == 0 {
 			continue
 		}
 		if _, taken := d.Text(f.name, code); !taken {
-			n.vals = append(n.vals, literal{mag: code, pos: e.tok.pos})
+			n.vals = append(n.vals, literal{mag: code, pos: e.tok.Pos})
 		}
 	}
 	if len(n.vals) == len(right) {

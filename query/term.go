@@ -6,6 +6,7 @@ import (
 	"math/big"
 
 	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
 
@@ -120,9 +121,9 @@ func (t *term) check(pos int) error {
 	switch {
 	case t == nil:
 	case t.max > wideMax:
-		return badAt(pos, "this could need more than 191 bits: multiply fewer 64-bit values")
+		return syntax.BadAt(pos, "this could need more than 191 bits: multiply fewer 64-bit values")
 	case t.size > operandsMax:
-		return badAt(pos, "this needs more than %d operations per record", operandsMax)
+		return syntax.BadAt(pos, "this needs more than %d operations per record", operandsMax)
 	}
 	return nil
 }

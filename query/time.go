@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
 
@@ -29,7 +30,7 @@ func ParseBound(u schema.Unit, s string) (int64, error) {
 		return int64(order(n.order, true)), nil
 	}
 	if _, msg := withOffset(s, nil); msg != "" {
-		return 0, badAt(0, "%s", msg)
+		return 0, syntax.BadAt(0, "%s", msg)
 	}
 	return parseTime(u, inFull(s, u), true)
 }
@@ -37,10 +38,10 @@ func ParseBound(u schema.Unit, s string) (int64, error) {
 func parseTime(u schema.Unit, s string, up bool) (int64, error) {
 	n, msg := readTime(s, u, up)
 	if msg == "" && n.out != 0 {
-		msg = fmt.Sprintf("%s is not a time: 64 bits of %s can't reach it", quote(s), u)
+		msg = fmt.Sprintf("%s is not a time: 64 bits of %s can't reach it", strconv.Quote(s), u)
 	}
 	if msg != "" {
-		return 0, badAt(0, "%s", msg)
+		return 0, syntax.BadAt(0, "%s", msg)
 	}
 	return int64(order(n.order, true)), nil
 }
@@ -65,25 +66,25 @@ func readTime(s string, u schema.Unit, up bool) (n number, msg string) {
 	case known && len(count) <= countMax:
 		n, fine = countTime(count, per, u, up)
 		return n, tooFine(s, u, fine)
-	case hasForm(s, "0000-00-00"):
+	case syntax.HasForm(s, "0000-00-00"):
 		form += "T00:00:00Z"
 		fallthrough
 	case strings.Contains(s, ":"):
 		sec, frac, ok := cutRFC3339(form)
 		if !ok {
-			return n, quote(s) + " is not a time: write RFC 3339, as in 2026-10-12T09:30:00Z"
+			return n, strconv.Quote(s) + " is not a time: write RFC 3339, as in 2026-10-12T09:30:00Z"
 		}
 		n, fine = joinTime(sec, frac, u, up)
 		return n, tooFine(s, u, fine)
 	}
-	return n, quote(s) + " is not a time: write RFC 3339 (2026-10-12T09:30:00Z) or a number with ns, us, ms or s"
+	return n, strconv.Quote(s) + " is not a time: write RFC 3339 (2026-10-12T09:30:00Z) or a number with ns, us, ms or s"
 }
 
 func tooFine(s string, u schema.Unit, fine bool) string {
 	if !fine {
 		return ""
 	}
-	return fmt.Sprintf("time %s has more digits than can be kept: the stream counts %s", quote(s), u)
+	return fmt.Sprintf("time %s has more digits than can be kept: the stream counts %s", strconv.Quote(s), u)
 }
 
 // cutNumber cuts s after the number that it begins with: an optional minus sign,
@@ -95,9 +96,9 @@ func cutNumber(s string) (count, rest string) {
 	}
 	begin := i
 	for ; i < len(s); i++ {
-		if s[i] == '.' && !point && i > begin && i+1 < len(s) && isDigit(s[i+1]) {
+		if s[i] == '.' && !point && i > begin && i+1 < len(s) && syntax.IsDigit(s[i+1]) {
 			point = true
-		} else if !isDigit(s[i]) {
+		} else if !syntax.IsDigit(s[i]) {
 			break
 		}
 	}
@@ -125,7 +126,7 @@ const (
 func bareTime(s string, u schema.Unit) (n number, msg string) {
 	ts, err := strconv.ParseInt(s, 10, 64)
 	if err != nil {
-		return n, fmt.Sprintf("%s is not a time: a bare number must be a whole number of %s that fits 64 bits", quote(s), u)
+		return n, fmt.Sprintf("%s is not a time: a bare number must be a whole number of %s that fits 64 bits", strconv.Quote(s), u)
 	}
 	believed := believable(ts, u.PerSecond())
 	for _, name := range []string{"ns", "us", "ms", "s"} {
@@ -167,7 +168,7 @@ func countTime(count string, per int64, u schema.Unit, up bool) (n number, fine 
 // digit pass, and drops digits after the ninth.
 func cutRFC3339(s string) (sec int64, frac string, ok bool) {
 	const form = "0000-00-00T00:00:00"
-	if len(s) <= len(form) || !hasForm(s[:len(form)], form) {
+	if len(s) <= len(form) || !syntax.HasForm(s[:len(form)], form) {
 		return 0, "", false
 	}
 	year, month, day := pair(s)*100+pair(s[2:]), pair(s[5:]), pair(s[8:])
@@ -178,7 +179,7 @@ func cutRFC3339(s string) (sec int64, frac string, ok bool) {
 	zone := s[len(form):]
 	if zone[0] == '.' {
 		n := 1
-		for n < len(zone) && isDigit(zone[n]) {
+		for n < len(zone) && syntax.IsDigit(zone[n]) {
 			n++
 		}
 		frac, zone = zone[1:n], zone[n:]
@@ -198,7 +199,7 @@ func zoneSeconds(zone string) (int64, bool) {
 	if zone == "Z" {
 		return 0, true
 	}
-	if !hasForm(zone, "+00:00") && !hasForm(zone, "-00:00") {
+	if !syntax.HasForm(zone, "+00:00") && !syntax.HasForm(zone, "-00:00") {
 		return 0, false
 	}
 	h, m := pair(zone[1:]), pair(zone[4:])
@@ -207,19 +208,6 @@ func zoneSeconds(zone string) (int64, bool) {
 		east = -east
 	}
 	return east, h < 24 && m < 60
-}
-
-// hasForm reports whether s is form with any digits in place of the zeros.
-func hasForm(s, form string) bool {
-	if len(s) != len(form) {
-		return false
-	}
-	for i := range len(s) {
-		if isDigit(s[i]) != (form[i] == '0') || !isDigit(s[i]) && s[i] != form[i] {
-			return false
-		}
-	}
-	return true
 }
 
 // joinTime finds the time that is sec seconds and a fraction since 1970.
@@ -250,7 +238,7 @@ func joinTime(sec int64, frac string, u schema.Unit, up bool) (n number, fine bo
 func placeTime(t time.Time, u schema.Unit, pos int) (number, error) {
 	n, fine := joinTime(t.Unix(), fraction(t), u, false)
 	if fine {
-		return n, badAt(pos, "%s", tooFine(t.Format(time.RFC3339Nano), u, true))
+		return n, syntax.BadAt(pos, "%s", tooFine(t.Format(time.RFC3339Nano), u, true))
 	}
 	return n, nil
 }

@@ -16,7 +16,7 @@ import (
 
 // CheckTimes refuses a comparison of ts in p with a number that falls into 1970, and returns a note for each date
 // that is easily misread.
-func (internalAPI) CheckTimes(ctx context.Context, p Pred, snapshots []*stream.Snapshot) (notes []string, err error) {
+func CheckTimes(ctx context.Context, p Pred, snapshots []*stream.Snapshot) (notes []string, err error) {
 	notes, err = p.node().checkTimes(ctx, snapshots)
 	return slices.Compact(notes), err
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
 
@@ -55,11 +56,11 @@ func withOffset(s string, zone *time.Location) (_, msg string) {
 	case offset != "":
 		return full + offset[:3] + ":" + cmp.Or(strings.TrimPrefix(offset[3:], ":"), "00"), ""
 	case zone == nil && clock != "":
-		return s, fmt.Sprintf("%s is not a time without its zone: add an offset, as in %sZ, or give --tz", quote(s), full)
+		return s, fmt.Sprintf("%s is not a time without its zone: add an offset, as in %sZ, or give --tz", strconv.Quote(s), full)
 	}
 	offset, isUnique := offsetAt(time.Unix(wall, 0), local)
 	if !isUnique && clock != "" {
-		return s, fmt.Sprintf("the clocks of %v skip or repeat %s: add an offset, as in %s", zone, quote(s), full+offset)
+		return s, fmt.Sprintf("the clocks of %v skip or repeat %s: add an offset, as in %s", zone, strconv.Quote(s), full+offset)
 	}
 	return full + offset, ""
 }
@@ -119,20 +120,20 @@ func readBound(s string, u schema.Unit, up bool) (n number, msg string) {
 
 // wallTimes returns the tokens whose meaning may depend on a zone, or none if that is nil. A date in quotes counts only
 // beside a time, because it could also be an ID.
-func wallTimes(toks []token, zone *time.Location) (found []*token) {
+func wallTimes(toks []syntax.Token, zone *time.Location) (found []*syntax.Token) {
 	if zone == nil {
 		return nil
 	}
 	isTime := func(name string) bool { return isTimestamp(name) || strings.HasSuffix(name, "_ts") }
 	besideTime := false // the last field is a time
 	for i, t := range toks {
-		isDay := besideTime && isDayWord(t.text) && !toks[i+1].followsOperand()
-		isLiteral := besideTime || t.kind == tokValue
-		isKeyword := t.joins() || t.followsOperand()
-		if isDay || (isLiteral && isDate(t.text)) {
+		isDay := besideTime && isDayWord(t.Text) && !followsOperand(toks[i+1])
+		isLiteral := besideTime || t.Kind == syntax.Value
+		isKeyword := joinsTerms(t) || followsOperand(t)
+		if isDay || (isLiteral && isDate(t.Text)) {
 			found = append(found, &toks[i])
-		} else if t.kind == tokWord && !isKeyword {
-			besideTime = isTime(t.text)
+		} else if t.Kind == syntax.Word && !isKeyword {
+			besideTime = isTime(t.Text)
 		}
 	}
 	return found
@@ -140,28 +141,28 @@ func wallTimes(toks []token, zone *time.Location) (found []*token) {
 
 // InZone gives the offset of a zone to the dates and times in a condition, or to one by itself. zone may be nil.
 // Invalid text is left for the parser to report.
-func (internalAPI) InZone(text string, zone *time.Location) (string, error) {
+func InZone(text string, zone *time.Location) (string, error) {
 	if zone == nil {
 		return text, nil
 	}
 	if full, msg := withOffset(text, zone); msg != "" {
-		return "", badAt(0, "%s", msg)
+		return "", syntax.BadAt(0, "%s", msg)
 	} else if wallForm.MatchString(full) {
 		return full, nil
 	}
-	done := takeTurn(text)
+	done := syntax.TakeTurn(text)
 	defer done()
-	toks, _ := lex(text)
+	toks, _ := syntax.Lex(text)
 	var out strings.Builder
 	copied := 0
 	for _, t := range wallTimes(toks, zone) {
-		full, msg := withOffset(t.text, zone)
+		full, msg := withOffset(t.Text, zone)
 		if msg != "" {
-			return "", inText(badAt(t.pos, "%s", msg), text)
+			return "", inText(syntax.BadAt(t.Pos, "%s", msg), text)
 		}
-		if full != t.text {
-			out.WriteString(text[copied:t.pos] + quoted(full))
-			copied = t.endIn(text)
+		if full != t.Text {
+			out.WriteString(text[copied:t.Pos] + quoted(full))
+			copied = t.EndIn(text)
 		}
 	}
 	return out.String() + text[copied:], nil

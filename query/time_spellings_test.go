@@ -30,7 +30,7 @@ func TestLocalTimesAgreeWithClocks(t *testing.T) {
 			texts = append(texts, fmt.Sprintf("%s %02d:%02d", date, i/2, i%2*30))
 		}
 		for _, text := range texts {
-			full, err := internalAPI{}.InZone(text, zone)
+			full, err := InZone(text, zone)
 			got, _ := ParseTime(schema.Nanosecond, full)
 			if want := shown[text]; (err == nil) != (len(want) == 1) || (err == nil && got != want[0]) {
 				t.Errorf("%s in %s: %s, %v; want %v", text, name, full, err, want)
@@ -46,11 +46,11 @@ func FuzzInZone(f *testing.F) {
 	}
 	zone := time.FixedZone("east", 3600)
 	f.Fuzz(func(t *testing.T, text string) {
-		once, err := internalAPI{}.InZone(text, zone)
+		once, err := InZone(text, zone)
 		if err != nil {
 			return
 		}
-		if twice, err := (internalAPI{}).InZone(once, zone); twice != once { // the client and the server both apply it
+		if twice, err := InZone(once, zone); twice != once { // the client and the server both apply it
 			t.Errorf("%q became %q and then %q: %v", text, once, twice, err)
 		}
 	})

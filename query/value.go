@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
 
@@ -164,8 +165,6 @@ func fieldValue(bits uint64, kind schema.Kind, scale uint8) Value {
 	return intValue(exact.FromBits(bits, kind.Signed()), scale)
 }
 
-func quote(s string) string { return strconv.Quote(s) }
-
 // ParseValue reads a whole or a decimal number as String writes it: "-12.50" has
 // scale 2. "" is null. The error is ErrInvalid.
 func ParseValue(s string) (Value, error) {
@@ -175,7 +174,7 @@ func ParseValue(s string) (Value, error) {
 	abs, neg := strings.CutPrefix(s, "-")
 	whole, frac, point := strings.Cut(abs, ".")
 	if !digits(whole) || point && !digits(frac) || len(whole)+len(frac) > exact.DigitsMax {
-		return Value{}, badAt(0, "%s is not a number of up to %d digits", quote(s), exact.DigitsMax)
+		return Value{}, syntax.BadAt(0, "%s is not a number of up to %d digits", strconv.Quote(s), exact.DigitsMax)
 	}
 	z, _ := new(big.Int).SetString(whole+frac, 10)
 	if neg {

@@ -89,7 +89,7 @@ func parseAggregates(ctx context.Context, x *execution) (_ []query.Agg, having q
 	for _, name := range x.args.list("by") {
 		names = append(names, strings.TrimSpace(name))
 	}
-	aggs, err := queries.ParseSelect(scope, x.args["select"], names, parsed(x.args["tz"], units.ParseZone))
+	aggs, err := scope.ParseSelectBy(x.args["select"], names, parsed(x.args["tz"], units.ParseZone))
 	if err = codes.failure("select", err); err != nil {
 		return nil, having, err
 	}
@@ -114,7 +114,7 @@ func (x *execution) settleAggregates(ctx context.Context) error {
 	if _, err := x.selection(ctx); err != nil {
 		return err
 	}
-	fields, _, numbers := queries.Summarized(aggs, having, x.args.fieldNames("by"))
+	fields, _, numbers := query.Summarized(aggs, having, x.args.fieldNames("by"))
 	if err := x.checkNumbers(numbers...); err != nil {
 		return err
 	}

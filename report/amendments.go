@@ -140,7 +140,7 @@ func (l *amendmentLog) ofSelectedOrders(ctx context.Context, where query.Pred) *
 	if shared == nil {
 		return l
 	}
-	selected, _, _ := queries.Split(f, shared...)
+	selected, _, _ := f.Split(shared...)
 	memory := x.memory.Step()
 	defer memory.Reset()
 	_, to := x.bounds()
@@ -212,7 +212,7 @@ func (x *execution) asksForAmendments(ctx context.Context) bool {
 	if field := flags.Bytes(others); len(field) > 1 {
 		field[1] &^= (shapes.FlagBust | shapes.FlagCorrect) >> 8
 	}
-	return !queries.MayHold(where, none, "flags") && !queries.MayHold(where, others, "flags")
+	return !where.MayHold(none, "flags") && !where.MayHold(others, "flags")
 }
 
 // amendBoth passes the argument amendments to each of two queries whose stream can have any. If neither can, the

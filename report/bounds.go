@@ -22,7 +22,7 @@ func (a Args) inZone(name string) (string, error) {
 	if err != nil {
 		return "", inParam("tz", err)
 	}
-	text, err := queries.InZone(a[name], zone)
+	text, err := query.InZone(a[name], zone)
 	if err != nil {
 		return "", inParam(name, err)
 	}
@@ -34,7 +34,7 @@ func (p Param) isCondition() bool { return p.Type == Expression && p.Name != "se
 
 // CheckScan refuses a scan whose condition cannot mean what it says, and returns the notes about its range. from and
 // to may be nil.
-func (internalAPI) CheckScan(ctx context.Context, c Condition, from, to *stream.Seq, source Source, v *View,
+func (c Condition) CheckScan(ctx context.Context, from, to *stream.Seq, source Source, v *View,
 	load loader) (notes []string, _ error) {
 	const examined = 1 << 22 // of the last records, because a scan may want only a few
 	x := &execution{source: source, args: Args{"where": c.Where}, request: ctx, view: v, schema: v.Snapshots[0].Schema(),
@@ -109,7 +109,7 @@ func (x *execution) checkSelection(ctx context.Context, c Condition, from, to *s
 
 // checkTimes refuses a condition on the records of v that has a number in place of a date, and explains its dates.
 func (x *execution) checkTimes(ctx context.Context, where query.Pred, v *View) error {
-	notes, err := queries.CheckTimes(ctx, where, v.Snapshots)
+	notes, err := query.CheckTimes(ctx, where, v.Snapshots)
 	if err != nil {
 		return invalid("%s", bare(err))
 	}

@@ -174,7 +174,7 @@ func (c *candleRun) compute(ctx context.Context) (*query.Query, iter.Seq[query.C
 	case c.o.MaxGroups > 0:
 		q.MaxGroups(max(1, c.o.MaxGroups/2))
 	}
-	queries.WatchAmendments(q, c.watched)
+	q.WatchAmendments(c.watched)
 	if !c.args.flag("running") { // whose totals begin with the records of a cut interval
 		c.omitCutIntervals(ctx, q)
 	}

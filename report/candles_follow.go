@@ -137,8 +137,8 @@ func (f *candleFollower) revised(ctx context.Context, q *query.Query, list iter.
 	pins := make([]stream.Seq, len(f.view.Snapshots))
 	copy(pins, f.ends)
 	earlier, o := *q, f.options
-	queries.Pin(&earlier, pins)
-	queries.WatchAmendments(&earlier, nil)
+	earlier.Pin(pins)
+	earlier.WatchAmendments(nil)
 	o.Amendments = &query.AmendmentOptions{Mode: f.amendments.Mode}
 	before, err := earlier.Where(query.Lt("ts", f.printed)).Candles(ctx, o)
 	if err != nil {

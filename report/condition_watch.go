@@ -6,27 +6,16 @@ import (
 	"slices"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 )
 
-// Internal returns operations for Ledger's own packages. It is not part of the supported API.
-func Internal(access.Key) internalAPI { return internalAPI{} }
-
-type internalAPI struct{}
-
 type loader = func(context.Context) (*dictionary.Dictionary, error)
 
-// Bind returns the filter of a condition. outdated is nil unless later strings can change its meaning. It then reports
-// whether they have, at a cost that does not depend on the length of the condition.
-func (api internalAPI) Bind(ctx context.Context, c Condition, s *schema.Schema,
-	load loader) (f *query.Filter, outdated func(context.Context) (bool, error), err error) {
-	return api.BindNoting(ctx, c, s, load, nil)
-}
-
-// BindNoting is Bind. If onUnknown is not nil, it gets a note in place of the error for a string that has not traded.
-func (internalAPI) BindNoting(ctx context.Context, c Condition, s *schema.Schema, load loader,
+// BindNoting returns the filter of a condition. outdated is nil unless later strings can change its meaning. It then
+// reports whether they have, at a cost that does not depend on the length of the condition. If onUnknown is not nil, it
+// gets a note in place of the error for a string that has not traded.
+func (c Condition) BindNoting(ctx context.Context, s *schema.Schema, load loader,
 	onUnknown func(Event)) (f *query.Filter, outdated func(context.Context) (bool, error), err error) {
 	codes := &lazyDictionary{ctx: ctx, load: load, allowUnknown: c.AllowUnknown, onUnknown: onUnknown}
 	_, f, err = c.filter(s, codes)

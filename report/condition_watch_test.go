@@ -34,7 +34,7 @@ func TestConditionAwaitsOnlyItsOwnStrings(t *testing.T) {
 		}
 		c := Condition{Where: "sym in [" + strings.Join(list, ",") + "]", AllowUnknown: true}
 		load := func(context.Context) (*dictionary.Dictionary, error) { return d, nil }
-		_, outdated, err := internalAPI{}.BindNoting(t.Context(), c, s, load, nil)
+		_, outdated, err := c.BindNoting(t.Context(), s, load, nil)
 		for want := false; err == nil && !want; {
 			field, text := []string{"sym", "acct"}[random.IntN(2)], fmt.Sprint("é", random.IntN(50))
 			learn(field, text)

@@ -46,7 +46,7 @@ func conditionOf(where *query.Filter, s *schema.Schema, fields ...string) query.
 	if where == nil {
 		return query.And()
 	}
-	_, ofPlace, _ := queries.Split(where, fieldNamesOf(s)...)
+	_, ofPlace, _ := where.Split(fieldNamesOf(s)...)
 	return query.And(ofPlace, ofFields(where, fields...))
 }
 
@@ -90,7 +90,7 @@ func (d tradeDoubt) mayChange(o *query.Order) bool {
 
 // NetDoubts returns the causes for which FIX imports have left the net fills of a scan in doubt. where is its filter,
 // and [from, to) its range.
-func (internalAPI) NetDoubts(ctx context.Context, source Source, v *View, names *dictionary.Dictionary,
+func NetDoubts(ctx context.Context, source Source, v *View, names *dictionary.Dictionary,
 	where *query.Filter, from, to stream.Seq, memory *query.Budget) (causes []string, _ error) {
 	s := v.Snapshots[0].Schema()
 	holds := query.And(conditionOf(where, s, fieldNamesOf(s)...), query.Ge("seq", from), query.Lt("seq", to))

@@ -187,7 +187,7 @@ func (x *execution) omitsPartialFills(ctx context.Context, s guardedSelection) b
 	if s.filter == nil || !x.hasField(r.Field(roles.Filled)) {
 		return false
 	}
-	_, others, _ := queries.Split(s.filter, r.Field(roles.Status), r.Field(roles.Filled), r.Field(roles.Leaves))
+	_, others, _ := s.filter.Split(r.Field(roles.Status), r.Field(roles.Filled), r.Field(roles.Leaves))
 	partial := query.And(withCode(r.Codes(roles.Status), roles.StatusOpen), query.Gt(r.Field(roles.Filled), 0), others)
 	_, _, found := x.findLast(ctx, query.And(partial, query.Not(s.records)), "ts")
 	return found
@@ -218,7 +218,7 @@ func (x *execution) chosenBy(where *query.Filter, fields ...string) (chosen []st
 		if !mentions(x.args["where"], field) {
 			continue
 		}
-		if where == nil || !queries.MayHold(where, unheardOf, x.wordsOf(field)...) {
+		if where == nil || !where.MayHold(unheardOf, x.wordsOf(field)...) {
 			chosen = append(chosen, field)
 		}
 	}
@@ -237,7 +237,7 @@ func (x *execution) wordsOf(field string) (names []string) {
 // ofFields returns the part of a filter that is about some fields. where may be nil.
 func ofFields(where *query.Filter, fields ...string) (p query.Pred) {
 	if where != nil {
-		p, _, _ = queries.Split(where, fields...)
+		p, _, _ = where.Split(fields...)
 	}
 	return p
 }
@@ -302,7 +302,7 @@ func (x *execution) countPassing(where *query.Filter, c roles.Codes) (n int) {
 	rec := make([]byte, x.schema.Width())
 	for _, v := range c.Values {
 		c.Put(rec, v)
-		if where == nil || queries.MayHold(where, rec, x.wordsOf(c.Field.Name)...) {
+		if where == nil || where.MayHold(rec, x.wordsOf(c.Field.Name)...) {
 			n++
 		}
 	}
@@ -404,7 +404,7 @@ func (x *execution) noteHiddenExecutions(ctx context.Context, s guardedSelection
 	if kinds.Field.Name == "" || s.filter == nil || !passes(shapes.Execute) || passes(shapes.Print) {
 		return
 	}
-	_, others, _ := queries.Split(s.filter, kinds.Field.Name)
+	_, others, _ := s.filter.Split(kinds.Field.Name)
 	_, _, found := x.findLast(ctx, query.And(hasCode(x.roles(), roles.Kind, shapes.Print), others), "ts")
 	if found || x.args.flag("follow") {
 		x.note("the kind execute does not include hidden executions; without --where on %s, they count too",

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -76,6 +77,8 @@ func isImported(ctx context.Context, source Source) bool {
 }
 
 // Meanings returns all that queries know about a stream, for clients.
+//
+// Not public: the resolver and the summary are internal types.
 func (internalAPI) Meanings(ctx context.Context, source Source, r roles.Resolver) *roles.Summary {
 	r.Dictionary = newLazyNames(ctx, source.Dictionary)
 	return r.Summary(func() bool { return isImported(ctx, source) })
@@ -225,3 +228,8 @@ func (x *execution) valueText(c roles.Codes, stored int64) string {
 	}
 	return string(c.Field.AppendValue(nil, stored))
 }
+
+// Internal returns operations for Ledger's own packages. It is not part of the supported API.
+func Internal(access.Key) internalAPI { return internalAPI{} }
+
+type internalAPI struct{}

@@ -51,13 +51,13 @@ func (x *execution) from(v *View) *query.Query {
 	if x.o.MaxGroups > 0 {
 		q.MaxGroups(x.o.MaxGroups)
 	}
-	queries.UseNames(q, x.strings[streamOf(v)])
-	queries.UseRoles(q, x.stated)
+	q.Environment().Names = x.strings[streamOf(v)]
+	q.Environment().Roles = x.stated
 	if x.editReports != nil && v == x.view {
 		x.editReports(q)
 	}
 	if others := x.around[streamOf(v)].others; others != nil {
-		queries.AmendAcross(q, others.Snapshots, nil)
+		q.Environment().Others = others.Snapshots
 	}
 	return q
 }

@@ -124,8 +124,8 @@ func covers(outer, inner stream.DroppedError) bool {
 	return outer.Reason == inner.Reason && outer.From <= inner.From && inner.To <= outer.To
 }
 
-// FirstTime returns the earliest ts that a scan's condition may accept. isRange reports whether it limits ts at all.
-func (internalAPI) FirstTime(ctx context.Context, c Condition, v *View, load loader) (first int64, isRange bool) {
+// FirstTimeIn returns the earliest ts that a scan's condition may accept. isRange reports whether it limits ts at all.
+func (c Condition) FirstTimeIn(ctx context.Context, v *View, load loader) (first int64, isRange bool) {
 	first, isRange = c.inTimes(timesIn(ctx, c.Where, v, load)).FirstTime(v.Snapshots[0].Schema())
 	if !isRange {
 		return math.MinInt64, false

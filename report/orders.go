@@ -97,7 +97,7 @@ func (x *execution) orderCondition(ctx context.Context, fills *query.Query, o *q
 		return x.parseWhere(ctx)
 	}
 	scope, codes := x.scope(ctx)
-	holds, err := queries.ParseOrderCondition(scope, x.args["where"], x.from(x.view), fills, o)
+	holds, err := query.ParseOrderCondition(scope, x.args["where"], x.from(x.view), fills, o)
 	if err = codes.failure("where", err); err != nil {
 		return holds, err
 	}

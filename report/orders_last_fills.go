@@ -23,7 +23,7 @@ func (x *execution) readFills(ctx context.Context) (err error) {
 		x.editReports = func(*query.Query) {}
 		return nil
 	}
-	x.editReports, err = queries.NetReports(ctx, x.from(x.view).Seqs(x.bounds()).Where(x.guarded(ctx).records))
+	x.editReports, err = x.from(x.view).Seqs(x.bounds()).Where(x.guarded(ctx).records).NetReports(ctx)
 	return err
 }
 
@@ -33,5 +33,5 @@ func (x *execution) fillDoubts(ctx context.Context, where query.Pred) ([]query.F
 	if x.args["amendments"] == "ignore" || (!x.holdsExecutions() && !x.netsReports()) {
 		return nil, nil
 	}
-	return queries.FillDoubts(ctx, x.from(x.view).Seqs(x.bounds()).Where(where))
+	return x.from(x.view).Seqs(x.bounds()).Where(where).FillDoubts(ctx)
 }

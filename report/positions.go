@@ -178,7 +178,7 @@ func positions(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	if _, _, err := queries.FeeFields(x.schema, x.args["fees"]); err != nil {
+	if _, _, err := query.FeeFields(x.schema, x.args["fees"]); err != nil {
 		return invalid("%s; --fees names another field", bare(err))
 	}
 	condition := x.args["where"]
@@ -198,7 +198,7 @@ func positions(ctx context.Context, x *execution) error {
 	}
 	r := &positionsRun{execution: x, names: &draftNames{accountNames: names, x: x}, amendments: x.newAmendmentLog()}
 	r.accountTerms = accountTerms
-	_, r.feeScale, _ = queries.FeeFields(x.schema, x.args["fees"])
+	_, r.feeScale, _ = query.FeeFields(x.schema, x.args["fees"])
 	if err := r.readPeriod(); err != nil {
 		return err
 	}
@@ -322,7 +322,7 @@ func (r *positionsRun) useStatement(ctx context.Context, q *query.Query) (failur
 	if err != nil {
 		return nil, err
 	}
-	if first := queries.FirstTime(selected); first != math.MinInt64 {
+	if first := selected.FirstTime(); first != math.MinInt64 {
 		r.statementEnd = &first
 	}
 	if err := r.watchLateRecords(ctx, q); err != nil {
@@ -333,7 +333,8 @@ func (r *positionsRun) useStatement(ctx context.Context, q *query.Query) (failur
 
 func (r *positionsRun) useSaved(ctx context.Context, q *query.Query) {
 	if others := r.around[streamOf(r.view)].others; others != nil {
-		queries.AmendAcross(q, others.Snapshots, r.saved.Others)
+		env := q.Environment()
+		env.Others, env.OthersOpened = others.Snapshots, r.saved.Others
 	}
 	r.doubtFillsOfStatement(ctx)
 }
@@ -364,7 +365,7 @@ func (r *positionsRun) bindOpening(ctx context.Context) (err error) {
 
 func (r *positionsRun) informQuery(ctx context.Context, q *query.Query) {
 	r.useFileEnds(ctx, q)
-	queries.WatchLostFees(q, func(seq stream.Seq) { r.lostFees = append(r.lostFees, seq) })
+	q.Environment().OnLostFee = func(seq stream.Seq) { r.lostFees = append(r.lostFees, seq) }
 }
 
 // inOneRun is computeEither for a period that needs no roll.

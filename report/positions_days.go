@@ -48,7 +48,7 @@ func dateOf(day int64) time.Time {
 
 // dayInZone returns the argument day, with a date in place of a word such as today.
 func (a Args) dayInZone() string {
-	start, _ := queries.InZone(a["day"], cmp.Or(parsed(a["tz"], units.ParseZone), time.UTC))
+	start, _ := query.InZone(a["day"], cmp.Or(parsed(a["tz"], units.ParseZone), time.UTC))
 	if date, _, found := strings.Cut(start, "T"); found && !strings.ContainsAny(a["day"], "-:") {
 		return date
 	}
@@ -115,7 +115,7 @@ func (x *execution) takeDayCondition(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	day, rest, found := queries.CutEquality(where, x.args["where"], x.dayField())
+	day, rest, found := query.CutEquality(where, x.args["where"], x.dayField())
 	if !found {
 		return invalid(carryNeedsPeriod)
 	}

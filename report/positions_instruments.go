@@ -199,7 +199,7 @@ func (r *positionsRun) doubtMixedPrices(ctx context.Context, names accountNames,
 func (n accountNames) hasSecondCurrency() bool {
 	for code := range uint64(n.Len(n.sym)) {
 		symbol, _ := n.Text(n.sym, code+1)
-		if queries.IsInSecondCurrency(symbol) {
+		if fixrecord.IsInSecondCurrency(symbol) {
 			return true
 		}
 	}

@@ -41,8 +41,9 @@ func (r *positionsRun) watchLateRecords(ctx context.Context, q *query.Query) err
 	if r.args.number("from") == 0 { // which would say exactly where the statement ends
 		r.includeOvernightAmendments(ctx, start.seqs)
 	}
-	queries.WatchAmendments(q, start.seqs)
-	queries.WatchUnselected(q, positions, func(a query.Amendment) {
+	q.WatchAmendments(start.seqs)
+	env := q.Environment()
+	env.Unselected, env.OnUnselected = positions, func(a query.Amendment) {
 		isStoredLater := a.Stream < len(start.seqs) && a.Seq >= start.seqs[a.Stream]
 		tradeTime := a.Time // many have the time of their trade, which retention may have dropped
 		if a.Matched {
@@ -51,7 +52,7 @@ func (r *positionsRun) watchLateRecords(ctx context.Context, q *query.Query) err
 		if tradeTime <= start.time && (isStoredLater || a.Time > start.time) {
 			r.doubtStatement(a)
 		}
-	})
+	}
 	return nil
 }
 

@@ -35,7 +35,7 @@ func (s *statement) opening(selected *query.Filter) (*query.Opening, error) {
 				return nil, s.errorAt(l.row.line, err)
 			}
 		}
-		if queries.MayHold(selected, lots[0].record, s.names.taker, s.x.sym) {
+		if selected.MayHold(lots[0].record, s.names.taker, s.x.sym) {
 			o.Positions = append(o.Positions, p)
 		}
 	}

@@ -19,7 +19,7 @@ func (r *positionsRun) doubtMissingFees(ctx context.Context, list iter.Seq[query
 		return
 	}
 	if len(r.lostFees) > 0 { // the summary of a multileg trade has another symbol than its fills
-		stated, _, _ := queries.FeeFields(r.schema, r.args["fees"])
+		stated, _, _ := query.FeeFields(r.schema, r.args["fees"])
 		lost := query.And(query.In("seq", r.lostFees...), stated, query.Not(r.isFill()))
 		r.withholdWhere(ctx, r.from(r.view).Where(lost), positionDoubt{Symbol: anyCode, Cells: feeCells,
 			Reason: "record %d has a fee, and its fills have another or are missing"})

@@ -66,7 +66,7 @@ func (r *positionsRun) positionColumns() ([]printing.ResultColumn, []printing.Co
 // feeDecimals returns those of query.Fees.
 func (x *execution) feeDecimals() uint8 {
 	const least = 8
-	_, decimals, _ := queries.FeeFields(x.schema, x.args["fees"]) // the query has checked it
+	_, decimals, _ := query.FeeFields(x.schema, x.args["fees"]) // the query has checked it
 	return max(decimals, least)
 }
 

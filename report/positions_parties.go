@@ -5,6 +5,7 @@ import (
 	"iter"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 )
@@ -67,7 +68,7 @@ func (x *execution) cutAccountTerms() (terms string) {
 	if x.hasField(roles.Account) || !x.hasField(x.makerField()) {
 		return ""
 	}
-	terms, x.args["where"] = query.CutTerms(x.args["where"], roles.Account)
+	terms, x.args["where"] = syntax.CutTerms(x.args["where"], roles.Account)
 	return terms
 }
 
@@ -102,7 +103,7 @@ func (r *positionsRun) bindAccountTerms() error {
 }
 
 func mentionsField(condition, field string) bool {
-	with, _ := query.CutTerms(condition, field)
+	with, _ := syntax.CutTerms(condition, field)
 	return with != ""
 }
 

@@ -82,7 +82,7 @@ func (r *positionsRun) selectPositions(ctx context.Context) (*query.Query, error
 	if err != nil {
 		return nil, err
 	}
-	start := queries.CutStart(where, r.names.accountNames, r.periodFields()...)
+	start := where.CutStart(r.names.accountNames, r.periodFields()...)
 	if start.HasStart && r.args.flag("save") {
 		return nil, invalid("--save cannot keep the period of --where: give --since or --day, or start --flat")
 	}
@@ -109,7 +109,8 @@ func (r *positionsRun) hasPeriod() bool {
 // positions that were flat throughout.
 func (r *positionsRun) inPeriod(ctx context.Context, q query.Query,
 	list iter.Seq[query.Position]) (iter.Seq[query.Position], error) {
-	queries.WatchUnselected(&q, nil, nil)
+	env := q.Environment()
+	env.Unselected, env.OnUnselected = nil, nil
 	o := r.options
 	o.Lots = false
 	o.Order, o.Amendments = nil, &query.AmendmentOptions{Mode: o.Amendments.Mode}
@@ -166,7 +167,7 @@ func (x *execution) split(holds query.Pred, names accountNames) (parts selection
 	}
 	h := x.roles().Holds()
 	fields := slices.Concat(h.Fields, h.Unrelated, []string{names.taker, names.maker, x.sym, x.side})
-	parts.positions, parts.period, parts.allFills = queries.Split(f, fields...)
+	parts.positions, parts.period, parts.allFills = f.Split(fields...)
 	return parts, nil
 }
 
@@ -197,7 +198,7 @@ func (x *execution) findStart(ctx context.Context, period query.Pred) (periodSta
 // omitsEarlierFills reports whether the argument where leaves out earlier fills by a field of the period. Its
 // errors are those that the query will report.
 func (r *positionsRun) omitsEarlierFills(ctx context.Context, where *query.Filter) bool {
-	_, others, _ := queries.Split(where, r.periodFields()...)
+	_, others, _ := where.Split(r.periodFields()...)
 	start, err := r.findStart(ctx, query.And(r.selected, r.isFill()))
 	if err != nil || start.time == math.MaxInt64 {
 		return false
@@ -215,7 +216,7 @@ func (x *execution) passReplacedGaps(q *query.Query) (failure func() error, _ er
 		return nil, err
 	}
 	return x.passGaps(q, func(partition int, gap stream.DroppedError) bool {
-		return x.goneUntil(partition, gap) < queries.FirstTime(selected)
+		return x.goneUntil(partition, gap) < selected.FirstTime()
 	}), nil
 }
 

@@ -47,7 +47,7 @@ func (r *positionsRun) pricesEnd(ctx context.Context) cut {
 	if err != nil {
 		return r.end
 	}
-	onDay, _, _ := queries.Split(all, field.Name)
+	onDay, _, _ := all.Split(field.Name)
 	days, err := r.filter(onDay)
 	rec := make([]byte, r.schema.Width())
 	selects := func(day int64) bool {

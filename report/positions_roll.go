@@ -97,7 +97,7 @@ func (r *positionsRun) rollOpening(ctx context.Context) (opening, error) {
 func (r *positionsRun) fills(p query.Pred, pins []stream.Seq) *query.Query {
 	q := r.from(r.view).Seqs(r.bounds()).Where(query.And(r.where, r.isFill(), r.after(r.chain[0].cut), p))
 	if pins != nil {
-		queries.Pin(q, pins)
+		q.Pin(pins)
 	}
 	return q
 }
@@ -137,9 +137,10 @@ func (r *positionsRun) advance(ctx context.Context, o opening, p query.Pred,
 	if o.Ends != nil {
 		q, own := r.fills(query.And(p, r.before(o.cut)), how.pins), min(partitions, len(o.Ends))
 		if others := r.around[streamOf(r.view)].others; others != nil {
-			queries.AmendAcross(q, others.Snapshots, o.Ends[own:])
+			env := q.Environment()
+			env.Others, env.OthersOpened = others.Snapshots, o.Ends[own:]
 		}
-		queries.WatchAmendments(q, r.padded(o.Ends)) // one whose fill is dropped must not pass unnoticed
+		q.WatchAmendments(r.padded(o.Ends)) // one whose fill is dropped must not pass unnoticed
 		if r.args.flag("partial") {
 			q.OnMissing(r.missing)
 		}
@@ -201,7 +202,7 @@ func (r *positionsRun) checkPrecedes(ctx context.Context, o opening) error {
 	}
 	q := r.from(r.view).Where(query.And(r.where, r.isFill(), r.before(o.cut), query.Not(r.earlier())))
 	if o.Ends != nil {
-		queries.Pin(q, o.Ends)
+		q.Pin(o.Ends)
 	}
 	result, err := q.Amend(query.AmendmentOptions{Mode: r.amendments.Mode}).Run(ctx, query.Max("ts"))
 	if err == nil && result.Len() > 0 && !result.At(0, 0).IsNull() {
@@ -313,12 +314,13 @@ func (r *positionsRun) reviewStatement(ctx context.Context, o opening) error {
 		r.includeOvernightAmendments(ctx, start.seqs)
 	}
 	q := r.netFills(query.And(r.after(o.cut), r.before(r.end)), nil)
-	queries.WatchAmendments(q, start.seqs)
-	queries.WatchUnselected(q, f, func(a query.Amendment) {
+	q.WatchAmendments(start.seqs)
+	env := q.Environment()
+	env.Unselected, env.OnUnselected = f, func(a query.Amendment) {
 		if a.Seq >= seqAt(start.seqs, a.Stream) {
 			r.doubtStatement(a)
 		}
-	})
+	}
 	for _, err := range q.OnMissing(func(*stream.DroppedError) {}).Limit(1).Rows(ctx, "ts") {
 		if err != nil {
 			return err

@@ -195,8 +195,8 @@ func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.P
 		mem, missing := x.memory.Step(), false
 		q := query.From(snap).Workers(x.workers).Within(mem).Seqs(0, had[i]).Where(x.holds).
 			OnMissing(func(*stream.DroppedError) { missing = true })
-		queries.UseNames(q, x.strings[streamOf(x.view)])
-		queries.UseRoles(q, x.stated)
+		q.Environment().Names = x.strings[streamOf(x.view)]
+		q.Environment().Roles = x.stated
 		differ, err := byCode, error(nil)
 		if !differ && s.Amended != x.amends(o.Amendments.Mode, x.view.Snapshots[0]) {
 			differ, err = q.HasAmendments(ctx)

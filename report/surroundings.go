@@ -70,7 +70,7 @@ func (x *execution) useFileEnds(ctx context.Context, q *query.Query) {
 	if x.fileEnds == nil {
 		x.fileEnds = map[int][]stream.Seq{}
 	}
-	queries.UseFileEnds(q, func(partition int) []stream.Seq {
+	q.Environment().FileEnds = func(partition int) []stream.Seq {
 		if ends, known := x.fileEnds[partition]; known {
 			return ends
 		}
@@ -84,7 +84,7 @@ func (x *execution) useFileEnds(ctx context.Context, q *query.Query) {
 			x.checkForgottenFiles(ctx, x.view.Snapshots[partition], known)
 		}
 		return ends
-	})
+	}
 }
 
 // checkForgottenFiles refuses fills before known that share a date without a time. Only their file shows their order.

@@ -112,7 +112,7 @@ func (x *execution) checkWordless(ctx context.Context, c roles.Codes, examined u
 	condition, _ := x.args.Condition(x.schema.Unit())
 	codes := &lazyDictionary{ctx: ctx, load: x.source.Dictionary, allowUnknown: true, meanings: x.roles()}
 	if _, f, err := condition.filter(x.schema, codes); err == nil { // it may need a join; the query reports a mistake
-		_, concerned, _ = queries.Split(f, c.Field.Name)
+		_, concerned, _ = f.Split(c.Field.Name)
 	}
 	concerned = query.And(concerned, lastRecords(x.view, examined))
 	if v, found := x.findValue(ctx, c, query.And(concerned, lacksWord(c))); found {

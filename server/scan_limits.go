@@ -8,9 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/wait"
-	"example.com/ledger/query"
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/report"
 	"example.com/ledger/wire"
 )
@@ -66,7 +65,7 @@ func checkExpression(name, text string) error {
 		if len(text) > conditionMax {
 			return fmt.Errorf("%w: %s has more than %d bytes", ErrExpression, name, conditionMax)
 		}
-		text = query.Internal(access.Key{}).WithoutLists(text)
+		text = syntax.WithoutLists(text)
 	}
 	if len(text) > expressionMax {
 		return fmt.Errorf("%w: %s has more than %d bytes", ErrExpression, name, expressionMax)

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
@@ -21,7 +22,7 @@ import (
 // 101 may mean 101.00 or 1.01. Pass a query.Scaled, or a type whose MarshalText prints the number.
 func (s *Stream) Fill(ctx context.Context, condition string, params ...any) (string, error) {
 	params = slices.Clone(params)
-	compared := queries.ParamFields(condition, s.Schema())
+	compared := syntax.ParamFields(condition, s.Schema())
 	for i := range min(len(params), len(compared)) {
 		var err error
 		params[i], err = s.paramFor(ctx, compared[i], params[i])

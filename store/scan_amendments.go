@@ -109,7 +109,7 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 		// The dictionary is optional for a scan, so ignore a failure to load it.
 		if d, err := s.loader()(ctx); err == nil {
 			names = d
-			queries.UseNames(q, d)
+			q.Environment().Names = d
 		}
 	}
 	if len(v.Snapshots) == 1 {
@@ -126,7 +126,7 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	if len(v.Snapshots) == 1 {
 		from, to = s.cursor[0].Next.Seq, s.cursor[0].End
 	}
-	stored, err := report.Internal(access.Key{}).NetDoubts(ctx, s.source, v, names, s.filter, from, to, s.memory)
+	stored, err := report.NetDoubts(ctx, s.source, v, names, s.filter, from, to, s.memory)
 	s.doubts = append(s.doubts, stored...)
 	return err
 }

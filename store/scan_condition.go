@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
 )
@@ -37,8 +36,7 @@ func (s *scanner) bind(ctx context.Context, v *report.View) error {
 		c.AllowUnknown = !slices.ContainsFunc(v.Snapshots, func(snap *stream.Snapshot) bool { return snap.End() > 0 })
 		onUnknown = func(e report.Event) { s.note(e.Kind, e.Note) }
 	}
-	reports := report.Internal(access.Key{})
-	s.filter, s.outdated, err = reports.BindNoting(ctx, c, v.Snapshots[0].Schema(), s.loader(), onUnknown)
+	s.filter, s.outdated, err = c.BindNoting(ctx, v.Snapshots[0].Schema(), s.loader(), onUnknown)
 	return err
 }
 

@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
@@ -20,7 +19,7 @@ func (s *scanner) bindTimes(ctx context.Context, v *report.View) {
 	hasGaps := func(snap *stream.Snapshot) bool { return len(snap.Dropped()) > 0 || len(snap.Tiered()) > 0 }
 	if slices.ContainsFunc(v.Snapshots, hasGaps) { // most scans need not parse their condition again
 		c := report.Condition{Where: r.Where, Since: r.Since, Until: r.Until}
-		s.since, s.isTimeRange = report.Internal(access.Key{}).FirstTime(ctx, c, v, s.loader())
+		s.since, s.isTimeRange = c.FirstTimeIn(ctx, v, s.loader())
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
@@ -73,7 +72,7 @@ func (s *scanner) checkRange(ctx context.Context, v *report.View) error {
 	r := s.request
 	if len(r.Resume) == 0 {
 		c := report.Condition{Where: r.Where, Since: r.Since, Until: r.Until}
-		notes, err := report.Internal(access.Key{}).CheckScan(ctx, c, r.From, r.To, s.source, v, s.loader())
+		notes, err := c.CheckScan(ctx, r.From, r.To, s.source, v, s.loader())
 		if err != nil {
 			return err
 		}

@@ -43,9 +43,6 @@ func TestContextCarriesOnlyWaitsAndLimits(t *testing.T) {
 // internalMethodsMax limits the operations that the packages of this module offer only to each other.
 const internalMethodsMax = 30
 
-// uncounted lists the packages whose internal methods are being replaced.
-var uncounted = []string{"metrics", "query", "report"}
-
 // isInternalMethod reports whether a function is behind an Internal, or takes the key itself.
 func isInternalMethod(f *ast.FuncDecl) bool {
 	if f.Recv != nil && types.ExprString(f.Recv.List[0].Type) == "internalAPI" {
@@ -60,7 +57,7 @@ func isInternalMethod(f *ast.FuncDecl) bool {
 func TestInternalMethodsAreFewAndJustified(t *testing.T) {
 	var methods []string
 	sources(t, func(name string, content []byte) {
-		if strings.HasSuffix(name, "_test.go") || slices.Contains(uncounted, path.Dir(name)) {
+		if strings.HasSuffix(name, "_test.go") {
 			return
 		}
 		file, err := parser.ParseFile(token.NewFileSet(), name, content, parser.ParseComments)

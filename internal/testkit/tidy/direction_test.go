@@ -22,8 +22,8 @@ import (
 // tradingFiles are the upper part of package query: the questions that are built on the executor. Their methods are
 // on the same public type, so they cannot be a package of their own.
 var tradingFiles = []string{
-	"bars.go", "book*.go", "candles.go", "checkpoint*.go", "gaps*.go", "holding*.go", "latest*.go", "lifecycle*.go",
-	"lots.go", "opening.go", "order*.go", "positions*.go", "profile.go", "reconcile*.go", "unpriced.go",
+	"bars.go", "book*.go", "both_parties.go", "candles.go", "checkpoint*.go", "fill_naming.go", "gaps*.go", "latest*.go",
+	"lifecycle*.go", "opening.go", "order*.go", "positions*.go", "profile.go", "reconcile*.go", "unpriced.go",
 }
 
 // TestQueryPointsDown lets a reader of the executor skip the trading queries: no lower file uses one of their names.

@@ -16,9 +16,9 @@ func TestFiltersAreBoundInOnePlace(t *testing.T) {
 		// The searches for amendments, and that for the days of an order.
 		`\bbindStored\(`: {"query/bind.go", "query/amend_findings.go", "query/amend_reach.go", "query/amend_scan.go",
 			"query/amend_targets.go", "query/lifecycle_start.go"},
-		// The last three select all records, or select by ts.
+		// The accounts of positions are no records. The last three select all records, or select by ts.
 		`\bNewFilter\(`: {"query/filter.go", "query/internal.go", "report/condition.go",
-			"arrow/reader.go", "internal/engine/tape/tape.go", "server/span.go"},
+			"report/positions_parties.go", "arrow/reader.go", "internal/engine/tape/tape.go", "server/span.go"},
 	} {
 		binds, found := regexp.MustCompile(pattern), false
 		sources(t, func(path string, content []byte) {

@@ -18,6 +18,7 @@ const modulePath = "example.com/ledger"
 var layers = []struct{ name, packages string }{
 	{"base", `internal/base/...`},
 	{"formats", `schema shapes segment retention verify internal/format/...`},
+	{"trading rules", `internal/trading/...`},
 	{"backups", `internal/backup/...`},
 	{"engine", `. stream/... partition query dictionary internal/engine/...`},
 	{"features", `evidence tier/... report arrow wire control internal/text/... internal/export/...
@@ -35,6 +36,9 @@ var layers = []struct{ name, packages string }{
 var singleUser = map[string]string{
 	"internal/base/raftfiles": "the tests of packages outside cluster set it",
 	"internal/export/tables":  "tier/iceberg, which is another module, uses it too",
+	"internal/trading/book":   "below query, nothing would keep the rules from importing stream",
+	"internal/trading/lots":   "likewise",
+	"internal/trading/orders": "likewise",
 }
 
 // within reports whether a package is dir or below it.

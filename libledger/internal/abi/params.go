@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/engine/codetext"
+	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 )
@@ -34,7 +34,7 @@ func (c *condition) addInteger(value string) error {
 
 // fill puts parameters into a condition. An integer selects the rows that hold it, or is refused.
 func (s *openStream) fill(where string, params []any) (_ string, err error) {
-	compared := query.Internal(access.Key{}).ParamFields(where, s.stream.Schema())
+	compared := syntax.ParamFields(where, s.stream.Schema())
 	for i := range params {
 		n, isInteger := params[i].(integer)
 		if !isInteger {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/remote/scanargs"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
@@ -48,7 +47,7 @@ func (a *app) parseBound(text string, u schema.Unit) (int64, error) {
 		a.note("ledgerctl: the time %s counts from the start of 1970; write an age as now-30s, and a date as 2026-10-13",
 			text)
 	}
-	text, err := query.Internal(access.Key{}).InZone(text, a.zone.v)
+	text, err := query.InZone(text, a.zone.v)
 	if err != nil {
 		return 0, err
 	}

@@ -1,4 +1,4 @@
-package query
+package syntax
 
 import (
 	"sync"
@@ -9,15 +9,15 @@ import (
 // time, so that a thousand requests that arrive together need that memory once.
 var longTextTurn = make(chan struct{}, 1)
 
-const longText = 16 << 10
+const LongText = 16 << 10
 
 // turnTime ends a turn that is not given back. The parser asks for strings, and a dictionary may have to wait for a
 // server or a bucket that is down. That must not stop the conditions of all other streams.
 const turnTime = time.Second
 
-// takeTurn waits until a text may be lexed. Call done when its tokens are no longer needed.
-func takeTurn(text string) (done func()) {
-	if len(text) < longText {
+// TakeTurn waits until a text may be lexed. Call done when its tokens are no longer needed.
+func TakeTurn(text string) (done func()) {
+	if len(text) < LongText {
 		return func() {}
 	}
 	longTextTurn <- struct{}{}

@@ -1,0 +1,48 @@
+package query
+
+import "example.com/ledger/stream"
+
+// An Environment is what a query needs to know besides its snapshots, if it is to answer as a named query does.
+type Environment struct {
+	// Names are the strings of the stream, for its sides and kinds and for what a correction omits.
+	Names Dictionary
+	// Roles override the stream's own, by the role's standard name. "" means that no field has the role.
+	Roles map[string]string
+
+	// Others are the other partitions of the query's one partition, whose amendments apply too. OthersOpened has the end
+	// of each when the query's Opening was saved, or is shorter.
+	Others       []*stream.Snapshot
+	OthersOpened []stream.Seq
+	// FileEnds tells Positions where imported files end, if it asks. The times across such an end show no direction.
+	FileEnds func(snapshot int) []stream.Seq
+
+	// OnUnselected gets each amendment that the query examines and does not select, if Unselected holds for the
+	// amendment or its trade.
+	Unselected   *Filter
+	OnUnselected func(Amendment)
+	// OnLostFee gets each memo whose fee Positions can give to no fill.
+	OnLostFee func(stream.Seq)
+
+	pins    []stream.Seq // see Query.Pin
+	reports *reportEdits // see Query.NetReports
+}
+
+// Environment returns the query's own, which the caller may change until the query runs.
+func (q *Query) Environment() *Environment { return &q.env }
+
+// Pin hides the records of each snapshot from its element of ends on, amendments too. Those of Environment.Others
+// follow the query's own. A snapshot without an element is hidden entirely.
+func (q *Query) Pin(ends []stream.Seq) *Query {
+	q.env.pins = make([]stream.Seq, len(q.snapshots())+len(q.env.Others))
+	copy(q.env.pins, ends)
+	if q.several == nil {
+		q.Where(Lt("seq", q.env.pins[0]))
+	}
+	return q
+}
+
+// WatchAmendments makes q examine all amendments from these sequence numbers on, even those of other trades.
+func (q *Query) WatchAmendments(from []stream.Seq) *Query {
+	q.watched = from
+	return q
+}
