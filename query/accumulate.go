@@ -1,8 +1,8 @@
 package query
 
 import (
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
+	"example.com/ledger/internal/format/exact"
 )
 
 const (

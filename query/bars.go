@@ -8,8 +8,8 @@ import (
 	"unsafe"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/keytable"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/format/roles"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/format/syntax"
 )
 

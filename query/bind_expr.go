@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/format/syntax"
 )

@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/idtable"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/trading/book"
 	"example.com/ledger/shapes"

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 )

@@ -5,7 +5,7 @@ import (
 	"math/big"
 	"math/bits"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 )
 
 // deviation returns the standard deviation of count values of a field, by their sum

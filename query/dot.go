@@ -4,8 +4,8 @@ import (
 	"math"
 	"math/bits"
 
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
+	"example.com/ledger/internal/format/exact"
 )
 
 // fits reports whether n products of values up to a and b add up to less than 2^63.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/keytable"
+	"example.com/ledger/internal/format/exact"
 )
 
 // groups keeps the accumulators of every group in the rows of a key table. A key is the interval's

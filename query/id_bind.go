@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/wording"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/format/syntax"

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/base/parallel"
+	"example.com/ledger/internal/format/exact"
 )
 
 // distinctIDs counts each group's different IDs, in tables of all pairs of an ID and a group.

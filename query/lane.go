@@ -3,8 +3,8 @@ package query
 import (
 	"math/bits"
 
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
+	"example.com/ledger/internal/format/exact"
 )
 
 // extreme keeps order numbers, which are the values xor flip.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/schema"

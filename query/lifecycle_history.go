@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 )
 
 // With LifecycleOptions.History, an order's fills stay as they are stored, and their amendments are listed too. Those

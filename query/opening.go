@@ -3,7 +3,7 @@ package query
 import (
 	"fmt"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/trading/lots"
 	"example.com/ledger/stream"
 )

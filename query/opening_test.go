@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"testing"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/trading/book"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/trading/orders"
 )
 

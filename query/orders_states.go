@@ -4,7 +4,7 @@ import (
 	"math"
 	"strings"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/schema"

@@ -4,9 +4,9 @@ import (
 	"math"
 	"unsafe"
 
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
 	"example.com/ledger/internal/base/packed"
+	"example.com/ledger/internal/format/exact"
 )
 
 // Packed columns have blocks of 1,024 values. The smallest and the largest of each are

@@ -4,8 +4,8 @@ import (
 	"math"
 	"math/bits"
 
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/schema"
 )
 

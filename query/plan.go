@@ -3,7 +3,7 @@ package query
 import (
 	"slices"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )

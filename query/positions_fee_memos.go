@@ -8,7 +8,7 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/trading/lots"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"

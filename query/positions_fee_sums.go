@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/schema"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/format/fixrecord"
 )
 

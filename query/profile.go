@@ -7,7 +7,7 @@ import (
 	"iter"
 	"slices"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 )

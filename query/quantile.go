@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
+	"example.com/ledger/internal/format/exact"
 )
 
 // A quantile is found by narrowing a range of values with one histogram per pass, until few enough

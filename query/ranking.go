@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
 	"example.com/ledger/internal/base/keytable"
+	"example.com/ledger/internal/format/exact"
 )
 
 // A ranking finds the keys of the groups in which a term has its largest values. Its memory depends on the number

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/keytable"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/schema"
 )
 

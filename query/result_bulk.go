@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/keytable"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/schema"
 )
 

@@ -1,6 +1,6 @@
 package query
 
-import "example.com/ledger/internal/base/exact"
+import "example.com/ledger/internal/format/exact"
 
 const cellBatch = 64
 

@@ -6,7 +6,7 @@ import (
 	"sort"
 
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 )
 
 // scan adds the records of a part to the groups. It reports whether it had to read

@@ -5,7 +5,7 @@ import (
 	"math"
 	"math/big"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 	_ "time/tzdata"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )

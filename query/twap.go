@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 )
 
 // errUnordered ends a pass that needs ascending timestamps. The caller then sorts.

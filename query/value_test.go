@@ -5,7 +5,7 @@ import (
 	"math/big"
 	"testing"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/schema"
 )
 

@@ -4,8 +4,8 @@ import (
 	"math"
 	"unsafe"
 
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/kernel"
+	"example.com/ledger/internal/format/exact"
 )
 
 // Sums, differences and bit operations are exact modulo any power of two. If a test's fields have the

@@ -5,7 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 )
 
 // With eight decimals, a price times a quantity no longer fits 64 bits, and wide arithmetic is slow. Floating point

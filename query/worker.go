@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/parallel"
+	"example.com/ledger/internal/format/exact"
 )
 
 // A worker scans parts, one after another, into groups of its own. Its memory is

@@ -5,8 +5,8 @@ import (
 	"math"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/exact"
 	"example.com/ledger/internal/base/idtable"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/shapes"
 )
 

@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 )
 
 // ErrTooLarge is the error about a position of 2^63 or more, whose fees are averaged.

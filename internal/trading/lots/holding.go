@@ -5,7 +5,7 @@ import (
 	"math/big"
 	"math/bits"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 )
 
 // A holding is one account's position in one instrument. Its realised profit is the cost of the

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 )
 
 func TestAverageCostAgainstBigIntegers(t *testing.T) {

@@ -3,7 +3,7 @@ package lots
 import (
 	"iter"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/shapes"
 )
 

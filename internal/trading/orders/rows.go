@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/shapes"
 )
 

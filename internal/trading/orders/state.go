@@ -7,7 +7,7 @@ import (
 	"math/bits"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/exact"
+	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/shapes"
 )
 
