@@ -82,7 +82,8 @@ ENCODINGS = ./internal/remote/protocol ./replay ./internal/base/digits ./interna
 # The libraries whose code or tests start goroutines. internal/testkit/tidy checks the list.
 CONCURRENT = . ./arrow ./client/... ./cluster/... ./control ./dictionary ./evidence ./importer \
 	./importer/internal/fix ./importer/internal/importer ./importer/internal/source ./internal/base/disk \
-	./internal/format/journal ./internal/host/... ./internal/base/keytable ./internal/base/parallel \
+	./internal/format/journal \
+	./internal/format/syntax ./internal/host/... ./internal/base/keytable ./internal/base/parallel \
 	./internal/engine/follow ./internal/remote/address ./internal/remote/framing ./internal/text/ctxio \
 	./internal/text/records ./internal/engine/unique ./internal/base/wait ./partition ./query ./replay \
 	./internal/base/logqueue ./report ./segment ./server/... ./store/... ./stream/... ./tier ./tier/bucket \

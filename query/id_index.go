@@ -159,9 +159,7 @@ func (f *Filter) lookupIn(v *stream.Snapshot) *index.Lookup {
 }
 
 // WindowEnd returns where the first n segments of [from, to) end that neither times nor the index rule out.
-//
-// Not public: its result depends on how segments and the index are laid out.
-func (internalAPI) WindowEnd(f *Filter, v *stream.Snapshot, from, to stream.Seq, n int) stream.Seq {
+func (f *Filter) WindowEnd(v *stream.Snapshot, from, to stream.Seq, n int) stream.Seq {
 	first, last := f.t.times()
 	filter := index.Filter{First: first, Last: last, Lookup: f.lookupIn(v), Uncounted: true}
 	for p, err := range streamAPI.PartsWhere(v, from, to, filter, nil) {

@@ -5,14 +5,12 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"iter"
 	"math"
 	"math/big"
 	"regexp"
 	"slices"
 
-	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -455,23 +453,6 @@ func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], e
 	r.state.Latest, r.state.Names = r.options.Order.Latest, r.names.added
 	r.state.Basis = r.basisOf(whole)
 	return list, savePositions(r.execution, r.state, whole)
-}
-
-// explainOpening adds the remedy to the errors of package query about saved positions.
-func (r *positionsRun) explainOpening(err error) error {
-	switch {
-	case errors.Is(err, query.ErrOpeningAmended):
-		return fmt.Errorf("%w is out of date%s; use an earlier --opening, or --partial if the "+
-			"trade was dropped", ErrState, wording.Detail(err, query.ErrOpeningAmended))
-	case errors.Is(err, query.ErrIncomplete) && r.carried != nil && !r.args.has("opening"):
-		return fmt.Errorf("%w; --opening gives the earlier positions, and --flat starts without them", err)
-	case errors.Is(err, errIncludesPeriod):
-		return fmt.Errorf("%w; use an earlier --opening", err)
-	case errors.Is(err, query.ErrOpeningLate):
-		return fmt.Errorf("%w includes later fills%s; use an earlier --opening, or --order seq",
-			ErrState, wording.Detail(err, query.ErrOpeningLate))
-	}
-	return err
 }
 
 // review adds the doubts and the notes that depend on the symbols and accounts of the result.

@@ -258,3 +258,20 @@ func savePositions(x *execution, saved savedPositions, list iter.Seq[query.Posit
 	}
 	return err
 }
+
+// explainOpening adds the remedy to the errors of package query about saved positions.
+func (r *positionsRun) explainOpening(err error) error {
+	switch {
+	case errors.Is(err, query.ErrOpeningAmended):
+		return fmt.Errorf("%w is out of date%s; use an earlier --opening, or --partial if the "+
+			"trade was dropped", ErrState, wording.Detail(err, query.ErrOpeningAmended))
+	case errors.Is(err, query.ErrIncomplete) && r.carried != nil && !r.args.has("opening"):
+		return fmt.Errorf("%w; --opening gives the earlier positions, and --flat starts without them", err)
+	case errors.Is(err, errIncludesPeriod):
+		return fmt.Errorf("%w; use an earlier --opening", err)
+	case errors.Is(err, query.ErrOpeningLate):
+		return fmt.Errorf("%w includes later fills%s; use an earlier --opening, or --order seq",
+			ErrState, wording.Detail(err, query.ErrOpeningLate))
+	}
+	return err
+}

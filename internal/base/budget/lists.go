@@ -6,6 +6,7 @@ import (
 	"unsafe"
 )
 
+// Footprint returns the bytes of one T.
 func Footprint[T any]() int64 {
 	var v T
 	return int64(unsafe.Sizeof(v))

@@ -24,6 +24,7 @@ type Slot[V any] struct {
 	Amount int64 // 0 marks an empty slot
 }
 
+// Home returns the slot at which the search for an ID begins.
 func (t *Table[V]) Home(id uint64) int {
 	id *= spreader
 	i, _ := bits.Mul64((id^id>>32)*spreader, uint64(len(t.Slots)))
@@ -86,6 +87,7 @@ func (t *Table[V]) Reserve(mem *budget.Budget) error {
 	return nil
 }
 
+// All yields the slots that are not empty, in no particular order.
 func (t *Table[V]) All(yield func(*Slot[V]) bool) {
 	for i := range t.Slots {
 		if s := &t.Slots[i]; s.Amount != 0 && !yield(s) {
@@ -94,6 +96,8 @@ func (t *Table[V]) All(yield func(*Slot[V]) bool) {
 	}
 }
 
+// Bytes returns what the table has charged to its budget.
 func (t *Table[V]) Bytes() int64 { return int64(len(t.Slots)) * budget.Footprint[Slot[V]]() }
 
+// Clone returns a copy, which the caller must charge.
 func (t *Table[V]) Clone() Table[V] { return Table[V]{slices.Clone(t.Slots), t.Len} }

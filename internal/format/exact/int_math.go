@@ -21,6 +21,7 @@ var PowersOfTen = func() (p [DigitsMax + 1]Int) {
 // BitsMax is the length up to which two numbers can be added without overflow.
 const BitsMax = 190
 
+// Absolute returns n without its sign.
 func (n Int) Absolute() Int {
 	if int64(n[2]) < 0 {
 		return n.Neg()
@@ -56,6 +57,7 @@ func (n Int) Times(o Int) Int {
 	return Int{l0, middle, h1 + h2 + c1 + c2 + n[0]*o[2] + n[1]*o[1] + n[2]*o[0]}
 }
 
+// ProductFits reports whether a times b is sure to fit in an Int.
 func ProductFits(a, b *Int) bool { return a.Length()+b.Length() < BitsMax }
 
 // Divide returns the quotient and the remainder of n ≥ 0 and d > 0.

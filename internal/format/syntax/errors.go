@@ -21,6 +21,7 @@ func (e *Error) MissingField() string { return e.Missing }
 
 func (e *Error) Error() string { return "query: " + e.Msg }
 
+// Unwrap returns ErrInvalid.
 func (e *Error) Unwrap() error { return ErrInvalid }
 
 // BadAt returns an Error.

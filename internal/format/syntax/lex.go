@@ -7,8 +7,10 @@ import (
 	"time"
 )
 
+// A Kind is the kind of a Token.
 type Kind uint8
 
+// The kinds. End follows the last token of a text.
 const (
 	End    Kind = iota
 	Word        // a name or a keyword
@@ -17,6 +19,7 @@ const (
 	Sign        // an operator, a bracket, a comma
 )
 
+// A Token is a word, a value, a string or a sign.
 type Token struct {
 	Kind Kind
 	Text string
@@ -109,7 +112,9 @@ func firstRune(s string) string {
 	return s
 }
 
+// IsLetter reports whether a name can begin with c.
 func IsLetter(c byte) bool { return c == '_' || c|0x20 >= 'a' && c|0x20 <= 'z' }
+// IsDigit reports whether c is a decimal digit.
 func IsDigit(c byte) bool  { return c >= '0' && c <= '9' }
 
 // Is reports whether t is a sign.

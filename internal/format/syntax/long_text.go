@@ -9,6 +9,7 @@ import (
 // time, so that a thousand requests that arrive together need that memory once.
 var longTextTurn = make(chan struct{}, 1)
 
+// LongText is the length in bytes from which a text must wait for its turn.
 const LongText = 16 << 10
 
 // turnTime ends a turn that is not given back. The parser asks for strings, and a dictionary may have to wait for a

@@ -16,6 +16,7 @@ type candidate struct {
 
 func (s *orderState) isCandidate() bool { return s.more != nil && len(s.more.events) > 0 }
 
+// NewCandidates returns an empty set.
 func NewCandidates() *Candidates {
 	return &Candidates{firsts: map[Place]candidate{}, Names: [2]map[string]bool{{}, {}}}
 }

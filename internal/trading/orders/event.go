@@ -44,20 +44,24 @@ type NetFill struct {
 	Before    *NetFill // the result of the previous amendment, if any
 }
 
+// IsTrade reports whether the event is a fill, or a trade of a feed.
 func (e *Event) IsTrade() bool {
 	return e.Kind == shapes.Execute || e.Kind == shapes.Print || e.Kind == shapes.KindFilled
 }
 
+// IsCopy reports whether the event repeats a fill that another record may have too.
 func (e *Event) IsCopy() bool { return e.Kind == shapes.Memo && e.Flags&shapes.FlagReplay != 0 }
 
 func (e *Event) isImmediate() bool {
 	return e.Kind == shapes.IOC || e.Kind == shapes.FOK || e.Kind == shapes.Market
 }
 
+// Enters reports whether the event enters an order.
 func (e *Event) Enters() bool {
 	return e.Kind == shapes.New || e.Kind == shapes.Limit || e.Kind == shapes.PostOnly || e.isImmediate()
 }
 
+// Opens reports whether the event can be the first execution report of an order.
 func (e *Event) Opens() bool {
 	return e.Prior == 0 && (e.Kind == shapes.New || e.Kind == shapes.Pending || e.Kind == shapes.Reject)
 }

@@ -13,6 +13,7 @@ const (
 	ClientIDs
 )
 
+// Names returns the tables of the IDs, by OrderIDs and ClientIDs.
 func (t *Table) Names() [2]*Names { return [2]*Names{t.ids, t.clients} }
 
 // KeyOf returns the bytes of an ID as a map key, without the scope columns (such as the session) that qualify the ID.

@@ -37,6 +37,7 @@ func (t *Names) empty(mem *budget.Budget) *Names {
 	return &other
 }
 
+// WordsOf returns an ID as it is stored, without its scope.
 func (t *Names) WordsOf(id ID) []uint64 { return t.Key(uint32(id - 1))[len(t.Scope):] }
 
 // AppendText appends a text or UUID ID. It appends nothing for 0, and if the IDs are numbers.

@@ -53,7 +53,7 @@ var queries = slices.Concat([]operation{
 },
 	history("positions", "--taker account --where kind==1", "/positions?taker=account&where=kind%3D%3D1",
 		"taker=account&where=kind==1"),
-	history("book", "--levels 3", "/book?levels=3", "levels=3"),
+	history("book", "--levels 3 --records events", "/book?levels=3&records=events", "levels=3&records=events"),
 	history("lifecycle", "60", "/orders/60?format=json", "order=60"),
 )
 
