@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )

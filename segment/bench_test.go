@@ -162,7 +162,7 @@ func BenchmarkOpen(b *testing.B) {
 	f, _ := benchFile(b, segment.Columns, 1000)
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := segment.Open(nil, f.Path(), f.Schema(), f.Header().Tag); err != nil {
+		if _, err := segment.Open(f.Path(), f.Schema(), f.Header().Tag); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -32,7 +32,7 @@ func specimens(t testing.TB) []specimen {
 	for _, layout := range []segment.Layout{segment.Columns, segment.Rows, segment.Packed} {
 		image, h := encode(t, m, layout, rows)
 		all = append(all, specimen{layout.String(), image, rows, func(fsys disk.FS) (*segment.File, error) {
-			return segment.Open(fsys, segment.Name(h.First), s, h.Tag)
+			return segment.OpenOn(fsys, segment.Name(h.First), s, h.Tag)
 		}})
 	}
 	many := randomRows(s, newRand(1), 65_536, 1100, true)
@@ -43,10 +43,10 @@ func specimens(t testing.TB) []specimen {
 		t.Fatal("the packed specimen isn't packed")
 	}
 	all = append(all, specimen{"packed, two blocks", image, many, func(fsys disk.FS) (*segment.File, error) {
-		return segment.Open(fsys, segment.Name(h.First), s, h.Tag)
+		return segment.OpenOn(fsys, segment.Name(h.First), s, h.Tag)
 	}})
 	all = append(all, specimen{"self", all[0].image, rows, func(fsys disk.FS) (*segment.File, error) {
-		f, _, err := segment.OpenSelf(fsys, segment.Name(65_536))
+		f, _, err := segment.OpenSelfOn(fsys, segment.Name(65_536))
 		return f, err
 	}})
 	legacy, err := os.ReadFile(legacyPath)

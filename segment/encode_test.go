@@ -109,7 +109,7 @@ func TestEncode(t *testing.T) {
 		if size := h.Size(s); size != int64(len(image)) || size > segment.Size(s, layout, n) {
 			t.Fatalf("%d bytes, the header says %d, Size %d", len(image), size, segment.Size(s, layout, n))
 		}
-		f, err := segment.Open(&memFS{data: image}, "x/"+segment.Name(h.First), s, s.Tag(m.ID))
+		f, err := segment.OpenOn(&memFS{data: image}, "x/"+segment.Name(h.First), s, s.Tag(m.ID))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -174,7 +174,7 @@ func checkFacts(t *rapid.T, f *segment.File, want facts) {
 
 // checkSelf opens the file by its footer.
 func checkSelf(t *rapid.T, image []byte, want segment.Meta, layout segment.Layout) {
-	f, m, err := segment.OpenSelf(&memFS{data: image}, "self.seg")
+	f, m, err := segment.OpenSelfOn(&memFS{data: image}, "self.seg")
 	if layout == segment.Rows {
 		if !errorIs(err, segment.ErrRows) {
 			t.Fatalf("a row file opens itself: %v", err)

@@ -43,7 +43,7 @@ func Example() {
 		log.Fatal(err)
 	}
 
-	f, err := segment.Open(nil, path, s, h.Tag)
+	f, err := segment.Open(path, s, h.Tag)
 	if err != nil {
 		log.Fatal(err)
 	}

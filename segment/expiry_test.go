@@ -23,7 +23,7 @@ func TestOnlyFilesInUseAreCheckedAgain(t *testing.T) {
 		if err := errors.Join(err, os.WriteFile(path, image, 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		f, err := Open(nil, path, s, h.Tag)
+		f, err := Open(path, s, h.Tag)
 		if err != nil {
 			t.Fatal(err)
 		}

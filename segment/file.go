@@ -55,9 +55,11 @@ type File struct {
 // Open opens a file of a stream whose schema and tag are known. It reads 64
 // bytes, and checks them, the file's size and its name. A header that says
 // something else than s and tag is a *CorruptError, as is a legacy file: none
-// belongs in a stream. Errors of the system come back as they are. A nil fsys is the
-// operating system's, which is all that other modules can pass.
-func Open(fsys disk.FS, path string, s *schema.Schema, tag uint32) (*File, error) {
+// belongs in a stream. Errors of the system come back as they are.
+func Open(path string, s *schema.Schema, tag uint32) (*File, error) { return OpenOn(nil, path, s, tag) }
+
+// OpenOn is Open on a file system of this module, such as a simulated one. nil is that of the operating system.
+func OpenOn(fsys disk.FS, path string, s *schema.Schema, tag uint32) (*File, error) {
 	f, err := open(disk.OrOS(fsys), path)
 	if err != nil {
 		return nil, err
@@ -84,8 +86,11 @@ func (f *File) withSchema(s *schema.Schema, tag uint32) (*File, error) {
 }
 
 // OpenSelf opens a column file by what it says about itself: it reads and checks
-// the header and the footer. A row file is ErrRows. fsys is as in Open.
-func OpenSelf(fsys disk.FS, path string) (*File, Meta, error) {
+// the header and the footer. A row file is ErrRows.
+func OpenSelf(path string) (*File, Meta, error) { return OpenSelfOn(nil, path) }
+
+// OpenSelfOn is OpenSelf on a file system, as for OpenOn.
+func OpenSelfOn(fsys disk.FS, path string) (*File, Meta, error) {
 	f, err := open(disk.OrOS(fsys), path)
 	if err != nil {
 		return nil, Meta{}, err

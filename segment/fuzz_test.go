@@ -71,7 +71,7 @@ func FuzzFile(f *testing.F) {
 		}
 		before := allocated()
 		fsys := &memFS{data: image}
-		if file, _, err := segment.OpenSelf(fsys, "x.seg"); err == nil {
+		if file, _, err := segment.OpenSelfOn(fsys, "x.seg"); err == nil {
 			readAll(t, file)
 		}
 		for _, s := range []*schema.Schema{golden, fill} {
@@ -82,7 +82,7 @@ func FuzzFile(f *testing.F) {
 			if err != nil {
 				continue
 			}
-			if file, err := segment.Open(fsys, "x.seg", s, h.Tag); err == nil {
+			if file, err := segment.OpenOn(fsys, "x.seg", s, h.Tag); err == nil {
 				readAll(t, file)
 			}
 		}

@@ -180,10 +180,10 @@ func TestLegacyFile(t *testing.T) {
 // where a legacy file is asked for, one with a tag is refused.
 func TestLegacyIsNotOurs(t *testing.T) {
 	s := fillSchema(t)
-	if _, err := segment.Open(nil, legacyPath, s, 0); !errorIs(err, segment.ErrCorrupt) {
+	if _, err := segment.Open(legacyPath, s, 0); !errorIs(err, segment.ErrCorrupt) {
 		t.Errorf("Open: %v, want ErrCorrupt", err)
 	}
-	if _, _, err := segment.OpenSelf(nil, legacyPath); !errorIs(err, segment.ErrRows) {
+	if _, _, err := segment.OpenSelf(legacyPath); !errorIs(err, segment.ErrRows) {
 		t.Errorf("OpenSelf: %v, want ErrRows", err)
 	}
 	image, _ := encode(t, segment.Meta{Schema: s}, segment.Rows, randomRows(s, newRand(1), 0, 3, true))

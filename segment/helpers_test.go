@@ -98,7 +98,7 @@ func writeFile(t testing.TB, m segment.Meta, layout segment.Layout, rows []byte)
 	if err := os.WriteFile(path, image, 0o640); err != nil {
 		t.Fatal(err)
 	}
-	f, err := segment.Open(nil, path, m.Schema, h.Tag)
+	f, err := segment.Open(path, m.Schema, h.Tag)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -62,7 +62,7 @@ func TestDamageInEachOf62Columns(t *testing.T) {
 
 func expectDamage(t *testing.T, path string, s *schema.Schema, tag uint32, field int) {
 	t.Helper()
-	f, err := segment.Open(nil, path, s, tag)
+	f, err := segment.Open(path, s, tag)
 	if err != nil {
 		t.Fatal(err)
 	}

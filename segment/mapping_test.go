@@ -23,7 +23,7 @@ func open(t testing.TB, n int) (*segment.File, *memFS) {
 	s := fillSchema(t)
 	image, h := encode(t, segment.Meta{Schema: s}, segment.Columns, randomRows(s, newRand(9), 0, n, true))
 	fsys := &memFS{data: bytes.Clone(image)}
-	f, err := segment.Open(fsys, segment.Name(0), s, h.Tag)
+	f, err := segment.OpenOn(fsys, segment.Name(0), s, h.Tag)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -325,25 +325,25 @@ func TestTruncatedUnderReaders(t *testing.T) {
 func TestOpenErrors(t *testing.T) {
 	s := fillSchema(t)
 	dir := t.TempDir()
-	if _, err := segment.Open(nil, filepath.Join(dir, segment.Name(0)), s, 0); !errorIs(err, fs.ErrNotExist) {
+	if _, err := segment.Open(filepath.Join(dir, segment.Name(0)), s, 0); !errorIs(err, fs.ErrNotExist) {
 		t.Errorf("%v, want ErrNotExist", err)
 	}
-	if _, err := segment.Open(nil, dir, s, 0); err == nil || errors.Is(err, segment.ErrCorrupt) {
+	if _, err := segment.Open(dir, s, 0); err == nil || errors.Is(err, segment.ErrCorrupt) {
 		t.Errorf("a directory: %v", err)
 	}
 	image, h := encode(t, segment.Meta{Schema: s}, segment.Columns, randomRows(s, newRand(1), 7, 5, true))
-	if _, err := segment.Open(&memFS{data: image}, segment.Name(8), s, h.Tag); !errorIs(err,
+	if _, err := segment.OpenOn(&memFS{data: image}, segment.Name(8), s, h.Tag); !errorIs(err,
 		segment.ErrCorrupt) {
 		t.Errorf("under another name: %v", err)
 	}
-	if _, err := segment.Open(&memFS{data: image}, segment.Name(7)+".tmp", s, h.Tag); err != nil {
+	if _, err := segment.OpenOn(&memFS{data: image}, segment.Name(7)+".tmp", s, h.Tag); err != nil {
 		t.Errorf("under a name of no segment: %v", err)
 	}
 	other, err := s.WithScale("px", 3)
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, err := segment.Open(&memFS{data: image}, segment.Name(7), other, h.Tag)
+	f, err := segment.OpenOn(&memFS{data: image}, segment.Name(7), other, h.Tag)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -351,7 +351,7 @@ func TestOpenErrors(t *testing.T) {
 		t.Errorf("another schema with the same tag: %v", err)
 	}
 	narrow := mustSchema(t, schema.Field{Name: "px", Kind: schema.I32})
-	if _, err := segment.Open(&memFS{data: image}, segment.Name(7), narrow, h.Tag); !errorIs(err,
+	if _, err := segment.OpenOn(&memFS{data: image}, segment.Name(7), narrow, h.Tag); !errorIs(err,
 		segment.ErrCorrupt) {
 		t.Errorf("another width: %v", err)
 	}

@@ -63,7 +63,7 @@ func TestPackedGolden(t *testing.T) {
 	if !bytes.Equal(image, want) {
 		t.Errorf("the records make other bytes: %d, want %d", len(image), len(want))
 	}
-	f, err := segment.Open(nil, path, m.Schema, h.Tag)
+	f, err := segment.Open(path, m.Schema, h.Tag)
 	if err != nil {
 		t.Fatal(err)
 	}

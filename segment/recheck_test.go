@@ -23,7 +23,7 @@ func TestCheckCut(t *testing.T) {
 			if err := os.WriteFile(path, image, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			f, err := segment.Open(nil, path, s, h.Tag)
+			f, err := segment.Open(path, s, h.Tag)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -188,7 +188,7 @@ func (c *cataloguer) writeGroup(files []sealed) error {
 
 // reopen opens the file of f again, and returns an error if the header on disk differs from the header of f.
 func (s *Stream) reopen(f *segment.File) (*segment.File, error) {
-	now, err := segment.Open(s.fsys, f.Path(), f.Schema(), f.Header().Tag)
+	now, err := segment.OpenOn(s.fsys, f.Path(), f.Schema(), f.Header().Tag)
 	if err == nil && now.Header() != f.Header() {
 		return nil, notAsListed(filepath.Join(s.dir, catalogue.Folder), f.Header())
 	}

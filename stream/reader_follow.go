@@ -121,7 +121,7 @@ func (r *Reader) sealedFile(v *version, first, end uint64) *segment.File {
 	if n := len(v.files); n > 0 && v.files[n-1].end > first {
 		return nil
 	}
-	f, err := segment.Open(r.fsys, filepath.Join(r.dir, segment.Name(first)), v.stored, v.stored.Tag(r.gone.id))
+	f, err := segment.OpenOn(r.fsys, filepath.Join(r.dir, segment.Name(first)), v.stored, v.stored.Tag(r.gone.id))
 	if err != nil || f.Header().First != first || f.Header().End() != end {
 		return nil
 	}

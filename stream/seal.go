@@ -149,7 +149,7 @@ func (s *Stream) writeSegment(rows, next []byte, flags uint32, sync bool,
 			return nil, err
 		}
 	}
-	return segment.Open(s.fsys, path, s.schema, s.tag)
+	return segment.OpenOn(s.fsys, path, s.schema, s.tag)
 }
 
 // makeSegment is writeSegment as far as the file tmp, which is to get the name path.

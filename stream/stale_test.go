@@ -108,7 +108,7 @@ func TestStaleAfterClose(t *testing.T) {
 			wantStale()
 		}
 
-		f := must[*segment.File](t)(segment.Open(nil, filepath.Join(s.dir, segment.Name(0)), s.schema, s.tag))
+		f := must[*segment.File](t)(segment.Open(filepath.Join(s.dir, segment.Name(0)), s.schema, s.tag))
 		wantStale := keepSegment(t, must[segment.Segment](t)(f.Acquire()))
 		f.Release()
 		f.Evict()

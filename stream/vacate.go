@@ -31,11 +31,11 @@ func (s *Stream) nameSegment(tmp, path string) error {
 		if !e.Regular {
 			return false, nil
 		}
-		old, err := segment.Open(s.fsys, path, s.schema, s.tag)
+		old, err := segment.OpenOn(s.fsys, path, s.schema, s.tag)
 		if err != nil {
 			return false, err
 		}
-		f, err := segment.Open(s.fsys, tmp, s.schema, s.tag)
+		f, err := segment.OpenOn(s.fsys, tmp, s.schema, s.tag)
 		return err == nil && f.Header().Count == old.Header().Count && f.Header().CRC == old.Header().CRC, err
 	})
 	if err != nil {

@@ -12,7 +12,7 @@
 //
 // # The names that matter
 //
-//   - [Stream] checks a directory and returns a [Report]. [StreamOn] also reports its progress.
+//   - [Stream] checks a directory and returns a [Report]. [StreamProgress] also reports its progress.
 //   - A [Problem] names a file and the affected records. A [Note] is a finding that is not a fault.
 //   - [Inspect] returns a [FileMap], which explains one file range by range.
 //   - [Repair] plans a repair, and carries it out if the [RepairOptions] say so. It deletes nothing.

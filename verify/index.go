@@ -31,7 +31,7 @@ func (a *audit) auditIndex(ctx context.Context, fsys disk.FS) error {
 			return nil
 		}
 		name := filepath.Join(a.dir, segment.Name(s.First))
-		f, _ := segment.Open(fsys, name, schemas[s.First], s.Tag) // auditSegments reports errors
+		f, _ := segment.OpenOn(fsys, name, schemas[s.First], s.Tag) // auditSegments reports errors
 		return f
 	})
 	if err != nil {

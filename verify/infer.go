@@ -66,7 +66,7 @@ func (d *dirState) infer(fsys disk.FS) error {
 		if h, err := segment.DecodeHeader(readPart(fsys, path, headerSize)); err == nil && !h.Legacy {
 			d.tags = append(d.tags, h.Tag)
 		}
-		f, m, err := segment.OpenSelf(fsys, path)
+		f, m, err := segment.OpenSelfOn(fsys, path)
 		switch {
 		case err == nil:
 			if f.Layout() == segment.Packed {

@@ -62,7 +62,7 @@ func TestProgress(t *testing.T) {
 	dir, _ := commitCols.make(t)
 	var got []int64
 	var last int64
-	must(verify.StreamOn(context.Background(), nil, dir, func(done, total int64) {
+	must(verify.StreamProgress(context.Background(), dir, func(done, total int64) {
 		got = append(got, done)
 		last = total
 	}))

@@ -54,7 +54,7 @@ func TestInspectAndEngineAgree(t *testing.T) {
 
 func engineCheck(path string, id [16]byte) error {
 	s := theFields()
-	f, err := segment.Open(nil, path, s, s.Tag(id))
+	f, err := segment.Open(path, s, s.Tag(id))
 	if err != nil {
 		return err
 	}

@@ -95,10 +95,14 @@ func Stream(ctx context.Context, dir string) (*Report, error) {
 	return StreamOn(ctx, disk.OS(), dir, nil)
 }
 
-// StreamOn is Stream on the file system fsys, for which other modules pass nil. Unless progress is nil, it is called as
-// the check goes on: done of total bytes of sealed files were checked. Total may change.
+// StreamProgress is Stream, and calls progress as the check goes on: done of total bytes of sealed files were checked.
+// Total may change.
+func StreamProgress(ctx context.Context, dir string, progress func(done, total int64)) (*Report, error) {
+	return StreamOn(ctx, disk.OS(), dir, progress)
+}
+
+// StreamOn is StreamProgress on a file system of this module, such as a simulated one. progress may be nil.
 func StreamOn(ctx context.Context, fsys disk.FS, dir string, progress func(done, total int64)) (*Report, error) {
-	fsys = disk.OrOS(fsys)
 	d, err := examine(ctx, fsys, dir, progress)
 	if err == nil {
 		err = d.auditIndex(ctx, fsys)

@@ -25,7 +25,6 @@ import (
 	"github.com/prometheus/prometheus/util/annotations"
 	"go.yaml.in/yaml/v3"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/metrics"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -37,7 +36,7 @@ const (
 	every   = 30 * time.Second // they are apart
 )
 
-var show = metrics.Internal(access.Key{}).Add
+var show = (*metrics.Collector).AddSource
 
 // A told is a source whose figures a scenario sets. Having Seal, it counts as a writer.
 type told struct {

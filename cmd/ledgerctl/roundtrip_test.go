@@ -254,7 +254,7 @@ func sameSegment(t *testing.T, dir string, s *schema.Schema, recs []byte) {
 	if out := must(t, nil, "inspect", path); strings.Contains(string(out), ",bad,") {
 		t.Errorf("inspect: %s", out)
 	}
-	f, m, err := segment.OpenSelf(nil, path)
+	f, m, err := segment.OpenSelf(path)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ import (
 // VerifyDir is verify.StreamOn, and also compares the records of a sound stream with its dictionary. An older
 // copy of that file is valid by itself. The result is only a note, because raw rows may hold any code.
 func VerifyDir(ctx context.Context, dir string, progress func(done, total int64)) (*verify.Report, error) {
-	r, err := verify.StreamOn(ctx, nil, dir, progress)
+	r, err := verify.StreamProgress(ctx, dir, progress)
 	if err != nil || !r.OK {
 		return r, err
 	}

@@ -39,7 +39,7 @@ func OpenSegment(in io.Reader) (_ *Reader, err error) {
 	if err = errors.Join(err, f.Close()); err != nil {
 		return nil, err
 	}
-	file, meta, err := segment.OpenSelf(nil, f.Name())
+	file, meta, err := segment.OpenSelf(f.Name())
 	if err != nil {
 		return nil, err
 	}

@@ -43,7 +43,7 @@ func (m *migration) list() error {
 			continue
 		}
 		path := filepath.Join(m.dest, e.Name)
-		f, err := segment.Open(m.fsys, path, m.meta.Schema, tag)
+		f, err := segment.OpenOn(m.fsys, path, m.meta.Schema, tag)
 		if err == nil && f.Header().End() <= again {
 			m.have[first], m.firsts = f, append(m.firsts, first) // the listing is sorted
 			continue
@@ -230,7 +230,7 @@ func (m *migration) put(w *segment.Writer, first uint64, rows []byte, sealedAt i
 }
 
 func (m *migration) open(first uint64) (*segment.File, error) {
-	return segment.Open(m.fsys, filepath.Join(m.dest, segment.Name(first)), m.meta.Schema, m.meta.Schema.Tag(m.seg.ID))
+	return segment.OpenOn(m.fsys, filepath.Join(m.dest, segment.Name(first)), m.meta.Schema, m.meta.Schema.Tag(m.seg.ID))
 }
 
 // writeDrops names what the new stream doesn't have, in the old one's words.

@@ -259,7 +259,7 @@ func (v *versioned) exportNewest() {
 		v.equal(v.command("dump --raw-values $TMP/"+format), tableOf(s, rows))
 	}
 	v.must("export $S $FRESH -o $TMP/all.seg")
-	f, _, err := segment.OpenSelf(nil, v.expand("$TMP/all.seg"))
+	f, _, err := segment.OpenSelf(v.expand("$TMP/all.seg"))
 	v.ok(err)
 	defer f.Evict()
 	g, err := f.Acquire()

@@ -197,7 +197,7 @@ func TestRawSegment(t *testing.T) {
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 1 {
 		t.Errorf("left behind: %v, %v", left, err)
 	}
-	f, got, err := segment.OpenSelf(nil, path)
+	f, got, err := segment.OpenSelf(path)
 	if err != nil {
 		t.Fatal(err)
 	}
