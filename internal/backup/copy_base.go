@@ -69,7 +69,8 @@ func (b *backup) base(snap *snapshot) error {
 func verifyBase(fsys disk.FS, path string, want basefile.Header) error {
 	h, err := basefile.Verify(fsys, path)
 	if err == nil && h != want {
-		return &disk.CorruptError{Path: path, Offset: -1, From: want.From, To: want.Horizon, Detail: "another base file"}
+		return &disk.CorruptError{Path: path, Offset: -1, From: want.From, To: want.Horizon,
+			Detail: "another base file"}
 	}
 	return err
 }

@@ -36,7 +36,8 @@ func TestBackupDictionaryInterrupted(t *testing.T) {
 			}
 			return nil
 		})
-		complete := (&backup{fsys: d.FS(), dest: "/", info: metafile.Stream{ID: metafile.FormatID([16]byte{})}}).sidecar(name, conflicting) == nil
+		run := &backup{fsys: d.FS(), dest: "/", info: metafile.Stream{ID: metafile.FormatID([16]byte{})}}
+		complete := run.sidecar(name, conflicting) == nil
 		for range 16 {
 			image := d.CutRandom(random, 0.5).FS()
 			current, _ := readSidecar(image, "/", name)

@@ -40,9 +40,9 @@ func (b *backup) keepHistory(n *snapshot) error {
 	if !b.o.Adopt {
 		reason := fmt.Sprintf("the backup %s has records up to %d that the stream lacks, as after a rollback or a "+
 			"power loss", b.dest, b.copyEnd())
-		return RefuseUntilAdopted(reason, streamdir.ErrExists)
+		return refuseUntilAdopted(reason, streamdir.ErrExists)
 	}
-	kept, err := KeepHistory(b.fsys, b.dest, b.info.ID)
+	kept, err := keepAsOlder(b.fsys, b.dest, b.info.ID)
 	if err != nil {
 		return fmt.Errorf("%s has records that the stream lacks, and they cannot be kept beside it: %w", b.dest, err)
 	}
@@ -103,11 +103,11 @@ func (b *backup) findFork(n *snapshot) (fork, error) {
 		return at, err
 	}
 	_, unfinished := b.fsys.Stat(filepath.Join(b.dest, metafile.DropsFile)) // a new copy has no owner yet
-	if unfinished == nil && !b.o.Adopt && !Owns(n.Lineages, copied) {
+	if unfinished == nil && !b.o.Adopt && !ownsCopy(n.Lineages, copied) {
 		return at, NotOwner(b.dest, streamdir.ErrExists)
 	}
-	theirs, own := SinceCommon(copied.Lineages, n.Lineages)
-	at.certain = min(at.certain, Earliest(theirs))
+	theirs, own := sinceCommon(copied.Lineages, n.Lineages)
+	at.certain = min(at.certain, earliestStart(theirs))
 	for _, l := range own {
 		if n.lostIn(segment.Header{First: l.From, Count: 1}) {
 			at.possible = min(at.possible, l.From)

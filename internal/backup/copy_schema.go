@@ -33,7 +33,7 @@ func (b *backup) followSchema(n *snapshot) error {
 // checkSchemas refuses a copy that has schema versions that the stream lacks.
 func (b *backup) checkSchemas(copied metafile.Stream) error {
 	if !b.o.Adopt && !b.info.Versions().Extends(copied.Versions()) {
-		return RefuseUntilAdopted(b.dest+" has a schema version that the stream does not have", streamdir.ErrExists)
+		return refuseUntilAdopted(b.dest+" has a schema version that the stream does not have", streamdir.ErrExists)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ import (
 	"example.com/ledger/segment"
 )
 
-// historyMark follows the ID in the name of a folder that KeepHistory has made.
+// historyMark follows the ID in the name of a folder that keepAsOlder has made.
 const historyMark = ".history"
 
 // Keep moves a copy whose name another stream has taken below Older, and returns its new directory.
@@ -35,9 +35,9 @@ func Keep(fsys disk.FS, backup string, old Entry) (string, error) {
 	return kept, errors.Join(fsys.SyncDir(folder), fsys.SyncDir(backup))
 }
 
-// KeepHistory copies the backup of a stream in dir below the Older beside it, and returns the new directory. That of a
+// keepAsOlder copies the backup of a stream in dir below the Older beside it, and returns the new directory. That of a
 // partition lies beside its set, as a plain stream with a name such as fills.003.
-func KeepHistory(fsys disk.FS, dir, id string) (string, error) {
+func keepAsOlder(fsys disk.FS, dir, id string) (string, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return "", err
@@ -68,7 +68,7 @@ func KeepHistory(fsys disk.FS, dir, id string) (string, error) {
 	return filepath.Join(folder, name), fsys.SyncDir(older)
 }
 
-// IsHistory reports whether KeepHistory has made a folder of Older.
+// IsHistory reports whether keepAsOlder has made a folder of Older.
 func IsHistory(folder string) bool { return strings.Contains(filepath.Base(folder), historyMark) }
 
 // OlderNote tells the user why a backup has kept a copy in a directory.
@@ -167,11 +167,11 @@ func has(fsys disk.FS, path string) bool {
 // Fork returns the sequence number from which two copies of a stream with these lineages may have different records:
 // the lowest at which one of them has begun a lineage since the last that both know. Without one it is the largest.
 func Fork(own, others []metafile.Lineage) uint64 {
-	return Earliest(slices.Concat(SinceCommon(own, others)))
+	return earliestStart(slices.Concat(sinceCommon(own, others)))
 }
 
-// SinceCommon returns the lineages that each of two copies has begun since the last one that both know.
-func SinceCommon(own, others []metafile.Lineage) (_, _ []metafile.Lineage) {
+// sinceCommon returns the lineages that each of two copies has begun since the last one that both know.
+func sinceCommon(own, others []metafile.Lineage) (_, _ []metafile.Lineage) {
 	common := -1
 	for i, l := range own {
 		if k := slices.IndexFunc(others, func(x metafile.Lineage) bool { return x.ID == l.ID }); k >= 0 {
@@ -181,8 +181,8 @@ func SinceCommon(own, others []metafile.Lineage) (_, _ []metafile.Lineage) {
 	return own[common+1:], others
 }
 
-// Earliest returns the lowest sequence number at which one of the lineages begins, or else the largest number.
-func Earliest(lineages []metafile.Lineage) uint64 {
+// earliestStart returns the lowest sequence number at which one of the lineages begins, or else the largest number.
+func earliestStart(lineages []metafile.Lineage) uint64 {
 	fork := uint64(math.MaxUint64)
 	for _, l := range lineages {
 		fork = min(fork, l.From)

@@ -18,8 +18,8 @@ import (
 // ErrNotOwner matches the refusal of a directory that has to adopt the backup first.
 var ErrNotOwner = errors.New("the backup belongs to another directory")
 
-// RefuseUntilAdopted returns the error of a backup that only an adoption permits.
-func RefuseUntilAdopted(reason string, kinds ...error) error {
+// refuseUntilAdopted returns the error of a backup that only an adoption permits.
+func refuseUntilAdopted(reason string, kinds ...error) error {
 	remedy := "back up a drill or a test system to another destination; if this directory is the one in service, run " +
 		"ledgerctl backup or cluster backup once with --adopt, or set Adopt in Go"
 	return Refuse(reason+"; "+remedy, append(kinds, ErrNotOwner)...)
@@ -27,14 +27,14 @@ func RefuseUntilAdopted(reason string, kinds ...error) error {
 
 // NotOwner returns the error of a directory that does not own the backup in dest.
 func NotOwner(dest string, kinds ...error) error {
-	return RefuseUntilAdopted("the backup "+dest+" belongs to another directory or cluster: one of the two was "+
+	return refuseUntilAdopted("the backup "+dest+" belongs to another directory or cluster: one of the two was "+
 		"restored or copied", kinds...)
 }
 
-// Owns reports whether a stream with the lineages own is the one from which a copy was last updated. A copy of an
+// ownsCopy reports whether a stream with the lineages own is the one from which a copy was last updated. A copy of an
 // earlier release also continues from a directory that has moved, as it may have for the upgrade.
-func Owns(own []metafile.Lineage, copied metafile.Drops) bool {
-	onlyOwn, onlyOfCopy := SinceCommon(own, copied.Lineages)
+func ownsCopy(own []metafile.Lineage, copied metafile.Drops) bool {
+	onlyOwn, onlyOfCopy := sinceCommon(own, copied.Lineages)
 	hasOwner := copied.Source != nil && copied.Source.Owned
 	isOtherDirectory := slices.ContainsFunc(onlyOwn, func(l metafile.Lineage) bool {
 		return l.Cause == metafile.CauseRestore || (l.Cause != "" && hasOwner)
@@ -65,7 +65,7 @@ func (l *Listing) CheckOwner(backup string, kinds ...error) error {
 		ofCopy, errCopy := dropsOf(copied)
 		switch {
 		case errOwn != nil || errCopy != nil: // copying compares the records
-		case Owns(own.Lineages, ofCopy):
+		case ownsCopy(own.Lineages, ofCopy):
 			ownsSome = true
 		default:
 			l.notOwned[e.Name] = NotOwner(copied)
@@ -101,7 +101,7 @@ func removedElsewhere(root, backup string, names map[string]string) bool {
 		}
 		ofCopy, err := dropsOf(filepath.Join(backup, names[r.ID]))
 		isKnown := slices.ContainsFunc(ofCopy.Lineages, func(l metafile.Lineage) bool { return l.ID == r.copied.ID })
-		return err == nil && !isKnown && !Owns(append(ofCopy.Lineages, r.copied), ofCopy)
+		return err == nil && !isKnown && !ownsCopy(append(ofCopy.Lineages, r.copied), ofCopy)
 	})
 }
 

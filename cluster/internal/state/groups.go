@@ -14,8 +14,8 @@ import (
 // leader then proposes the batches one by one, so that the rules for a batch stand in one place.
 var ErrNotWhole = errors.New("state: the group cannot be appended as a whole")
 
-// AppendGroup appends all batches of a group, which have so many records in the version sent, or none.
-func (s *Stream) AppendGroup(c command.Command, sent *schema.Schema, records uint64, level uint32) Outcome {
+// appendGroup appends all batches of a group, which have so many records in the version sent, or none.
+func (s *Stream) appendGroup(c command.Command, sent *schema.Schema, records uint64, level uint32) Outcome {
 	entries := make([]producer.Entry, c.Group.Len())
 	next := s.Next
 	for i := range entries {

@@ -305,7 +305,7 @@ func (s *Stream) append(c command.Command, level uint32) Outcome {
 		return Outcome{Err: fmt.Errorf("%w: %d bytes", ErrBatch, len(c.Body))}
 	}
 	if c.Group != nil {
-		return s.AppendGroup(c, sent, n, level)
+		return s.appendGroup(c, sent, n, level)
 	}
 	e := producer.Entry{ID: c.Producer, Batch: producer.Batch{Number: c.Number, First: s.Next, Count: n, Sum: c.Sum}}
 	if c.Number != 0 {
