@@ -168,7 +168,8 @@ func TestMetaRots(t *testing.T) {
 	number := uint64(0)
 	next := b.fill("orders", 0, &number, 20)
 	b.check("orders", next)
-	if dropped, err := b.leader().Retain(b.ctx, "orders", retention.Policy{KeepRecords: 64}, false, ""); err != nil || len(dropped) == 0 {
+	policy := retention.Policy{KeepRecords: 64}
+	if dropped, err := b.leader().Retain(b.ctx, "orders", policy, false, ""); err != nil || len(dropped) == 0 {
 		t.Fatalf("%d files are dropped, %v", len(dropped), err)
 	}
 	if err := b.nodes[1].Barrier(b.ctx); err != nil {

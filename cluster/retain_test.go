@@ -53,7 +53,8 @@ func TestRetain(t *testing.T) {
 	if err := b.leader().SetRetention(b.ctx, "orders", keep, ""); err != nil {
 		t.Error(err)
 	}
-	if err := b.leader().SetRetention(b.ctx, "orders", retention.Policy{MaxWriteAge: time.Hour}, ""); !errors.Is(err, stream.ErrOption) {
+	byWriteAge := retention.Policy{MaxWriteAge: time.Hour}
+	if err := b.leader().SetRetention(b.ctx, "orders", byWriteAge, ""); !errors.Is(err, stream.ErrOption) {
 		t.Errorf("a policy by the time of writing: %v", err)
 	}
 }

@@ -144,7 +144,7 @@ func (h *hashAggregation) extreme(values []uint64, signed bool, op accumulatorOp
 	return h.extremes[bit(op == accMax):][:1]
 }
 
-// extremesByGroup reduces values to one for each of their groups. None may be an extreme of Int64.
+// extremesByGroup reduces values to one for each of their groups. None may be an extreme of int64.
 func (h *hashAggregation) extremesByGroup(ids []uint32, values []uint64, op accumulatorOp) ([]uint32, []uint64) {
 	none := -bit(op == accMin)
 	best := fillWith(sized(&h.best, h.groups.table.Len()), none)

@@ -9,7 +9,7 @@ import (
 )
 
 // reportEdits turn a program's execution reports into its trades. A replay of the orders finds them: see
-// orders_last_fills.go. They are valid only for the snapshots of that replay.
+// orders.Edits. They are valid only for the snapshots of that replay.
 type reportEdits struct {
 	omitted []recordPlace // repeated reports, and busts
 	busts   []reportedBust

@@ -203,8 +203,10 @@ func (a *Agg) quantileLevel() (rational, error) {
 		return rational{exact.Int{1}, exact.Int{2}}, nil
 	}
 	v, err := ParseValue(a.b)
-	if err != nil || !v.set || v.scale > levelDecimals || v.num.Sign() < 0 || v.num.Cmp(exact.PowersOfTen[v.scale]) > 0 {
-		return rational{}, syntax.BadAt(a.posB, "the level of a quantile is from 0 to 1 with at most %d decimals, not %s",
+	if err != nil || !v.set || v.scale > levelDecimals || v.num.Sign() < 0 ||
+		v.num.Cmp(exact.PowersOfTen[v.scale]) > 0 {
+		return rational{}, syntax.BadAt(a.posB,
+			"the level of a quantile is from 0 to 1 with at most %d decimals, not %s",
 			levelDecimals, strconv.Quote(a.b))
 	}
 	return rational{v.num, exact.PowersOfTen[v.scale]}, nil
@@ -235,7 +237,8 @@ func (a *boundAgg) value(g *groups, id uint32) (v Value) {
 	case a.fn == fnMin || a.fn == fnMax:
 		v = intValue(a.extreme(g, id, 0), a.scale)
 	case a.wide:
-		v = intValue(exact.Int{g.words(id, a.from[0])[0], g.words(id, a.from[1])[0], g.words(id, a.from[2])[0]}, a.scale)
+		v = intValue(exact.Int{g.words(id, a.from[0])[0], g.words(id, a.from[1])[0], g.words(id, a.from[2])[0]},
+			a.scale)
 	default:
 		v = intValue(exact.FromBits(g.words(id, a.from[0])[0], a.signed), a.scale)
 	}

@@ -136,9 +136,11 @@ func valuesOfWord(codes *roles.Codes, word syntax.Token, o op) (values []syntax.
 	case codes.IsStandard:
 		return []syntax.Token{{Kind: syntax.Value, Text: strconv.Itoa(int(code)), Pos: word.Pos}}, nil
 	case isOrdered:
-		return nil, syntax.BadAt(word.Pos, "the words of %s have no order: compare them with ==, != or in", codes.Field.Name)
+		return nil, syntax.BadAt(word.Pos, "the words of %s have no order: compare them with ==, != or in",
+			codes.Field.Name)
 	case !codes.IsStated && !codes.AreStrings:
-		return nil, syntax.BadAt(word.Pos, "the values of %s have no words; %s", codes.Field.Name, codes.Remedy("VALUE"))
+		return nil, syntax.BadAt(word.Pos, "the values of %s have no words; %s", codes.Field.Name,
+			codes.Remedy("VALUE"))
 	}
 	if err := codes.Check(); err != nil && word.Kind == syntax.Word {
 		return nil, syntax.BadAt(word.Pos, "%v", err)

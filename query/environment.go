@@ -9,8 +9,8 @@ type Environment struct {
 	// Roles override the stream's own, by the role's standard name. "" means that no field has the role.
 	Roles map[string]string
 
-	// Others are the other partitions of the query's one partition, whose amendments apply too. OthersOpened has the end
-	// of each when the query's Opening was saved, or is shorter.
+	// Others are the other partitions of the query's one partition, whose amendments apply too. OthersOpened has the
+	// end of each when the query's Opening was saved, or is shorter.
 	Others       []*stream.Snapshot
 	OthersOpened []stream.Seq
 	// FileEnds tells Positions where imported files end, if it asks. The times across such an end show no direction.

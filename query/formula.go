@@ -12,7 +12,7 @@ import (
 // ErrOverflow means that an exact result has too many digits. It wraps ErrInvalid.
 var ErrOverflow = fmt.Errorf("%w: the exact value has too many digits", ErrInvalid)
 
-// A rational is num / den. den is above 0, or 0 for null. Both have at most BitsMax bits.
+// A rational is num / den. den is above 0, or 0 for null. Both have at most exact.BitsMax bits.
 type rational struct{ num, den exact.Int }
 
 func (r *rational) isNull() bool { return r.den[0]|r.den[1]|r.den[2] == 0 }

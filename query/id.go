@@ -195,7 +195,8 @@ func (c *comparand) idNode() (*node, error) {
 func (c *comparand) checkNoID() error {
 	for _, e := range c.right {
 		if f, isID := c.scope.id(e.source()); isID {
-			return syntax.BadAt(e.tok.Pos, "%s cannot be matched with %s (%v): an ID matches only an ID of the same kind",
+			return syntax.BadAt(e.tok.Pos,
+				"%s cannot be matched with %s (%v): an ID matches only an ID of the same kind",
 				c.name, e.source(), f.kind)
 		}
 	}

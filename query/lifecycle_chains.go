@@ -9,7 +9,7 @@ import (
 // Each round of the search for an order finds one more replacement if all its IDs change, and groups all records again.
 // An order that was replaced thousands of times would take quadratic time. So once the rounds have cost as much as
 // reading the whole day of the order's session, the search does that, and follows the IDs in memory. It only learns
-// which IDs to ask for: orderTable still decides which records belong to the order.
+// which IDs to ask for: orders.Table still decides which records belong to the order.
 
 const (
 	// plainRounds is how many rounds pass before the day's records are even counted.

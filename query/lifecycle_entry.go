@@ -31,7 +31,8 @@ func gapsPrecede(orders, fills *Query, events []Event) bool {
 	if mayBeUnordered || endOfGaps(own, own.End()) > entry.Seq {
 		return false
 	}
-	return fills == nil || !slices.ContainsFunc(fills.snapshots(), func(v *stream.Snapshot) bool { return !isEarlier(v) })
+	return fills == nil ||
+		!slices.ContainsFunc(fills.snapshots(), func(v *stream.Snapshot) bool { return !isEarlier(v) })
 }
 
 // isEntry reports whether a record can only be the first of its order.

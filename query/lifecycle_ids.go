@@ -36,7 +36,8 @@ func (o *LifecycleOptions) inlineOrder(orders, fills *Query, orderFields, fillFi
 	}
 	words, err := literal{form: formText, text: o.Name}.idWords(first)
 	if err == nil && isZero(words) {
-		err = syntax.BadAt(0, "%s is an ID (%v), and %q stands for no ID: name an order", first.name, first.kind, o.Name)
+		err = syntax.BadAt(0, "%s is an ID (%v), and %q stands for no ID: name an order", first.name, first.kind,
+			o.Name)
 	}
 	return true, err
 }

@@ -67,7 +67,8 @@ func (c *comparand) checkNotString(f scopedField, t syntax.Token) error {
 	for text := t.Text; text == t.Text || len(text) <= paddedMax && t.Text != "0"; text = "0" + text {
 		code, ok := storedCode(f, text)
 		if ok && strconv.FormatUint(code, 10) != strings.TrimLeft(t.Text, "0") {
-			return syntax.BadAt(t.Pos, "%s is a code, but %s has the string %q: quote the string, or write %q for the code",
+			return syntax.BadAt(t.Pos,
+				"%s is a code, but %s has the string %q: quote the string, or write %q for the code",
 				t.Text, c.name, text, codetext.Code(t.Text))
 		}
 	}

@@ -54,10 +54,11 @@ func (r *orderRun) firstPasses(ctx context.Context, starts []int64) ([]*orderRun
 				f.own.q.Where(Between("ts", starts[i], endOfPeriod(starts, i))).Workers(1)
 			}
 			checkAt := min(f.softLimit()/candidateBytes, candidatesMost)
-			f.table.EvictClosed(f.generation(), uint32(checkAt), nil, func(c *orders.Candidates) (*orders.Table, error) {
+			replay := func(c *orders.Candidates) (*orders.Table, error) {
 				second, err := f.prepared.replayCandidates(ctx, c)
 				return second.table, err
-			})
+			}
+			f.table.EvictClosed(f.generation(), uint32(checkAt), nil, replay)
 			return nil
 		})
 		return err

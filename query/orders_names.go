@@ -20,7 +20,7 @@ type nameColumn struct {
 	schema.Member
 	table     int      // the field's ID table: OrderIDs or ClientIDs
 	at, words int      // the index of the ID's first 64-bit word in orderSource.fields, and the word count
-	ids       []uint32 // for each row of the current batch, the index of its ID in the table (ID - 1)
+	ids       []uint32 // for each row of the current batch, the index of its ID in the table (orders.ID - 1)
 	isOfMaker bool     // the field is a fill's, and names the order that has rested
 	isEmpty   bool     // the field is empty in all rows of the current batch
 	hasShort  bool     // a row of the current batch may have a placeholder ID, such as NONE
@@ -64,7 +64,8 @@ func (r *orderRun) bindNames(ctx context.Context) error {
 		priors = orders.ClientIDs
 		r.own.ref = r.own.addWords(r.q.role("ref"))
 	}
-	err = cmp.Or(err, r.own.addName(order, orders.OrderIDs), r.own.addName(client, orders.ClientIDs), r.own.addName(prior, priors))
+	err = cmp.Or(err, r.own.addName(order, orders.OrderIDs), r.own.addName(client, orders.ClientIDs),
+		r.own.addName(prior, priors))
 	for i := 0; r.fills != nil && i < len(r.o.FillFields); i++ {
 		m, found := r.fills.q.s.Member(r.o.FillFields[i])
 		if !found {

@@ -44,7 +44,8 @@ func (r *orderRun) applyAll(ctx context.Context) error {
 		replay = r.replaySorted
 	}
 	err := replay(ctx)
-	if _, isOfRecord := errors.AsType[orders.RecordError](err); isOfRecord {
+	_, isOfRecord := errors.AsType[orders.RecordError](err)
+	if isOfRecord && !errors.Is(err, ErrInvalid) { // a second pass within this one has wrapped its own error
 		return fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	return err
@@ -141,7 +142,8 @@ func (r *orderRun) replaySorted(ctx context.Context) error {
 
 // periods splits the stream into time ranges of about the given number of records each, and returns their start times.
 // It also returns the positions of the records that directly follow dropped records.
-func (s *orderSource) periods(ctx context.Context, size int) (starts []int64, afterGaps map[orders.Place]bool, _ error) {
+func (s *orderSource) periods(ctx context.Context,
+	size int) (starts []int64, afterGaps map[orders.Place]bool, _ error) {
 	const samplesPerPeriod = 64
 	var samples []int64
 	afterGaps = map[orders.Place]bool{}

@@ -177,7 +177,8 @@ func (x *totalsScreen) findTotals(rows *Rows, numbers *[orderNumbers][]int64) er
 }
 
 // follow adds row i to its order, and reports whether the order is still regular. e is scratch space.
-func (x *totalsScreen) follow(order screenedOrder, e *orders.Event, rows *Rows, v *[orderNumbers][]int64, i int) (bool, error) {
+func (x *totalsScreen) follow(order screenedOrder, e *orders.Event, rows *Rows, v *[orderNumbers][]int64,
+	i int) (bool, error) {
 	s := x.source
 	e.Seq, e.Qty, e.Flags, e.Totals = uint64(rows.Seq(i)), v[ofQuantity][i], uint32(v[ofFlags][i]), fixrecord.Totals{}
 	e.Kind = shapes.Kind(v[ofKind][i])

@@ -201,7 +201,8 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 		if !counts(m) {
 			return
 		}
-		net := &orders.NetFill{Moment: orders.Moment{Place: placeOf(recordPlace{m.Stream, m.Seq}), TS: m.Time}, LacksTime: m.Time <= m.TradeTime,
+		at := orders.Moment{Place: placeOf(recordPlace{m.Stream, m.Seq}), TS: m.Time}
+		net := &orders.NetFill{Moment: at, LacksTime: m.Time <= m.TradeTime,
 			Flags: uint32(numberOf(s.members[ofFlags], rec)), Before: s.amended[placeOf(trade.place())]}
 		net.Earliest = m.Time - 60*s.run.PerSecond
 		if !m.Bust {

@@ -20,7 +20,7 @@ type stateSource struct {
 	lastPx         schema.Member // the fill price field; its Name is empty if the stream has none
 	lastPxAt       int           // the index of lastPx in orderSource.fields
 	reports        [rowsWindow]orders.Report
-	keys           []int64 // the raw status value (Report.key) of each row in the current batch
+	keys           []int64 // the raw status value (orders.Report.Key) of each row in the current batch
 	isRequest      []bool  // for each status value, whether it means pending cancel or replace
 	hasFillSize    bool    // the stream has fields for both LastQty and OrderQty
 }

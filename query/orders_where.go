@@ -284,7 +284,8 @@ func (r *orderRun) selects(row *orders.Row) bool {
 
 func (r *orderRun) putTerms(row *testedOrder) {
 	rec := sized(&row.terms, r.q.s.Width())
-	for i, value := range [...]int64{row.Account, row.Symbol, int64(row.Side), row.Price, row.Quantity / r.own.qtyFactor} {
+	terms := [...]int64{row.Account, row.Symbol, int64(row.Side), row.Price, row.Quantity / r.own.qtyFactor}
+	for i, value := range terms {
 		if i == ofSide && !r.own.side.IsStandard {
 			putValue(rec, &r.own.side.Codes, row.SidePlace)
 		} else if texts := r.own.texts[i]; texts != nil {

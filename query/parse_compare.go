@@ -165,7 +165,8 @@ func (c *comparand) computed(f scopedField) error {
 	case e.op == xNumber: // in brackets
 		e.value = Value{}
 	case f.id == colTime && e.constant() && !syntax.StartsWithDate(t.Text): // such as 01/05/2026
-		return syntax.BadAt(t.Pos, "%s is not a time: write RFC 3339, as in 2026-10-12T09:30:00Z", strconv.Quote(e.format(0)))
+		return syntax.BadAt(t.Pos, "%s is not a time: write RFC 3339, as in 2026-10-12T09:30:00Z",
+			strconv.Quote(e.format(0)))
 	}
 	c.right = append(c.right, e)
 	return nil

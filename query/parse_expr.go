@@ -120,7 +120,8 @@ func (p *parser) call(t syntax.Token) (_ *expr, err error) {
 		return nil, syntax.BadAt(t.Pos, "%s is an aggregate, but the value of one record is needed here; "+
 			"conditions on aggregates belong in having", t.Text)
 	case !scalar:
-		return nil, syntax.BadAt(t.Pos, "there is no function %v; there are abs, round and if, and ledger-sql has more", t)
+		return nil, syntax.BadAt(t.Pos,
+			"there is no function %v; there are abs, round and if, and ledger-sql has more", t)
 	}
 	p.next()
 	e := &expr{op: o, tok: t}

@@ -6,13 +6,11 @@ import (
 
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/format/syntax"
+	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/schema"
 )
 
 // This file reads the comparisons of an order's state, such as status == open. orders_where.go applies them.
-
-// orderStatuses are the values of Order.Status. The first three can trade.
-var orderStatuses = []string{"pending", "open", "partial", "filled", "cancelled", "rejected", "expired", "unknown"}
 
 // A stateComparison is a comparison of an order's status, or else of its quantities.
 type stateComparison struct {
@@ -99,21 +97,23 @@ func (p *parser) statusComparison() (*node, error) {
 // statusValue reads a status of the row, a plain word such as canceled, or a value that the stream stores.
 func (c *comparand) statusValue(t syntax.Token) (statusValue, error) {
 	own := &c.stateNames.own
-	isHeld := t.Kind != syntax.Word && slices.ContainsFunc(own.Values, func(v roles.Value) bool { return v.Text == t.Text })
+	isHeld := t.Kind != syntax.Word &&
+		slices.ContainsFunc(own.Values, func(v roles.Value) bool { return v.Text == t.Text })
 	switch word := roles.PlainWord(roles.Status, t.Text); {
-	case slices.Contains(orderStatuses, t.Text):
+	case slices.Contains(orders.Statuses, t.Text):
 		return statusValue{statuses: statusesOf(t.Text)}, nil
 	case word != "" && !isHeld && isPartialWord(t.Text):
 		return statusValue{statuses: statusesOf("partial")}, nil
 	case word != "" && !isHeld:
 		return statusValue{statuses: statusesOf(word)}, nil
 	case own.Field.Name == "", t.Kind == syntax.Word:
-		return statusValue{}, syntax.BadAt(t.Pos, "%v is no status; an order is %s", t, strings.Join(orderStatuses, ", "))
+		return statusValue{}, syntax.BadAt(t.Pos, "%v is no status; an order is %s", t,
+			strings.Join(orders.Statuses, ", "))
 	}
 	key, err := c.storedStatus(t)
 	switch code := uint8(own.Of(key)); code {
 	case 0:
-		return statusValue{orderStatuses, &key}, err
+		return statusValue{orders.Statuses, &key}, err
 	case roles.StatusOpen: // "NEW" and "PARTIALLY_FILLED" are both open, and differ
 		return statusValue{statusesOf("open"), &key}, err
 	default:
@@ -142,7 +142,7 @@ func (c *comparand) storedStatus(t syntax.Token) (int64, error) {
 // statusesOf returns the statuses that a word selects.
 func statusesOf(word string) []string {
 	if word == "open" {
-		return orderStatuses[:3]
+		return orders.Statuses[:3]
 	}
 	return []string{word}
 }

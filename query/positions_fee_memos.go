@@ -32,7 +32,8 @@ func (p *positionRun) findMemoFees(ctx context.Context, q *Query) ([]memoFees, e
 	if p.o.Fee == "" || !q.holdsExecutions() || q.checkRetired("exec", "session", "day", "sym", "order") != nil {
 		return nil, nil
 	}
-	a := &amender{q: q, opening: p.o.Opening.ends(), pinned: q.env.pins, roles: q.executionRoles(), own: len(q.snapshots())}
+	a := &amender{q: q, opening: p.o.Opening.ends(), pinned: q.env.pins, roles: q.executionRoles(),
+		own: len(q.snapshots())}
 	if len(q.env.Others) > 0 {
 		a.includeOthers()
 	}

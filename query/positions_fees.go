@@ -99,7 +99,8 @@ func (a *accounts) openFees(id uint32, p *Position) error {
 	if !a.rules.IsFIFO {
 		open, fees = []Lot{{Quantity: p.Quantity}}, []Value{given.Open}
 	}
-	totals := lots.FeeTotals{Paid: units(given.Paid, b.scale, feeBits), Realised: units(given.Realised, b.scale, feeBits)}
+	totals := lots.FeeTotals{Paid: units(given.Paid, b.scale, feeBits),
+		Realised: units(given.Realised, b.scale, feeBits)}
 	rest := units(given.Open, b.scale, feeBits)
 	for i, l := range open {
 		size := int64(units(l.Quantity, qty, 63)[0])

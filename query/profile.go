@@ -186,7 +186,7 @@ func stepOf(v Value, tick int64, c column) Value {
 		return v
 	}
 	x, _ := v.Int64()
-	// Below the lowest Int64 only by less than a tick: 192 bits hold it.
+	// Below the lowest int64 only by less than a tick: 192 bits hold it.
 	v.num = exact.Of(x)
 	rest := x % tick
 	if rest < 0 {

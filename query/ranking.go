@@ -320,7 +320,7 @@ func (r *ranking) rankOf(id uint64) rank {
 	return rank{exact.Int(r.table.Value(uint32(id))), r.table.Key(uint32(id))}
 }
 
-// saturated returns the order number of the Int64 that is nearest to x.
+// saturated returns the order number of the int64 that is nearest to x.
 func saturated(x exact.Int) uint64 {
 	n, fits := x.Int64()
 	switch {

@@ -93,7 +93,7 @@ func (f *formula) integers(g *groups, ids []uint32, dst []int64) bool {
 	return ok
 }
 
-// readSums reports whether the sums or counts fit Int64, and copies them if so.
+// readSums reports whether the sums or counts fit int64, and copies them if so.
 func (g *groups) readSums(acc int, ids []uint32, dst []int64) bool {
 	g.lane(acc).read(ids, dst, 0)
 	for i := 0; g.excess != nil && g.excess[acc] != nil && i < len(ids); i++ {

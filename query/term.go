@@ -12,8 +12,8 @@ import (
 
 // Limits of magnitudes. They leave room for the rounding of the float64 estimates.
 const (
-	narrowMax = 0.99 * (1 << 63)  // fits Int64
-	wideMax   = 0.99 * (1 << 191) // fits Int
+	narrowMax = 0.99 * (1 << 63)  // fits int64
+	wideMax   = 0.99 * (1 << 191) // fits exact.Int
 )
 
 // A term computes an integer from a record. Binding proves that it cannot overflow 192 bits.
@@ -128,7 +128,7 @@ func (t *term) check(pos int) error {
 	return nil
 }
 
-// narrow reports whether all values fit Int64.
+// narrow reports whether all values fit int64.
 func (t *term) narrow() bool { return t.max < narrowMax || t.kind == schema.I64 }
 
 // stored reports whether t is a field without nulls, which the kernels read as it is.

@@ -77,7 +77,8 @@ func readTime(s string, u schema.Unit, up bool) (n number, msg string) {
 		n, fine = joinTime(sec, frac, u, up)
 		return n, tooFine(s, u, fine)
 	}
-	return n, strconv.Quote(s) + " is not a time: write RFC 3339 (2026-10-12T09:30:00Z) or a number with ns, us, ms or s"
+	return n, strconv.Quote(s) +
+		" is not a time: write RFC 3339 (2026-10-12T09:30:00Z) or a number with ns, us, ms or s"
 }
 
 func tooFine(s string, u schema.Unit, fine bool) string {
@@ -126,7 +127,8 @@ const (
 func bareTime(s string, u schema.Unit) (n number, msg string) {
 	ts, err := strconv.ParseInt(s, 10, 64)
 	if err != nil {
-		return n, fmt.Sprintf("%s is not a time: a bare number must be a whole number of %s that fits 64 bits", strconv.Quote(s), u)
+		return n, fmt.Sprintf("%s is not a time: a bare number must be a whole number of %s that fits 64 bits",
+			strconv.Quote(s), u)
 	}
 	believed := believable(ts, u.PerSecond())
 	for _, name := range []string{"ns", "us", "ms", "s"} {

@@ -56,11 +56,13 @@ func withOffset(s string, zone *time.Location) (_, msg string) {
 	case offset != "":
 		return full + offset[:3] + ":" + cmp.Or(strings.TrimPrefix(offset[3:], ":"), "00"), ""
 	case zone == nil && clock != "":
-		return s, fmt.Sprintf("%s is not a time without its zone: add an offset, as in %sZ, or give --tz", strconv.Quote(s), full)
+		return s, fmt.Sprintf("%s is not a time without its zone: add an offset, as in %sZ, or give --tz",
+			strconv.Quote(s), full)
 	}
 	offset, isUnique := offsetAt(time.Unix(wall, 0), local)
 	if !isUnique && clock != "" {
-		return s, fmt.Sprintf("the clocks of %v skip or repeat %s: add an offset, as in %s", zone, strconv.Quote(s), full+offset)
+		return s, fmt.Sprintf("the clocks of %v skip or repeat %s: add an offset, as in %s", zone, strconv.Quote(s),
+			full+offset)
 	}
 	return full + offset, ""
 }

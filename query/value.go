@@ -44,7 +44,7 @@ func quotient(num, den exact.Int, scale, digits uint8) Value {
 func (v Value) IsNull() bool { return !v.set }
 
 // Int64 returns the value as it is stored in a field: 6412350 for 64123.50 with
-// scale 2. It is false for null, for a quotient, and where Int64 can't hold it.
+// scale 2. It is false for null, for a quotient, and where int64 can't hold it.
 func (v Value) Int64() (int64, bool) {
 	if !v.set || v.den != (exact.Int{}) {
 		return 0, false

@@ -17,7 +17,7 @@ const windowComputed = 2048
 // A vector holds a term's values for the selected records of a window. It has 64 bits per value
 // whenever the window's values allow.
 type vector struct {
-	narrow []uint64 // as Int64; nil if wide
+	narrow []uint64 // as int64; nil if wide
 	wide   []exact.Int
 	null   []bool  // nil if no value is null
 	max    float64 // no magnitude is larger

@@ -74,8 +74,8 @@ func openCursors(fsys disk.FS, dir string) (m disk.Mapping, moves bool, err erro
 	return m, moves, err
 }
 
-// checkEach is streamdir.CheckWhole for several files. Every command on an Os stream waits for that, so large files are checked
-// at the same time.
+// checkEach is streamdir.CheckWhole for several files. Every command on an Os stream waits for that, so large files
+// are checked at the same time.
 func checkEach(files []*segment.File) map[*segment.File]error {
 	const largeBytes, atOnce = 1 << 20, 4
 	workers := 1

@@ -16,7 +16,7 @@ import (
 
 // beginSession adds this writer to the session list in memory. resetPage stores the list.
 func (s *Stream) beginSession(d *dirState) {
-	if s.replica { // a replica gets the cluster's list from showSessions, so positions are valid on every node
+	if s.replica { // a replica gets the cluster's list from ShowSessions, so positions are valid on every node
 		return
 	}
 	// A copied directory starts with an empty list, because recovery already tells readers where the copy ends.

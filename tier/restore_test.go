@@ -151,7 +151,8 @@ func TestAdoptRefuses(t *testing.T) {
 	m := new(storetest.Memory)
 	dir := newStream(t, 16)
 	copied := filepath.Join(t.TempDir(), "copy")
-	if err := backup.Restore(t.Context(), stream.Internal(access.Key{}).BackupEngine(disk.OS()), dir, copied); err != nil {
+	engine := stream.Internal(access.Key{}).BackupEngine(disk.OS())
+	if err := backup.Restore(t.Context(), engine, dir, copied); err != nil {
 		t.Fatal(err)
 	}
 	s, err := stream.Open(dir, stream.OpenOptions{})

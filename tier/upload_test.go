@@ -263,7 +263,8 @@ func TestFenced(t *testing.T) {
 	}
 	before := len(m.Objects())
 	dest := filepath.Join(t.TempDir(), "copy")
-	if err := backup.Restore(t.Context(), stream.Internal(access.Key{}).BackupEngine(disk.OS()), dir, dest); err != nil {
+	engine := stream.Internal(access.Key{}).BackupEngine(disk.OS())
+	if err := backup.Restore(t.Context(), engine, dir, dest); err != nil {
 		t.Fatal(err)
 	}
 	s, err := stream.Open(dest, stream.OpenOptions{})

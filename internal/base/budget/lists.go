@@ -52,7 +52,7 @@ func (l *PagedList[T]) Extend(mem *Budget, n int) error {
 }
 
 // PendingLimit returns how many records each of a number of buffers may hold back. Together they
-// take a small part of the 
+// take a small part of the budget.
 func PendingLimit(mem *Budget, buffers int) int {
 	return min(4096, int(min(1<<20, mem.Limit()>>9))/buffers)
 }

@@ -230,7 +230,8 @@ func (m *migration) put(w *segment.Writer, first uint64, rows []byte, sealedAt i
 }
 
 func (m *migration) open(first uint64) (*segment.File, error) {
-	return segment.OpenOn(m.fsys, filepath.Join(m.dest, segment.Name(first)), m.meta.Schema, m.meta.Schema.Tag(m.seg.ID))
+	return segment.OpenOn(m.fsys, filepath.Join(m.dest, segment.Name(first)), m.meta.Schema,
+		m.meta.Schema.Tag(m.seg.ID))
 }
 
 // writeDrops names what the new stream doesn't have, in the old one's words.

@@ -31,8 +31,6 @@ import (
 	"example.com/ledger/stream"
 )
 
-// What this package needs of the engine, on any disk.
-
 // Options are what is different in the new stream. The zero value changes nothing.
 //
 // An ID field of Schema takes its values from the old field of its name, which may be an ID of any kind or

@@ -17,7 +17,7 @@ type Rules struct {
 	Left   shapes.Kind // a kind whose quantity is what is left; 0 is none
 }
 
-// An Book is the resting orders of one instrument, made of order records. It keeps no more
+// A Book is the resting orders of one instrument, made of order records. It keeps no more
 // than its rules need: for a venue's events, a table of orders is enough.
 type Book struct {
 	pending []Record // applied together, while the book is in the cache
@@ -45,7 +45,7 @@ type restingOrder struct {
 
 func (r restingOrder) side() shapes.Side { return shapes.Side(r.stamp & 1) }
 
-// An Record is what a book needs of a record.
+// A Record is what a book needs of a record.
 type Record struct {
 	Kind      shapes.Kind
 	Side      shapes.Side

@@ -18,7 +18,8 @@ func matchInList(list []book.Order, r book.Record) []book.Order {
 	}
 	sign := 1 - 2*int64(r.Side)
 	for r.Qty > 0 {
-		others := slices.DeleteFunc(slices.Clone(list), func(o book.Order) bool { return o.Side == r.Side || sign*o.Px > sign*r.Px })
+		others := slices.DeleteFunc(slices.Clone(list),
+			func(o book.Order) bool { return o.Side == r.Side || sign*o.Px > sign*r.Px })
 		if len(others) == 0 {
 			break
 		}

@@ -9,7 +9,7 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// A Order is an order in a book.
+// An Order is one that rests in a book.
 type Order struct {
 	ID      uint64
 	Side    shapes.Side

@@ -51,8 +51,8 @@ type legBatch struct {
 	ids                 [legsMax]uint32
 }
 
-// Add takes one party's side of a trade. qty is negative for a sale, and 0 for a fee without a trade. Once IsFull holds,
-// there is room for only one more.
+// Add takes one party's side of a trade. qty is negative for a sale, and 0 for a fee without a trade. Once IsFull
+// holds, there is room for only one more.
 func (hs *Holdings) Add(account, instrument, px, qty, fee int64) {
 	b := &hs.legs
 	n := b.n

@@ -8,8 +8,7 @@ import (
 	"example.com/ledger/internal/base/budget"
 )
 
-// A Lot is a quantity at one price; the holding knows its direction.
-// A lot is an open quantity at one price. The quantity is above 0: the holding has the direction.
+// A Lot is an open quantity at one price. The quantity is above 0: the holding has the direction.
 type Lot struct{ Px, Qty int64 }
 
 // A lotQueue has the indexes of a holding's oldest and newest lot. Both are 0 if it is empty.

@@ -107,7 +107,7 @@ func Key(id []uint64) string {
 	return string(key)
 }
 
-// A Suspects has a bit for the ID of each suspect. Other IDs may share such a bit.
+// Suspects have a bit for the ID of each suspect. Other IDs may share such a bit.
 type Suspects []uint64
 
 func (set Suspects) bitOf(id []uint64) (word *uint64, mask uint64) {

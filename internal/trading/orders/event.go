@@ -5,7 +5,7 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// An Place identifies a record among several partitions.
+// A Place identifies a record among several partitions.
 type Place struct {
 	Stream int
 	Seq    uint64

@@ -22,7 +22,8 @@ type forgetting struct {
 func (t *Table) EvictClosed(generation, checkAt uint32, kept map[string]bool,
 	replay func(*Candidates) (*Table, error)) {
 	t.KeepsHistory = true
-	t.forgetting = &forgetting{roomUntil: generation, generation: generation, checkAt: checkAt, kept: kept, replay: replay}
+	t.forgetting = &forgetting{roomUntil: generation, generation: generation, checkAt: checkAt, kept: kept,
+		replay: replay}
 }
 
 // EvictOthers makes t the second pass for some candidates.

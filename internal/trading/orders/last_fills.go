@@ -21,7 +21,7 @@ const (
 	indexedFillBytes = 96 // for each fill in a fillIndex
 )
 
-// A LastFill is the LastPx and LastQty of an order state record. qty keeps its stored sign, and is 0 without a fill.
+// A LastFill is the LastPx and LastQty of an order state record. Qty keeps its stored sign, and is 0 without a fill.
 type LastFill struct{ Px, Qty int64 }
 
 func (f LastFill) size() int64 { return max(f.Qty, -f.Qty) }

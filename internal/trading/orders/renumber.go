@@ -155,7 +155,7 @@ func (t *Table) moveOrders(keep func(*orderState) bool) []uint32 {
 	return numbers
 }
 
-// A nameMover rebuilds a Names so that it holds only the IDs that are still needed.
+// A nameMover rebuilds Names so that they hold only the IDs that are still needed.
 type nameMover struct {
 	ids    []ID // indexed by old ID number: nonzero if the ID is kept; after move, the new number
 	old    []ID

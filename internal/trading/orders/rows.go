@@ -8,6 +8,9 @@ import (
 	"example.com/ledger/shapes"
 )
 
+// Statuses are the values of Row.Status. The first three can trade.
+var Statuses = []string{"pending", "open", "partial", "filled", "cancelled", "rejected", "expired", "unknown"}
+
 // A Row is the state of a settled order. Its numbers have the scales of the events.
 type Row struct {
 	ID, Client              ID
@@ -19,7 +22,7 @@ type Row struct {
 	Filled          int64     // see KnowsFills
 	Open            int64     // negative if it is not known
 	Value           exact.Int // of the fills; see HasAverage
-	Status          string    // pending, open, partial, filled, cancelled, rejected, expired or unknown
+	Status          string    // one of Statuses
 	StatusKey       *int64    // that of the state that has decided the row, or nil
 
 	Entry, FirstFill, Last int64 // times

@@ -16,15 +16,15 @@ import (
 // This file decides which order an event belongs to. Senders reuse IDs, so each ID maps to the last order that had it.
 // Table.shared keeps the earlier orders with that ID that a record may still refer to.
 
-// A ID is the number of an ID in its Names, from 1. 0 means no ID.
+// An ID is the number of an ID in its Names, from 1. 0 means no ID.
 type ID uint32
 
-// A Names assigns a number to each order ID. It also stores a uint64 per ID: the low 32 bits are the number of the
+// Names assign a number to each order ID. They also store a uint64 per ID: the low 32 bits are the number of the
 // last order with that ID, and the high 32 bits are the day on which the order used the ID.
 type Names struct {
 	*keytable.Table
 	Field schema.Member
-	Scope []int // the orderSource columns, such as the session, that precede the ID in each key
+	Scope []int // the caller's columns, such as the session, that precede the ID in each key
 	Words int
 }
 
@@ -91,12 +91,12 @@ type Rules struct {
 	AreApart func(tag int, e *Event) bool
 }
 
-// An Table holds the orders that a replay has seen so far, and finds them by ID.
+// A Table holds the orders that a replay has seen so far, and finds them by ID.
 type Table struct {
 	Rules
 	mem          *budget.Budget
 	ids, clients *Names
-	shared       map[sharedName]uint64        // earlier orders whose ID was reused, as day<<32 | order number; 0 means none
+	shared       map[sharedName]uint64        // earlier orders whose ID was reused, as day<<32 | order number, or 0
 	states       budget.PagedList[orderState] // indexed from 1
 	count        uint32
 	today        uint32                   // the trading day of the last event, as YYYYMMDD
@@ -187,7 +187,7 @@ func (t *Table) owner(names *Names, id ID) (*orderState, uint32) {
 	return t.resolve(names.Value(uint32(id - 1))[0])
 }
 
-// resolve decodes a Names value into an order and a day. For a merged order, it returns the survivor.
+// resolve decodes the value of an ID into an order and a day. For a merged order, it returns the survivor.
 func (t *Table) resolve(value uint64) (*orderState, uint32) {
 	for n := uint32(value); n != 0; {
 		s := t.states.At(n)
@@ -361,7 +361,7 @@ func (t *Table) orderOf(e *Event) (*orderState, error) {
 	}
 	s := t.orderOfRequest(e)
 	if t.BySeq && e.Kind != shapes.Cancel {
-		mark := orderMark{at: int64(e.EntrySeq)} // a trade with no order gets a mark too, because a fill can refer to it
+		mark := orderMark{at: int64(e.EntrySeq)} // a fill can also refer to a trade that has no order
 		if s != nil {
 			mark.order = s.number
 		}

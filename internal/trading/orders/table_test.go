@@ -55,7 +55,8 @@ func (d *desk) send(id uint64, e orders.Event) error {
 
 // rows settles the table, and returns the ID, status, filled and open quantity and notes of each selected order.
 func (d *desk) rows(onlyOpen bool) (rows []string) {
-	if err := d.Settle(false, func() (map[int64]orders.BustHabit, error) { return map[int64]orders.BustHabit{}, nil }); err != nil {
+	noHabits := func() (map[int64]orders.BustHabit, error) { return map[int64]orders.BustHabit{}, nil }
+	if err := d.Settle(false, noHabits); err != nil {
 		d.t.Fatal(err)
 	}
 	d.Select(onlyOpen, nil)
@@ -68,7 +69,8 @@ func (d *desk) rows(onlyOpen bool) (rows []string) {
 }
 
 func execution(kind shapes.Kind, qty, total, leaves int64) orders.Event {
-	return orders.Event{Kind: kind, Px: 10, Qty: qty, Totals: fixrecord.Totals{CumQty: total, Leaves: leaves, HasLeaves: true}}
+	return orders.Event{Kind: kind, Px: 10, Qty: qty,
+		Totals: fixrecord.Totals{CumQty: total, Leaves: leaves, HasLeaves: true}}
 }
 
 func state(status uint8, filled int64) orders.Event {
@@ -93,11 +95,13 @@ func TestRulesOfOneOrder(t *testing.T) {
 			[]orders.Event{entry, {Kind: shapes.Cancel}, execution(shapes.Execute, 30, 30, 70)},
 			"1 cancelled 30 0 later report overruled"},
 		{"states", states, []orders.Event{state(roles.StatusOpen, 0), state(roles.StatusOpen, 70)}, "1 partial 70 30"},
-		{"a late state", states, []orders.Event{state(roles.StatusFilled, 100), {TS: -1, Kind: shapes.Limit, Px: 10, Qty: 100,
-			Report: state(roles.StatusOpen, 0).Report}}, "1 filled 100 0"},
+		{"a late state", states,
+			[]orders.Event{state(roles.StatusFilled, 100), {TS: -1, Kind: shapes.Limit, Px: 10, Qty: 100,
+				Report: state(roles.StatusOpen, 0).Report}}, "1 filled 100 0"},
 		{"a total that falls", states, []orders.Event{state(roles.StatusOpen, 70), state(roles.StatusOpen, 30)},
 			"1 unknown 70 -1 later report overruled"},
-		{"a reduction", events, []orders.Event{{Kind: shapes.Limit, Qty: 100}, {Kind: shapes.Reduce, Qty: 40}}, "1 open 0 60"},
+		{"a reduction", events, []orders.Event{{Kind: shapes.Limit, Qty: 100}, {Kind: shapes.Reduce, Qty: 40}},
+			"1 open 0 60"},
 		{"no start", events, []orders.Event{{Kind: shapes.Execute, Px: 10, Qty: 5}}, "1 unknown 5 -1 start missing"},
 	} {
 		d := newDesk(t, c.rules)
@@ -114,7 +118,8 @@ func TestRulesOfOneOrder(t *testing.T) {
 
 func TestRefusals(t *testing.T) {
 	d := newDesk(t, orders.Rules{IsReports: true})
-	err := errors.Join(d.send(1, orders.Event{TS: 9, Kind: shapes.New}), d.send(1, orders.Event{TS: 5, Kind: shapes.Cancel}))
+	err := errors.Join(d.send(1, orders.Event{TS: 9, Kind: shapes.New}),
+		d.send(1, orders.Event{TS: 5, Kind: shapes.Cancel}))
 	if !errors.Is(err, orders.ErrUnordered) {
 		t.Errorf("reports out of order: %v", err)
 	}
@@ -137,7 +142,8 @@ func TestOpenOrdersAgainstModel(t *testing.T) {
 			if len(open) == 0 || rng.IntN(3) == 0 {
 				model[id], open = &modelOrder{left: e.Qty}, append(open, id)
 			} else {
-				id, e.Kind = open[rng.IntN(len(open))], []shapes.Kind{shapes.Execute, shapes.Reduce, shapes.Cancel}[rng.IntN(3)]
+				id = open[rng.IntN(len(open))]
+				e.Kind = []shapes.Kind{shapes.Execute, shapes.Reduce, shapes.Cancel}[rng.IntN(3)]
 				o := model[id]
 				e.Qty = min(e.Qty, o.left)
 				if e.Kind == shapes.Cancel {
