@@ -2,9 +2,11 @@ package httpapi
 
 import (
 	"encoding/json"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -54,18 +56,70 @@ func TestSession(t *testing.T) {
 	a.refused(http.StatusUnauthorized, "unauthenticated", http.MethodGet, recordsPath, "")
 }
 
+func sessionOf(a *api) string {
+	a.t.Helper()
+	var s struct{ Token string }
+	if err := json.NewDecoder(a.do(http.MethodPost, "/api/v1/session", "").Body).Decode(&s); err != nil {
+		a.t.Fatal(err)
+	}
+	return s.Token
+}
+
+func TestExpiryEndsATail(t *testing.T) {
+	var late atomic.Int64
+	a := serveRoot(t, newRoot(t, 1), server.RegistryOptions{}, Options{Access: server.TokenAccess(token),
+		Now: func() time.Time { return time.Now().Add(time.Duration(late.Load())) }})
+	reader := *a
+	reader.token = sessionOf(a)
+	next := reader.events(tradesPath + "/tail")
+	next() // the start
+	late.Store(int64(sessionTime))
+	a.do(http.MethodPost, recordsPath, oneTrade, "Content-Type", "text/csv")
+	if e := next(); e.name != "error" || !strings.Contains(e.data, "unauthenticated") {
+		t.Errorf("an expired session gets %+v", e)
+	}
+}
+
+func TestNewSecretEndsSessions(t *testing.T) {
+	var secret atomic.Value
+	secret.Store("first")
+	a := serveRoot(t, newRoot(t, 1), server.RegistryOptions{}, Options{Access: server.TokenAccess(token),
+		SessionSecret: func() string { return secret.Load().(string) }})
+	a.token = sessionOf(a)
+	a.get(recordsPath)
+	secret.Store("second")
+	a.refused(http.StatusUnauthorized, "unauthenticated", http.MethodGet, recordsPath, "")
+}
+
+// An idle page must not fill the log. Its reads of records, its failures and all requests of programs have their line.
+func TestPollsAreNotLogged(t *testing.T) {
+	var log strings.Builder
+	a := serveRoot(t, newRoot(t, 1), server.RegistryOptions{}, Options{Access: server.TokenAccess(token)})
+	h := New(a.h.registry, Options{Access: server.TokenAccess(token), Logger: slog.New(slog.NewTextHandler(&log, nil))})
+	defer h.Close()
+	session, _ := h.sessions.begin(token)
+	for _, c := range []struct {
+		token, path string
+		isLogged    bool
+	}{
+		{session, tradesPath, false}, {session, "/api/v1/streams", false},
+		{session, recordsPath, true}, {session, "/api/v1/streams/none", true}, {token, tradesPath, true},
+	} {
+		log.Reset()
+		r := httptest.NewRequest(http.MethodGet, a.url+c.path, nil)
+		r.Header.Set("Authorization", "Bearer "+c.token)
+		h.ServeHTTP(httptest.NewRecorder(), r)
+		if (log.Len() > 0) != c.isLogged {
+			t.Errorf("%+v: the log has %q", c, &log)
+		}
+	}
+}
+
 // TestSessionAfterRestart: a session needs the same secret and its credential, and nothing else of its server.
 func TestSessionAfterRestart(t *testing.T) {
 	start := func(secret, token string) *api {
-		o := Options{Access: server.TokenAccess(token), SessionSecret: secret}
+		o := Options{Access: server.TokenAccess(token), SessionSecret: func() string { return secret }}
 		return serveRoot(t, newRoot(t, 1), server.RegistryOptions{}, o)
-	}
-	sessionOf := func(a *api) string {
-		var s struct{ Token string }
-		if err := json.NewDecoder(a.do(http.MethodPost, "/api/v1/session", "").Body).Decode(&s); err != nil {
-			t.Fatal(err)
-		}
-		return s.Token
 	}
 	lasting, passing := sessionOf(start("kept", token)), sessionOf(start("", token))
 	for _, c := range []struct {

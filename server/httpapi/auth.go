@@ -13,7 +13,7 @@ import (
 // A caller is who sent a request.
 type caller struct {
 	*server.Principal
-	session bool // with the token of a session, which can't append
+	session *session // nil with the principal's own token; a session can't append
 }
 
 // may reports whether the caller has a role on a stream.
@@ -23,7 +23,10 @@ func (c caller) may(role server.Role, stream string) bool {
 
 // check is may with the reason for a refusal.
 func (c caller) check(role server.Role, stream string) error {
-	if c.session && role == server.RoleAppend {
+	if c.session != nil && c.session.isExpired() { // during a long answer, such as a tail
+		return errNoToken
+	}
+	if c.session != nil && role == server.RoleAppend {
 		return fmt.Errorf("%w: a session token may not append to %s", server.ErrAccess, shorten(stream))
 	}
 	return c.Check(role, stream)
@@ -54,12 +57,12 @@ func (h *Handler) authenticate(r *http.Request) (caller, error) {
 	if token == "" {
 		return caller{}, errNoToken
 	}
-	own, isSession := h.sessions.find(token)
-	if isSession {
-		token = own
+	session := h.sessions.find(token)
+	if session != nil {
+		token = session.own
 	}
 	if p, ok := h.o.Access.Token(token); ok {
-		return caller{Principal: p, session: isSession}, nil
+		return caller{Principal: p, session: session}, nil
 	}
 	return caller{}, errNoToken
 }

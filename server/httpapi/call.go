@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -56,6 +57,7 @@ func (c *call) run() error {
 		}
 		if rec, ok := c.w.(*recorder); ok {
 			rec.principal = c.who.Name()
+			rec.isPoll = c.who.session != nil && slices.Contains(polledPaths, c.route.path)
 		}
 	}
 	if strings.ContainsAny(c.name, `/\`) {

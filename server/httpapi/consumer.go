@@ -23,7 +23,7 @@ type consumerPlace struct {
 func (c *call) consumer() error {
 	m := &protocol.Commit{Name: c.r.PathValue("consumer"), Action: protocol.ActionPosition}
 	if c.r.Method == http.MethodPost {
-		if c.who.session {
+		if c.who.session != nil {
 			return server.ErrAccess
 		}
 		given := 0

@@ -51,7 +51,8 @@ type facts struct {
 	TieredBytes   int64      `json:"tiered_bytes"`
 	Tier          string     `json:"tier,omitempty"`
 
-	Problems int `json:"problems,omitempty"` // that the latest verification has found
+	Problems int  `json:"problems,omitempty"` // that the latest verification has found
+	Verified bool `json:"verified,omitempty"` // the latest verification since the server's start has passed
 
 	DirectoryBytes *int64 `json:"directory_bytes"` // null if unknown
 
@@ -141,7 +142,8 @@ func (h *Handler) newFacts(ctx context.Context, name string, v server.View) (*fa
 		Quarantined: quarantined(i.Dir), Durability: i.Durability.String(),
 		TieredRecords: d.TieredRecords, TieredBytes: d.TieredBytes, Tier: d.Config.TierURL(), Error: d.TierError,
 		Consumers: len(s.Consumers), Lag: s.Lag(), DirectoryBytes: d.DirectoryBytes, Index: d.Index,
-		LagTime: status.SpanText(s.LagTime(), i.Schema.Unit()), Problems: h.verified.problems(i.ID),
+		LagTime:  status.SpanText(s.LagTime(), i.Schema.Unit()),
+		Problems: h.verified.problems(i.ID), Verified: h.verified.passed(i.ID),
 	}
 	if s.Records > 0 {
 		f.MinTS, f.MaxTS = timeText(s.MinTime, i.Schema.Unit()), timeText(s.MaxTime, i.Schema.Unit())
@@ -275,7 +277,7 @@ func sumFacts(name string, layout partition.Layout, all []*facts) *facts {
 		sum.FirstSeq, sum.NextSeq = sum.FirstSeq+f.FirstSeq, sum.NextSeq+f.NextSeq
 		sum.DurableSeq, sum.Dropped = sum.DurableSeq+f.DurableSeq, sum.Dropped+f.Dropped
 		sum.TieredRecords, sum.TieredBytes = sum.TieredRecords+f.TieredRecords, sum.TieredBytes+f.TieredBytes
-		sum.Problems += f.Problems
+		sum.Problems, sum.Verified = sum.Problems+f.Problems, sum.Verified && f.Verified
 		sum.Quarantined, sum.Consumers = sum.Quarantined+f.Quarantined, max(sum.Consumers, f.Consumers)
 		if sum.Error = cmp.Or(sum.Error, f.Error); f.Lag > sum.Lag {
 			sum.Lag, sum.LagTime = f.Lag, f.LagTime

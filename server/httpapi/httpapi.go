@@ -37,10 +37,11 @@ type Options struct {
 	// Authenticate, if not nil, takes the place of Access, for a program that has a
 	// login of its own: it returns who sent the request, or nil.
 	Authenticate func(*http.Request) *server.Principal
-	// SessionSecret encrypts the tokens of sessions, by which browsers stay signed in. Another Handler with the same
-	// secret accepts them, as after a restart. It must be as hard to guess as a token. Without it, sessions end with
-	// the Handler.
-	SessionSecret string
+	// SessionSecret returns what encrypts the tokens of sessions, by which browsers stay signed in. Another Handler with
+	// the same secret accepts them, as after a restart, and a new secret ends them. It is called for each request. Guard
+	// the secret as a token: with it, a session's token reveals its principal's. Without it, sessions end with the
+	// Handler.
+	SessionSecret func() string
 	// Hosts are the names (ports are ignored) by which clients may reach the server
 	// next to localhost and the loopback addresses. Requests for other hosts are
 	// refused, so that no web site can reach the server through a name of its own
@@ -113,6 +114,9 @@ func New(registry *server.Registry, o Options) *Handler {
 // refuses new ones. Other requests continue, unless they wait for a bucket or an anchor.
 func (h *Handler) Close() { h.close() }
 
+// polledPaths are those that an open web view asks for every second or two. They return no records.
+var polledPaths = []string{pathAPI + "/streams", pathStream}
+
 // ServeHTTP serves a request.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("X-Content-Type-Options", "nosniff")
@@ -126,7 +130,8 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			h.traffic.add(rec.refusal)
 		}
 		level := slog.LevelInfo
-		if monitors(r) && rec.status == http.StatusOK {
+		isRoutine := monitors(r) || rec.isPoll
+		if isRoutine && rec.status == http.StatusOK {
 			level = slog.LevelDebug
 		}
 		h.log.Log(r.Context(), level, "http", "method", r.Method, "path", shorten(r.URL.Path), "status", rec.status,
@@ -209,7 +214,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, rt route) {
 		c.cut()
 	default:
 		w.Header().Del("Content-Length")
-		writeProblem(w, h.withoutRoot(c.locateLeader(err)))
+		writeProblem(w, h.withoutRoot(c.locateLeader(withTypedColumn(err, c.params))))
 	}
 }
 
@@ -242,6 +247,7 @@ type recorder struct {
 	bytes     int64
 	principal string
 	refusal   string // the code of its problem, if any
+	isPoll    bool   // of the web view
 }
 
 // Unwrap is for http.ResponseController.

@@ -47,6 +47,12 @@ func (v *verifications) problems(id [16]byte) int {
 	return len(last.Report.Problems)
 }
 
+// passed reports whether the latest verification of a stream has found it intact.
+func (v *verifications) passed(id [16]byte) bool {
+	last := v.of(id)
+	return last != nil && last.Report.OK
+}
+
 // keepVerification remembers a result. Each partition of a set gets its own part, because the list of streams shows
 // the partitions.
 func (c *call) keepVerification(whole verification, reports []*verify.Report) error {

@@ -20,12 +20,22 @@ const sessionTime = 12 * time.Hour
 // credential.
 type sessions struct {
 	now    func() time.Time
-	cipher cipher.AEAD
+	secret func() string // may be nil
+	own    string        // the secret, if there is no other
 }
 
-func newSessions(secret string, now func() time.Time) *sessions {
+func newSessions(secret func() string, now func() time.Time) *sessions {
+	return &sessions{now: now, secret: secret, own: rand.Text()}
+}
+
+// cipher returns the cipher of the present secret.
+func (s *sessions) cipher() cipher.AEAD {
+	secret := s.own
+	if s.secret != nil {
+		secret = cmp.Or(s.secret(), s.own)
+	}
 	// The prefix keeps the key apart from the hash of a token, which an access file has.
-	key := sha256.Sum256([]byte("ledger sessions\n" + cmp.Or(secret, rand.Text())))
+	key := sha256.Sum256([]byte("ledger sessions\n" + secret))
 	block, err := aes.NewCipher(key[:])
 	if err != nil {
 		panic(err) // the key has a valid length
@@ -34,36 +44,46 @@ func newSessions(secret string, now func() time.Time) *sessions {
 	if err != nil {
 		panic(err) // the block is that of AES
 	}
-	return &sessions{now: now, cipher: sealer}
+	return sealer
 }
 
 // begin returns the token of a session for a principal's own token.
 func (s *sessions) begin(own string) (token string, expires time.Time) {
 	expires = s.now().Add(sessionTime).Truncate(time.Second)
 	plain := append(binary.BigEndian.AppendUint64(nil, uint64(expires.Unix())), own...)
-	return base64.RawURLEncoding.EncodeToString(s.cipher.Seal(nil, nil, plain, nil)), expires
+	return base64.RawURLEncoding.EncodeToString(s.cipher().Seal(nil, nil, plain, nil)), expires
 }
 
-// find returns the principal's own token, or false if token is not that of a current session.
-func (s *sessions) find(token string) (own string, ok bool) {
+// A session is what the token of a session holds.
+type session struct {
+	own     string // the principal's token
+	expires time.Time
+	now     func() time.Time
+}
+
+func (s *session) isExpired() bool { return !s.now().Before(s.expires) }
+
+// find returns nil if token is not that of a current session.
+func (s *sessions) find(token string) *session {
+	const timeBytes = 8
 	sealed, err := base64.RawURLEncoding.DecodeString(token)
 	if err != nil {
-		return "", false
+		return nil
 	}
-	plain, err := s.cipher.Open(nil, nil, sealed, nil)
-	if err != nil {
-		return "", false
+	plain, err := s.cipher().Open(nil, nil, sealed, nil)
+	if err != nil || len(plain) < timeBytes {
+		return nil
 	}
-	const timeBytes = 8
-	if s.now().Unix() >= int64(binary.BigEndian.Uint64(plain)) {
-		return "", false
+	found := &session{string(plain[timeBytes:]), time.Unix(int64(binary.BigEndian.Uint64(plain)), 0), s.now}
+	if found.isExpired() {
+		return nil
 	}
-	return string(plain[timeBytes:]), true
+	return found
 }
 
 // beginSession exchanges a token for that of a session.
 func (c *call) beginSession() error {
-	if c.who.session {
+	if c.who.session != nil {
 		return &statusError{http.StatusForbidden, "access", errors.New("a session can't begin another one")}
 	}
 	token, expires := c.h.sessions.begin(bearerOf(c.r))

@@ -49,7 +49,8 @@ type site struct {
 // start begins a new API, which knows nothing of the previous one, and ends that one's connections.
 func (s *site) start(access *server.Access, sessionSecret string) {
 	now := func() time.Time { return time.Now().Add(time.Duration(s.late.Load())) }
-	api := httpapi.New(s.registry, httpapi.Options{Access: access, SessionSecret: sessionSecret, Now: now})
+	secret := func() string { return sessionSecret }
+	api := httpapi.New(s.registry, httpapi.Options{Access: access, SessionSecret: secret, Now: now})
 	if previous := s.api.Swap(api); previous != nil {
 		previous.Close()
 		s.CloseClientConnections()

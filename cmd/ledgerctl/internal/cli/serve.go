@@ -172,6 +172,8 @@ type service struct {
 	tls        *tls.Config // nil without a certificate
 	cert       atomic.Pointer[tls.Certificate]
 	clientCAs  atomic.Pointer[bundle]
+
+	sessionSecret atomic.Pointer[string] // nil without HTTP
 }
 
 // newService checks the settings and reads the files that they name.

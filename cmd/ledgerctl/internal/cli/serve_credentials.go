@@ -120,6 +120,17 @@ func (s *service) reloadClientCA() error {
 	return nil
 }
 
+// reloadAccess also renews the secret of sessions. A token that was replaced must not decrypt its successor's sessions.
+func (s *service) reloadAccess() error {
+	if err := s.access.Reload(); err != nil {
+		return err
+	}
+	if s.sessionSecret.Load() != nil {
+		s.loadSessionSecret()
+	}
+	return nil
+}
+
 // reload reads all credentials again, and logs which. An invalid file does not hold up the others.
 func (s *service) reload() {
 	var reloaded []string
@@ -136,7 +147,7 @@ func (s *service) reload() {
 	f := s.f
 	load(s.reloadCertificate, f.cert, f.key)
 	load(s.reloadClientCA, f.clientCA)
-	load(s.access.Reload, cmp.Or(f.access, f.tokenFile))
+	load(s.reloadAccess, cmp.Or(f.access, f.tokenFile))
 	if s.node != nil {
 		load(s.reloadNode, f.node.ca, f.node.cert, f.node.key)
 	}
@@ -168,9 +179,9 @@ func keptToken(name string) (string, error) {
 	return token, errors.Join(err, os.Remove(draft))
 }
 
-// sessionSecret returns a secret that lasts as long as the credentials do, so that a restart signs no browser out.
+// loadSessionSecret finds a secret that lasts as long as the credentials do, so that a restart signs no browser out.
 // The hashes in an access file cannot serve: whoever reads them must not be able to make a session.
-func (s *service) sessionSecret() string {
+func (s *service) loadSessionSecret() {
 	secret := s.token
 	var err error
 	switch {
@@ -182,5 +193,5 @@ func (s *service) sessionSecret() string {
 	if err != nil {
 		s.log.Info("browsers will have to sign in again after a restart", "err", err)
 	}
-	return secret
+	s.sessionSecret.Store(&secret)
 }

@@ -151,8 +151,9 @@ const httpHeadMax = 3<<20 + 64<<10
 
 // httpDoor serves the web view and the HTTP API, and clients of w that reach only this.
 func (s *service) httpDoor(l net.Listener, w *server.Server) door {
+	s.loadSessionSecret()
 	o := httpapi.Options{Access: s.access, Hosts: s.f.hosts, Logger: s.log, Wire: w.ServeConn,
-		Certificates: s.certificates, SessionSecret: s.sessionSecret()}
+		Certificates: s.certificates, SessionSecret: func() string { return *s.sessionSecret.Load() }}
 	own := s.httpURL(l)
 	if own != nil {
 		o.Hosts = append(o.Hosts, own.Hostname())
