@@ -224,6 +224,20 @@ func TestChartsKeepSymbolsApart(t *testing.T) {
 	b.shows(".u-label", "Time|ACME|BOLT")
 }
 
+func TestLengthKeepsThePause(t *testing.T) {
+	b := market(t)
+	b.goTo(`#/fills?symbol=sym == "ACME"&every=1m`, tapeReady)
+	b.charts(flat("12 21:00", 10, 1, 10))
+	b.eval(`document.querySelector('#pause').click()`)
+	b.choose("every", "1d")
+	b.charts(flat("12 00:00", 10, 1, 10))
+	b.wait(`location.hash.includes('every=1d')`)
+	b.shows("#pause", "Resume")
+	b.fill("2026-10-12T21:01:00Z", "ACME", 10, 1)
+	b.eval(`document.querySelector('#pause').click()`)
+	b.charts(flat("12 00:00", 10, 2, 10))
+}
+
 func TestNewSymbolIsOffered(t *testing.T) {
 	b := market(t)
 	b.goTo("#/fills", tapeReady)

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+
+	"example.com/ledger/server"
 )
 
 func TestVerificationIsKept(t *testing.T) {
@@ -14,7 +16,7 @@ func TestVerificationIsKept(t *testing.T) {
 	spoil(t, root)
 	s := serve(t, root)
 	b := open(t, browser(t), s, 1280)
-	b.shows("tbody .badge", "ok")
+	b.shows("tbody .badge", "not verified")
 	b.goTo("#/fills/verify", `document.querySelector('#verify')`)
 	b.do(chromedp.Click("#verify"))
 	b.shows(".notice .badge", "1 problem")
@@ -24,6 +26,20 @@ func TestVerificationIsKept(t *testing.T) {
 	b.eval(`document.querySelector('tbody .badge').click()`)
 	b.shows(".notice .badge", "1 problem")
 	b.mentions("[aria-label=Problems]", ".seg")
+
+	b.goTo("#/", `document.querySelector('tbody .badge')`)
+	s.start(server.TokenAccess(token), token)
+	b.shows("tbody .badge", "not verified")
+}
+
+func TestOnlyAVerifiedStreamIsOK(t *testing.T) {
+	b := market(t)
+	b.goTo("#/fills/verify", `document.querySelector('#verify')`)
+	b.do(chromedp.Click("#verify"))
+	b.shows(".notice .badge", "ok")
+	b.goTo("#/", "true")
+	b.shows("tbody .badge", "ok|not verified")
+	b.check("streams-verified")
 }
 
 func TestVerifyNeedsARole(t *testing.T) {

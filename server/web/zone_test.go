@@ -38,7 +38,9 @@ func TestDayFollowsTheZone(t *testing.T) {
 
 	b.goTo("#/fills/query?every=1d", formReady)
 	b.shows(".rows td", "2026-01-12 00:00:00|5")
-	b.submit("every", "36h")
+	b.submit("where", "ts > 2026-01-12 && price > 1")
+	b.shows(".notice mark", "price")
+	b.submit("where", "", "every", "36h")
 	b.mentions(".notice", "Enter UTC")
 	b.submit("every", "1d", "tz", "UTC")
 	b.shows(".rows td", "2026-01-11 19:00:00|3|2026-01-12 19:00:00|2")

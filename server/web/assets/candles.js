@@ -143,9 +143,11 @@ export class Chart {
   async refresh(facts, from, signal) {
     if (this.isMixed && from > -Infinity) return; // more trades cannot change that
     const isFirst = !this.rows.size;
-    const { since, until, isCut } = rangeOf(this.query, facts);
+    const { query } = this;
+    const { since, until, isCut } = rangeOf(query, facts);
     try {
       const rows = (await this.readLastDays(since, from, signal)) ?? (await this.readAll(since, until, signal));
+      if (query !== this.query) return; // another length was chosen meanwhile
       const candles = rows.filter((r) => r.ts && (r.close || r.note));
       this.isMixed = new Set(candles.map((r) => r[this.query.by])).size > 1;
       if (this.isMixed) return this.clear('These trades have several symbols. Choose one to see its candles.');

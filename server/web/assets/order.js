@@ -49,10 +49,12 @@ async function stories(stream, allStreams, id, names) {
   const canHold = (role) => names.includes(fieldFor(stream.facts, role));
   const seeksClient = canHold('client') && holdsOrders(stream) && !holdsExecutions(stream.fields);
   const ofClient = seeksClient ? await ordersOfClient(stream, id) : [];
+  const orders = canHold('order') ? [id, ...ofClient] : ofClient;
+  const all = await Promise.all(orders.map((order) => storyOf(stream, allStreams, order)));
   const [parts, told] = [[], new Set()];
-  for (const order of canHold('order') ? [id, ...ofClient] : ofClient) {
-    const story = told.has(order) ? null : await storyOf(stream, allStreams, order);
-    if (!story) continue;
+  for (const [at, order] of orders.entries()) {
+    const story = all[at];
+    if (!story || told.has(order)) continue;
     const title = order === id ? `Order ${id}` : `Order ${order}, which has the client order ID ${id}`;
     parts.push(ofClient.length > 0 && h('h2', {}, title), ...tell(stream.name, story, order));
     told.add(order);

@@ -27,7 +27,8 @@ function state(s) {
   if (s.problems) return h('a', { href: address(s.stream, 'verify') }, badge('failed verification', 'down'));
   if (s.quarantined) return badge(`${s.quarantined} quarantined`, 'warn');
   if (s.writer?.seal_errors) return badge('can’t seal', 'warn');
-  return badge('ok', 'up');
+  if (s.verified) return badge('ok', 'up');
+  return badge('not verified', 'faint'); // since the server's start
 }
 
 export async function show(main, { signal, onFailure }) {

@@ -78,7 +78,7 @@ class Screen {
     const every = lengths.find((d) => d === params.get('every')) ?? length(this.facts);
     this.every = h(
       'select',
-      { id: 'every', name: 'every', onchange: onsubmit },
+      { id: 'every', name: 'every', onchange: () => this.changeLength() },
       lengths.map((d) => h('option', { value: d, selected: d === every }, d)),
     );
     this.pause = button('pause', 'Pause', () => (this.paused ? this.run(true) : this.setPaused(true)));
@@ -107,6 +107,20 @@ class Screen {
     this.paused = paused;
     this.pause.textContent = paused ? 'Resume' : 'Pause';
     this.pause.setAttribute('aria-pressed', String(paused));
+  }
+
+  // changeLength leaves a paused tape as it is.
+  async changeLength() {
+    if (!this.paused) return this.run(true);
+    const signal = AbortSignal.any([this.signal, this.turn.signal]);
+    const every = this.every.value;
+    this.params.update({ every });
+    this.chart.clear('Loading…');
+    try {
+      await this.chart.load({ ...this.chart.query, every }, this.facts, signal);
+    } catch (err) {
+      if (!signal.aborted) throw err;
+    }
   }
 
   // jump moves to a time. If a whole page of records shares the current time, it loads more of them.
@@ -141,8 +155,8 @@ class Screen {
     try {
       args.at &&= timeOf('at', args.at, this.around ?? this.facts.max_ts);
       this.remember(args, submitted);
-      // An empty range checks the filter alone and in UTC, so that an error's position refers to what the user typed.
-      if (args.where) await this.records({ where: args.where, limit: 1, until: '0ns', tz: 'UTC' }, signal);
+      // An empty range checks the filter alone, so that an error's position refers to what the user typed.
+      if (args.where) await this.records({ where: args.where, limit: 1, until: '0ns' }, signal);
       this.body.hidden = this.waiting.isConnected;
       await (args.at ? this.showAround(args.at, signal) : this.follow(args.where ? burstMax : lines, signal));
     } catch (err) {
