@@ -26,6 +26,8 @@ type ArgumentError struct {
 
 	missing string // the field that the stream lacks, if that is the mistake
 	unknown bool
+
+	param, cause string // of a syntax error
 }
 
 // Is lets errors.Is find ErrUnknownOption.
@@ -57,7 +59,7 @@ func inParam(name string, err error) error {
 	if rest != "" && strings.HasPrefix(syntax.Msg, "expected one of") && !strings.Contains(syntax.Msg, "each record") {
 		message += "; for other aggregates and for SQL, use ledger-sql of the Python package"
 	}
-	return &ArgumentError{Message: message, Text: syntax.Text, Pos: syntax.Pos}
+	return &ArgumentError{Message: message, Text: syntax.Text, Pos: syntax.Pos, param: name, cause: syntax.Msg}
 }
 
 // bare returns an error's message without the prefixes of package query.

@@ -26,6 +26,7 @@ import (
 
 	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/remote/protocol"
+	"example.com/ledger/report"
 	"example.com/ledger/server"
 	"example.com/ledger/wire"
 )
@@ -214,7 +215,8 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, rt route) {
 		c.cut()
 	default:
 		w.Header().Del("Content-Length")
-		writeProblem(w, h.withoutRoot(c.locateLeader(withTypedColumn(err, c.params))))
+		err = report.WithTypedColumn(err, c.params.Get)
+		writeProblem(w, h.withoutRoot(c.locateLeader(err)))
 	}
 }
 

@@ -1,35 +1,30 @@
-package httpapi
+package report
 
 import (
 	"errors"
-	"fmt"
-	"net/url"
 	"strings"
-	"unicode/utf8"
 
 	"example.com/ledger/internal/format/syntax"
-	"example.com/ledger/report"
+	"example.com/ledger/query"
 )
 
-// withTypedColumn makes the column of a syntax error count in the parameter that the client has sent. The parser gets
-// a condition whose times are written in full, and a client never sees that text.
-func withTypedColumn(err error, params url.Values) error {
-	bad, ok := errors.AsType[*report.ArgumentError](err)
-	if !ok || bad.Text == "" {
+// WithTypedColumn makes the column of a syntax error count in the argument as it was given, which argument returns by
+// its name. The parser gets a condition whose times are written in full, so this is for a caller that does not show
+// ArgumentError.Text. Other errors are returned as they are.
+func WithTypedColumn(err error, argument func(name string) string) error {
+	bad, ok := errors.AsType[*ArgumentError](err)
+	if !ok || bad.param == "" {
 		return err
 	}
-	flag, rest, hasColumn := strings.Cut(bad.Message, ": column ")
-	typed := params.Get(strings.ReplaceAll(strings.TrimPrefix(flag, "--"), "-", "_"))
-	if !hasColumn || typed == "" || typed == bad.Text {
+	typed := argument(strings.ReplaceAll(bad.param, "-", "_")) // an error has the name of the flag
+	if typed == "" || typed == bad.Text {
 		return err
 	}
 	pos, ok := typedPosition(typed, bad.Text, bad.Pos)
 	if !ok {
 		return err
 	}
-	_, cause, _ := strings.Cut(rest, ": ")
-	message := fmt.Sprintf("%s: column %d: %s", flag, 1+utf8.RuneCountInString(typed[:pos]), cause)
-	return &report.ArgumentError{Message: message, Text: typed, Pos: pos}
+	return inParam(bad.param, &query.SyntaxError{Text: typed, Pos: pos, Msg: bad.cause})
 }
 
 // typedPosition returns where in typed the token begins that parsed has at pos. The texts have the same tokens, except
