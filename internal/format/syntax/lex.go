@@ -114,8 +114,9 @@ func firstRune(s string) string {
 
 // IsLetter reports whether a name can begin with c.
 func IsLetter(c byte) bool { return c == '_' || c|0x20 >= 'a' && c|0x20 <= 'z' }
+
 // IsDigit reports whether c is a decimal digit.
-func IsDigit(c byte) bool  { return c >= '0' && c <= '9' }
+func IsDigit(c byte) bool { return c >= '0' && c <= '9' }
 
 // Is reports whether t is a sign.
 func (t Token) Is(sign string) bool { return t.Kind == Sign && t.Text == sign }

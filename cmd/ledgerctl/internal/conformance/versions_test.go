@@ -494,7 +494,7 @@ func (v *versioned) consumer() {
 func TestStateAcrossChange(t *testing.T) {
 	c := &cell{t, &fixture{site: site{location: directory}, data: plain, base: t.TempDir()}}
 	c.start()
-	queries := map[string]string{"positions": "positions $S --taker account --where kind==1", 
+	queries := map[string]string{"positions": "positions $S --taker account --where kind==1",
 		"book": "book $S --records events"}
 	for name, line := range queries {
 		c.must(line + " --save $TMP/" + name)
