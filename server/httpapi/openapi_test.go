@@ -23,7 +23,7 @@ var samples = map[string]string{
 	"from": "1", "to": "5", "since": "2026-10-12", "until": "2026-10-13", "where": "qty > 0", "param": "0",
 	"raw": "1", "num": "1", "no_escape": "1", "format": "json",
 	"columns": "seq,px", "by": "sym", "every": "1h", "limit": "2", "last": "2",
-	"gaps": "skip", "price": "px", "quantity": "qty",
+	"gaps": "skip", "empty_cells": "1", "price": "px", "quantity": "qty",
 	"empty": "carry", "select": "count()", "top": "1", "latest": "5",
 	"tz": "Europe/Berlin", "follow": "0", "commit": "1", "reset": "0", "hold": "5", "remove": "0", "moves": "0",
 	"delimiter": ",", "ignore_venue": "0", "role": "price=px",

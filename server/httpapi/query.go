@@ -3,6 +3,7 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -18,6 +19,9 @@ import (
 	"example.com/ledger/store"
 )
 
+// paramEmptyCells changes no row, whereas partial also accepts gaps, and intervals that lack records.
+var paramEmptyCells = param{"empty_cells", "boolean", "accept cells that the records do not decide, but no gaps"}
+
 // queryRoutes returns one route for each of report.Definitions.
 func queryRoutes() (routes []route) {
 	for _, d := range report.Definitions() {
@@ -30,7 +34,7 @@ func queryRoutes() (routes []route) {
 				r.params = append(r.params, paramOf(p))
 			}
 		}
-		r.params = append(r.params, paramGaps, paramFormat, paramNum, paramNoEscape)
+		r.params = append(r.params, paramGaps, paramEmptyCells, paramFormat, paramNum, paramNoEscape)
 		routes = append(routes, r)
 	}
 	return ofStream(routes...)
@@ -83,11 +87,18 @@ func (c *call) query(d report.Definition) error {
 	}
 	defer func() { out.done() }()
 	w := &resultWriter{output: out}
-	w.acceptsEmpty, _ = c.bool("partial") // newDownload has checked it
+	if w.acceptsEmpty, err = c.bool(paramEmptyCells.name); err != nil {
+		return err
+	}
+	if partial, _ := c.bool("partial"); partial { // newDownload has checked it
+		w.acceptsEmpty = true
+	}
 	if !out.strict {
 		r.Args["partial"] = "true"
 	}
-	if err := w.run(r); err != nil {
+	if err := w.run(r); errors.Is(err, report.ErrUndecided) && w.acceptsEmpty {
+		w.note("the result is incomplete; the column note has each row's cause")
+	} else if err != nil {
 		return err
 	}
 	if err := w.rows.Close(); err != nil {

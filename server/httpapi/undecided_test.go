@@ -44,4 +44,19 @@ func TestUndecidedResultFailsUnlessPartial(t *testing.T) {
 			t.Errorf("%s with partial: %s: %s, %v", format, res.Status, body, err)
 		}
 	}
+
+	const later = "ts,qty,trade,flags\n1s,1,1,0\n3s,2,2,0\n11s,3,3,0\n12s,4,8,256\n"
+	if res := a.do(http.MethodPost, url+"/records", later, "Content-Type", typeCSV); res.StatusCode != 200 {
+		t.Fatal(res.Status)
+	}
+	const cut = url + "/query?select=sum(qty)&every=10s&since=1970-01-01T00:00:02Z&format=csv"
+	a.refused(http.StatusUnprocessableEntity, "undecided", http.MethodGet, cut, "")
+	for flag, hasCutInterval := range map[string]bool{"&empty_cells=1": false, "&partial=1": true} {
+		res := a.do(http.MethodGet, cut+flag, "")
+		body, err := io.ReadAll(res.Body)
+		isWhole := err == nil && res.StatusCode == http.StatusOK && strings.Contains(string(body), "T00:00:10")
+		if !isWhole || strings.Contains(string(body), "T00:00:00") != hasCutInterval {
+			t.Errorf("%s: %s: %s, %v", flag, res.Status, body, err)
+		}
+	}
 }

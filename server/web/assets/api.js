@@ -96,7 +96,7 @@ export function get(path, params = {}, signal, { answerMiB = usualMiB, onFailure
   const ask = (more) => request(`${path}${query({ ...shown, ...params, ...more })}`, { signal });
   let breaks = 0;
   const read = async () => {
-    const res = await ask().catch((err) => (err.code === 'undecided' ? ask({ partial: 1 }) : Promise.reject(err)));
+    const res = await ask().catch((err) => (err.code === 'undecided' ? ask({ empty_cells: 1 }) : Promise.reject(err)));
     const answer = await readJSON(res, answerMiB);
     signal?.throwIfAborted();
     if (answer) return { ...answer, notes: [...notes(res), ...staleNotes(res)] };
