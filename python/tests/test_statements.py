@@ -166,6 +166,15 @@ class StatementTest(ServerTest):
         twice = self.client.sql(f"select a.px, b.px from {s.name} a asof join {s.name} b on a.seq > b.seq order by 1")
         self.assertEqual(twice.to_pandas(floats=True).to_dict("list"), {"px": [2, 3], "px_1": [1.5, 2]})
 
+    def test_a_trade_of_two_reports_is_not_summed_twice(self) -> None:
+        s = self.create("account:u16 side:u8 px:i64 qty:u32 trade:u64 flags:u32", SIDES)
+        s.append([(1, 7, 0, 10, 3, 1, 0), (1, 8, 1, 10, 3, 1, 0)])
+        for table in s.name, f"net_fills.{s.name}":
+            with self.assertRaisesRegex(lc.UnsupportedError, "both parties"):
+                self.client.sql(f"select sum(qty) from {table}")
+            self.assertEqual(self.client.sql(f"select sum(qty) from {table} where side = 'buy'").rows, [(3,)])
+            self.assertEqual(self.client.sql(f"select sum(qty) from {table} group by account").rows, [(3,), (3,)])
+
     def test_empty_and_altered_streams(self) -> None:
         s = self.create("sym:u16 account:u16 side:u8 px:i64:2 qty:u32", SIDES)
         for table in s.name, f"net_fills.{s.name}":

@@ -199,6 +199,8 @@ class _Tables:
                 sums.check_net(adds_quantities and not self._partial)
             elif adds_quantities:
                 sums.check_stored()
+            if adds_quantities:
+                sums.check_once()
 
     def check_side_words(self, failure: str) -> None:
         """Explains why DuckDB could not compare a side with a word: unstated sides stay numbers."""

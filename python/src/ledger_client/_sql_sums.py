@@ -25,6 +25,25 @@ class Sums:
             for where in self._conditions():
                 self._total(where)
 
+    def check_once(self) -> None:
+        """Refuses a sum that takes the reports to both parties of a trade, because nothing tells them apart."""
+        names, field_of = self._stream.schema.names, self._meanings.field_of
+        shared = {"seq", "ts", "venue", "flags", *map(field_of, ("qty", "px", "sym", "kind"))}
+        reads_party = bool(self._fields_read.intersection(names) - shared)
+        if reads_party or field_of("trade") not in names or field_of("side") not in names:
+            return
+        total = f"sum({field_of('qty')})"
+        for where in self._conditions():
+            # Only the sum of a quantity makes count() take such a trade once.
+            [once] = self._rows(where, select=f"count(), {total}", partial="true")
+            by_side = self._rows(where, select=f"count(), {total}", by=field_of("side"), partial="true")
+            counts = [row["count"] for row in (once, *by_side)]
+            if None not in counts and counts[0] < sum(counts[1:]):
+                raise UnsupportedError(
+                    f"{self._stream.name} has trades that are reported to both parties, so the sum counts them "
+                    f"twice; select or group by {field_of('side')} or the account, or use the query sum"
+                )
+
     def check_stored(self) -> None:
         """Refuses a sum of stored records that includes an order event, a repeat or a bust, unless it asks for them."""
         holds = self._meanings.holds
@@ -67,6 +86,11 @@ class Sums:
     def _total(self, where: str, **arguments: str) -> list[Any]:
         amounts = [field for field in map(self._meanings.field_of, ("qty", "px")) if field in self._fields_read]
         arguments["select"] = ", ".join(f"sum({field})" for field in amounts)
+        if (side := self._meanings.field_of("side")) in self._stream.schema.names:
+            arguments["by"] = side  # or a trade that is reported to both parties would count once
+        return self._rows(where, **arguments)
+
+    def _rows(self, where: str, **arguments: str) -> list[Any]:
         if where:
             arguments["where"] = where
         if self._end is not None:
@@ -74,7 +98,7 @@ class Sums:
         result = self._stream._run_query("query", arguments, raw=False)
         if result._undecided:
             raise result._undecided
-        return list(result.rows)
+        return list(result)
 
     def _conditions(self) -> Iterator[str]:
         """Yields a condition for each scan, which selects at least its records."""
