@@ -130,6 +130,7 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 		"9d6d0e16": {"cursors with closer", "root with unadopted", "removal with root and end", "removal mark with a name",
 			"backup history", "level 16", "pass with nulls"},
 		"c4cabfac": {"drops.json with source", ".contents.json with refused", "watched columns"},
+		"192b1211": {"level 17"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {

@@ -51,3 +51,19 @@ func TestFrozenLevel16(t *testing.T) {
 	s.stop()
 	p.run("verify node/orders")
 }
+
+func TestFrozenLevel17(t *testing.T) {
+	longtest.SlowSequential(t)
+	p := unpack(t, "192b1211-parties")
+	p.remove("node/trades") // the Raft log alone must restore it, with its roles
+	s := p.serve("node --node " + ports.Reserve(t))
+	p.expectTable("positions ledger://"+s.wire+"/trades", "account,quantity\n7,5\n8,-5\n")
+	s.stop()
+	p.run("verify node/trades")
+}
+
+func TestFrozenSavedOrders(t *testing.T) {
+	longtest.SlowSequential(t)
+	p := unpack(t, "192b1211-parties")
+	p.expectTable("orders orders --open --opening orders.json", "order,filled,open\n1,4,5\n3,0,2\n")
+}

@@ -26,6 +26,16 @@ var trading = []operation{
 			c.equal(r, c.reference("book $REF"))
 			c.namesGaps(r, true)
 		}},
+	{name: "orders-opening", group: queryGroup,
+		cli: func(c *cell) result {
+			file := c.write("orders.json", "")
+			if r := c.command("orders $S $FRESH --partial --limit 1 --save " + file); r.err != nil {
+				return r
+			}
+			return c.command("orders $S $FRESH --partial --open --opening " + file)
+		},
+		python: inPython("orders_from_opening(stream())"),
+		check:  func(c *cell, r result) { c.equal(r, c.must("orders $S $FRESH --partial --open").table) }},
 }
 
 func tickBars(rs []record) table {

@@ -62,6 +62,11 @@ def book_from_opening(s: Stream) -> Iterable[Record]:
     return s.query("book", partial=True, opening=state, on_gap=gap)
 
 
+def orders_from_opening(s: Stream) -> Iterable[Record]:
+    state = s.query("orders", partial=True, limit=1, save=True).state
+    return s.query("orders", partial=True, open=True, opening=state, on_gap=gap)
+
+
 def append(s: Stream, records: list[Record], raw: bool) -> list[Record]:
     if s.partition_count():
         s.append_by_key(records, raw=raw)

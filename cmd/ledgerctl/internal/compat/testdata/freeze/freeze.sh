@@ -516,6 +516,24 @@ passes() { # the Raft log has two passes of compaction: order 1 has a null, and 
 	kill -KILL $!
 	wait $! || true
 }
+parties() { # the Raft log states a buyer and a seller; only orders.json has the entry of order 1
+	local -x LEDGER_TOKEN_FILE=$work/token
+	local trades=ledger://127.0.0.1:24002/trades
+	(umask 077 && echo a-token-that-protects-only-this-store >"$LEDGER_TOKEN_FILE")
+	ctl cluster create node --node 127.0.0.1:24001
+	"$source/ctl" serve node --node 127.0.0.1:24001 --wire 127.0.0.1:24002 --http none \
+		--token-file "$LEDGER_TOKEN_FILE" &
+	timeout 60 sh -c "until '$source/ctl' ls ledger://127.0.0.1:24002; do sleep 1; done" >/dev/null 2>&1
+	ctl create $trades --capacity 16 --field px:i32 --field qty:i32 --field a:u32 --field b:u32 --role buyer=a,seller=b
+	printf '%s\n' ts,px,qty,a,b 1s,10,5,7,8 | ctl append $trades
+	kill -KILL $!
+	wait $! || true
+	ctl create orders --shape order --capacity 2
+	printf '%s\n' ts,px,qty,order,kind 1s,10,9,1,limit 2s,10,5,2,limit 3s,10,5,2,execute | ctl append orders --defaults
+	ctl orders orders --save orders.json
+	printf '%s\n' ts,px,qty,order,kind 4s,10,4,1,execute 5s,11,2,3,limit | ctl append orders --defaults
+	ctl retain orders --before-seq 2 --yes
+}
 refusals() { # a drill has continued "other" in the backup, and "fills" has dropped a segment that the backup keeps
 	fill data/fills
 	fill data/other
@@ -623,3 +641,4 @@ freeze c4cabfac streams
 freeze c4cabfac refusals
 freeze c4cabfac watched
 freeze 22149c5c doubts
+freeze 192b1211 parties
