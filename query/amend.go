@@ -230,12 +230,15 @@ func (a *amender) amendTrades(ctx context.Context, fields []string) error {
 	if err := a.bind(fields, "trade", "sym", "venue"); err != nil {
 		return err
 	}
+	split := a.bindParties()
 	if err := a.search(ctx); err != nil {
 		return err
 	}
 	for _, history := range a.histories {
-		if err := a.resolve(history); err != nil {
-			return err
+		for _, ofParty := range split(history) {
+			if err := a.resolve(ofParty); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -77,6 +77,10 @@ func (q *Query) withoutSellers(ctx context.Context, keys []string) (*Query, int,
 	}
 	mem := q.budget.Step()
 	defer mem.Reset()
+	if s.lacksPairs(ctx, mem) {
+		return q, 0, nil
+	}
+	mem.Reset()
 	err := s.run(ctx, mem, 1)
 	for passes := 4; errors.Is(err, ErrMemory) && passes <= pairPassesMax; passes *= 4 {
 		mem.Reset()
@@ -120,6 +124,9 @@ type pairSearch struct {
 
 	sales  int
 	paired []recordPlace // the sales among them that have their purchase
+	// unsure are further such sales, which have neither another account than the purchase, nor its second. Each may
+	// also be the exit from a position at the price of its entry.
+	unsure []recordPlace
 }
 
 // The words that the table of a pairSearch has for the last record of a trade that awaits its other side.
@@ -204,9 +211,38 @@ func (s *pairSearch) idsRise(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
+// lacksPairs reports whether no purchase has the hash of a sale, as in one party's journal with IDs of any form. That
+// takes a fraction of the time and the memory of run, to which any failure is left.
+func (s *pairSearch) lacksPairs(ctx context.Context, mem *Budget) bool {
+	const bothSides = 1<<shapes.Buy | 1<<shapes.Sell
+	errMayPair := errors.New("a purchase has the hash of a sale")
+	seen := keytable.New(1, []uint64{0}, mem) // a bit for each side
+	defer seen.Free()
+	var hashes []uint64
+	var ids [rowsWindow]uint32
+	err := s.q.eachRows(ctx, s.fields, func(rows *Rows) error {
+		hashes = hashes[:0]
+		for i := range rows.n {
+			hashes = append(hashes, folded(rows, s.key, i))
+		}
+		if err := seen.Insert([][]uint64{hashes}, ids[:rows.n]); err != nil {
+			return err
+		}
+		for i, side := range s.sidesOf(rows)[:rows.n] {
+			sides := seen.Value(ids[i])
+			sides[0] |= 1 << uint64(side)
+			if sides[0]&bothSides == bothSides {
+				return errMayPair
+			}
+		}
+		return nil
+	})
+	return err == nil
+}
+
 // run finds the pairs in some passes, each of which takes a share of the trades.
 func (s *pairSearch) run(ctx context.Context, mem *Budget, passes int) error {
-	s.sales, s.paired = 0, nil
+	s.sales, s.paired, s.unsure = 0, nil, nil
 	for pass := range passes {
 		table := keytable.New(len(s.key)+1, make([]uint64, awaitedWords), mem)
 		keys := make([][]uint64, len(s.key)+1)
@@ -229,6 +265,9 @@ func (s *pairSearch) run(ctx context.Context, mem *Budget, passes int) error {
 		if err != nil {
 			return err
 		}
+	}
+	if 2*(len(s.paired)+len(s.unsure)) > s.sales { // a venue reports most trades twice, and few exits keep the price
+		s.paired = append(s.paired, s.unsure...)
 	}
 	return nil
 }
@@ -295,18 +334,26 @@ func (s *pairSearch) take(rows *Rows, i int, side int64, awaited []uint64, mem *
 		sale = own[:]
 	}
 	awaited[awaitedSide] = 0
-	return budget.Append(mem, &s.paired, recordPlace{int(sale[awaitedStream]), stream.Seq(sale[awaitedSeq])})
+	list := &s.paired
+	if own[awaitedAccount] == awaited[awaitedAccount] && secondsApart(own[:], awaited, s.q.s.Unit()) > 0 {
+		list = &s.unsure
+	}
+	return budget.Append(mem, list, recordPlace{int(sale[awaitedStream]), stream.Seq(sale[awaitedSeq])})
 }
 
 func areOfOneTrade(own, awaited []uint64, unit schema.Unit) bool {
 	if awaited[awaitedSide] == 0 || awaited[awaitedSide] == own[awaitedSide] {
 		return false
 	}
-	apart := int64(own[awaitedTime] - awaited[awaitedTime])
-	seconds := max(apart, -apart) / unit.PerSecond()
+	seconds := secondsApart(own, awaited, unit)
 	if own[awaitedAccount] != awaited[awaitedAccount] {
 		return seconds < twoAccountsApartMax
 	}
 	isBookedBack := own[awaitedOrder] != 0 && own[awaitedOrder] == awaited[awaitedOrder]
 	return !isBookedBack && seconds < oneAccountApartMax
+}
+
+func secondsApart(own, awaited []uint64, unit schema.Unit) int64 {
+	apart := int64(own[awaitedTime] - awaited[awaitedTime])
+	return max(apart, -apart) / unit.PerSecond()
 }

@@ -132,19 +132,22 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	}
 	traded := cmp.Or(fills, x.view)
 	columns := x.orderColumns(traded.Snapshots[0])
+	amendments.noteUnapplied(ctx, traded.Snapshots[0], x.from(traded))
+	if fills != nil {
+		amendments.readsOther(fills)
+	}
 	var amended orderDoubts
 	if events == nil {
-		amendments.noteUnapplied(ctx, traded.Snapshots[0], x.from(traded))
-		if fills != nil {
-			amendments.readsOther(fills)
-		}
 		amended = amendments.ofSelectedOrders(ctx, holds).doubtsOfOrders()
 		x.noteOrderList(ctx, list)
-		if amended.stored, err = x.storedOrderDoubts(ctx, o.Until); err != nil {
+	} else {
+		if err := amendments.findBeside(ctx, events, traded); err != nil {
 			return err
 		}
-	} else {
-		columns = append(columns, textColumn("events"))
+		amended, columns = amendments.doubtsOfOrders(), append(columns, textColumn("events"))
+	}
+	if amended.stored, err = x.storedOrderDoubts(ctx, o.Until); err != nil {
+		return err
 	}
 	if err := saved.write(x, amended); err != nil {
 		return err

@@ -1,8 +1,11 @@
 package report
 
 import (
+	"context"
+
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
+	"example.com/ledger/stream"
 )
 
 // orderDoubts are the doubts about busts and corrections that concern a list of orders.
@@ -31,6 +34,31 @@ func (l *amendmentLog) doubtsOfOrders() orderDoubts {
 	}
 	l.reportApplied()
 	return orderDoubts{byID: byID}
+}
+
+// findBeside adds the doubts about the amendments that may concern the trades of a lifecycle. Unlike an execution, such
+// an amendment need not name the order. traded is the stream with the fills.
+func (l *amendmentLog) findBeside(ctx context.Context, events []query.Event, traded *View) error {
+	x := l.x
+	if l.executions || len(events) == 0 || !x.amends(l.Mode, traded.Snapshots[0]) {
+		return nil
+	}
+	begin := events[0].Time
+	for _, e := range events {
+		begin = min(begin, e.Time)
+	}
+	memory := x.memory.Step()
+	defer memory.Reset()
+	q := x.from(traded).Within(memory).Where(query.Ge("ts", begin)).OnMissing(func(*stream.DroppedError) {})
+	if found, err := q.HasAmendments(ctx); !found || err != nil {
+		return err
+	}
+	for _, err := range q.Amend(query.AmendmentOptions{Mode: l.Mode, OnAmendment: l.addDoubt}).Limit(1).Rows(ctx, "ts") {
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // withhold empties what an order has filled, if a doubt concerns the order.

@@ -27,7 +27,7 @@ a quantity and a side. A stream without accounts is account 0, as are fills
 without an account in the shape execution.
 
 A trade with a taker and a maker, or with a buyer and a seller, is booked for
-both. In --where, account then selects an account's rows, whichever party it was.
+both. In --where, account selects an account's rows, whichever party it was.
 
   fifo      an opposite trade closes the oldest lots first; exact
   average   it closes at the average cost
@@ -171,7 +171,7 @@ type positionsRun struct {
 }
 
 func positions(ctx context.Context, x *execution) error {
-	err := cmp.Or(x.bindAccount(), x.requireRoles(x.view.Snapshots[0], roles.Price, roles.Quantity),
+	err := cmp.Or(x.bindAccount(ctx), x.requireRoles(x.view.Snapshots[0], roles.Price, roles.Quantity),
 		x.askRoles(roles.Symbol, roles.Side))
 	if err != nil {
 		return err

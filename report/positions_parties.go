@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"context"
 	"iter"
 
 	"example.com/ledger/internal/format/roles"
@@ -12,7 +13,7 @@ import (
 
 // bindAccount replaces the defaults of the arguments taker and maker by the fields of the accounts. taker becomes "" if
 // there is one account.
-func (x *execution) bindAccount() error {
+func (x *execution) bindAccount(ctx context.Context) error {
 	r := x.roles()
 	_, isStated := x.stated[roles.Account]
 	parties := r.Parties()
@@ -33,11 +34,18 @@ func (x *execution) bindAccount() error {
 			return err
 		}
 		x.args["taker"] = ""
-		return x.askParties()
+		return x.askParties(ctx)
 	case isStated:
 		return invalid("--role: fills with a taker and a maker cannot be one account")
 	case r.Check(roles.Account) != nil:
 		return asInvalid(r.Check(roles.Account))
+	}
+	if x.tellsMakersSide() {
+		if x.args.has("fees") {
+			return invalid("--fees are the taker's, and %s is the side of the maker; to book the maker's fees, give "+
+				"--taker %s --maker %s", x.side, x.args["maker"], x.args["taker"])
+		}
+		x.args["taker"], x.args["maker"] = x.args["maker"], x.args["taker"]
 	}
 	if x.hasBuyerAndSeller() {
 		x.side = ""
@@ -49,11 +57,45 @@ func (x *execution) bindAccount() error {
 }
 
 // askParties refuses to take trades for those of one account, if several fields may be a party.
-func (x *execution) askParties() error {
-	if x.roles().Field(roles.Account) == "" { // the user has stated that
+func (x *execution) askParties(ctx context.Context) error {
+	r := x.roles()
+	if r.Field(roles.Account) == "" { // the user has stated that
 		return nil
 	}
-	return x.askRoles(roles.Taker, roles.Maker, roles.Buyer, roles.Seller)
+	if err := x.askRoles(roles.Taker, roles.Maker, roles.Buyer, roles.Seller); err != nil {
+		return err
+	}
+	if x.hasField(r.Field(roles.Order)) { // the fills of one's own orders may name the brokers
+		return nil
+	}
+	var names []string
+	for _, m := range x.schema.Members() {
+		names = append(names, m.Name)
+	}
+	p := roles.PossibleParties(names)
+	if p.First == "" || (x.isBoolean(ctx, p.First) && x.isBoolean(ctx, p.Second)) {
+		return nil
+	}
+	first, second := "taker", "maker"
+	if p.IsFirstBuyer {
+		first, second = roles.Buyer, roles.Seller
+	}
+	return invalid("%s and %s may be the accounts of two parties; state that: ledgerctl alter DIR --role "+
+		"%s=%[1]s,%[4]s=%[2]s, or --role account= if all fills are of one account", p.First, p.Second, first, second)
+}
+
+// isBoolean reports whether a field is a byte that has no strings, and no value above 1.
+func (x *execution) isBoolean(ctx context.Context, field string) bool {
+	m, _ := x.schema.Member(field)
+	if names := x.roles().Dictionary; m.Kind.Size() > 1 || (names != nil && names.Has(field)) {
+		return false
+	}
+	return !hasRecord(ctx, *x.from(x.view), query.Gt(field, 1))
+}
+
+// tellsMakersSide reports whether the side is that of the account in the argument maker.
+func (x *execution) tellsMakersSide() bool {
+	return roles.IsMakersSide(x.side) && x.args.has("maker") && x.args["maker"] == x.roles().Field(roles.Maker)
 }
 
 // hasBuyerAndSeller reports whether the accounts tell the side. Call it after bindAccount.

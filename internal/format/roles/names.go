@@ -57,12 +57,12 @@ var usualNames = map[string][]string{
 	OrderPrice:    {"order_price", "order_px"},
 	OrderQuantity: {"order_quantity", "order_qty", "orig_qty"},
 
-	Taker:       accountNames("taker_acct", "taker"),
-	Maker:       accountNames("maker_acct", "maker"),
-	Buyer:       append(accountNames("buyer", "buyer", "buy"), "buyer_id", "buyer_acct"),
-	Seller:      append(accountNames("seller", "seller", "sell"), "seller_id", "seller_acct"),
-	TakerOrder:  {"taker_order", "taker_order_id"},
-	MakerOrder:  {"maker_order", "maker_order_id"},
+	Taker:       accountNames("taker_acct", "taker", "aggressor"),
+	Maker:       accountNames("maker_acct", "maker", "passive", "resting"),
+	Buyer:       append(accountNames("buyer", "buyer", "buy", "bid"), "buyer_id"),
+	Seller:      append(accountNames("seller", "seller", "sell", "ask"), "seller_id"),
+	TakerOrder:  {"taker_order", "taker_order_id", "aggressor_order_id"},
+	MakerOrder:  {"maker_order", "maker_order_id", "passive_order_id", "resting_order_id"},
 	BuyerOrder:  {"buyer_order", "buyer_order_id", "buy_order", "buy_order_id", "bid_order_id"},
 	SellerOrder: {"seller_order", "seller_order_id", "sell_order", "sell_order_id", "ask_order_id"},
 	TakerSeq:    {"taker_seq"},
@@ -73,8 +73,8 @@ var usualNames = map[string][]string{
 func accountNames(standard string, parties ...string) []string {
 	names := []string{standard}
 	for _, party := range parties {
-		for _, noun := range []string{"account", "account_id", "user", "user_id", "trader", "trader_id"} {
-			names = append(names, party+"_"+noun)
+		for _, noun := range []string{"account", "acct", "user", "trader", "owner", "customer"} {
+			names = append(names, party+"_"+noun, party+"_"+noun+"_id")
 		}
 	}
 	return names

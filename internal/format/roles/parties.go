@@ -81,12 +81,45 @@ func (r Resolver) Parties() Parties {
 	switch {
 	case r.IsStated(Buyer), r.IsStated(Seller):
 		return sides
-	case hasAccount && isOtherName:
+	case hasAccount && isOtherName, liquidity.First == "" && liquidity.Second != "" && r.IsGuessed(Maker):
 		return Parties{}
-	case liquidity != Parties{}, hasAccount, sides.First == "", sides.Second == "":
+	case liquidity != Parties{}, hasAccount, !r.mayBeAccount(sides.First), !r.mayBeAccount(sides.Second):
 		return liquidity
 	}
 	return sides
+}
+
+// mayBeAccount reports whether a field exists, and is too wide for a boolean.
+func (r Resolver) mayBeAccount(field string) bool {
+	m, found := r.Schema.Member(field)
+	return found && m.Kind.Size() > 1
+}
+
+// partyWords are the words by which the names of a trade's two parties differ.
+var partyWords = [][2]string{{"buyer", "seller"}, {"taker", "maker"}, {"aggressor", "passive"}, {"aggressor", "resting"}}
+
+// ownerWords may follow such a word in the name of an account. They prove none: taker_id may be an order.
+var ownerWords = []string{"", "id", "name", "uid", "client", "clientid", "member", "memberid", "firm", "firmid",
+	"participant", "participantid", "party", "partyid", "wallet", "address", "addr"}
+
+// PossibleParties returns two of some names that may be those of a trade's accounts, or nothing.
+func PossibleParties(names []string) Parties {
+	find := func(folded string) int {
+		return slices.IndexFunc(names, func(name string) bool { return Fold(name) == folded })
+	}
+	for _, words := range partyWords {
+		for _, owner := range ownerWords {
+			if first, second := find(words[0]+owner), find(words[1]+owner); first >= 0 && second >= 0 {
+				return Parties{First: names[first], Second: names[second], IsFirstBuyer: words[0] == "buyer"}
+			}
+		}
+	}
+	return Parties{}
+}
+
+// IsMakersSide reports whether the name of a field says that it has the side of the order that has rested.
+func IsMakersSide(name string) bool {
+	return slices.Contains([]string{"makerside", "passiveside", "restingside"}, Fold(name))
 }
 
 // existing returns the field with a role, or "".

@@ -189,7 +189,10 @@ func (x *suggestion) suggest() {
 		x.remark = "add role=status if this is the status of an order"
 	}
 	if x.role == roles.Side && f.typ.Kind() == reflect.Bool && x.field.tag == "" {
-		tags = []string{"side,buy=true,sell=false"}
+		tags = []string{sideTag(x.Name)}
+	}
+	if isOfAccount(x.usedRole()) && x.field.tag == "" && strings.HasPrefix(usual, ",uuid") { // positions takes no ID
+		tags = []string{name + strings.Replace(usual, ",uuid", ",dict", 1)}
 	}
 	for _, x.tag = range append(tags, name+usual+",omitempty", name+usual, name+usual+null) {
 		if c, err := x.column(); err == nil {

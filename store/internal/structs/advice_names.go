@@ -31,13 +31,18 @@ var vagueNames = []struct {
 	names        []string
 }{
 	{roles.Symbol, "", []string{"trading_symbol", "tradingsymbol", "asset_pair", "coin", "market"}},
-	{roles.Side, "", []string{"transaction_type", "buy", "is_buy", "is_buyer"}},
+	{roles.Side, "", []string{"transaction_type", "maker_side"}},
+	{roles.Side, "", sideFlags},
 	{roles.Price, "", []string{"limit_price", "average_price", "avg_price"}},
 	{roles.Quantity, "", []string{"amount", "exec_amount", "fill_sz"}},
 	{roles.Order, roles.Status, []string{"id"}},
 	{roles.OrderQuantity, roles.Status, []string{"qty_initial", "initial_qty", "original_qty", "original_quantity"}},
 	{roles.Leaves, roles.Status, []string{"qty_remaining"}},
 }
+
+// sideFlags are the names of a bool that tells the side.
+var sideFlags = []string{"buy", "is_buy", "is_buyer", "buys", "bid", "is_bid", "sell", "is_sell", "is_ask",
+	"taker_buys", "taker_is_buyer", "is_taker_buy", "buyer_is_taker", "buyer_is_maker", "is_buyer_maker"}
 
 // isOpen reports whether a role may still be suggested for the field: the field has no tag and no role yet.
 func (x suggestion) isOpen() bool { return x.field.tag == "" && x.role == "" }
@@ -67,11 +72,12 @@ func suggestRoles(all []suggestion) {
 			}
 			isBool := all[i].typ.Kind() == reflect.Bool
 			staysText := hasWord(name, "average", "avg") && all[i].bare().isText() // too many decimals for a price
-			if isBool == hasWord(name, "buy", "buyer") && !staysText {
+			if isBool == slices.Contains(sideFlags, name) && !staysText {
 				all[i].role = vague.role
 			}
 		}
 	}
+	suggestOwner(all)
 	isOnChain := slices.ContainsFunc(all, func(x suggestion) bool { return hasWord(x.Name, "hash", "address", "wallet") })
 	for i, x := range all {
 		all[i].isAverage = isState && hasWord(x.Name, "fill", "filled", "executed")
@@ -170,7 +176,8 @@ func (x *suggestion) textOptions() string {
 	scale, isLimited := x.usualScale()
 	isAmount := scale > otherScale || hasWord(last, "value", "funds", "total", "notional", "pnl", "profit")
 	repeats := role == roles.Symbol || isOfAccount(role) || hasWord(x.Name, "asset", "market", "token", "user")
-	isID := hasWord(last, "id", "uuid", "oid", "tid") || slices.Contains([]string{roles.Order, roles.Client}, role)
+	isID := hasWord(last, "id", "uuid", "oid", "tid") || slices.Contains([]string{roles.Order, roles.Client}, role) ||
+		x.isOrderOfParty()
 	switch {
 	case isLimited && texts.methods: // a decimal type may hold a quotient of any length, so it needs rounding
 		return fmt.Sprintf(",scale=%d,round,null=min", scale)

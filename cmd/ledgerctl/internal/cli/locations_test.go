@@ -51,7 +51,7 @@ var flagClasses = map[string]string{
 	"bars": "stats memory amendments role order ticks volume price quantity by partial output/" + rangeFlagNames,
 	"lifecycle": "schema-version memory amendments where partial output/ max-staleness order-field fill-field" +
 		" stats role tz exec history state param" + listingFlagNames,
-	"orders": "stats memory amendments role fill-field open limit partial output/" + rangeFlagNames,
+	"orders": "stats memory amendments role fill-field open limit opening/ save/ partial output/" + rangeFlagNames,
 	"latest": "stats amendments memory by having order columns null limit reverse save/ partial output/" +
 		rangeFlagNames,
 	"gaps": "memory field by resets partial output/" + rangeFlagNames,

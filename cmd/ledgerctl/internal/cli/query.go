@@ -221,6 +221,9 @@ func (q *queryCommand) explain(names []string, err error) error {
 	case dropped && errors.Is(err, query.ErrIncomplete) && q.Name == "positions":
 		return &hintedError{lackError{gap}, "the result depends on them; --partial leaves them out, " +
 			"--opening gives the earlier positions, and --flat starts without them"}
+	case dropped && errors.Is(err, query.ErrIncomplete) && q.Name == "orders" && q.stateIn == "":
+		return &hintedError{lackError{gap}, "the result depends on them; --partial leaves them out, " +
+			"and --opening continues from a file that --save has written before the drop"}
 	case dropped && errors.Is(err, query.ErrIncomplete) && metafile.IsIn(gap.Reason, metafile.InJoinedStream):
 		return &hintedError{lackError{gap}, "the matches depend on them; --asof-partial leaves them out"}
 	case dropped && errors.Is(err, query.ErrIncomplete):
