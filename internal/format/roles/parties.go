@@ -96,7 +96,9 @@ func (r Resolver) mayBeAccount(field string) bool {
 }
 
 // partyWords are the words by which the names of a trade's two parties differ.
-var partyWords = [][2]string{{"buyer", "seller"}, {"taker", "maker"}, {"aggressor", "passive"}, {"aggressor", "resting"}}
+var partyWords = [][2]string{
+	{"buyer", "seller"}, {"taker", "maker"}, {"aggressor", "passive"}, {"aggressor", "resting"},
+}
 
 // ownerWords may follow such a word in the name of an account. They prove none: taker_id may be an order.
 var ownerWords = []string{"", "id", "name", "uid", "client", "clientid", "member", "memberid", "firm", "firmid",
