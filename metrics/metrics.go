@@ -33,15 +33,15 @@ type Collector struct {
 	syncs *prometheus.HistogramVec
 
 	mu      sync.Mutex
-	sources map[string]Source
+	sources map[string]source
 	stores  []directory // it only grows
 	roots   []string    // likewise
 }
 
 var _ prometheus.Collector = (*Collector)(nil)
 
-// A Source is what a stream and a reader have in common.
-type Source interface {
+// A source is what a stream and a reader have in common.
+type source = interface {
 	Info() stream.Info
 	Schema() *schema.Schema
 	Stats() (stream.Stats, error)
@@ -54,7 +54,7 @@ var syncBuckets = prometheus.ExponentialBuckets(25e-6, 2, 18) // to 3.3 s
 // NewCollector returns a Collector of no streams.
 func NewCollector() *Collector {
 	return &Collector{
-		sources: make(map[string]Source),
+		sources: make(map[string]source),
 		syncs: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "ledger_sync_duration_seconds",
 			Help:    "How long syncs of journals took, where the program measures them.",
@@ -73,7 +73,7 @@ func (c *Collector) Add(name string, s *stream.Stream) { c.AddSource(name, s) }
 func (c *Collector) AddReader(name string, r *stream.Reader) { c.AddSource(name, r) }
 
 // AddSource is Add for the figures of a stream that the caller keeps, as a server does.
-func (c *Collector) AddSource(name string, s Source) {
+func (c *Collector) AddSource(name string, s source) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if _, ok := c.sources[name]; ok {
@@ -150,7 +150,7 @@ func (c *Collector) Collect(ch chan<- prometheus.Metric) {
 
 // collect sends a stream's metrics. It returns the process's count of snapshots
 // that nobody closed.
-func collect(ch chan<- prometheus.Metric, name string, s Source) (lost int64) {
+func collect(ch chan<- prometheus.Metric, name string, s source) (lost int64) {
 	info := s.Info()
 	st, err := s.Stats()
 	ok := err == nil && st.FilesErr == nil && st.ConsumersErr == nil
@@ -194,7 +194,7 @@ func collect(ch chan<- prometheus.Metric, name string, s Source) (lost int64) {
 }
 
 // writes reports whether this process is the one to write a stream. No other knows of its appends or its signer.
-func writes(s Source) bool {
+func writes(s source) bool {
 	if served, ok := s.(interface{ ReadOnly() bool }); ok {
 		return !served.ReadOnly()
 	}
