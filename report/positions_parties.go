@@ -23,7 +23,7 @@ func (x *execution) bindAccount(ctx context.Context) error {
 	case x.args["taker"] != roles.Taker:
 	case hasParties && !isStated && !isOfOwnField:
 		x.args["taker"], x.args["maker"] = parties.First, cmp.Or(x.args["maker"], parties.Second)
-		if parties.IsFirstBuyer && !(x.args.has("taker") && x.args.has("maker")) {
+		if parties.IsFirstBuyer && (!x.args.has("taker") || !x.args.has("maker")) {
 			return invalid("a trade needs both a buyer and a seller; state the other, as in --role " +
 				"buyer=FIELD,seller=FIELD")
 		}

@@ -16,14 +16,14 @@ var trading = []operation{
 	{name: "book-opening", group: queryGroup,
 		cli: func(c *cell) result {
 			file := c.write("book.json", "")
-			if r := c.command("book $S $FRESH --partial --levels 1 --save " + file); r.err != nil {
+			if r := c.command("book $S $FRESH --records events --partial --levels 1 --save " + file); r.err != nil {
 				return r
 			}
-			return c.command("book $S $FRESH --partial --opening " + file)
+			return c.command("book $S $FRESH --records events --partial --opening " + file)
 		},
 		python: inPython("book_from_opening(stream())"),
 		check: func(c *cell, r result) {
-			c.equal(r, c.reference("book $REF"))
+			c.equal(r, c.reference("book $REF --records events"))
 			c.namesGaps(r, true)
 		}},
 	{name: "orders-opening", group: queryGroup,

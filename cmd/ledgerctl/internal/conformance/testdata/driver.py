@@ -58,8 +58,8 @@ def arrow(reader: Reader, batches: bool = False) -> list[Record]:
 
 
 def book_from_opening(s: Stream) -> Iterable[Record]:
-    state = s.query("book", partial=True, levels=1, save=True).state
-    return s.query("book", partial=True, opening=state, on_gap=gap)
+    state = s.query("book", records="events", partial=True, levels=1, save=True).state
+    return s.query("book", records="events", partial=True, opening=state, on_gap=gap)
 
 
 def orders_from_opening(s: Stream) -> Iterable[Record]:
