@@ -23,9 +23,6 @@ func Make[T any](b *Budget, n int) ([]T, error) {
 	if err := b.Reserve(bytesFor[T](n)); err != nil {
 		return nil, err
 	}
-	if s := makeRecycled[T](n); s != nil {
-		return s, nil
-	}
 	s := make([]T, n)
 	if bytesFor[T](n) >= 2*hugePage {
 		useHugePages(raw(s))
@@ -82,14 +79,6 @@ func grow[T any](b *Budget, s []T, more int, fill func([]T)) ([]T, error) {
 // Free releases a slice from this budget. Its contents are lost.
 func Free[T Word](b *Budget, s []T) {
 	discard(s[:cap(s)])
-	b.Release(bytesFor[T](cap(s)))
-}
-
-// FreeForReuse is like Free, but a later Make may get the memory: see Recycle.
-func FreeForReuse[T Word](b *Budget, s []T) {
-	if !Recycle(s) {
-		discard(s[:cap(s)])
-	}
 	b.Release(bytesFor[T](cap(s)))
 }
 
