@@ -37,7 +37,7 @@ type expr struct {
 }
 
 func fieldExpr(name string, pos int) *expr {
-	return &expr{op: xField, tok: syntax.Token{syntax.Word, name, pos}}
+	return &expr{op: xField, tok: syntax.Token{Kind: syntax.Word, Text: name, Pos: pos}}
 }
 
 // precedence follows Go, so that flags & 4 != 0 needs no brackets.

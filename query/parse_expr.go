@@ -56,7 +56,7 @@ func (p *parser) operation(precedence int, expected string) (*expr, error) {
 			return nil, syntax.BadAt(t.Pos, "more than %d operations", operandsMax)
 		}
 		if t.Kind == syntax.Value {
-			p.toks[p.at] = syntax.Token{syntax.Value, t.Text[1:], t.Pos + 1}
+			p.toks[p.at] = syntax.Token{Kind: syntax.Value, Text: t.Text[1:], Pos: t.Pos + 1}
 		} else {
 			p.next()
 		}
