@@ -11,6 +11,15 @@ import (
 // A venue that reports a trade to both parties also reports its bust or correction to both. All four records have one
 // ID, so the side and the account tell which report an amendment refers to.
 
+// mayReportBothParties is false where a record is a whole trade by its form.
+func (q *Query) mayReportBothParties() bool {
+	r := q.resolver()
+	isWhole := r.Parties() != roles.Parties{} || len(r.OrderFields()) > 1 || hasField(q.s, "venue_seq")
+	hasSide := q.hasRole(roles.Side) || q.role(roles.Quantity).Kind.Signed()
+	return q.hasRole(roles.Trade) && q.hasRole(roles.Price) && q.hasRole(roles.Quantity) && hasSide && !isWhole &&
+		!q.holdsExecutions()
+}
+
 // bindParties makes the search read what tells the parties apart. It returns the function that divides the records of
 // an ID between the parties, or else leaves them together.
 func (a *amender) bindParties() func([]tradeRecord) [][]tradeRecord {

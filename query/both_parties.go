@@ -47,15 +47,6 @@ func (q *Query) OncePerTrade(ctx context.Context) (once *Query, pairs int, err e
 	return q.withoutSellers(ctx, q.by)
 }
 
-// mayReportBothParties is false where a record is a whole trade by its form.
-func (q *Query) mayReportBothParties() bool {
-	r := q.resolver()
-	isWhole := r.Parties() != roles.Parties{} || len(r.OrderFields()) > 1 || hasField(q.s, "venue_seq")
-	hasSide := q.hasRole(roles.Side) || q.role(roles.Quantity).Kind.Signed()
-	return q.hasRole(roles.Trade) && q.hasRole(roles.Price) && q.hasRole(roles.Quantity) && hasSide && !isWhole &&
-		!q.holdsExecutions()
-}
-
 // amendedTrades is amended for a query that adds up trades in the groups of some keys.
 func (q *Query) amendedTrades(ctx context.Context, o *AmendmentOptions, fields, keys []string) (*Query, int, error) {
 	mayHavePairs := cmp.Or(o, q.pending, new(AmendmentOptions)).Mode != IgnoreAmendments && q.mayReportBothParties()
