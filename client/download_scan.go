@@ -72,7 +72,7 @@ func (f *localFilter) bind(ctx context.Context) (err error) {
 		needed, err = f.outdated(ctx)
 	}
 	if err == nil && needed {
-		f.filter, f.outdated, err = f.Condition.BindNoting(ctx, f.source.d.schema, f.source.Dictionary, f.onUnknown)
+		f.filter, f.outdated, err = f.BindNoting(ctx, f.source.d.schema, f.source.Dictionary, f.onUnknown)
 	}
 	return err
 }

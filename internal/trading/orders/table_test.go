@@ -146,9 +146,10 @@ func TestOpenOrdersAgainstModel(t *testing.T) {
 				e.Kind = []shapes.Kind{shapes.Execute, shapes.Reduce, shapes.Cancel}[rng.IntN(3)]
 				o := model[id]
 				e.Qty = min(e.Qty, o.left)
-				if e.Kind == shapes.Cancel {
+				switch e.Kind {
+				case shapes.Cancel:
 					e.Qty = o.left
-				} else if e.Kind == shapes.Execute {
+				case shapes.Execute:
 					o.filled += e.Qty
 				}
 				o.left -= e.Qty
