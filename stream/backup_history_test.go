@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/testkit/sim"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -97,6 +98,36 @@ func TestBackupKeepsTheEarlierHistory(t *testing.T) {
 			}
 		}
 	}
+}
+
+// A stream that is restored from a bucket's tail can have the backup's records in segments with other borders.
+func TestBackupKeepsSegmentsWithOtherBorders(t *testing.T) {
+	t.Parallel()
+	d, s := onSim(t, Commit, 8)
+	put(t, s, 6)
+	twin := d.Kill()
+	noError(t, s.Seal())
+	put(t, s, 2, 2, 2, 2, 2, 2, 2)
+	must[BackupReport](t)(backupOn(t.Context(), d.FS(), "/s", "/other", BackupOptions{}))
+	noError(t, s.Close())
+	s = must[*Stream](t)(OpenOn(twin.FS(), "/s", OpenOptions{}))
+	put(t, s, 2, 2, 2, 2, 2, 2, 2)
+	must[BackupReport](t)(backupOn(t.Context(), twin.FS(), "/s", "/copy", BackupOptions{}))
+	for _, first := range []uint64{0, 8, 16} {
+		noError(t, twin.FS().Remove(filepath.Join("/copy", segment.Name(first))))
+	}
+	for _, first := range []uint64{0, 6, 14} {
+		image := must[[]byte](t)(streamdir.Read(d.FS(), filepath.Join("/other", segment.Name(first)), streamdir.SmallMax))
+		noError(t, streamdir.Replace(twin.FS(), "/copy", segment.Name(first), disk.Content(image)))
+	}
+	for range 8 {
+		must[BackupReport](t)(backupOn(t.Context(), twin.FS(), "/s", "/copy", BackupOptions{}))
+		if !bytes.Equal(recordsIn(t, twin.FS(), "/copy"), recordsIn(t, twin.FS(), "/s")) {
+			t.Fatalf("with %d records, the backup differs from the stream", s.Cursors().Appended)
+		}
+		put(t, s, 2)
+	}
+	noError(t, s.Close())
 }
 
 // A rollback begins no lineage. Only the records show it, or the schema that they have.

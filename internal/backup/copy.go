@@ -214,7 +214,7 @@ func (b *backup) openCopied(name string, copied metafile.Stream) (*segment.File,
 func (b *backup) segments(n *snapshot) (journal.Ranges, error) {
 	b.report.EndSeq = n.End
 	var now []journal.Range // what the copy has as the stream has it
-	for p, err := range n.Parts(max(n.First, n.Horizon), n.End) {
+	for p, err := range b.partsToBring(n) {
 		if err == nil {
 			err = b.ctx.Err()
 		}

@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"math"
 	"path/filepath"
@@ -190,6 +191,51 @@ func sameRecords(f *segment.File, p SourcePart) (bool, error) {
 		}
 	}
 	return true, nil
+}
+
+// partsToBring yields the parts of the stream, cut where a segment of the copy reaches into one. After a restore from a
+// bucket's tail, the two can have the same records within other borders. Replacing the copy's segments would take
+// several steps, between which the copy could not be opened.
+func (b *backup) partsToBring(n *snapshot) iter.Seq2[SourcePart, error] {
+	return func(yield func(SourcePart, error) bool) {
+		for p, err := range n.Parts(max(n.First, n.Horizon), n.End) {
+			borders := b.bordersIn(n, p)
+			if err != nil || len(borders) == 0 {
+				if !yield(p, err) {
+					return
+				}
+				continue
+			}
+			from := p.First
+			for _, to := range append(borders, p.End) {
+				for piece, err := range n.Parts(from, to) {
+					if !yield(piece, err) {
+						return
+					}
+				}
+				from = to
+			}
+		}
+	}
+}
+
+// bordersIn returns, in order, where those segments of the copy begin or end that lie partly in p and partly outside.
+func (b *backup) bordersIn(n *snapshot, p SourcePart) (borders []uint64) {
+	if p.isWholeFile() && b.there(p.File.Header()) { // as nearly all are, which saves a search for each
+		return nil
+	}
+	isInside := func(seq uint64) bool { return p.First < seq && seq < p.End }
+	for _, f := range b.have {
+		switch h := f.Header(); {
+		case h.End() > b.again:
+		case h.First < p.First && isInside(h.End()) && !n.lostIn(h):
+			borders = append(borders, h.End())
+		case isInside(h.First) && p.End < h.End() && !n.lostIn(h):
+			borders = append(borders, h.First)
+		}
+	}
+	slices.Sort(borders)
+	return slices.Compact(borders)
 }
 
 // better returns a segment of the copy that shares numbers with a part of the stream, and
