@@ -104,24 +104,29 @@ func TestBackupKeepsTheEarlierHistory(t *testing.T) {
 func TestBackupKeepsSegmentsWithOtherBorders(t *testing.T) {
 	t.Parallel()
 	d, s := onSim(t, Commit, 8)
-	put(t, s, 6)
+	put(t, s, 2)
 	twin := d.Kill()
+	noError(t, s.Seal())
+	put(t, s, 4)
 	noError(t, s.Seal())
 	put(t, s, 2, 2, 2, 2, 2, 2, 2)
 	must[BackupReport](t)(backupOn(t.Context(), d.FS(), "/s", "/other", BackupOptions{}))
 	noError(t, s.Close())
 	s = must[*Stream](t)(OpenOn(twin.FS(), "/s", OpenOptions{}))
-	put(t, s, 2, 2, 2, 2, 2, 2, 2)
+	put(t, s, 4, 2, 2, 2, 2, 2, 2, 2)
 	must[BackupReport](t)(backupOn(t.Context(), twin.FS(), "/s", "/copy", BackupOptions{}))
 	for _, first := range []uint64{0, 8, 16} {
 		noError(t, twin.FS().Remove(filepath.Join("/copy", segment.Name(first))))
 	}
-	for _, first := range []uint64{0, 6, 14} {
+	for _, first := range []uint64{0, 2, 6, 14} {
 		image := must[[]byte](t)(streamdir.Read(d.FS(), filepath.Join("/other", segment.Name(first)), streamdir.SmallMax))
 		noError(t, streamdir.Replace(twin.FS(), "/copy", segment.Name(first), disk.Content(image)))
 	}
-	for range 8 {
-		must[BackupReport](t)(backupOn(t.Context(), twin.FS(), "/s", "/copy", BackupOptions{}))
+	for round := range 8 {
+		report := must[BackupReport](t)(backupOn(t.Context(), twin.FS(), "/s", "/copy", BackupOptions{}))
+		if round == 0 && report.Copied > 0 {
+			t.Errorf("the backup had all records, and got %d segments", report.Copied)
+		}
 		if !bytes.Equal(recordsIn(t, twin.FS(), "/copy"), recordsIn(t, twin.FS(), "/s")) {
 			t.Fatalf("with %d records, the backup differs from the stream", s.Cursors().Appended)
 		}

@@ -219,21 +219,24 @@ func (b *backup) partsToBring(n *snapshot) iter.Seq2[SourcePart, error] {
 	}
 }
 
-// bordersIn returns, in order, where those segments of the copy begin or end that lie partly in p and partly outside.
+// bordersIn returns, in order, where the copy's segments begin or end within p, if one of them lies partly outside p.
 func (b *backup) bordersIn(n *snapshot, p SourcePart) (borders []uint64) {
 	if p.isWholeFile() && b.there(p.File.Header()) { // as nearly all are, which saves a search for each
 		return nil
 	}
-	isInside := func(seq uint64) bool { return p.First < seq && seq < p.End }
+	reachesOut := false
 	for _, f := range b.have {
-		switch h := f.Header(); {
-		case h.End() > b.again:
-		case h.First < p.First && isInside(h.End()) && !n.lostIn(h):
-			borders = append(borders, h.End())
-		case isInside(h.First) && p.End < h.End() && !n.lostIn(h):
-			borders = append(borders, h.First)
+		h := f.Header()
+		if h.End() <= p.First || p.End <= h.First || h.End() > b.again || n.lostIn(h) {
+			continue
 		}
+		reachesOut = reachesOut || h.First < p.First || p.End < h.End()
+		borders = append(borders, h.First, h.End())
 	}
+	if !reachesOut {
+		return nil
+	}
+	borders = slices.DeleteFunc(borders, func(seq uint64) bool { return seq <= p.First || p.End <= seq })
 	slices.Sort(borders)
 	return slices.Compact(borders)
 }
