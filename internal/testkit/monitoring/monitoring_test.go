@@ -59,7 +59,9 @@ func (s *site) checkPanels() {
 			continue
 		}
 		for _, target := range panel.Targets {
-			s.awaitData(target.Expr)
+			if !strings.Contains(target.Expr, "backup_timestamp") { // a stream that has no backup has no such series
+				s.awaitData(target.Expr)
+			}
 		}
 		if panel.Title == "Records" {
 			s.awaitValue(panel.Targets[0].Expr, 9)
