@@ -18,6 +18,33 @@ const (
 	timeFull = len("2026-10-12T09:30:00") // its fraction does
 )
 
+// isPlain reports whether s is printable ASCII, of which each byte takes one cell of a terminal.
+func isPlain(s string) bool {
+	for i := range len(s) {
+		if s[i] < ' ' || s[i] > '~' {
+			return false
+		}
+	}
+	return true
+}
+
+// widthOf returns how many cells of a terminal s takes.
+func widthOf(s string) int {
+	if isPlain(s) {
+		return len(s)
+	}
+	return text.StringWidth(s)
+}
+
+// mayExceed reports whether s can be wider than a limit. It is much faster than widthOf, which has to find the
+// characters that combine.
+func mayExceed(s string, limit int) bool {
+	for _, r := range s {
+		limit -= text.RuneWidth(r)
+	}
+	return limit < 0
+}
+
 // Wrap wraps between words, and within one that is wider than the column.
 func Wrap(s string, width int) string {
 	var lines []string
@@ -26,7 +53,7 @@ func Wrap(s string, width int) string {
 		switch {
 		case i == 0:
 			line = word
-		case text.StringWidth(line)+1+text.StringWidth(word) <= width:
+		case widthOf(line)+1+widthOf(word) <= width:
 			line += " " + word
 		default:
 			lines, line = append(lines, line), word
@@ -57,9 +84,13 @@ func (t *tableWriter) fit() (limits []int, ok bool) {
 	limits = make([]int, len(t.columns))
 	sum := len(gap) * (len(t.columns) - 1)
 	for i, c := range t.columns {
-		limits[i] = max(text.StringWidth(c.Name), t.widths[i])
+		limits[i] = max(widthOf(c.Name), t.widths[i])
 		for _, row := range t.rows {
-			limits[i] = max(limits[i], text.StringWidth(row[i]))
+			if t.plain[i] {
+				limits[i] = max(limits[i], len(row[i]))
+			} else if mayExceed(row[i], limits[i]) {
+				limits[i] = max(limits[i], widthOf(row[i]))
+			}
 		}
 		sum += limits[i]
 	}
@@ -76,7 +107,7 @@ func (t *tableWriter) shrink(limits []int, sum, timeLeast int) int {
 	for t.o.Width > 0 && sum > t.o.Width {
 		widest, give := -1, 0
 		for i, c := range t.columns {
-			n := limits[i] - text.StringWidth(c.Name)
+			n := limits[i] - widthOf(c.Name)
 			switch c.Kind {
 			case listing.Text:
 				n = min(n, limits[i]-textMin, 1)

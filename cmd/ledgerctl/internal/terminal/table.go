@@ -3,10 +3,10 @@ package terminal
 import (
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 
-	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/jedib0t/go-pretty/v6/text"
 
 	"example.com/ledger/internal/text/listing"
@@ -27,7 +27,9 @@ type tableWriter struct {
 	widths  []int      // of the columns, of what has been written
 	begun   bool       // something has been written
 	blocks  bool
+	buffer  []byte // for the text of a page
 
+	plain     []bool              // whether a column has had only printable ASCII, so that a length is a width
 	names     []map[string]string // of each column's codes
 	fractions []int               // the widest that each column has had
 	decimals  []int               // the most that a number of each column has needed
@@ -39,9 +41,10 @@ func newTable(w io.Writer, columns []listing.Column, o Options) *tableWriter {
 	}
 	t := &tableWriter{w: w, columns: columns, o: o, widths: make([]int, len(columns)),
 		names: make([]map[string]string, len(columns)), fractions: make([]int, len(columns)),
-		decimals: make([]int, len(columns))}
-	if o.Names != nil && !o.Raw {
-		for i, c := range columns {
+		decimals: make([]int, len(columns)), plain: make([]bool, len(columns))}
+	for i, c := range columns {
+		t.plain[i] = isPlain(c.Name)
+		if o.Names != nil && !o.Raw {
 			t.names[i] = o.Names(c.Name)
 		}
 	}
@@ -49,18 +52,38 @@ func newTable(w io.Writer, columns []listing.Column, o Options) *tableWriter {
 }
 
 func (t *tableWriter) Write(r *listing.Row) error {
-	row := make([]string, len(t.columns))
+	row := t.addRow()
+	rest := string(r.Buf) // one allocation for all cells
+	allPlain := isPlain(rest)
 	for i := range row {
-		row[i] = named(Printable(string(r.Cell(i))), t.codeNames(i))
-		if t.columns[i].Name == "ref" && !t.o.Raw {
-			row[i] = totalsInWords(row[i])
+		size := len(r.Cell(i))
+		cell := rest[:size]
+		rest = rest[size+len(","):]
+		if !allPlain && !isPlain(cell) {
+			cell, t.plain[i] = Printable(cell), false
 		}
+		if name, ok := t.codeNames(i)[cell]; ok {
+			cell, t.plain[i] = name, t.plain[i] && isPlain(name)
+		}
+		if t.columns[i].Name == "ref" && !t.o.Raw {
+			cell = totalsInWords(cell)
+		}
+		row[i] = cell
 	}
-	t.rows = append(t.rows, row)
 	if len(t.rows) < pageRows {
 		return nil
 	}
 	return t.Flush()
+}
+
+// addRow returns the cells of a further row, in the memory of an earlier page if there was one.
+func (t *tableWriter) addRow() []string {
+	last := len(t.rows)
+	t.rows = slices.Grow(t.rows, 1)[:last+1]
+	if t.rows[last] == nil {
+		t.rows[last] = make([]string, len(t.columns))
+	}
+	return t.rows[last]
 }
 
 func (t *tableWriter) Flush() error {
@@ -90,85 +113,14 @@ func (t *tableWriter) page() error {
 	if !t.begun {
 		t.blocks = !ok && len(t.rows) > 0
 	}
-	var err error
 	if t.blocks {
-		err = t.writeBlocks()
+		t.buffer = t.appendBlocks(t.buffer[:0])
 	} else {
-		err = t.writePage(limits)
+		t.buffer = t.appendPage(t.buffer[:0], limits)
 	}
+	_, err := t.w.Write(t.buffer)
 	t.begun = true
 	t.rows = t.rows[:0]
-	return err
-}
-
-// writePage writes the rows, the first time below a header.
-func (t *tableWriter) writePage(limits []int) error {
-	p := table.NewWriter()
-	p.SetStyle(t.style())
-	p.SuppressTrailingSpaces()
-	configs := make([]table.ColumnConfig, len(t.columns))
-	header := make(table.Row, len(t.columns))
-	for i, c := range t.columns {
-		header[i] = c.Name
-		align, wrap := text.AlignLeft, Wrap
-		if c.Kind == listing.Time {
-			wrap = wrapTime
-		}
-		if (c.Kind == listing.Number || c.Kind == listing.Exact) && t.names[i] == nil {
-			align = text.AlignRight
-		}
-		configs[i] = table.ColumnConfig{
-			Number: i + 1, Align: align, AlignHeader: align,
-			WidthMin: limits[i], WidthMax: limits[i], WidthMaxEnforcer: wrap,
-		}
-	}
-	p.SetColumnConfigs(configs)
-	if !t.begun {
-		p.AppendHeader(header)
-	}
-	for _, row := range t.rows {
-		cells := make(table.Row, len(row))
-		for i, cell := range row {
-			cells[i] = cell
-		}
-		p.AppendRow(cells)
-	}
-	_, err := io.WriteString(t.w, p.Render()+"\n")
-	return err
-}
-
-func (t *tableWriter) style() table.Style {
-	s := table.StyleDefault
-	s.Options = table.OptionsNoBordersAndSeparators
-	s.Box.PaddingLeft, s.Box.PaddingRight = "", gap
-	s.Format.Header = text.FormatDefault
-	s.Color = table.ColorOptions{}
-	if t.o.Color {
-		s.Color.Header = text.Colors{text.Bold}
-	}
-	return s
-}
-
-// writeBlocks writes each row as lines of a name and a value.
-func (t *tableWriter) writeBlocks() error {
-	names := 0
-	for _, c := range t.columns {
-		names = max(names, text.StringWidth(c.Name))
-	}
-	var b strings.Builder
-	for i, row := range t.rows {
-		if i > 0 || t.begun {
-			b.WriteByte('\n')
-		}
-		for j, c := range t.columns {
-			name := text.Pad(c.Name, names, ' ')
-			if t.o.Color {
-				name = text.Bold.Sprint(name)
-			}
-			b.WriteString(strings.TrimRight(name+gap+row[j], " ") + "\n")
-		}
-	}
-	_, err := io.WriteString(t.w, b.String())
 	return err
 }
 

@@ -40,14 +40,6 @@ func (t *tableWriter) makeRoomForDecimals() {
 	}
 }
 
-// named replaces a code by its name. Any other cell stays as it is.
-func named(cell string, names map[string]string) string {
-	if name, ok := names[cell]; ok {
-		return name
-	}
-	return cell
-}
-
 // dropZeros removes needless zeros from the ends of the numbers at hand. A computed number, such as an average, keeps
 // only its own digits. A stored one keeps as many as its column needs, so a rate of 1.08500 stays so beside 1.08513.
 func (t *tableWriter) dropZeros() {
@@ -76,12 +68,10 @@ func neededDecimals(number string) int {
 
 // withoutZeros removes the final zeros of a number, except among its first keep decimals.
 func withoutZeros(number string, keep int) string {
-	whole, fraction, _ := strings.Cut(number, ".")
-	keep = max(keep, neededDecimals(number))
-	if len(fraction) <= keep {
-		return number
+	for decimals := fractionWidth(number) - 1; decimals > keep && number[len(number)-1] == '0'; decimals-- {
+		number = number[:len(number)-1]
 	}
-	return whole + "." + fraction[:keep]
+	return number
 }
 
 // alignDecimals pads the numbers of the rows at hand, so that those of a column have their points one below the
@@ -94,8 +84,13 @@ func (t *tableWriter) alignDecimals() {
 		for _, row := range t.rows {
 			t.fractions[i] = max(t.fractions[i], fractionWidth(row[i]))
 		}
+		if t.fractions[i] == 0 {
+			continue
+		}
 		for _, row := range t.rows {
-			row[i] += strings.Repeat(" ", t.fractions[i]-fractionWidth(row[i]))
+			if missing := t.fractions[i] - fractionWidth(row[i]); missing > 0 {
+				row[i] += strings.Repeat(" ", missing)
+			}
 		}
 	}
 }
