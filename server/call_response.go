@@ -101,9 +101,20 @@ func (r *response) flush() error {
 		return err
 	}
 	if r.endPage(); r.flow.exhausted() {
-		r.items = nil
+		r.giveUpBuffer()
 	}
 	return r.awaitCredit()
+}
+
+// pageBuffers has the buffers of responses that wait. A long scan would otherwise grow a new one for most pages.
+var pageBuffers sync.Pool
+
+// giveUpBuffer is called when all items have been sent.
+func (r *response) giveUpBuffer() {
+	if cap(r.items) >= resultBytes {
+		pageBuffers.Put(new(r.items[:0]))
+	}
+	r.items = nil
 }
 
 // finish adds the operation's outcome and returns the last frame.
@@ -192,11 +203,16 @@ func (r *response) checkpoint(large bool) error {
 		return err
 	}
 	if len(r.pages) == pagesMax {
-		r.items = nil
+		r.giveUpBuffer()
 	}
 	select {
 	case r.pages <- struct{}{}:
 		r.paging = r.pages
+		if r.items == nil {
+			if buffer, ok := pageBuffers.Get().(*[]byte); ok {
+				r.items = *buffer
+			}
+		}
 		return nil
 	case <-r.ctx.Done():
 		return context.Cause(r.ctx)
