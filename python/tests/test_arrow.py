@@ -46,6 +46,30 @@ class ArrowTest(ServerTest):
         got = s.read().to_arrow().select(["partition", "sym"]).to_pylist()
         self.assertEqual(got, [{"partition": r["partition"], "sym": f"S{i}"} for i, r in enumerate(s.read())])
 
+    def test_many_pieces(self) -> None:
+        s = self.create("sym:u16 id:char8 note:char64", "--durability=os")
+        ids = [str(i) if i % 7 else None for i in range(40_000)]
+        ids[20_000] = "\xe9"
+        for first in range(0, len(ids), 1000):
+            s.append((i, f"S{i // 100}", ids[i], "x" * (i % 65)) for i in range(first, first + 1000))
+        got = s.read().to_arrow()
+        got.validate(full=True)
+        self.assertEqual(got["id"].to_pylist(), ids)
+        served = self.servers[0].get(f"/api/v1/streams/{s.name}/records?format=arrow")
+        self.assertTrue(got.equals(pyarrow.ipc.open_stream(served).read_all()))
+        result = s.query(select="count() as n", by="id,sym,note")
+        self.assertEqual(result.to_arrow().to_pylist(), list(result))
+        self.assertEqual(len(result), len(ids))
+
+    def test_cells_of_any_length(self) -> None:
+        s, symbols = self.create("sym:u8"), []
+        for size in (1, 127, 128, 256):
+            symbols.append("\xe9" * (size // 2) + "x" * (size % 2))
+            s.append([(1, symbols[-1])])
+            result = s.query(select="count() as n", by="sym")
+            self.assertEqual(sorted(result.to_arrow()["sym"].to_pylist()), sorted(symbols))
+            self.assertEqual(sorted(result.rows), sorted((symbol, 1) for symbol in symbols))
+
     def test_query(self) -> None:
         s = self.create("sym:u8 px:i64:2 qty:u64")
         s.append([(1, "A", "92233720368547758.07", 2**64 - 1), (2, "B", 0, 1)])

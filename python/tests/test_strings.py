@@ -44,6 +44,28 @@ class StringsTest(ServerTest):
                     write([(5, "carol"), (6, "bob")])
                     self.assertEqual(self.symbols(stream), ["alice", "carol", "bob", "carol", "bob"])
 
+    def test_kept_dictionary_follows_the_stream(self) -> None:
+        server, client = self.servers[0], self.connect()
+        for stops in (True, False):
+            name = self.create("sym:u16", "--capacity=64").name
+            stream = client.stream(name)
+            stream.append([(1, "alice")])
+            self.copy_as_restored(server.dir / name, self.home / name)
+            stream.append([(2, "bob")])
+            self.assertEqual(self.symbols(stream), ["alice", "bob"])
+            self.assertIs(stream.read(last=0)._scan.dictionary, client.stream(name).read(last=0)._scan.dictionary)
+            if stops:
+                server.kill()
+            shutil.move(server.dir / name, self.home / f"{name}.old")
+            shutil.move(self.home / name, server.dir / name)
+            if stops:
+                server.start()
+            self.ctl("append", self.url(name), "--learn=sym", stdin="ts,sym\n3ns,carol\n")
+            self.assertEqual(self.symbols(stream), ["alice", "carol"])
+        self.ctl("rm", self.url(name), "--yes")
+        client.create(name, "sym:u16").append([(1, "dave"), (2, "erin")])
+        self.assertEqual(self.symbols(client.stream(name)), ["dave", "erin"])
+
     @unittest.skipUnless(HAS_FRAMES, "needs pyarrow")
     def test_no_string_through_a_table(self) -> None:
         client = self.connect()

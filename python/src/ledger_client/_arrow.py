@@ -3,19 +3,16 @@
 import importlib
 from collections.abc import Mapping, Sequence
 from decimal import Decimal
-from typing import Any, Literal
+from typing import Any
 
 from . import _notes
 from ._dictionary import Dictionary, listed
-from ._ids import from_id
 from ._meanings import Codes
-from ._scan import Step
 from ._schema import Field, Schema
 from ._target import Target
 from ._time import NANOSECONDS, epoch_ns
 
 _DIGITS = {"i8": 3, "u8": 3, "i16": 5, "u16": 5, "i32": 10, "u32": 10, "i64": 19, "u64": 20}
-_UNSIGNED: dict[int, Literal["B", "H", "I", "Q"]] = {1: "B", 2: "H", 4: "I", 8: "Q"}
 
 
 def load() -> Any:
@@ -39,22 +36,20 @@ def field_type(field: Field, unit: str) -> Any:
     return integer_type(field)
 
 
-def records_table(target: Target, steps: list[Step], dictionary: Dictionary, nulls: dict[str, int], raw: bool) -> Any:
+def records_table(target: Target, stored: Any, dictionary: Dictionary, nulls: dict[str, int], raw: bool) -> Any:
+    """Converts the result of stored_table."""
     pa, schema = load(), target.schema
-    rows = memoryview(b"".join(step.rows for step in steps))
     declared = target.meanings.declared_nulls()
     fields, arrays = [], []
     if target.parts:
         fields.append(pa.field("partition", pa.uint16(), nullable=False))
-        arrays.append(pa.array([p for step in steps for p in step.partitions], pa.uint16()))
-    for field, offset in zip(schema.columns, schema.offsets, strict=True):
+        arrays.append(stored["partition"])
+    for field in schema.columns:
         if field.is_id:
             fields.append(pa.field(field.name, pa.string()))
-            arrays.append(_ids(rows, field, offset, schema.record.size))
+            arrays.append(stored[field.name])
             continue
-        data = rows.cast(_UNSIGNED[field.size])[offset // field.size :: schema.record.size // field.size].tobytes()
-        array = pa.Array.from_buffers(integer_type(field), len(data) // field.size, [None, pa.py_buffer(data)])
-        array = with_nulls(array, nulls.get(field.name))
+        array = with_nulls(stored[field.name].chunk(0), nulls.get(field.name))
         if not raw:
             array = with_nulls(array, declared.get(field.name))  # also if the caller has named another
             warn_of_missing_times(target.name, array, field)
@@ -65,9 +60,10 @@ def records_table(target: Target, steps: list[Step], dictionary: Dictionary, nul
     return pa.Table.from_arrays(arrays, schema=pa.schema(fields, metadata))
 
 
-def _ids(rows: memoryview, field: Field, offset: int, width: int) -> Any:
-    texts = [from_id(rows[at : at + field.size].tobytes(), field) for at in range(offset, len(rows), width)]
-    return load().array(texts, load().string())
+def counting(count: int, step: int, kind: Any) -> Any:
+    """Returns an array of the first multiples of step, from 0 on."""
+    pa = load()
+    return pa.compute.cumulative_sum(pa.repeat(pa.scalar(step, kind), count), start=pa.scalar(-step, kind))
 
 
 def with_nulls(stored: Any, null: int | str | None) -> Any:
@@ -75,6 +71,8 @@ def with_nulls(stored: Any, null: int | str | None) -> Any:
         return stored
     pa = load()
     is_null = pa.compute.equal(stored, pa.scalar(null, stored.type))
+    if not pa.compute.any(is_null).as_py():
+        return stored
     return pa.compute.if_else(is_null, pa.scalar(None, stored.type), stored)
 
 
@@ -128,10 +126,10 @@ def narrowed(whole: Any) -> Any:
         return whole
 
 
-def declared_column(head: dict[str, Any], cells: Sequence[str], schema: Schema) -> Any:
+def declared_column(head: dict[str, Any], cells: Any, schema: Schema) -> Any:
     """Converts the numbers or times of a query to the Type of docs/spec/wire.md, or raises ArrowInvalid."""
     pa, name = load(), head["Name"]
-    texts = pa.array([cell or None for cell in cells], pa.string())
+    texts = with_nulls(cells, "")
     if head["Type"] in NANOSECONDS:
         return with_nulls(texts, "0").cast(pa.timestamp(head["Type"], "UTC"))  # a field is 0 where it has no time
     kind, scale = head["Type"].split(":")

@@ -4,7 +4,7 @@ import itertools
 import json
 import math
 import struct
-from collections.abc import Generator, Iterator
+from collections.abc import Callable, Generator, Iterator
 from enum import IntEnum
 from typing import Any
 
@@ -51,9 +51,12 @@ def _allowing_unknown(call: dict[str, Any]) -> dict[str, Any]:
     return call
 
 
-def _cut(pending: bytearray) -> Iterator[tuple[int, bytes]]:
+def _cut(pending: bytearray, take_rows: Callable[[bytearray], None] | None = None) -> Iterator[tuple[int, bytes]]:
     """Takes the complete items out of a buffer."""
     while len(pending) >= 5 and len(pending) >= (end := 5 + int.from_bytes(pending[1:5], "little")):
+        if take_rows and pending[0] == Item.ROW:
+            take_rows(pending)
+            continue
         kind, content = pending[0], bytes(memoryview(pending)[5:end])
         del pending[:end]
         yield kind, content
@@ -66,8 +69,13 @@ def _joined(waiting: Iterator[tuple[int, bytes]]) -> Iterator[tuple[int, bytes]]
             yield kind, content
 
 
-def items(c: Connection, call: dict[str, Any]) -> Generator[tuple[int, bytes], None, None]:
-    """Yields the kind and the content of each item. A failure item is raised."""
+def items(
+    c: Connection, call: dict[str, Any], take_rows: Callable[[bytearray], None] | None = None
+) -> Generator[tuple[int, bytes], None, None]:
+    """Yields the kind and the content of each item. A failure item is raised.
+
+    take_rows removes the rows of a query from the start of a buffer, so that they need not be yielded one by one.
+    """
     text = to_json(_allowing_unknown(call))
     request = c.start(Type.CALL, struct.pack("<I", len(text)) + text)
     pending, used, last = bytearray(), 0, False
@@ -87,7 +95,7 @@ def items(c: Connection, call: dict[str, Any]) -> Generator[tuple[int, bytes], N
                 used = 0
             if follows and not last and len(pending) < CREDIT and c.has_result(request):
                 continue  # a reader that is behind gets all that has arrived in one step
-            for kind, content in _joined(_cut(pending)) if follows else _cut(pending):
+            for kind, content in _joined(_cut(pending)) if follows else _cut(pending, take_rows):
                 if kind == Item.FAILURE:
                     raise from_failure(json.loads(content), call["op"])
                 yield kind, content

@@ -29,9 +29,11 @@ class ConfirmedCodes:
         for at, column in enumerate(zip(*rows, strict=True)):
             if StringCode not in map(type, column):
                 continue
-            guesses = [(i, value) for i, value in enumerate(column) if isinstance(value, StringCode)]
-            codes = self._confirm(c, at, [value.text for _, value in guesses], deadline)
-            found += ((i, at, StringCode.of(v.text, codes[v.text])) for i, v in guesses if codes[v.text] != v)
+            objects = dict(zip(map(id, column), column, strict=True)).values()  # two strings may have one guess
+            guesses = [value for value in objects if isinstance(value, StringCode)]
+            codes = self._confirm(c, at, [guess.text for guess in guesses], deadline)
+            if wrong := {id(v): StringCode.of(v.text, codes[v.text]) for v in guesses if codes[v.text] != v}:
+                found += ((i, at, wrong[id(value)]) for i, value in enumerate(column) if id(value) in wrong)
         return found
 
     def _confirm(self, c: Connection, at: int, texts: list[str], deadline: float) -> dict[str, int]:

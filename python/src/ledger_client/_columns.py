@@ -12,6 +12,7 @@ from ._meanings import Codes
 from ._portable import nanos_name, portable_column, portable_table, time_in_microseconds
 from ._schema import Field
 from ._target import Target
+from ._transpose import stored_table
 from ._values import to_decimal
 
 PARTITION = Field("partition", "u16")
@@ -61,7 +62,7 @@ class Columns:
         self._declared = target.meanings.declared_nulls()
         nulls = self._declared | nulls
         self.unit, self._stream, self._nulls = target.schema.unit, target.name, nulls
-        empty = _arrow.records_table(target, [], dictionary, nulls, raw=False)
+        empty = _arrow.records_table(target, stored_table(target, []), dictionary, nulls, raw=False)
         portable = portable_table(_arrow.with_names(empty, self.named)).schema
         # Polars adds up an int32 column in 32 bits, and wraps without an error.
         narrow = {f.name for f in portable if f.type == pyarrow.int32() and f.name in target.schema.names}

@@ -203,12 +203,12 @@ class Connection:
             raise self._fail(ProtocolError(f"{self.address} does not speak the wire protocol; check the port"))
         if len(self._buffer) < HEADER.size + length:
             return False
-        body = bytes(memoryview(self._buffer)[HEADER.size : HEADER.size + length])
-        del self._buffer[: HEADER.size + length]
-        if kind in CHECKSUMMED:
-            crc, body = body[:4], body[4:]
-            if crc != checksum(header, body):
-                raise self._fail(ConnectionLostError(f"{self.address}: a frame has a wrong checksum"))
+        end = HEADER.size + length
+        start = min(HEADER.size + 4, end) if kind in CHECKSUMMED else HEADER.size
+        crc, body = self._buffer[HEADER.size : start], bytes(memoryview(self._buffer)[start:end])
+        del self._buffer[:end]
+        if kind in CHECKSUMMED and crc != checksum(header, body):
+            raise self._fail(ConnectionLostError(f"{self.address}: a frame has a wrong checksum"))
         if kind == Type.PING:
             self.send(Type.PONG, 0, b"")
         elif kind == Type.GRANT:

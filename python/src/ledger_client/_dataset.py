@@ -16,7 +16,6 @@ import pyarrow.dataset
 import pyarrow.fs
 
 from ._columns import PARTITION, Columns
-from ._dictionary import Dictionary
 from ._engines import check_duckdb_filter, check_polars_filter, until_exit
 from ._errors import LedgerError, UnsupportedError
 from ._pruning import Ranges, mentioned
@@ -42,7 +41,7 @@ class Source:
     ) -> None:
         if target.parts and "partition" in target.schema.names:
             target.require_single("reading a field named partition")
-        self.name, self._nodes, self._target, self._dictionary = target.name, nodes, target, Dictionary()
+        self.name, self._nodes, self._target = target.name, nodes, target
         self._partial = partial
         self.options = options  # of each scan request
         self.columns = Columns(target, (first or self.now()).dictionary, nulls, engine)
@@ -51,9 +50,7 @@ class Source:
         self.failure: LedgerError | None = None  # the last one, of which an engine passes on only the text
 
     def now(self) -> Snapshot:
-        snapshot = Snapshot(self._nodes, self._target, self._dictionary, partial=self._partial)
-        self._dictionary = snapshot.dictionary  # so that an unchanged one is not sent again
-        return snapshot
+        return Snapshot(self._nodes, self._target, partial=self._partial)
 
 
 def open_dataset(

@@ -6,9 +6,11 @@ from typing import Any
 from . import _call
 from ._connection import Connection
 from ._errors import ProtocolError
+from ._session import Nodes
 from ._target import Target
 
 SPELLING = re.compile(r"0|\(code -?[0-9]+\)|\(string .+\)")  # what listed returns for other than a plain string
+_KEPT_MAX = 256  # dictionaries of one client
 
 
 class StringCode(int):
@@ -51,14 +53,24 @@ def listed(texts: list[str], code: int) -> str:
     return f"(string {text})" if SPELLING.fullmatch(text) else text
 
 
-def fetch(c: Connection, target: Target, known: Dictionary, max_staleness: float | None, deadline: float) -> Dictionary:
-    """Returns the node's dictionary, which is known itself if nothing has changed."""
+def fetch(
+    nodes: Nodes, c: Connection, target: Target, known: Dictionary, max_staleness: float | None, deadline: float
+) -> Dictionary:
+    """Returns the node's dictionary, which is the same object as before if nothing has changed.
+
+    The node is always asked. A tag is a hash of the content, so it also tells a restore or another node's state.
+    """
+    key = target.id, str(target.schema)
+    known = nodes.dictionaries.get(key, known)
     got = _call.value(c, target.call("dictionary", max_staleness, tag=known.tag), deadline)
     if got["tag"] == known.tag:
         return known
     fields = {target.name_of(name): texts for name, texts in (got.get("fields") or {}).items()}
     fields |= {target.name_of(name): [] for name in got.get("declared") or ()}
-    return Dictionary(got["tag"], fields, target.name_of("sym"))
+    if key not in nodes.dictionaries and len(nodes.dictionaries) >= _KEPT_MAX:
+        nodes.dictionaries.clear()
+    nodes.dictionaries[key] = received = Dictionary(got["tag"], fields, target.name_of("sym"))
+    return received
 
 
 def intern(c: Connection, target: Target, field: str, texts: list[str], deadline: float) -> dict[str, int]:

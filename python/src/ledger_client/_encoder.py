@@ -7,14 +7,14 @@ from fractions import Fraction
 from functools import partial
 from typing import Any
 
-from . import _dictionary
+from . import _dictionary, _usual_values
 from ._codes import REQUEST_MAX
 from ._connection import Connection
 from ._dictionary import SPELLING, Dictionary, StringCode
 from ._ids import to_id
 from ._named_codes import NAMED_CODES, parse_code
 from ._outage import LOG
-from ._records import by_name, values_of
+from ._records import by_name, plain_values, values_of
 from ._schema import Field
 from ._session import Nodes
 from ._target import Target
@@ -25,6 +25,7 @@ from ._versions import Default
 Record = Mapping[str, Any] | Sequence[Any]
 
 _STRING_MAX = 256  # bytes
+_BY_COLUMN_MIN = 8  # values, below which looking at a whole column does not pay
 _YEAR_1980 = 315_532_800 * 10**9
 
 
@@ -32,6 +33,12 @@ def placed(error: Exception, place: str) -> Exception:
     """Returns the error of a value with its place in front."""
     kind = TypeError if isinstance(error, TypeError) else ValueError
     return kind(f"{place}: {error}")
+
+
+def _strings_in(values: Sequence[Any]) -> list[str]:
+    """Returns the distinct strings among some values, in order."""
+    strings = [value for value in values if isinstance(value, str)]
+    return strings and list(dict.fromkeys(strings))
 
 
 class Encoder:
@@ -53,6 +60,7 @@ class Encoder:
         self._with_strings = self.learn | {name for name, codes in self._own.items() if codes.strings}
         numbers = [f.name for f in self._schema.fields if not (f.is_id or f.scale)]
         self._integers = [name for name in numbers if name not in self._with_strings]
+        self._plain_values = plain_values(self._schema.names[1:], self._defaults)
         self._day = target.name_of("day")
         self._doubted: set[str] = set()  # the fields whose distant date is in the log
         self._lock = threading.Lock()
@@ -68,27 +76,35 @@ class Encoder:
         for i, record in enumerate(records):
             if i == limit:
                 raise ValueError(f"a batch for {self._target.name} may have at most {limit} records: send several")
-            named = by_name(i, record, self._target, self._defaults)
-            rows.append(values_of(i, named, self._target, self._defaults))
-            if isinstance(named, Mapping) and "seq" in named and not isinstance(named["ts"], Timestamp):
-                self._check_spellings(i, named)
+            rows.append(self._plain_values(record) or self._values_of(i, record))
         self._nodes.check()
         with self._lock:
             self._was_raw = self._was_raw or raw
-            if not raw and rows and (self._dictionary is None or self._has_unknown_field(rows)):
+            if not rows:
+                return []
+            given = list(zip(*rows, strict=True))
+            if not raw and (self._dictionary is None or self._has_unknown_field(given)):
                 self.refresh()
-            new: dict[str, dict[str, None]] = {}
-            for i, row in enumerate(rows):
-                self._convert(i, row, raw, new)
+            fields = self._schema.columns[1:]
+            try:
+                columns = [self._convert_column(values, f, raw) for values, f in zip(given, fields, strict=True)]
+            except (TypeError, ValueError):
+                self._raise_first_error(rows, raw)
+                raise
             if not raw:
-                self.check_ticks(lambda at: [row[at] for row in rows], "record {}, field {}")
-            for name, texts in new.items():
-                codes = self.add_strings(name, list(texts))
-                at = self._schema.index(name) - 1
-                for row in rows:
-                    if isinstance(row[at], str):
-                        row[at] = codes[row[at]]
-        return rows
+                self.check_ticks(columns.__getitem__, "record {}, field {}")
+            for at, field in enumerate(fields):
+                if new := _strings_in(columns[at]):
+                    codes = self.add_strings(field.name, new)
+                    columns[at] = [codes[value] if isinstance(value, str) else value for value in columns[at]]
+        return list(map(list, zip(*columns, strict=True)))
+
+    def _values_of(self, i: int, record: Record) -> Sequence[Any]:
+        named = by_name(i, record, self._target, self._defaults)
+        values = values_of(i, named, self._target, self._defaults)
+        if isinstance(named, Mapping) and "seq" in named and not isinstance(named["ts"], Timestamp):
+            self._check_spellings(i, named)
+        return values
 
     def declare(self, name: str, texts: Iterable[str]) -> None:
         field = self._schema.columns[self._schema.index(name)]
@@ -114,11 +130,13 @@ class Encoder:
             self._dictionary = None
 
     def add_strings(self, name: str, texts: list[str]) -> dict[str, int]:
-        """Stores new strings, and returns all codes of the field."""
+        """Stores new strings, and returns their codes."""
+        codes: dict[str, int] = {}
         for start in range(0, len(texts), REQUEST_MAX):
             added = self._nodes.run(partial(self._intern, name, texts[start : start + REQUEST_MAX]))
             self._codes.setdefault(name, {}).update(added)
-        return self._codes[name]
+            codes |= {text: StringCode.of(text, code) for text, code in added.items()}
+        return codes
 
     def free_codes(self, field: Field) -> int:
         return field.limits.stop - 1 - len(self._codes.get(field.name, ()))
@@ -136,25 +154,24 @@ class Encoder:
         return field.is_time and not self.holds_strings(field)
 
     def _intern(self, name: str, texts: list[str], c: Connection, deadline: float) -> dict[str, int]:
-        codes = _dictionary.intern(c, self._target, name, texts, deadline)
-        return {text: StringCode.of(text, code) for text, code in codes.items()}
+        return _dictionary.intern(c, self._target, name, texts, deadline)
 
     def refresh(self) -> None:
-        known = self._dictionary or Dictionary()
-        self._dictionary = self._nodes.run(lambda c, deadline: _dictionary.fetch(c, self._target, known, 0, deadline))
+        nodes, known = self._nodes, self._dictionary or Dictionary()
+        self._dictionary = nodes.run(lambda c, deadline: _dictionary.fetch(nodes, c, self._target, known, 0, deadline))
         if self._dictionary is not known:
             self._codes = {
-                name: {text: StringCode.of(text, code) for code, text in enumerate(texts, 1)}
+                name: dict(zip(texts, range(1, len(texts) + 1), strict=True))
                 for name, texts in self._dictionary.texts.items()
             }
 
-    def _has_unknown_field(self, rows: list[list[Any]]) -> bool:
+    def _has_unknown_field(self, columns: Sequence[Sequence[Any]]) -> bool:
         """Reports whether a string would be refused, although another client may have added it meanwhile."""
         return any(
-            isinstance(row[at], str) and row[at] not in self._known(f.name)
+            text not in self._known(f.name)
             for at, f in enumerate(self._schema.fields, 1)
             if not (f.scale or f.is_id or f.is_time or self._learns(f.name) or f.name in self._own)
-            for row in rows
+            for text in _strings_in(columns[at])
         )
 
     def _known(self, name: str) -> dict[str, int]:
@@ -177,14 +194,43 @@ class Encoder:
                     f"read with nulls={{{f.name!r}: 0}} to get None for no string, or leave out seq to store it"
                 )
 
-    def _convert(self, i: int, row: list[Any], raw: bool, new: dict[str, dict[str, None]]) -> None:
-        for at, field in enumerate(self._schema.columns[1:]):
-            try:
-                row[at] = stored = self.convert(row[at], field, raw)
-            except (TypeError, ValueError) as e:
-                raise placed(e, f"record {i}, field {field.name}") from None
-            if isinstance(stored, str):
-                new.setdefault(field.name, {})[stored] = None
+    def _raise_first_error(self, rows: Sequence[Sequence[Any]], raw: bool) -> None:
+        for i, row in enumerate(rows):
+            for value, field in zip(row, self._schema.columns[1:], strict=True):
+                try:
+                    self.convert(value, field, raw)
+                except (TypeError, ValueError) as e:
+                    raise placed(e, f"record {i}, field {field.name}") from None
+
+    def _convert_column(self, values: Sequence[Any], field: Field, raw: bool) -> Sequence[Any]:
+        """Returns what convert does for each value."""
+        if len(values) < _BY_COLUMN_MIN:
+            return [self.convert(value, field, raw) for value in values]
+        kinds = set(map(type, values))
+        if len(kinds) > 1:
+            parts = {k: iter(self._convert_column([v for v in values if type(v) is k], field, raw)) for k in kinds}
+            return [next(parts[type(value)]) for value in values]
+        (kind,) = kinds
+        if stored := self._convert_usual(values, kind, field, raw):
+            return stored
+        if kind in (str, int, bool, type(None), Default):  # equal values of other types may differ, as in their zone
+            distinct = {value: self.convert(value, field, raw) for value in dict.fromkeys(values)}
+            return list(map(distinct.__getitem__, values))
+        return [self.convert(value, field, raw) for value in values]
+
+    def _convert_usual(self, values: Sequence[Any], kind: type, field: Field, raw: bool) -> Sequence[Any] | None:
+        """Returns None unless all values are valid, and no rule but that of their type applies."""
+        if field.name in self._own and kind is str:
+            return None
+        if field.is_id:
+            return _usual_values.ids(values, kind, field)
+        if raw:
+            return _usual_values.within(values, field) if kind is int else None
+        if self.holds_strings(field):
+            return None
+        if field.is_time:
+            return _usual_values.times(values, kind, field, self._schema.unit)
+        return _usual_values.numbers(values, kind, field)
 
     def convert(self, value: Any, field: Field, raw: bool) -> int | bytes | str:
         """Returns what the field stores for a value, or a string that still needs a code."""
@@ -220,7 +266,9 @@ class Encoder:
                 raise ValueError(f"the string {value!r:.40} is too long: the limit is {_STRING_MAX} bytes")
             if code is not None and int(code) not in field.limits:
                 raise ValueError(f"{value!r} has the code {code}, which does not fit {field}; use a newer version")
-            return value if code is None else code
+            if code is None:
+                return value
+            return StringCode.of(str.__str__(value), code) if name in self._codes else code
         if strings and (name not in NAMED_CODES or name in self._own):
             kind = NotTextError if isinstance(value, (int, float)) else TypeError
             raise kind(f"expected a string, got {type(value).__name__}; stored codes need raw=True")

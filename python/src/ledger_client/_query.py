@@ -14,10 +14,11 @@ from uuid import UUID
 from . import _arrow, _call
 from ._call import Item
 from ._connection import Connection
-from ._errors import GapError, IncompleteError, ProtocolError
+from ._errors import GapError, IncompleteError
 from ._meanings import Codes
 from ._notes import Note
 from ._portable import portable_table
+from ._printed import PrintedRows
 from ._schema import Field, Schema
 from ._time import Timestamp, epoch_ns, parse_rfc3339
 from ._to_frames import ToFrames
@@ -44,7 +45,8 @@ class QueryResult(ToFrames):
         self._raw = False
         self._undecided: IncompleteError | None = None  # until Stream.query raises it
         self._codes: Callable[[], dict[str, Codes]] = dict  # by column; it asks the server
-        self._printed: list[tuple[dict[str, Any], Sequence[str]]] = []  # the head and the cells of each column
+        self._heads: list[dict[str, Any]] = []  # of the columns
+        self._printed = PrintedRows()
 
     @cached_property
     def rows(self) -> list[tuple[Any, ...]]:
@@ -53,7 +55,8 @@ class QueryResult(ToFrames):
 
     @cached_property
     def _received(self) -> list[tuple[Any, ...]]:
-        columns = [_parse_column(head, cells, self._schema, self._raw)[0] for head, cells in self._printed]
+        printed = zip(self._heads, self._printed.lists(len(self._heads)), strict=True)
+        columns = [_parse_column(head, cells, self._schema, self._raw)[0] for head, cells in printed]
         return list(zip(*columns, strict=True))
 
     def __getstate__(self) -> dict[str, Any]:
@@ -69,21 +72,23 @@ class QueryResult(ToFrames):
     def to_arrow(self, *, portable: bool = False) -> "pyarrow.Table":
         """Returns the rows as a table, with exact decimals and nulls. For SQL, set portable: see Reader.to_arrow."""
         is_edited = "rows" in vars(self) and self.rows != self._received  # the caller may have sorted them
-        arrays = [self._array(at, is_edited) for at in range(len(self._printed))]
+        arrays = [self._array(at, cells, is_edited) for at, cells in enumerate(self._printed.arrays(len(self._heads)))]
         table = _arrow.load().Table.from_arrays(arrays, names=self.columns, metadata={"ledger.query": "1"})
         return portable_table(table) if portable else table
 
-    def _array(self, at: int, is_edited: bool) -> Any:
-        head, cells = self._printed[at]
+    def _array(self, at: int, cells: Any, is_edited: bool) -> Any:
+        head = self._heads[at]
         if head.get("Type") and not is_edited:
             with contextlib.suppress(_arrow.load().ArrowInvalid):  # beyond 38 digits, the values need a wider type
                 return _arrow.declared_column(head, cells, self._schema)
-        values, kind, field = _parse_column(head, cells, self._schema, self._raw)
+        if _KINDS.get(head["Kind"], str) is str and not is_edited:
+            return _arrow.with_nulls(cells, "" if head["Null"] else None)
+        values, kind, field = _parse_column(head, cells.to_pylist(), self._schema, self._raw)
         return _arrow.result_column([row[at] for row in self.rows] if is_edited else values, kind, field, self._schema)
 
     def _named_columns(self) -> dict[str, Codes]:
         # A computed column has the user's own heading, as in "count() as kind".
-        own = [head["Name"] for head, _ in self._printed if not head.get("Type", "").startswith("decimal")]
+        own = [head["Name"] for head in self._heads if not head.get("Type", "").startswith("decimal")]
         return {name: codes for name, codes in self._codes().items() if name in own}
 
 
@@ -125,23 +130,16 @@ def format_argument(name: str, value: object) -> str:
 
 def run(c: Connection, call: dict[str, Any], schema: Schema, raw: bool) -> QueryResult:
     result = QueryResult(schema)
-    head: list[dict[str, Any]] = []
-    rows: list[list[str]] = []
     try:
-        with contextlib.closing(_call.items(c, call)) as items:
+        with contextlib.closing(_call.items(c, call, result._printed.take)) as items:
             for kind, content in items:
                 if kind == Item.COLUMNS:
-                    head = json.loads(content)
-                elif kind == Item.ROW:
-                    rows.append(_cells(content))
+                    result._heads = json.loads(content)
                 elif kind == Item.EVENT:
                     _add_event(result, json.loads(content))
     except IncompleteError as e:  # which follows the last row
         result._undecided = e
-    if any(len(row) != len(head) for row in rows):
-        raise ProtocolError(f"{c.address}: a row does not have {len(head)} cells")
-    result.columns, result._raw = [column["Name"] for column in head], raw
-    result._printed = [(column, [row[i] for row in rows]) for i, column in enumerate(head)]
+    result.columns, result._raw = [head["Name"] for head in result._heads], raw
     return result
 
 
@@ -155,21 +153,6 @@ def _add_event(result: QueryResult, event: dict[str, Any]) -> None:
     result.stats |= event.get("stats", {})
     if "state" in event:
         result.state = base64.b64decode(event["state"])
-
-
-def _cells(content: bytes) -> list[str]:
-    cells, at = [], 0
-    while at < len(content):
-        size = shift = 0
-        for byte in content[at : at + 10]:
-            size |= (byte & 127) << shift
-            shift += 7
-            at += 1
-            if byte < 128:
-                break
-        cells.append(content[at : at + size].decode())
-        at += size
-    return cells
 
 
 def _parse_column(

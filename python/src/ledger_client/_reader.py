@@ -3,7 +3,7 @@
 import itertools
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
@@ -18,6 +18,7 @@ from ._session import Nodes
 from ._target import Target, with_meanings
 from ._time import from_stored
 from ._to_frames import ToFrames
+from ._transpose import stored_table
 from ._values import to_decimal
 
 if TYPE_CHECKING:
@@ -103,7 +104,7 @@ class Reader(ToFrames):
             raise UnsupportedError("a tail has no end: use arrow_batches(), or set idle_timeout")
         self._check_arrow(portable)
         target = self._present_target  # before any record is consumed, since it may fail
-        return self._table(target, list(self._remaining()), portable)
+        return self._table(target, self._remaining(), portable)
 
     def arrow_batches(self, *, portable: bool = False) -> Iterator["pyarrow.RecordBatch"]:
         """Yields the remaining records in batches, as they arrive, with the types of to_arrow."""
@@ -147,10 +148,11 @@ class Reader(ToFrames):
         if portable and self._raw:
             raise ValueError("portable and raw choose different types: leave out one")
 
-    def _table(self, target: Target, steps: list[Step], portable: bool) -> "pyarrow.Table":
+    def _table(self, target: Target, steps: Iterable[Step], portable: bool) -> "pyarrow.Table":
         stated = target.meanings.declared_nulls() if portable else target.meanings.nulls
         nulls = self._nulls if self._raw else stated | self._nulls
-        table = _arrow.records_table(target, steps, self._scan.dictionary, nulls, self._raw)
+        stored = stored_table(target, steps)  # which may bring a newer dictionary
+        table = _arrow.records_table(target, stored, self._scan.dictionary, nulls, self._raw)
         return portable_table(table) if portable else table
 
     def _remaining(self) -> Iterator[Step]:

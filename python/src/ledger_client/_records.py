@@ -1,12 +1,30 @@
 """The forms in which a caller may give a record."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from operator import itemgetter
 from typing import Any
 
 from ._target import Target
 from ._versions import Default
 
 POSITIONS = ("seq", "partition")  # which the stream decides again
+
+
+def plain_values(names: Sequence[str], defaults: Mapping[str, Default]) -> Callable[[Any], Sequence[Any] | None]:
+    """Returns a quick values_of for a dict, tuple or list with nothing but the fields. Other records give None."""
+    pick, count, omitted = itemgetter(*names), len(names), dict(defaults)
+
+    def values(record: Any) -> Sequence[Any] | None:
+        kind = type(record)
+        if kind is dict and count > 1:  # for one name, itemgetter returns no tuple
+            whole = record if len(record) == count else omitted | record
+            try:
+                return pick(whole) if len(whole) == count else None
+            except KeyError:
+                return None
+        return tuple(record) if kind in (tuple, list) and len(record) == count else None
+
+    return values
 
 
 def by_name(i: int, record: Any, target: Target, defaults: Mapping[str, Default]) -> Any:

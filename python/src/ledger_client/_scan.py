@@ -83,6 +83,7 @@ class Scan:
         # A node that is cut off keeps its connections, and would look like a stream without new records.
         probes = self.follow and nodes.cluster_id and (len(nodes.addresses) > 1 or nodes.max_staleness is not None)
         quiet_since, first = time.monotonic(), True
+        covered: Cursor = ()  # that the node had sent when it was asked for the dictionary
         with contextlib.closing(self._ask(c, 0 if self.linearizable else nodes.max_staleness)) as steps:
             for step in steps:
                 if isinstance(step, Pause):
@@ -95,10 +96,13 @@ class Scan:
                         quiet_since = time.monotonic()
                     yield step
                     continue
-                has_records = step.rows or step.arrow
-                if self.with_dictionary and (has_records or first):  # a node stores a string before its records
+                has_new_records = (step.rows or step.arrow) and (self.follow or not _within(step.cursor, covered))
+                if self.with_dictionary and (has_new_records or first):  # a node stores a string before its records
                     deadline = time.monotonic() + nodes.timeout
-                    self.dictionary = _dictionary.fetch(c, self.target, self.dictionary, None, deadline)
+                    self.dictionary = _dictionary.fetch(nodes, c, self.target, self.dictionary, None, deadline)
+                    covered = step.cursor
+                if step.problem:  # such as a rewind, after which the same numbers have other records
+                    covered = ()
                 if self.before_step and self.cursor:
                     self.before_step(self.cursor, step.cursor)
                 if self.consumer and isinstance(step.problem, RewoundError):
@@ -164,6 +168,14 @@ class Scan:
                     cursor = cursor_from_json(problem["cursor"])
                     yield Step(cursor, problem=from_failure(problem["failure"]), arrow=arrow)
                     arrow = b""
+
+
+def _within(cursor: Cursor, earlier: Cursor) -> bool:
+    """Reports whether all records up to the ends of a cursor existed when the node sent an earlier one."""
+    return len(cursor) == len(earlier) and all(
+        now.end <= then.end and (now.lineage, now.session) == (then.lineage, then.session)
+        for now, then in zip(cursor, earlier, strict=True)
+    )
 
 
 def find_rewind(c: Connection, target: Target, cursor: Cursor, deadline: float) -> int | None:

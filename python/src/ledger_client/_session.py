@@ -10,7 +10,7 @@ import threading
 import time
 import weakref
 from collections.abc import Callable, Iterator
-from typing import NamedTuple, TypeVar
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from ._address import Address, is_local, parse_addresses
 from ._connection import Connection
@@ -28,6 +28,9 @@ from ._errors import (
 )
 from ._outage import LOG, Outage
 from ._wire import DEAD_SECONDS, Code, Type
+
+if TYPE_CHECKING:
+    from ._dictionary import Dictionary
 
 T = TypeVar("T")
 
@@ -78,6 +81,7 @@ class Nodes:
         self.cluster_id: str | None = None
         self.check_server: Callable[[], None] = lambda: None  # raises if retries are futile
         self.outage = Outage()
+        self.dictionaries: dict[tuple[bytes, str], Dictionary] = {}  # the last ones received, by stream ID and schema
         self._token, self._tls = token, tls
         self._identity: str | None = None
         self._pid = os.getpid()

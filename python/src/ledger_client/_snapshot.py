@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 import pyarrow
 
-from . import _arrow, _query
+from . import _query
 from ._columns import PARTITION
 from ._cursor import Span
 from ._dictionary import Dictionary
@@ -21,6 +21,7 @@ from ._pruning import Ranges
 from ._scan import Scan, Step
 from ._session import Nodes
 from ._target import Target, describe
+from ._transpose import stored_table
 from ._wire import ANY, Code
 
 _BATCH_RECORDS = 1 << 17  # pages are joined up to about this size, because each batch has a fixed cost in Python
@@ -44,12 +45,11 @@ class Snapshot:
         self,
         nodes: Nodes,
         target: Target,
-        known: Dictionary,
         on_note: Callable[[Note], None] | None = None,
         partial: bool = False,
     ) -> None:
         self._nodes, self._on_note, self._partial = nodes, on_note, partial
-        scan = Scan(target, follow=False, last=0, with_dictionary=True, dictionary=known)
+        scan = Scan(target, follow=False, last=0, with_dictionary=True)
         self._ends = self._resolve(scan)
         self.dictionary = scan.dictionary  # from the node that had these ends, so it has all their strings
         if target.parts and len(target.parts) < len(self._ends):
@@ -132,7 +132,7 @@ class Snapshot:
                 if step.arrow:
                     pages.append(pyarrow.ipc.open_stream(step.arrow).read_all())
                 elif step.rows:
-                    pages.append(_arrow.records_table(scan.target, [step], scan.dictionary, {}, True).select(fields))
+                    pages.append(stored_table(scan.target, [step]).select(fields))
                 else:
                     continue
                 records += pages[-1].num_rows

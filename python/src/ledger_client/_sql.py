@@ -181,7 +181,7 @@ class _Tables:
             def keep(note: Note) -> None:  # DuckDB's threads have no caller to warn
                 self._notes[name, note] = None
 
-            snapshot = Snapshot(stream._nodes, stream._target, Dictionary(), keep, self._partial)
+            snapshot = Snapshot(stream._nodes, stream._target, keep, self._partial)
             self._pinned[name] = stream, snapshot.pinned()
         return self._pinned[name]
 

@@ -1,6 +1,7 @@
 """Exact conversion between datetimes and stored times."""
 
 import re
+from collections.abc import Iterable
 from datetime import date, datetime, timedelta, timezone
 from typing import Any, SupportsIndex
 
@@ -31,6 +32,11 @@ def epoch_ns(value: datetime) -> int:
         raise ValueError(f"{value!r} has no time zone")
     nanosecond: int = getattr(value, "nanosecond", 0)
     return datetime.__sub__(value, _EPOCH) // _MICROSECOND * 1000 + nanosecond
+
+
+def epoch_ns_of_all(values: Iterable[datetime]) -> list[int]:
+    """Is epoch_ns for values that are of no subclass. A value without a time zone is a TypeError."""
+    return [(value - _EPOCH) // _MICROSECOND * 1000 for value in values]
 
 
 class Timestamp(datetime):

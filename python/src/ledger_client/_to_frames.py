@@ -61,7 +61,8 @@ class ToFrames:
         wide = pa.decimal128(_U64_DIGITS, 0)  # a u64 field in SQL
         for at, field in enumerate(table.schema):
             if field.type in (pa.uint64(), wide):  # both libraries lack many operations on the wider types
-                table = table.set_column(at, field.name, narrowed(table.column(at).cast(wide)))
+                whole = narrowed(table.column(at))
+                table = table.set_column(at, field.name, whole if whole.type == pa.int64() else whole.cast(wide))
             elif floats and pa.types.is_decimal(field.type):
                 nearest = table.column(at).cast(pa.string()).cast(pa.float64())  # a direct cast may miss it
                 table = table.set_column(at, field.name, nearest)
@@ -81,7 +82,7 @@ def _with_room_for_products(table: Any) -> Any:
         has_room = kind.precision - kind.scale + of_fields <= _POLARS_DIGITS
         scale = max(of_fields if has_room else with_sums, kind.scale)
         with contextlib.suppress(pa.ArrowInvalid):  # a larger sum keeps its type, and so its value
-            wider = table.column(at).cast(pa.decimal128(_POLARS_DIGITS, scale))
+            wider = table.column(at).cast(pa.decimal128(_POLARS_DIGITS, scale), safe=not has_room)
             table = table.set_column(at, table.field(at).name, wider)
     return table
 
