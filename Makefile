@@ -467,10 +467,11 @@ bench-release: ## the queries and appends against RELEASE, marked if a tenth slo
 	$(PYTHON) -B bench/queries/release.py bin/.releases/$(RELEASE)/bin $(ARGS)
 	cd bench && CGO_ENABLED=0 $(GO) run ./awaited -against $(RELEASE) -only appends
 
-bench-sql: ## SQL on a dataset against an export; needs Linux, and duckdb, numpy and pyarrow in PYTHON
+bench-sql: ## the Python client against exports, SQLite and DuckDB; needs Linux, and duckdb, pandas, polars and pyarrow in PYTHON
 	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl
 	$(PYTHON) -B bench/sql/ratios.py $(ARGS)
 	$(PYTHON) -B bench/sql/appends.py
+	$(PYTHON) -B bench/sql/client.py
 
 bench-day: build ## a queue's trading day; ARGS=-help lists the flags, of which -lag needs make jar
 	cd bench && CGO_ENABLED=0 $(GO) run ./day -python $(PYTHON) -jar '../java/client/target/*' $(ARGS)

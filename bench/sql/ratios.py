@@ -82,8 +82,8 @@ def serve(ledgerctl: str, home: Path) -> Iterator[tuple[str, int]]:
             server.terminate()
 
 
-def database() -> Any:
-    return duckdb.connect(config={"autoinstall_known_extensions": False})
+def database(path: str = ":memory:") -> Any:
+    return duckdb.connect(path, config={"autoinstall_known_extensions": False})
 
 
 def on_dataset(address: str, stream: str, sql: str) -> Any:
