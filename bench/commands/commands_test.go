@@ -1,4 +1,4 @@
-// Package commands measures the fixed cost of a ledgerctl process.
+// Package commands measures the fixed cost of a ledgerctl process, and its tables.
 package commands
 
 import (
