@@ -44,26 +44,23 @@ type queryCommand struct {
 	queried, joined *store.Stream // once they are open; joined is nil without --asof
 }
 
-func newQueries(a *app) (commands []*cobra.Command) {
-	for _, d := range report.Definitions() {
-		q := &queryCommand{app: a, Definition: d}
-		cmd := a.verb(&cobra.Command{
-			Use: d.Name + " " + d.Usage, Short: d.Summary, Long: d.Help, Example: d.Example,
-			Args: q.takeArguments, ValidArgsFunction: directories(len(q.positional()) == 0),
-		}, func(ctx context.Context, args []string) error { return q.verdict(q.run(ctx, args)) })
-		q.args = addParams(cmd, d.Params)
-		cmd.Flags().StringVarP(&q.output, "output", "o", "",
-			"write to this `file`, whose name ends in .csv, .json or .jsonl")
-		q.addFormat(cmd)
-		if d.Name == "candles" {
-			cmd.Flags().BoolVar(&q.plot, "plot", false, "draw a chart")
-		}
-		if cmd.Flags().Lookup("amendments") != nil && d.Name != "book" { // which only passes over them
-			cmd.Flags().BoolVar(&q.stats, "stats", false, "report how many busts and corrections were applied")
-		}
-		commands = append(commands, cmd)
+func newQuery(a *app, d report.Definition) *cobra.Command {
+	q := &queryCommand{app: a, Definition: d}
+	cmd := a.verb(&cobra.Command{
+		Use: d.Name + " " + d.Usage, Short: d.Summary, Long: d.Help, Example: d.Example,
+		Args: q.takeArguments, ValidArgsFunction: directories(len(q.positional()) == 0),
+	}, func(ctx context.Context, args []string) error { return q.verdict(q.run(ctx, args)) })
+	q.args = addParams(cmd, d.Params)
+	cmd.Flags().StringVarP(&q.output, "output", "o", "",
+		"write to this `file`, whose name ends in .csv, .json or .jsonl")
+	q.addFormat(cmd)
+	if d.Name == "candles" {
+		cmd.Flags().BoolVar(&q.plot, "plot", false, "draw a chart")
 	}
-	return commands
+	if cmd.Flags().Lookup("amendments") != nil && d.Name != "book" { // which only passes over them
+		cmd.Flags().BoolVar(&q.stats, "stats", false, "report how many busts and corrections were applied")
+	}
+	return cmd
 }
 
 func (q *queryCommand) positional() []report.Param {

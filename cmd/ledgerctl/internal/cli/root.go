@@ -17,6 +17,7 @@ import (
 	"example.com/ledger"
 	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/text/units"
+	"example.com/ledger/report"
 	"example.com/ledger/store"
 )
 
@@ -37,40 +38,95 @@ func init() {
 // newRoot returns all commands. .ci/compat calls it by this name in every release.
 func newRoot(a *app) *cobra.Command { return newRootFor(a, nil) }
 
-// newRootFor returns the commands that args can reach. Building all of them takes as long as a small query, so it
-// leaves the others out if args start with one that reads records.
-func newRootFor(a *app, args []string) *cobra.Command {
-	root := newBareRoot(a)
-	add := func(group string, commands ...*cobra.Command) {
-		for _, cmd := range commands {
-			cmd.GroupID = group
-			root.AddCommand(cmd)
+// A builder makes one of the root's commands.
+type builder struct {
+	group, name string
+	build       func(*app) *cobra.Command
+}
+
+// builders returns the root's commands in the order of the help.
+func builders() []builder {
+	signing := func(build func(*app) *cobra.Command) func(*app) *cobra.Command {
+		return func(a *app) *cobra.Command { return a.signs(build(a)) }
+	}
+	listing := func(build func(*app) *cobra.Command) func(*app) *cobra.Command {
+		return func(a *app) *cobra.Command {
+			cmd := build(a)
+			a.addStaleness(cmd)
+			return cmd
 		}
 	}
+	reading := func(build func(*app) *cobra.Command) func(*app) *cobra.Command {
+		return listing(func(a *app) *cobra.Command {
+			cmd := build(a)
+			a.addSchemaVersion(cmd)
+			return cmd
+		})
+	}
+	all := []builder{
+		{groupWrite, "create", newCreate},
+		{groupWrite, "append", signing(newAppend)},
+		{groupWrite, "import", signing(newImport)},
+		{groupWrite, "seal", signing(newSeal)},
+		{groupRead, "dump", reading(newDump)},
+		{groupRead, "get", reading(newGet)},
+		{groupRead, "tail", reading(newTail)},
+		{groupRead, "export", reading(newExport)},
+	}
+	for _, d := range report.Definitions() {
+		all = append(all, builder{groupAnalyse, d.Name, reading(func(a *app) *cobra.Command { return newQuery(a, d) })})
+	}
+	return append(all, []builder{
+		{groupInspect, "ls", listing(newLs)},
+		{groupInspect, "stat", listing(newStat)},
+		{groupInspect, "segments", listing(newSegments)},
+		{groupInspect, "consumers", listing(newConsumers)},
+		{groupInspect, "inspect", newInspect},
+		{groupInspect, "struct", newStruct},
+		{groupKeep, "verify", newVerify},
+		{groupKeep, "repair", newRepair},
+		{groupKeep, "backup", newBackup},
+		{groupKeep, "restore", newRestore},
+		{groupKeep, "migrate", newMigrate},
+		{groupKeep, "retain", signing(newRetain)},
+		{groupKeep, "index", newIndex},
+		{groupKeep, "compact", newCompact},
+		{groupKeep, "alter", signing(newAlter)},
+		{groupKeep, "tier", newTier},
+		{groupKeep, "evidence", newEvidence},
+		{groupKeep, "snapshots", newSnapshots},
+		{groupKeep, "rm", newRm},
+		{groupKeep, "serve", newServe},
+		{groupKeep, "cluster", newCluster},
+		{groupKeep, "bench", newBench},
+		{groupHelp, "completion", newCompletion},
+		{groupHelp, "man", newMan},
+	}...)
+}
+
+// buildersFor returns the commands that args can reach. Those of groupHelp describe all others.
+func buildersFor(args []string) []builder {
+	if slices.Equal(args, []string{"--version"}) {
+		return nil
+	}
+	all := builders()
+	named := slices.IndexFunc(all, func(b builder) bool { return len(args) > 0 && b.name == args[0] })
+	if named < 0 || all[named].group == groupHelp {
+		return all
+	}
+	return all[named : named+1]
+}
+
+// newRootFor leaves out the commands that args cannot reach, because building all takes as long as a small query.
+func newRootFor(a *app, args []string) *cobra.Command {
+	root := newBareRoot(a)
 	a.stale = &flagValue[time.Duration]{name: "duration", parse: units.ParseStaleness}
 	a.version = flagValue[int]{name: "n", parse: parseCapacity}
-	records := []*cobra.Command{newDump(a), newGet(a), newTail(a), newExport(a)}
-	analyses := newQueries(a)
-	reads := slices.Concat(records, analyses)
-	a.addSchemaVersion(reads...)
-	a.addStaleness(reads...)
-	named := slices.IndexFunc(reads, func(c *cobra.Command) bool { return len(args) > 0 && c.Name() == args[0] })
-	if named >= 0 {
-		add(groupRead, reads[named])
-		a.addZoneFlags(root)
-		guardPathFlags(root)
-		return root
+	for _, b := range buildersFor(args) {
+		cmd := b.build(a)
+		cmd.GroupID = b.group
+		root.AddCommand(cmd)
 	}
-	add(groupWrite, newCreate(a), a.signs(newAppend(a)), a.signs(newImport(a)), a.signs(newSeal(a)))
-	listings := []*cobra.Command{newLs(a), newStat(a), newSegments(a), newConsumers(a)}
-	a.addStaleness(listings...)
-	add(groupRead, records...)
-	add(groupAnalyse, analyses...)
-	add(groupInspect, append(listings, newInspect(a), newStruct(a))...)
-	add(groupKeep, newVerify(a), newRepair(a), newBackup(a), newRestore(a), newMigrate(a), a.signs(newRetain(a)),
-		newIndex(a), newCompact(a), a.signs(newAlter(a)), newTier(a), newEvidence(a), newSnapshots(a), newRm(a),
-		newServe(a), newCluster(a), newBench(a))
-	add(groupHelp, newCompletion(a), newMan(a))
 	a.addZoneFlags(root)
 	guardPathFlags(root)
 	return root

@@ -21,6 +21,16 @@ func verbs() []*cobra.Command {
 	return all
 }
 
+// TestOneCommand: a command that is built alone is the same as among all.
+func TestOneCommand(t *testing.T) {
+	for _, want := range newRoot(&app{}).Commands() {
+		got := newRootFor(&app{}, []string{want.Name()}).Commands()
+		if want.GroupID != groupHelp && (len(got) != 1 || got[0].UsageString() != want.UsageString()) {
+			t.Errorf("%s alone is another command, or one of %d", want.Name(), len(got))
+		}
+	}
+}
+
 // TestHelp: every verb tells what it does, by example, within 80 columns, and
 // each of its flags does.
 func TestHelp(t *testing.T) {
