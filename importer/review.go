@@ -3,19 +3,19 @@ package importer
 import (
 	"context"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
 	engine "example.com/ledger/importer/internal/importer"
 	"example.com/ledger/importer/internal/infer"
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/store"
 )
 
 // typeSuffix is the part of a mapping that does not change a value.
-var typeSuffix = regexp.MustCompile(`:(\d+|text|side|char\d+)$`)
+var typeSuffix = lazyregexp.New(`:(\d+|text|side|char\d+)$`)
 
 // newReview describes the plan of a table.
 func newReview(ctx context.Context, db *store.Store, name string, plan infer.Plan, o engine.Options) *importing.Review {

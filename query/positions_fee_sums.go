@@ -3,9 +3,9 @@ package query
 import (
 	"fmt"
 	"math"
-	"regexp"
 	"strings"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/schema"
 )
@@ -17,7 +17,7 @@ type feeSum struct {
 	scale   uint8
 }
 
-var feeTerm = regexp.MustCompile(`^\s*[+,]?\s*(-?)\s*([^-+,\s]+)\s*`)
+var feeTerm = lazyregexp.New(`^\s*[+,]?\s*(-?)\s*([^-+,\s]+)\s*`)
 
 func parseFeeSum(s *schema.Schema, text string) (sum feeSum, _ error) {
 	for rest := text; rest != ""; {

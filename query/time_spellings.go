@@ -3,12 +3,12 @@ package query
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/schema"
 )
@@ -24,7 +24,7 @@ func isDayWord(s string) bool {
 }
 
 // wallForm matches a date, and then perhaps the hour and minute, the second, its fraction and an offset.
-var wallForm = regexp.MustCompile(
+var wallForm = lazyregexp.New(
 	`^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?:(:\d\d)(\.\d+)?)?(?: ?(Z|UTC|[+-]\d\d(?::?\d\d)?))?)?$`)
 
 // dayStart follows a date that was given without a time of day. Its single decimal lets Doubts recognize that.

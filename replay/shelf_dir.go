@@ -14,6 +14,7 @@ import (
 	"strconv"
 
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/stream"
 )
@@ -21,7 +22,7 @@ import (
 // snapshotName matches a snapshot, which is named after its next input, and what a crash leaves of one. A further
 // snapshot at the same input also has its place in the order of writing, in orderDigits digits. A shorter number there
 // is a version, from a writer that recorded no order.
-var snapshotName = regexp.MustCompile(`^(\d{20})(?:-(\d+))?\.snapshot(` + regexp.QuoteMeta(disk.TempSuffix) + `)?$`)
+var snapshotName = lazyregexp.New(`^(\d{20})(?:-(\d+))?\.snapshot(` + regexp.QuoteMeta(disk.TempSuffix) + `)?$`)
 
 const orderDigits = 20
 

@@ -3,10 +3,10 @@ package report
 import (
 	"context"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/shapes"
@@ -107,4 +107,4 @@ func mentionsQualified(text, field string) bool {
 	return slices.Contains(qualifiedName.FindAllString(text, -1), field)
 }
 
-var qualifiedName = regexp.MustCompile(`[\w.]+`)
+var qualifiedName = lazyregexp.New(`[\w.]+`)

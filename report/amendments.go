@@ -3,8 +3,8 @@ package report
 import (
 	"bytes"
 	"context"
-	"regexp"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/shapes"
@@ -196,7 +196,7 @@ func (x *execution) amendRecords(ctx context.Context, q *query.Query) *amendment
 	return l
 }
 
-var amendmentFlag = regexp.MustCompile(`\bflags\s*&\s*(256|512|768)\b`)
+var amendmentFlag = lazyregexp.New(`\bflags\s*&\s*(256|512|768)\b`)
 
 // asksForAmendments reports whether the arguments are about the records of busts and corrections themselves.
 func (x *execution) asksForAmendments(ctx context.Context) bool {

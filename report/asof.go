@@ -5,12 +5,12 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
@@ -37,7 +37,7 @@ var asOfParams = []Param{
 		Help: "accept gaps in the joined stream, and report them"},
 }
 
-var streamAlias = regexp.MustCompile(`^[A-Za-z_]\w*=`)
+var streamAlias = lazyregexp.New(`^[A-Za-z_]\w*=`)
 
 // SplitStream splits the value of a Stream parameter into a prefix such as "q=", and the stream.
 func (p Param) SplitStream(value string) (prefix, stream string) {

@@ -2,9 +2,9 @@ package report
 
 import (
 	"context"
-	"regexp"
 	"slices"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -40,7 +40,7 @@ func (x *execution) countsOrderEvents(ctx context.Context) bool {
 	return found
 }
 
-var functionCall = regexp.MustCompile(`(\w+)\s*\(`)
+var functionCall = lazyregexp.New(`(\w+)\s*\(`)
 
 // aggregateCalls returns the calls of aggregate functions in a text that has been parsed.
 func aggregateCalls(text string) (calls []string) {

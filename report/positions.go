@@ -8,9 +8,9 @@ import (
 	"iter"
 	"math"
 	"math/big"
-	"regexp"
 	"slices"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -259,7 +259,7 @@ func (r *positionsRun) run(ctx context.Context) error {
 	return r.write(p, list)
 }
 
-var fieldName = regexp.MustCompile(`\w+`)
+var fieldName = lazyregexp.New(`\w+`)
 
 // describeRules sets the options, and their stored form.
 func (r *positionsRun) describeRules() {

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"regexp"
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 )
@@ -164,8 +164,8 @@ func (s *statement) checkSeveralDates() error {
 }
 
 var (
-	totalLabel = regexp.MustCompile(`(?i)^(.+ )?(sub-?)?(totals?|summe|gesamt(summe)?):?$|^(sub-?)?totals? (for|of) `)
-	totalWord  = regexp.MustCompile(`(?i)total|\bsum|gesamt`)
+	totalLabel = lazyregexp.New(`(?i)^(.+ )?(sub-?)?(totals?|summe|gesamt(summe)?):?$|^(sub-?)?totals? (for|of) `)
+	totalWord  = lazyregexp.New(`(?i)total|\bsum|gesamt`)
 )
 
 // isTotal reports whether a row adds up others. A name that records have is never the label of a total.

@@ -8,10 +8,10 @@ import (
 	"iter"
 	"math/big"
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/query"
 )
@@ -85,7 +85,7 @@ func (x *execution) findPence(all instruments, names accountNames) {
 	}
 }
 
-var currencyEntry = regexp.MustCompile(`^\(fix\) symbol\|(.*)\|(?:.*,)?15=(\w+).*\|(.*)$`)
+var currencyEntry = lazyregexp.New(`^\(fix\) symbol\|(.*)\|(?:.*,)?15=(\w+).*\|(.*)$`)
 
 // decimals returns how many the conversion into money adds at most, to a profit and to a fee.
 func (all instruments) decimals() (profit, fee uint8) {
@@ -226,9 +226,9 @@ func (r *positionsRun) doubtSecondCurrency(names accountNames, list iter.Seq[que
 
 var (
 	// contractName matches MESZ6, "MES 202612", "MES 12-26", "MES DEC26" and IBM261218C00150000, and further terms.
-	contractName = regexp.MustCompile(`^(\S+?)(?: ?[FGHJKMNQUVXZ]\d{1,4}| +\d{6,8}| \d\d-\d\d| [A-Z]{3} ?\d{2,4}|` +
+	contractName = lazyregexp.New(`^(\S+?)(?: ?[FGHJKMNQUVXZ]\d{1,4}| +\d{6,8}| \d\d-\d\d| [A-Z]{3} ?\d{2,4}|` +
 		` *\d{6}[CP]\d{8})(?:[ -].*)?$`)
-	optionTerms = regexp.MustCompile(`[ \d][CP] ?\d`)
+	optionTerms = lazyregexp.New(`[ \d][CP] ?\d`)
 )
 
 // lineOf returns the listed name that stands for a symbol: its own, that of its root, or "".

@@ -4,14 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"regexp"
 	"slices"
 	"strings"
+
+	"example.com/ledger/internal/base/lazyregexp"
 )
 
 // This file has what differs between the statements of custodians: the names of columns, and rows that are no lots.
 
-var nextMapping = regexp.MustCompile(`,\s*([\w ]+=)`) // a header may have commas too
+var nextMapping = lazyregexp.New(`,\s*([\w ]+=)`) // a header may have commas too
 
 // mapColumns gives columns the names that the argument map has for them.
 func mapColumns(columns []inputColumn, list string) error {
@@ -34,10 +35,10 @@ func mapColumns(columns []inputColumn, list string) error {
 }
 
 var (
-	noAmount    = regexp.MustCompile(`(?i)^([-–—]*|n/?a)$`)
-	cashWord    = regexp.MustCompile(`(?i)\bcash\b|money market|\bsweep\b|\*\*$`)
-	summaryWord = regexp.MustCompile(`(?i)^(summary|position|(sub-?)?total)$`)
-	lotWord     = regexp.MustCompile(`(?i)^((tax|open) ?)?(lot|detail)s?$`)
+	noAmount    = lazyregexp.New(`(?i)^([-–—]*|n/?a)$`)
+	cashWord    = lazyregexp.New(`(?i)\bcash\b|money market|\bsweep\b|\*\*$`)
+	summaryWord = lazyregexp.New(`(?i)^(summary|position|(sub-?)?total)$`)
+	lotWord     = lazyregexp.New(`(?i)^((tax|open) ?)?(lot|detail)s?$`)
 )
 
 // isCash reports whether a row has a balance, and no position. A symbol that records have is never cash.

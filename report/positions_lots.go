@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"regexp"
 	"slices"
 	"strconv"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -50,7 +50,7 @@ func (s *statement) opening(selected *query.Filter) (*query.Opening, error) {
 // lotDateFormats are the readings of a column of dates. 01/02/26 has several, which need only agree in the order.
 var lotDateFormats = []string{"mdy", "dmy", "%m/%d/%y", "%d/%m/%y", "%y/%m/%d", "%d.%m.%y", "%d-%b-%y"}
 
-var commaBeforeTime = regexp.MustCompile(`[,;] ?(\d\d?:)`)
+var commaBeforeTime = lazyregexp.New(`[,;] ?(\d\d?:)`)
 
 // lotKeys are one reading of the column that orders the lots, by line. A cell that it cannot read has no key.
 type lotKeys map[int]int64

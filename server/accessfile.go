@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"strings"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/remote/secret"
 	"example.com/ledger/internal/text/textio"
@@ -73,7 +73,7 @@ func parseAccess(b []byte) (names map[string]string, rules map[string][]rule, er
 }
 
 // wildcards are the parts of a pattern that stand for other characters.
-var wildcards = regexp.MustCompile(`\[(\\.|[^\]])*\]|[*?]`)
+var wildcards = lazyregexp.New(`\[(\\.|[^\]])*\]|[*?]`)
 
 // checkPattern refuses a pattern that no stream name can match. Such a word is a mistake, often a
 // comment in another syntax, whose other words would become grants.

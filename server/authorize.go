@@ -3,10 +3,10 @@ package server
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/wire"
 )
 
@@ -34,7 +34,7 @@ func (p *Principal) Check(role Role, stream string) error {
 }
 
 // matchesAll recognizes the patterns that match every stream name.
-var matchesAll = regexp.MustCompile(`^(\*+\??\**|\?\*+)$`)
+var matchesAll = lazyregexp.New(`^(\*+\??\**|\?\*+)$`)
 
 // administersAll reports whether the principal is an admin of every possible stream. Asking May
 // about the name "*" is not enough: patterns such as "?" and "[^p]*" match that name too.

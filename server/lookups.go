@@ -2,10 +2,10 @@ package server
 
 import (
 	"iter"
-	"regexp"
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/engine/unique"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
@@ -54,7 +54,7 @@ func hasShortRange(r store.ScanRequest) bool {
 }
 
 // keysHead matches a condition up to its first value.
-var keysHead = regexp.MustCompile(`^\s*([^\s=]+)(?:\s+in\s*\[|\s*==)`)
+var keysHead = lazyregexp.New(`^\s*([^\s=]+)(?:\s+in\s*\[|\s*==)`)
 
 // seeksKeys reports whether the condition only lists values of a field that can be a key.
 func seeksKeys(r store.ScanRequest, s *schema.Schema, current bool) bool {

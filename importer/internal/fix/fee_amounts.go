@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"regexp"
 	"strings"
 
 	iso "golang.org/x/text/currency"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
 )
@@ -46,8 +46,8 @@ type unconvertible string
 func (u unconvertible) Error() string { return string(u) }
 
 var (
-	plainNumber = regexp.MustCompile(`^[-+]?(\d{1,40}\.?\d{0,40}|\.\d{1,40})([eE][-+]?\d\d?)?$`)
-	pairSymbol  = regexp.MustCompile(`^([A-Z0-9]{2,})[-/_.]([A-Z]{3,5})$`)
+	plainNumber = lazyregexp.New(`^[-+]?(\d{1,40}\.?\d{0,40}|\.\d{1,40})([eE][-+]?\d\d?)?$`)
+	pairSymbol  = lazyregexp.New(`^([A-Z0-9]{2,})[-/_.]([A-Z]{3,5})$`)
 )
 
 // numberOf returns nil for a text that is no number.

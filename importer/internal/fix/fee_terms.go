@@ -1,9 +1,10 @@
 package fix
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"example.com/ledger/internal/base/lazyregexp"
 )
 
 // The tags of fees.
@@ -19,8 +20,8 @@ type feeTerm struct {
 }
 
 var (
-	feeTermText = regexp.MustCompile(`^\+?(-?)(\d+(?:\[[^\]]*\])?)`)
-	feeName     = regexp.MustCompile(`(^|_)(fees?|comm|commissions?|rebate|tax)$`)
+	feeTermText = lazyregexp.New(`^\+?(-?)(\d+(?:\[[^\]]*\])?)`)
+	feeName     = lazyregexp.New(`(^|_)(fees?|comm|commissions?|rebate|tax)$`)
 )
 
 // parseFees returns nil for a text that is no such sum.

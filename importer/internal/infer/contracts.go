@@ -2,18 +2,18 @@ package infer
 
 import (
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
 )
 
 // These rules find the terms that split one symbol into contracts, by the values of unused columns.
 
 var (
-	contractCode = regexp.MustCompile(`(?i)^(\d{0,2}[ -]?(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]{0,6}` +
+	contractCode = lazyregexp.New(`(?i)^(\d{0,2}[ -]?(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]{0,6}` +
 		`[ '-]{0,2}\d\d(\d\d)?|(?-i:[FGHJKMNQUVXZ])\d\d?|20\d\d[-/]?(0[1-9]|1[0-2])|\d\d?[-/]20\d\d)$`)
 	optionRight = oneOf(`c p call put ce pe`)
 )

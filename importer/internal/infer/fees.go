@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/text/importing"
 )
 
@@ -360,7 +360,7 @@ func (in *inference) flawOfFee(c *column) string {
 	return ""
 }
 
-var codeAtEnd = regexp.MustCompile(`[a-z][ _(\[]+([A-Z]{3,4})[)\]]?$`)
+var codeAtEnd = lazyregexp.New(`[a-z][ _(\[]+([A-Z]{3,4})[)\]]?$`)
 
 // unitInName returns the BTC of "Fee (BTC)". The column may be nil.
 func unitInName(c *column) string {

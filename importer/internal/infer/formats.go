@@ -9,11 +9,11 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/text/textio"
 )
 
@@ -64,12 +64,12 @@ func recognize(files []*source.File, given source.Settings) (preset string, t *t
 }
 
 var (
-	fixMessage = regexp.MustCompile(`8=FIXT?\.\d|(?:\x01|\||\^A)35=\w\w?(?:\x01|\||\^A)`)
-	jsonStart  = regexp.MustCompile(`^\s*(\{\s*["}]|\[\s*[\[{\]])`)
+	fixMessage = lazyregexp.New(`8=FIXT?\.\d|(?:\x01|\||\^A)35=\w\w?(?:\x01|\||\^A)`)
+	jsonStart  = lazyregexp.New(`^\s*(\{\s*["}]|\[\s*[\[{\]])`)
 	// ITCH has no mark, but a day begins with a system event of 12 bytes. Some programs write 0 for its length.
-	itchStart = regexp.MustCompile(`^\x00[\x00\x0c]S\x00\x00`)
+	itchStart = lazyregexp.New(`^\x00[\x00\x0c]S\x00\x00`)
 	// The lengths and types of its usual messages.
-	itchMessage = regexp.MustCompile(`^\x00(\x27R|\x24A|\x28F|\x1fE|\x24C|\x17X|\x13D|\x23U|\x2cP)`)
+	itchMessage = lazyregexp.New(`^\x00(\x27R|\x24A|\x28F|\x1fE|\x24C|\x17X|\x13D|\x23U|\x2cP)`)
 )
 
 func recognizeFile(f *source.File, given source.Settings) (string, *table, error) {
@@ -130,14 +130,14 @@ func recognizeColumnar(preset string, f *source.File) (string, *table, error) {
 }
 
 // headerless has the rows of the venues' files that have no header.
-var headerless = map[string]*regexp.Regexp{
-	"binance-trades":    regexp.MustCompile(`^\d+(,[\d.]+){3},\d{13}(\d{3})?(,(?i:true|false)){1,2}$`),
-	"binance-aggtrades": regexp.MustCompile(`^\d+(,[\d.]+){2},\d+,\d+,\d{13}(\d{3})?(,(?i:true|false)){1,2}$`),
-	"lobster":           regexp.MustCompile(`^\d{5}\.\d+,[1-7],-?\d+,\d+,-?\d+,-?1$`),
+var headerless = map[string]*lazyregexp.Regexp{
+	"binance-trades":    lazyregexp.New(`^\d+(,[\d.]+){3},\d{13}(\d{3})?(,(?i:true|false)){1,2}$`),
+	"binance-aggtrades": lazyregexp.New(`^\d+(,[\d.]+){2},\d+,\d+,\d{13}(\d{3})?(,(?i:true|false)){1,2}$`),
+	"lobster":           lazyregexp.New(`^\d{5}\.\d+,[1-7],-?\d+,\d+,-?\d+,-?1$`),
 }
 
 // threeNumbers may be a trade of Kraken, but just as well a bid and an ask.
-var threeNumbers = regexp.MustCompile(`^\d{10}(\.\d+)?(,[\d.]+){2}$`)
+var threeNumbers = lazyregexp.New(`^\d{10}(\.\d+)?(,[\d.]+){2}$`)
 
 func recognizeCSV(f *source.File, given source.Settings) (string, *table, error) {
 	general, _ := source.ByName("csv")

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/importing"
 )
@@ -62,7 +62,7 @@ func (k *jsonKeys) learn(document []byte) {
 	}
 }
 
-var plainKey = regexp.MustCompile(`^[^.\["]+$`)
+var plainKey = lazyregexp.New(`^[^.\["]+$`)
 
 func (k *jsonKeys) walk(d *jsontext.Decoder, path string) error {
 	token, err := d.ReadToken()
@@ -109,7 +109,7 @@ func (k *jsonKeys) member(d *jsontext.Decoder, path string) (string, error) {
 }
 
 // envelope matches the part of a path that only wraps the record.
-var envelope = regexp.MustCompile(`^(.*\[\]|data|result|payload|message|msg)\.`)
+var envelope = lazyregexp.New(`^(.*\[\]|data|result|payload|message|msg)\.`)
 
 func listOf(path string) string { return path[:max(0, strings.LastIndex(path, "[]"))] }
 

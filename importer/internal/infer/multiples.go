@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/importing"
@@ -82,7 +82,7 @@ func (in *inference) compareMultiples(amount *column, factorOf func(*row, *colum
 }
 
 // A symbol such as ESZ6 or "ACME 260320 P10" has its terms, unlike the root NVDA or 6E.
-var symbolWithTerms = regexp.MustCompile(`\pL.*\d\d|\pL\d$|[ -]\d`)
+var symbolWithTerms = lazyregexp.New(`\pL.*\d\d|\pL\d$|[ -]\d`)
 
 // checkContracts takes each unused text for a term of the contracts that have only a root as their symbol.
 func (in *inference) checkContracts(unused []*column) {

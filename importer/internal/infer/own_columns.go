@@ -3,10 +3,10 @@ package infer
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/engine/codetext"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/importing"
@@ -26,8 +26,8 @@ func (in *inference) matchesStream() bool {
 }
 
 var (
-	wordStart = regexp.MustCompile(`([a-z])([A-Z])`)
-	notInName = regexp.MustCompile(`[^a-z0-9]+`)
+	wordStart = lazyregexp.New(`([a-z])([A-Z])`)
+	notInName = lazyregexp.New(`[^a-z0-9]+`)
 )
 
 // fieldName turns "Bid Size" and bidSize into bid_size.

@@ -2,17 +2,17 @@ package infer
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/importing"
 )
 
-var placeholderInFlag = regexp.MustCompile(
+var placeholderInFlag = lazyregexp.New(
 	`(?:^|[=:])(COLUMN(?:=VALUE)?|VALUES?|ZONE|FORMAT|SIGN|SYMBOL|TYPE|YYYY-MM-DD)(?::|$)`)
 
 // ask adds a question, and returns it for its answers. template is a flag that settles it, with a placeholder in

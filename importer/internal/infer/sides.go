@@ -2,11 +2,11 @@ package infer
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/shapes"
@@ -273,7 +273,7 @@ func (in *inference) beginningsOfSides() (pairs []string) {
 	return pairs
 }
 
-var firstWords = regexp.MustCompile(`^\pL+([ -]\pL+){0,2}`)
+var firstWords = lazyregexp.New(`^\pL+([ -]\pL+){0,2}`)
 
 func (in *inference) mapSideWithoutWords() {
 	if in.isStated(roles.Side) || in.given.Values.SignedQty || in.qty == nil {

@@ -3,11 +3,11 @@ package infer
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
@@ -112,7 +112,7 @@ func (in *inference) readings(time, date *column, stated string) []reading {
 }
 
 // remark matches a date that words and a second date follow, as in "03/02/2026 as of 03/01/2026".
-var remark = regexp.MustCompile(`^(\d[\d./-]+)(?: \pL+)+ \d[\d./-]{5,9}$`)
+var remark = lazyregexp.New(`^(\d[\d./-]+)(?: \pL+)+ \d[\d./-]{5,9}$`)
 
 // hasRemarks reports whether some dates have a remark, and no cell has other words that a format would then ignore.
 func (in *inference) hasRemarks(c *column) bool {
@@ -160,7 +160,7 @@ func indexOfFormat(formats []string, name string) int {
 	return max(slices.Index(formats, name), slices.Index(formats, name+walltime.IgnoreRest))
 }
 
-var zoneInName = regexp.MustCompile(
+var zoneInName = lazyregexp.New(
 	`(?i)(?:^|[^a-z]|time|date)(?:UTC|GMT) ?(?:([+-])0?(\d\d?)(?::?00)?)?(?:[^\w+:-]|_|$)`)
 
 // zoneOfFile returns the zone that a header such as "Date (UTC)" or a column of zones names, or "".

@@ -3,10 +3,10 @@ package infer
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/text/walltime"
 )
 
@@ -48,8 +48,8 @@ func (in *inference) hasClock(c *column) bool {
 }
 
 var (
-	midnight    = regexp.MustCompile(`[ T]0?0:00`)
-	writtenDate = regexp.MustCompile(`^\d{1,4}[-/. ](\d\d?|[A-Za-z]{3})[-/. ]\d{2,4}`)
+	midnight    = lazyregexp.New(`[ T]0?0:00`)
+	writtenDate = lazyregexp.New(`^\d{1,4}[-/. ](\d\d?|[A-Za-z]{3})[-/. ]\d{2,4}`)
 )
 
 // timeCandidates returns the candidates that are preferred most. A stated column has no rival.

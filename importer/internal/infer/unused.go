@@ -3,11 +3,11 @@ package infer
 import (
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/base/lazyregexp"
 )
 
 // These rules judge the columns that an import would drop, by their values. rows.go does so for words of events.
@@ -72,9 +72,9 @@ func namesFailure(text string) bool {
 }
 
 var (
-	timeOfDay = regexp.MustCompile(`(?i)^([01]?\d|2[0-3])(:[0-5]\d|h[0-5]\d|\.[0-5]\d\.[0-5]\d)` +
+	timeOfDay = lazyregexp.New(`(?i)^([01]?\d|2[0-3])(:[0-5]\d|h[0-5]\d|\.[0-5]\d\.[0-5]\d)` +
 		`[\d:.,]*\s*[\pL. ]{0,5}$`)
-	clockInDigit = regexp.MustCompile(`^([01]?\d|2[0-3])\.?[0-5]\d([0-5]\d\d*)?$`)
+	clockInDigit = lazyregexp.New(`^([01]?\d|2[0-3])\.?[0-5]\d([0-5]\d\d*)?$`)
 )
 
 // checkTimesOfDay looks for the time of day of a ts that has none. A table without trades keeps that column.
@@ -122,7 +122,7 @@ func (in *inference) repeats(c *column) bool {
 	return 3*len(c.valuesIn(in.records)) <= len(in.records)
 }
 
-var ticker = regexp.MustCompile(`^[A-Z\d][A-Z\d./_-]{1,19}$`)
+var ticker = lazyregexp.New(`^[A-Z\d][A-Z\d./_-]{1,19}$`)
 
 func (in *inference) holdsTickers(c *column) bool {
 	return !venueName.names(c) && in.allRecords(func(r *row) bool { return ticker.MatchString(r.cell(c)) })

@@ -2,9 +2,10 @@ package source
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"example.com/ledger/internal/base/lazyregexp"
 )
 
 // A commandLine collects the words of a command, and leaves out the flags that are not set.
@@ -76,7 +77,7 @@ func (s *Settings) Command(paths []string) string {
 	return ShellWords(append(c, s.OtherFlags...)...)
 }
 
-var plainWord = regexp.MustCompile(`^[\w./,-][\w./,:=@+-]*$`)
+var plainWord = lazyregexp.New(`^[\w./,-][\w./,:=@+-]*$`)
 
 // ShellWords joins the words of a command, with quotes where a POSIX shell needs them.
 func ShellWords(words ...string) string {

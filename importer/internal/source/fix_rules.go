@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
 	"example.com/ledger/importer/internal/fix"
 	"example.com/ledger/internal/base/descriptors"
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/text/textio"
 )
 
@@ -20,7 +20,7 @@ const rulesMax = 64 << 10
 var typedFields = []string{"ts", "px", "qty", "day", "side"}
 
 // storageType matches the end of a mapping that only says how its text is stored.
-var storageType = regexp.MustCompile(`(:(text|char\d+|uuid|inline|u32|u64))+$`)
+var storageType = lazyregexp.New(`(:(text|char\d+|uuid|inline|u32|u64))+$`)
 
 // readRules returns the lines of a rules file with single spaces. Line n is at index n-1.
 func readRules(path string) ([]string, error) {

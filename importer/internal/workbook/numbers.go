@@ -3,10 +3,11 @@ package workbook
 import (
 	"cmp"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"example.com/ledger/internal/base/lazyregexp"
 )
 
 // A style is what a cell's number format says about the meaning of its number.
@@ -63,8 +64,8 @@ func builtInStyle(id int) style {
 
 var (
 	// literals are the parts of a format that show no part of the number: texts, padding, colours and locales.
-	literals = regexp.MustCompile(`"[^"]*"|[\\_*].|\[[^]]*]|general`)
-	elapsed  = regexp.MustCompile(`\[(h+|m+|s+)]`)
+	literals = lazyregexp.New(`"[^"]*"|[\\_*].|\[[^]]*]|general`)
+	elapsed  = lazyregexp.New(`\[(h+|m+|s+)]`)
 )
 
 func customStyle(code string) style {

@@ -4,11 +4,11 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf16"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/text/textio"
 )
 
@@ -139,7 +139,7 @@ func attribute(element xml.StartElement, name string) string {
 	return ""
 }
 
-var escapes = regexp.MustCompile(`(_x[[:xdigit:]]{4}_)+`)
+var escapes = lazyregexp.New(`(_x[[:xdigit:]]{4}_)+`)
 
 // unescape decodes _xHHHH_, which stands for a UTF-16 unit that XML cannot hold.
 func unescape(text string) string {

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -27,16 +27,16 @@ type comparison struct {
 	spelled map[int64]string // see Rule.Respell
 }
 
-var comparisonSyntax = regexp.MustCompile(
+var comparisonSyntax = lazyregexp.New(
 	`^\s*([a-z0-9_]+)(?:\s*(==|!=|<=|>=|<|>)\s*([-+.0-9]+)|\s+in\s*\[([-+.0-9,\s]+)\])\s*$`)
 
-var firstName = regexp.MustCompile(`[a-z0-9_]+`)
+var firstName = lazyregexp.New(`[a-z0-9_]+`)
 
 var errSyntax = errors.New("it must compare fields with numbers or words (==, !=, <, <=, >, >=, in [1, 2], is null), " +
 	"joined by && and || without parentheses")
 
 // wordSyntax is that of a comparison with words or null, which Resolve replaces.
-var wordSyntax = regexp.MustCompile(
+var wordSyntax = lazyregexp.New(
 	`^\s*([a-z0-9_]+)(?:\s+is\s+(not\s+)?null|\s*(==|!=)\s*(["']?[A-Za-z].*?)|\s+in\s*\[(.*[A-Za-z].*)\])\s*$`)
 
 // Resolve replaces the words and "is null" in the tombstone filter of a new stream with the numbers that it states in
@@ -62,7 +62,7 @@ func Resolve(h *schema.History, m *schema.Meanings, tombstone string) (string, e
 	return resolved, nil
 }
 
-var termSyntax = regexp.MustCompile(`[^&|]+`)
+var termSyntax = lazyregexp.New(`[^&|]+`)
 
 // resolveTerm returns a comparison of a field with the numbers for a list of words, or for its null if that is empty.
 func resolveTerm(r roles.Resolver, field string, isNegated bool, words string) (string, error) {

@@ -7,11 +7,11 @@ package snapshotlog
 import (
 	"encoding/binary"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"sync"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/schema"
 )
 
@@ -142,7 +142,7 @@ const (
 	nameMax = 64
 )
 
-var notInConsumerName = regexp.MustCompile(`[^\w.-]`)
+var notInConsumerName = lazyregexp.New(`[^\w.-]`)
 
 // DefaultConsumer returns the name of the consumer of a replay into the stream or partition output.
 func DefaultConsumer(output string) string {

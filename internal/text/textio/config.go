@@ -2,11 +2,12 @@ package textio
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"example.com/ledger/internal/base/lazyregexp"
 )
 
 // Decode returns the text of a small file. A byte order mark selects UTF-8 or UTF-16 and is
@@ -20,8 +21,8 @@ func Decode(content []byte) (string, error) {
 }
 
 var (
-	lineEnd = regexp.MustCompile(`\r\n|[\n\r\v\f\x{85}\x{2028}\x{2029}]`)
-	comment = regexp.MustCompile(`(^|[\s\p{Z}])#.*`)
+	lineEnd = lazyregexp.New(`\r\n|[\n\r\v\f\x{85}\x{2028}\x{2029}]`)
+	comment = lazyregexp.New(`(^|[\s\p{Z}])#.*`)
 )
 
 // ConfigLines returns the lines of a configuration file without comments and surrounding white

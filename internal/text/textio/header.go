@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,8 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/unicode/norm"
+
+	"example.com/ledger/internal/base/lazyregexp"
 )
 
 // Limits of CSV input.
@@ -64,7 +65,7 @@ func ParseDelimiter(text string) (string, error) {
 	return delimiter, nil
 }
 
-var sepLine = regexp.MustCompile(`^"?(?i:sep)=([^" ])"?[,;\t ]*$`)
+var sepLine = lazyregexp.New(`^"?(?i:sep)=([^" ])"?[,;\t ]*$`)
 
 // declaredDelimiter returns the delimiter of Excel's line "sep=;", or "".
 func declaredDelimiter(line string) string {

@@ -2,10 +2,10 @@ package values
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/schema"
 )
 
@@ -13,10 +13,10 @@ import (
 // that number is not a misreading of another notation.
 
 // thirtySeconds matches prices such as 110'165, 110-16+ and 110 165, in which 16 stands for 16/32.
-var thirtySeconds = regexp.MustCompile(`^\d{2,3}['\x{2019} -]([0-2]\d|3[01])(\d|\+|\.\d)?$`)
+var thirtySeconds = lazyregexp.New(`^\d{2,3}['\x{2019} -]([0-2]\d|3[01])(\d|\+|\.\d)?$`)
 
 // oneApostrophe matches what may be a price in other fractions, such as the eighths of 450'6.
-var oneApostrophe = regexp.MustCompile(`^\D*\d+['\x{2019}]\d+\D*$`)
+var oneApostrophe = lazyregexp.New(`^\D*\d+['\x{2019}]\d+\D*$`)
 
 // notNumber returns the error for a text that split refuses.
 func (n Numbers) notNumber(text string, f schema.Field) error {

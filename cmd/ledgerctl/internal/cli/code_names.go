@@ -2,11 +2,11 @@ package cli
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -51,7 +51,7 @@ func standardNames(role string) map[string]string {
 }
 
 // oneValueOf matches an aggregate that picks one value of a field, which may be of a joined stream.
-var oneValueOf = regexp.MustCompile(`^(?:first|last|earliest|latest|min|max)\((\w+\.)?(\w+)\)$`)
+var oneValueOf = lazyregexp.New(`^(?:first|last|earliest|latest|min|max)\((\w+\.)?(\w+)\)$`)
 
 // codeNames returns the names of the codes in a column of the result, or nil.
 func (q *queryCommand) codeNames(column string) map[string]string {

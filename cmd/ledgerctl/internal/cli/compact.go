@@ -2,11 +2,11 @@ package cli
 
 import (
 	"context"
-	"regexp"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/store"
@@ -101,4 +101,4 @@ func (a *app) noteCompaction(d store.Description) {
 	}
 }
 
-var singleEquals = regexp.MustCompile(`([\w ])=([^=])`)
+var singleEquals = lazyregexp.New(`([\w ])=([^=])`)

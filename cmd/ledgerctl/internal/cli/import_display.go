@@ -3,20 +3,20 @@ package cli
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/text"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/listing"
 )
 
 // storedTime matches the date and the clock of a time, without the zeros at its end.
-var storedTime = regexp.MustCompile(`^(\d{4}-\d\d-\d\d)T([\d:]{8}(?:\.\d*[1-9])?)\.?0*Z$`)
+var storedTime = lazyregexp.New(`^(\d{4}-\d\d-\d\d)T([\d:]{8}(?:\.\d*[1-9])?)\.?0*Z$`)
 
 var sideTitles = map[string]string{"buy": "first purchase", "sell": "first sale"}
 

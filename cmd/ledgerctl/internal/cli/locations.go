@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
 )
@@ -24,7 +24,7 @@ comes from the file in LEDGER_TOKEN_FILE, or from a local server of the same
 user. Connections to other machines use TLS.`
 
 // urlPattern needs only one slash, because path cleaning removes the second. A drive letter does not match.
-var urlPattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]+:/`)
+var urlPattern = lazyregexp.New(`^[A-Za-z][A-Za-z0-9+.-]+:/`)
 
 // An argKind says which URLs an argument accepts.
 type argKind int

@@ -6,11 +6,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"example.com/ledger/internal/backup"
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/partition"
@@ -195,7 +195,7 @@ func hasFile(entries []fs.DirEntry, name string) bool {
 func isStreamFile(e fs.DirEntry) bool { return !e.IsDir() && streamdir.Owns(e.Name()) }
 
 // partitionName matches the first hundred partitions. A name such as 700 is more likely that of a stream.
-var partitionName = regexp.MustCompile(`^0[0-9][0-9]$`)
+var partitionName = lazyregexp.New(`^0[0-9][0-9]$`)
 
 func isPartitionName(e fs.DirEntry) bool {
 	return !e.Type().IsRegular() && partitionName.MatchString(e.Name())

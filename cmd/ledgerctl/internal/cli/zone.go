@@ -1,12 +1,12 @@
 package cli
 
 import (
-	"regexp"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/remote/scanargs"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
@@ -38,7 +38,7 @@ func (a *app) scanRequest(ranges report.Args, s *store.Stream) (store.ScanReques
 	return scanargs.OfQuery(ranges, s.Schema().Unit())
 }
 
-var mistakenTime = regexp.MustCompile(`^([1-9]\d{0,6}s|20\d\d[01]\d[0-3]\d)$`)
+var mistakenTime = lazyregexp.New(`^([1-9]\d{0,6}s|20\d\d[01]\d[0-3]\d)$`)
 
 // parseBound reads the time of a flag that changes a stream or a consumer.
 func (a *app) parseBound(text string, u schema.Unit) (int64, error) {

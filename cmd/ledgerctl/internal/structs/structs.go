@@ -3,10 +3,10 @@ package structs
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/schema"
 )
 
@@ -34,8 +34,8 @@ type member struct {
 }
 
 var (
-	identifier = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]*$`)
-	word       = regexp.MustCompile(`[A-Za-z0-9]+`)
+	identifier = lazyregexp.New(`^[A-Za-z][A-Za-z0-9_]*$`)
+	word       = lazyregexp.New(`[A-Za-z0-9]+`)
 )
 
 // CheckName returns an error if a type cannot have the name.

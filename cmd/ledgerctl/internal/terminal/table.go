@@ -2,13 +2,13 @@ package terminal
 
 import (
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/jedib0t/go-pretty/v6/text"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/text/listing"
 )
 
@@ -137,7 +137,7 @@ func Printable(s string) string {
 
 // keptTotals matches the totals of an order that a FIX import keeps in the field ref: see docs/spec/format.md.
 // server/web/assets/codes.js has the same words.
-var keptTotals = regexp.MustCompile(`^(?:CumQty: |14=)([\d.]+)(?: 151=([\d.]+))?(?: 38=([\d.]+))?` +
+var keptTotals = lazyregexp.New(`^(?:CumQty: |14=)([\d.]+)(?: 151=([\d.]+))?(?: 38=([\d.]+))?` +
 	`(?: 432=(\d{4})(\d\d)(\d\d)| 59=([01]))?(?: 115=(.+))?$`)
 
 // totalsInWords replaces "CumQty: 100 151=200" by "100 filled, 200 open". Any other cell stays as it is.
