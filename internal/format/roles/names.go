@@ -5,6 +5,7 @@ package roles
 import (
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 )
 
@@ -80,7 +81,7 @@ func accountNames(standard string, parties ...string) []string {
 	return names
 }
 
-var byFoldedName = func() map[string]string {
+var byFoldedName = sync.OnceValue(func() map[string]string {
 	index := map[string]string{}
 	for role, names := range usualNames {
 		for _, name := range names {
@@ -88,7 +89,7 @@ var byFoldedName = func() map[string]string {
 		}
 	}
 	return index
-}()
+})
 
 // Fold returns the letters and digits of a name in lower case, so that "Fill Price" and fill_price are equal.
 func Fold(name string) string {
@@ -103,7 +104,7 @@ func Fold(name string) string {
 // Of returns the role that a field or a file's column with this name usually has, or "". It leaves the roles of a
 // trade's parties to OfParty, because one such name alone proves nothing: buyer is often a boolean.
 func Of(name string) string {
-	if role := byFoldedName[Fold(name)]; !slices.Contains(partyRoles, role) {
+	if role := byFoldedName()[Fold(name)]; !slices.Contains(partyRoles, role) {
 		return role
 	}
 	return ""
@@ -122,5 +123,5 @@ func Among(role string, names []string) []string {
 	if slices.Contains(names, role) {
 		return []string{role}
 	}
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return byFoldedName[Fold(name)] != role })
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return byFoldedName()[Fold(name)] != role })
 }

@@ -37,7 +37,7 @@ func OfParty(name string) string {
 	if Of(name) != "" {
 		return ""
 	}
-	return byFoldedName[Fold(name)]
+	return byFoldedName()[Fold(name)]
 }
 
 // Named returns the role that a word in a statement means, or "". As the names of fields, taker and maker mean no
@@ -49,7 +49,7 @@ func Named(word string) string {
 	case "maker":
 		return Maker
 	}
-	return byFoldedName[Fold(word)]
+	return byFoldedName()[Fold(word)]
 }
 
 // StatesParties reports whether a statement has a role of this file. m may be nil.
