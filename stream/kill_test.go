@@ -46,7 +46,7 @@ func (k *killed) round(round int) {
 	k.t.Helper()
 	c := startChild(k.t, "write", k.dir, childMode+"="+k.mode.String(), fmt.Sprintf("%s=%d",
 		childSeed, k.rng.Uint64()))
-	early, _ := OpenReader(k.dir) // none in the first round
+	early, _ := OpenReaderWith(k.dir, ReadOptions{UpTo: Confirmed}) // none in the first round
 	last := k.rng.IntN(80)
 	if k.mode == Os { // which waits for no disk
 		last = k.rng.IntN(800)
@@ -87,7 +87,7 @@ func (k *killed) round(round int) {
 // recovers the stream. Without the latter the next process recovers it.
 func (k *killed) compare(write bool) {
 	k.t.Helper()
-	r, err := OpenReader(k.dir)
+	r, err := OpenReaderWith(k.dir, ReadOptions{UpTo: Confirmed})
 	if err != nil {
 		k.t.Fatal(err)
 	}
@@ -95,6 +95,9 @@ func (k *killed) compare(write bool) {
 	k.check(must[*Snapshot](k.t)(r.Snapshot()), "reader")
 	read := must[[]string](k.t)(contentOf(r))
 	exact := r.writer.presence == writerGone // on Linux
+	if _, unconfirmed := r.Unconfirmed(); exact && unconfirmed > 0 {
+		k.t.Fatalf("the reader knows that the writer is gone, and leaves %d records unconfirmed", unconfirmed)
+	}
 	if k.early != nil {
 		defer k.early.Close()
 		if got := must[[]string](k.t)(contentOf(k.early)); exact && !slices.Equal(got, read) {
