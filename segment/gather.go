@@ -83,12 +83,24 @@ func (seg *Segment) gather(out []byte) {
 		copy(out, seg.rows[seg.lo*width:])
 		return
 	}
-	if seg.s.Padded() {
-		clear(out)
-	}
 	if seg.v.packed != nil {
 		seg.gatherPacked(out)
 		return
+	}
+	if packed.Interleaves() && width >= groupBytes && seg.n > fewValues {
+		n := seg.n - seg.n%packed.InterleaveStep
+		seg.interleave(out, n)
+		rest := seg.Slice(n, seg.n)
+		seg, out = &rest, out[n*width:]
+	}
+	seg.pushColumns(out)
+}
+
+// pushColumns is gather for a file of plain columns, one field after the other.
+func (seg *Segment) pushColumns(out []byte) {
+	width := seg.s.Width()
+	if seg.s.Padded() {
+		clear(out)
 	}
 	if seg.n == 1 || !isAligned(out) {
 		for i := range seg.n {
@@ -137,6 +149,9 @@ func (seg *Segment) gatherOne(rec []byte, i int) {
 // gatherPacked is gather for a packed file.
 func (seg *Segment) gatherPacked(out []byte) {
 	width := seg.s.Width()
+	if seg.s.Padded() {
+		clear(out)
+	}
 	if seg.n <= fewValues || !isAligned(out) {
 		for i := range seg.n {
 			seg.gatherOnePacked(out[i*width:], i)

@@ -7421,7 +7421,9 @@ TEXT ·wordsAVX2(SB), NOSPLIT, $0-32
 
 loop:
 	PREFETCHT0  10240(CX)
+	PREFETCHT0  10240(CX)(DX*1)
 	PREFETCHT0  10240(CX)(DX*2)
+	PREFETCHT0  10240(CX)(SI*1)
 	VMOVDQU     (CX), X0
 	VINSERTI128 $0x01, (CX)(DX*2), Y0, Y0
 	VMOVDQU     (CX)(DX*1), X1
@@ -7603,3 +7605,197 @@ loop:
 	JNZ     loop
 	VZEROUPPER
 	RET
+
+// func interleaveAVX2(dst *byte, stride int, a *byte, b *byte, c *byte, d *byte, n int)
+// Requires: AVX, AVX2, MMX+
+TEXT ·interleaveAVX2(SB), NOSPLIT, $0-56
+	MOVQ   dst+0(FP), AX
+	MOVQ   stride+8(FP), CX
+	MOVQ   n+48(FP), DX
+	MOVQ   a+16(FP), BX
+	MOVQ   b+24(FP), SI
+	MOVQ   c+32(FP), DI
+	MOVQ   d+40(FP), R8
+	IMUL3Q $0x40, CX, R9
+
+loop:
+	PREFETCHT0  2048(BX)
+	PREFETCHT0  2048(SI)
+	PREFETCHT0  2048(DI)
+	PREFETCHT0  2048(R8)
+	VMOVDQU     (BX), X0
+	VINSERTI128 $0x01, (DI), Y0, Y0
+	VMOVDQU     (SI), X1
+	VINSERTI128 $0x01, (R8), Y1, Y1
+	PREFETCHT0  (AX)(R9*1)
+	VPUNPCKLQDQ Y1, Y0, Y2
+	VMOVDQU     Y2, (AX)
+	VPUNPCKHQDQ Y1, Y0, Y2
+	VMOVDQU     Y2, (AX)(CX*1)
+	LEAQ        (AX)(CX*2), AX
+	VMOVDQU     16(BX), X3
+	VINSERTI128 $0x01, 16(DI), Y3, Y3
+	VMOVDQU     16(SI), X4
+	VINSERTI128 $0x01, 16(R8), Y4, Y4
+	PREFETCHT0  (AX)(R9*1)
+	VPUNPCKLQDQ Y4, Y3, Y2
+	VMOVDQU     Y2, (AX)
+	VPUNPCKHQDQ Y4, Y3, Y2
+	VMOVDQU     Y2, (AX)(CX*1)
+	LEAQ        (AX)(CX*2), AX
+	VMOVDQU     32(BX), X5
+	VINSERTI128 $0x01, 32(DI), Y5, Y5
+	VMOVDQU     32(SI), X6
+	VINSERTI128 $0x01, 32(R8), Y6, Y6
+	PREFETCHT0  (AX)(R9*1)
+	VPUNPCKLQDQ Y6, Y5, Y2
+	VMOVDQU     Y2, (AX)
+	VPUNPCKHQDQ Y6, Y5, Y2
+	VMOVDQU     Y2, (AX)(CX*1)
+	LEAQ        (AX)(CX*2), AX
+	VMOVDQU     48(BX), X7
+	VINSERTI128 $0x01, 48(DI), Y7, Y7
+	VMOVDQU     48(SI), X8
+	VINSERTI128 $0x01, 48(R8), Y8, Y8
+	PREFETCHT0  (AX)(R9*1)
+	VPUNPCKLQDQ Y8, Y7, Y2
+	VMOVDQU     Y2, (AX)
+	VPUNPCKHQDQ Y8, Y7, Y2
+	VMOVDQU     Y2, (AX)(CX*1)
+	LEAQ        (AX)(CX*2), AX
+	ADDQ        $0x40, BX
+	ADDQ        $0x40, SI
+	ADDQ        $0x40, DI
+	ADDQ        $0x40, R8
+	SUBQ        $0x08, DX
+	JNZ         loop
+	VZEROUPPER
+	RET
+
+// func join8AVX2(dst *uint64, src *byte, shift uint64, keep uint64, n int)
+// Requires: AVX, AVX2, MMX+
+TEXT ·join8AVX2(SB), NOSPLIT, $0-40
+	MOVQ         dst+0(FP), AX
+	MOVQ         src+8(FP), CX
+	MOVQ         n+32(FP), DX
+	MOVQ         keep+24(FP), BX
+	VMOVQ        BX, X1
+	VPBROADCASTQ X1, Y1
+	MOVQ         shift+16(FP), BX
+	VMOVQ        BX, X0
+
+loop:
+	PREFETCHT0 256(CX)
+	VPMOVZXBQ  (CX), Y2
+	VPSLLQ     X0, Y2, Y2
+	VPAND      (AX), Y1, Y3
+	VPOR       Y3, Y2, Y2
+	VMOVDQU    Y2, (AX)
+	VPMOVZXBQ  4(CX), Y2
+	VPSLLQ     X0, Y2, Y2
+	VPAND      32(AX), Y1, Y3
+	VPOR       Y3, Y2, Y2
+	VMOVDQU    Y2, 32(AX)
+	ADDQ       $0x08, CX
+	ADDQ       $0x40, AX
+	SUBQ       $0x08, DX
+	JNZ        loop
+	VZEROUPPER
+	RET
+
+// func join16AVX2(dst *uint64, src *byte, shift uint64, keep uint64, n int)
+// Requires: AVX, AVX2, MMX+
+TEXT ·join16AVX2(SB), NOSPLIT, $0-40
+	MOVQ         dst+0(FP), AX
+	MOVQ         src+8(FP), CX
+	MOVQ         n+32(FP), DX
+	MOVQ         keep+24(FP), BX
+	VMOVQ        BX, X1
+	VPBROADCASTQ X1, Y1
+	MOVQ         shift+16(FP), BX
+	VMOVQ        BX, X0
+
+loop:
+	PREFETCHT0 512(CX)
+	VPMOVZXWQ  (CX), Y2
+	VPSLLQ     X0, Y2, Y2
+	VPAND      (AX), Y1, Y3
+	VPOR       Y3, Y2, Y2
+	VMOVDQU    Y2, (AX)
+	VPMOVZXWQ  8(CX), Y2
+	VPSLLQ     X0, Y2, Y2
+	VPAND      32(AX), Y1, Y3
+	VPOR       Y3, Y2, Y2
+	VMOVDQU    Y2, 32(AX)
+	ADDQ       $0x10, CX
+	ADDQ       $0x40, AX
+	SUBQ       $0x08, DX
+	JNZ        loop
+	VZEROUPPER
+	RET
+
+// func join32AVX2(dst *uint64, src *byte, shift uint64, keep uint64, n int)
+// Requires: AVX, AVX2, MMX+
+TEXT ·join32AVX2(SB), NOSPLIT, $0-40
+	MOVQ         dst+0(FP), AX
+	MOVQ         src+8(FP), CX
+	MOVQ         n+32(FP), DX
+	MOVQ         keep+24(FP), BX
+	VMOVQ        BX, X1
+	VPBROADCASTQ X1, Y1
+	MOVQ         shift+16(FP), BX
+	VMOVQ        BX, X0
+
+loop:
+	PREFETCHT0 1024(CX)
+	VPMOVZXDQ  (CX), Y2
+	VPSLLQ     X0, Y2, Y2
+	VPAND      (AX), Y1, Y3
+	VPOR       Y3, Y2, Y2
+	VMOVDQU    Y2, (AX)
+	VPMOVZXDQ  16(CX), Y2
+	VPSLLQ     X0, Y2, Y2
+	VPAND      32(AX), Y1, Y3
+	VPOR       Y3, Y2, Y2
+	VMOVDQU    Y2, 32(AX)
+	ADDQ       $0x20, CX
+	ADDQ       $0x40, AX
+	SUBQ       $0x08, DX
+	JNZ        loop
+	VZEROUPPER
+	RET
+
+// func countAVX2(dst *uint64, first uint64, n int)
+// Requires: AVX, AVX2
+TEXT ·countAVX2(SB), NOSPLIT, $0-24
+	MOVQ         dst+0(FP), AX
+	MOVQ         n+16(FP), CX
+	MOVQ         first+8(FP), DX
+	VMOVQ        DX, X0
+	VPBROADCASTQ X0, Y0
+	VMOVDQU      lanes64<>+0(SB), Y1
+	VPADDQ       Y1, Y0, Y0
+	VMOVDQU      fours64<>+0(SB), Y1
+
+loop:
+	VMOVDQU Y0, (AX)
+	VPADDQ  Y1, Y0, Y0
+	VMOVDQU Y0, 32(AX)
+	VPADDQ  Y1, Y0, Y0
+	ADDQ    $0x40, AX
+	SUBQ    $0x08, CX
+	JNZ     loop
+	VZEROUPPER
+	RET
+
+DATA lanes64<>+0(SB)/8, $0x0000000000000000
+DATA lanes64<>+8(SB)/8, $0x0000000000000001
+DATA lanes64<>+16(SB)/8, $0x0000000000000002
+DATA lanes64<>+24(SB)/8, $0x0000000000000003
+GLOBL lanes64<>(SB), RODATA|NOPTR, $32
+
+DATA fours64<>+0(SB)/8, $0x0000000000000004
+DATA fours64<>+8(SB)/8, $0x0000000000000004
+DATA fours64<>+16(SB)/8, $0x0000000000000004
+DATA fours64<>+24(SB)/8, $0x0000000000000004
+GLOBL fours64<>(SB), RODATA|NOPTR, $32

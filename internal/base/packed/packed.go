@@ -148,6 +148,9 @@ func of[T kernel.Word](b []byte) []T {
 // records, field by field.
 type Words [4][256]uint64
 
+// InterleaveStep is how many records Count, Join and Interleave take in a turn.
+const InterleaveStep = 8
+
 // Load copies the first four words of each of n records, which begin stride bytes apart. It
 // does nothing and reports false where the machine has no vectors for that, or n is no multiple
 // of 32.

@@ -463,3 +463,28 @@ func narrow16AVX2(dst *byte, src *uint64, shift uint64, n int)
 //
 //go:noescape
 func narrow32AVX2(dst *byte, src *uint64, shift uint64, n int)
+
+// interleaveAVX2 copies word i of a, b, c and d to dst+i*stride, for each i below n.
+//
+//go:noescape
+func interleaveAVX2(dst *byte, stride int, a *byte, b *byte, c *byte, d *byte, n int)
+
+// join8AVX2 sets dst[i] to dst[i]&keep | src[i]<<shift, for each i below n.
+//
+//go:noescape
+func join8AVX2(dst *uint64, src *byte, shift uint64, keep uint64, n int)
+
+// join16AVX2 sets dst[i] to dst[i]&keep | src[i]<<shift, for each i below n.
+//
+//go:noescape
+func join16AVX2(dst *uint64, src *byte, shift uint64, keep uint64, n int)
+
+// join32AVX2 sets dst[i] to dst[i]&keep | src[i]<<shift, for each i below n.
+//
+//go:noescape
+func join32AVX2(dst *uint64, src *byte, shift uint64, keep uint64, n int)
+
+// countAVX2 sets dst[i] to first+i, for each i below n.
+//
+//go:noescape
+func countAVX2(dst *uint64, first uint64, n int)

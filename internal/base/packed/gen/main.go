@@ -64,6 +64,11 @@ func main() {
 	for _, bits := range []int{8, 16, 32} {
 		narrow(bits)
 	}
+	interleave()
+	join(1, VPMOVZXBQ)
+	join(2, VPMOVZXWQ)
+	join(4, VPMOVZXDQ)
+	count()
 	Generate()
 	if err := os.WriteFile(*find, finders(packings), 0o640); err != nil {
 		log.Fatal(err)

@@ -20,7 +20,9 @@ func words() {
 	LEAQ(Mem{Base: stride, Index: stride, Scale: 2}, three)
 	Label("loop")
 	PREFETCHT0(Mem{Base: src, Disp: fetch})
+	PREFETCHT0(Mem{Base: src, Index: stride, Scale: 1, Disp: fetch})
 	PREFETCHT0(Mem{Base: src, Index: stride, Scale: 2, Disp: fetch})
+	PREFETCHT0(Mem{Base: src, Index: three, Scale: 1, Disp: fetch})
 	for half := range 2 { // of the four words
 		at := 16 * half
 		even, odd, w := YMM(), YMM(), YMM()
