@@ -59,15 +59,20 @@ func (b Batch) Rows(dst []byte) ([]byte, error) { return b.g.Rows(dst, 0, b.g.Le
 // Records that are gone come as an error with an empty batch: a *DroppedError
 // names the range and why, and the loop may go on after it. Begin at First to
 // not hear of what retention took. Every other error ends the loop.
+//
+// A long loop has the next files' checksums verified on a spare core. That goroutine ends with the loop.
 func (snap *Snapshot) Range(from, to Seq) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
-		far := ahead{snap: snap, to: to}
+		far, near := ahead{snap: snap, to: to}, checker{to: to}
+		defer near.stop()
 		for p, err := range snap.Parts(from, to) {
 			if err == nil {
 				p.Count()
+				near.before(p)
 				if !p.each(yield) {
 					return
 				}
+				near.after(p)
 				far.after(p)
 				continue
 			}

@@ -101,12 +101,20 @@ type versions struct {
 // acquire takes a reference on the present version.
 func (vs *versions) acquire() *version {
 	for {
-		v := vs.present.Load()
-		n := v.refs.Load()
-		if n > 0 && v.refs.CompareAndSwap(n, n+1) {
+		if v := vs.present.Load(); v.hold() {
 			return v
 		}
 	}
+}
+
+// hold takes a reference, unless the last one was released.
+func (v *version) hold() bool {
+	for n := v.refs.Load(); n > 0; n = v.refs.Load() {
+		if v.refs.CompareAndSwap(n, n+1) {
+			return true
+		}
+	}
+	return false
 }
 
 // release gives a reference back; the last one of an old version frees what only
