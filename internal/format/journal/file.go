@@ -231,6 +231,19 @@ func (j *Journal) Records(recs []byte, more bool, durable uint64) error {
 	return j.append(KindRecords, recs, n, more, durable)
 }
 
+// Keep is Records that also copies the records to rows. The frame has the bytes of that copy, whatever happens to recs
+// meanwhile.
+func (j *Journal) Keep(rows, recs []byte, more bool, durable uint64) error {
+	end := j.pos + FrameSize + int64(len(recs))
+	if j.stores && len(recs) == int(j.header.Width) && isSmall(recs) && end <= j.size-FrameSize {
+		b := j.bytes[j.pos:end]
+		putSmallFrame(&b[0], &rows[:len(recs)][0], &recs[0], len(recs), j.seed, frameWord(KindRecords, 1, more), durable)
+		j.pos = end
+		return nil
+	}
+	return j.Records(rows[:copy(rows, recs)], more, durable)
+}
+
 // Extension appends an extension frame. len(data) must be a multiple of 8.
 func (j *Journal) Extension(data []byte, durable uint64) error {
 	return j.append(KindExtension, data, len(data)/8, false, durable)

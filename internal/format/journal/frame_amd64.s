@@ -3,19 +3,20 @@
 #include "go_asm.h"
 #include "textflag.h"
 
-// func putSmallFrame(b, payload *byte, n int, seed, word uint32, durable uint64)
+// func putSmallFrame(b, kept, payload *byte, n int, seed, word uint32, durable uint64)
 // Requires: SSE4.2
-TEXT ·putSmallFrame(SB), NOSPLIT, $0-40
+TEXT ·putSmallFrame(SB), NOSPLIT, $0-48
 	MOVQ b+0(FP), DI
-	MOVQ payload+8(FP), SI
-	MOVQ n+16(FP), CX
-	MOVL seed+24(FP), AX
-	MOVL word+28(FP), R8
-	MOVQ durable+32(FP), R9
+	MOVQ kept+8(FP), R10
+	MOVQ payload+16(FP), SI
+	MOVQ n+24(FP), CX
+	MOVL seed+32(FP), AX
+	MOVL word+36(FP), R8
+	MOVQ durable+40(FP), R9
 
-	PREFETCHT0 512(SI)
-	PREFETCHT0 512(DI)
-	PREFETCHT0 576(DI)
+	PREFETCHT0 2048(R10)
+	PREFETCHT0 2560(DI)
+	PREFETCHT0 2624(DI)
 
 	NOTL   AX
 	CRC32L R8, AX
@@ -26,6 +27,7 @@ TEXT ·putSmallFrame(SB), NOSPLIT, $0-40
 
 next:
 	MOVQ   (SI)(BX*1), DX
+	MOVQ   DX, (R10)(BX*1)
 	MOVQ   DX, const_FrameSize(DI)(BX*1)
 	CRC32Q DX, AX
 	ADDQ   $8, BX

@@ -6,3 +6,8 @@ package journal
 func putFrame(b, payload []byte, seed, word uint32, durable uint64) {
 	putAnyFrame(b, payload, seed, word, durable)
 }
+
+func isSmall([]byte) bool { return false }
+
+// putSmallFrame is not called here.
+func putSmallFrame(_, _, _ *byte, _ int, _, _ uint32, _ uint64) {}
