@@ -54,6 +54,7 @@ type dirState struct {
 	catalogue *localCatalogue // nil if there is none, or if the files were known
 
 	keepJournals bool               // disables recycle and witnessed
+	trustsClose  bool               // a writer's scan relies on sessionClosed: see dirstate_closed.go
 	skipped      [journal.Ring]bool // journals whose frames were not scanned
 	spare        []byte             // a recycled buffer for the next journal
 }
@@ -92,7 +93,11 @@ func readInfo(fsys disk.FS, dir string) (Info, error) {
 // can't be read ends its scan. A reader goes on with the others. A writer calls release when it
 // has done what the plan says.
 func scanDir(fsys disk.FS, dir string, alone bool, known openFiles) (*dirState, error) {
-	d, err := scanDirOnce(fsys, &dirState{info: Info{Dir: dir}, alone: alone, keepJournals: alone}, known)
+	d, err := scanDirOnce(fsys, &dirState{info: Info{Dir: dir}, alone: alone, keepJournals: alone, trustsClose: alone}, known)
+	if err == nil && d.trustsClose && !d.isAsClosed() {
+		d.release()
+		return scanDirOnce(fsys, &dirState{info: Info{Dir: dir}, alone: true, keepJournals: true}, known)
+	}
 	if err == nil && !alone && (d.needsRecycled() || d.needsSkipped()) {
 		return scanDirOnce(fsys, &dirState{info: Info{Dir: dir}, keepJournals: true}, known)
 	}
@@ -124,6 +129,7 @@ func (d *dirState) read(fsys disk.FS, known openFiles) error {
 	if err := d.readCursors(fsys); d.ends(err) {
 		return err
 	}
+	d.trustsClose = d.trustsClose && d.mayTrustClose()
 	if err := d.readFiles(fsys, known); err != nil {
 		return err
 	}

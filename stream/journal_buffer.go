@@ -22,7 +22,8 @@ import (
 //
 // The first and third shortcuts trust the header of a sealed file. If that file then proves corrupt or disappears, the
 // journal may be the only copy, so needsSkipped and needsRecycled make scanDir start again with keepJournals. A writer
-// always sets keepJournals, because its recovery decides permanently which records survive a crash.
+// always sets keepJournals, because its recovery decides permanently which records survive a crash. Its only
+// shortcut is that of dirstate_closed.go.
 
 // noteCurrent sets d.current if b, a valid cursors file, matches the WAL files, and notes how far readers may read.
 func (d *dirState) noteCurrent(fsys disk.FS, b []byte) {
@@ -119,9 +120,9 @@ func (d *dirState) needsRecycled() bool {
 
 // witnessed reports whether a reader can skip the WAL file of the segment f. It can if f's records are durable or were
 // published since the last boot, because then no power loss can have damaged f. If f still turns out to be corrupt, the
-// WAL file is needed after all: see needsSkipped. With keepJournals, the result is always false.
+// WAL file is needed after all: see needsSkipped. With keepJournals, only trustsClose can make the result true.
 func (d *dirState) witnessed(f *segment.File) bool {
-	return !d.keepJournals && f.Header().End() <= max(d.cursor.Durable, d.published)
+	return (!d.keepJournals || d.trustsClose) && f.Header().End() <= max(d.cursor.Durable, d.published)
 }
 
 // needsSkipped reports whether a skipped WAL file is needed after all, because a sealed file is corrupt or gone.

@@ -139,7 +139,7 @@ func (d *dirState) needed() (need [journal.Ring]bool) {
 	sealedRanges := journal.Union(known)
 	newest := newestJournal(&d.journals)
 	var next uint64 // where the newest journal begins, if older ones are known to end there
-	if d.current && newest >= 0 {
+	if (d.current || d.trustsClose) && newest >= 0 {
 		next = d.journals[newest].header.First
 	}
 	for n, f := range d.journals {
@@ -151,7 +151,7 @@ func (d *dirState) needed() (need [journal.Ring]bool) {
 		if next > f.header.First {
 			end = min(end, next) // it was sealed early
 		}
-		split := d.info.Durability == Commit && end == d.sealedEnd() && end > d.published
+		split := d.info.Durability == Commit && end == d.sealedEnd() && end > d.published && !d.trustsClose
 		need[n] = !ok || n == newest || split || !sealedRanges.Covers(f.header.First, end)
 	}
 	return need
@@ -190,7 +190,11 @@ func (d *dirState) owns(f *journalFile) bool {
 }
 
 func (d *dirState) scanFrames(n int, b []byte, h journal.Header) (*journal.Scan, error) {
-	s, err := journal.Read(n, b, h, d.info.Capacity)
+	read := journal.Read
+	if d.trustsClose {
+		read = journal.ReadClosed
+	}
+	s, err := read(n, b, h, d.info.Capacity)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", journal.Name(n), err)
 	}

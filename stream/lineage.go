@@ -135,7 +135,7 @@ func (d *dirState) numbersMayRepeat(fsys disk.FS) bool {
 // Both would otherwise still show the last clean stop after a power loss.
 func (s *Stream) withdrawClosingMark() error {
 	saved := s.sessions != nil
-	if saved || s.commit || s.replica || len(s.live) == 0 {
+	if saved || s.replica || len(s.live) == 0 {
 		return nil
 	}
 	j := s.live[len(s.live)-1].j

@@ -23,7 +23,7 @@ import (
 // openChecked is openOn that first checks a restart on a copy of a model disk. Every crash test opens its images so.
 func openChecked(fsys disk.FS, dir string, o OpenOptions) (*Stream, error) {
 	if d := sim.Of(fsys); d != nil {
-		if err := checkRestart(d.Kill(), dir); err != nil {
+		if err := errors.Join(checkShortcut(d.Kill(), dir), checkRestart(d.Kill(), dir)); err != nil {
 			panic(fmt.Sprintf("%v\n%v", err, d)) // a test that expects an error must not pass on this one
 		}
 	}

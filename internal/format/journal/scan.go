@@ -178,6 +178,20 @@ func (s *scanner) frame(off int64, h head) (f Frame, ok bool) {
 // short. The error is disk.ErrVersion if a valid frame is of a kind that a
 // later release wrote.
 func Read(n int, data []byte, h Header, capacity int) (*Scan, error) {
+	return read(n, data, h, capacity, false)
+}
+
+// closedSlack is how many bytes after a closing mark ReadClosed searches. A release that keeps no note of a clean close
+// may have appended there, and a power cut may have kept the mark and later frames.
+const closedSlack = 64 << 10
+
+// ReadClosed is Read for a journal that is known to have been closed. If the frames end at a closing mark, it does not
+// search the rest of the file, which takes longer than all else.
+func ReadClosed(n int, data []byte, h Header, capacity int) (*Scan, error) {
+	return read(n, data, h, capacity, true)
+}
+
+func read(n int, data []byte, h Header, capacity int, closed bool) (*Scan, error) {
 	if h.Width < 16 || h.Width%8 != 0 || len(data) < FramesAt {
 		return nil, &disk.CorruptError{Offset: offWidth, Field: "width",
 			Detail: fmt.Sprintf("records of %d bytes", h.Width)}
@@ -196,6 +210,9 @@ func Read(n int, data []byte, h Header, capacity int) (*Scan, error) {
 		return nil, err
 	}
 	r.mark(s)
+	if closed && s.StopKind == KindClosing {
+		r.data = data[:min(int64(len(data)), s.Stop+closedSlack)]
+	}
 	r.trailing(s)
 	return s, nil
 }

@@ -1,0 +1,193 @@
+package stream
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"slices"
+	"testing"
+
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/internal/testkit/sim"
+	"example.com/ledger/segment"
+)
+
+// checkShortcut compares a writer's scan of an image with one that reads everything. Each crash test does so.
+func checkShortcut(image *sim.Disk, dir string) error {
+	quick, err := scanDir(image.FS(), dir, true, nil)
+	if err != nil || !quick.trustsClose {
+		return nil //nolint:nilerr // no shortcut was taken, and the caller's open reports the error
+	}
+	defer quick.release()
+	whole, err := scanDirOnce(image.FS(), &dirState{info: Info{Dir: dir}, alone: true, keepJournals: true}, nil)
+	if err != nil {
+		return fmt.Errorf("only the shortcut succeeds: %w", err)
+	}
+	defer whole.release()
+	if got, want := decisionOf(quick), decisionOf(whole); got != want {
+		return fmt.Errorf("the shortcut decides\n%s\nand the whole scan\n%s", got, want)
+	}
+	return nil
+}
+
+// decisionOf describes all that a recovery takes from a scan.
+func decisionOf(d *dirState) string {
+	p := d.plan
+	text := fmt.Sprintln(p.Stop, p.Next, p.Watermark, p.Missing, p.Lost, len(p.Orphans), p.Cut, p.Closed, p.Generation,
+		len(d.files), len(d.bad))
+	for _, l := range p.Live {
+		rows, ok := p.Rows(nil, l.First, l.End)
+		text += fmt.Sprintln(l.First, l.End, l.Scan.N, l.Scan.Stop, rows, ok)
+	}
+	return text
+}
+
+// closedStream returns the disk of a closed stream with 6 records, of which the first are in a sealed file. The file's
+// journal is not reused, and in the mode Os the file was sealed without a sync.
+func closedStream(t *testing.T, mode Durability) *sim.Disk {
+	d, s := onSim(t, mode, 4)
+	rolled := make(chan struct{})
+	d.SetHook(func(op sim.Op) error {
+		if op.Kind == sim.OpRename && op.To == "/s/"+segment.Name(0) {
+			<-rolled
+		}
+		return nil
+	})
+	put(t, s, 3, 3)
+	close(rolled)
+	poll.Until(t, "the segment is sealed", func() bool { return len(s.versions.files()) == 1 })
+	noError(t, s.Close())
+	return d.Cut(func(versions int) int { return versions - 1 })
+}
+
+func contentOfFile(t *testing.T, d *sim.Disk, name string) []byte {
+	return must[[]byte](t)(streamdir.Read(d.FS(), "/s/"+name, streamdir.JournalMax()))
+}
+
+// reopens opens the stream, and expects the records below end.
+func reopens(t *testing.T, d *sim.Disk, end Seq) OpenReport {
+	t.Helper()
+	s := must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))
+	snap := must[*Snapshot](t)(s.Snapshot())
+	if snap.First() != 0 || snap.End() != end || len(snap.Dropped()) > 0 {
+		t.Errorf("the stream has [%d, %d) without %v, want [0, %d)", snap.First(), snap.End(), snap.Dropped(), end)
+	}
+	noError(t, errors.Join(checkSnapshot(snap), snap.Close(), s.Close()))
+	return s.Report()
+}
+
+func TestOpenAfterCloseReadsOneJournal(t *testing.T) {
+	for _, mode := range modes {
+		d := closedStream(t, mode)
+		scan := must[*dirState](t)(scanDir(d.FS(), "/s", true, nil))
+		read := slices.DeleteFunc(slices.Clone(scan.scans), func(s *journal.Scan) bool { return scan.skipped[s.N] })
+		if !scan.trustsClose || len(scan.scans) != 2 || len(read) != 1 {
+			t.Errorf("%v: %d of %d journals are read", mode, len(read), len(scan.scans))
+		}
+		scan.release()
+		if report := reopens(t, d, 6); !report.Clean {
+			t.Errorf("%v: %+v", mode, report)
+		}
+	}
+}
+
+func TestOpenAfterCloseRepairsFromAnOlderJournal(t *testing.T) {
+	for name, at := range map[string]int64{"header": 8, "column": segment.HeaderSize} {
+		d := closedStream(t, Os)
+		overwrite(t, d, "/s/"+segment.Name(0), at, []byte("corrupt"))
+		if report := reopens(t, d, 6); report.Replayed != 6 || len(report.SetAside) != 1 {
+			t.Errorf("a damaged %s: %+v", name, report)
+		}
+	}
+}
+
+// A file of an earlier clean close is put back, alone or with others. Open has all records, or names those it lacks.
+func TestOpenAfterCloseWithRolledBackFiles(t *testing.T) {
+	names := []string{metafile.CursorFile, journal.Name(0), journal.Name(1)}
+	for _, mode := range modes {
+		for _, more := range []int{1, 3, 7} {
+			before := closedStream(t, mode)
+			after := before.Kill()
+			s := must[*Stream](t)(OpenOn(after.FS(), "/s", OpenOptions{}))
+			put(t, s, more)
+			noError(t, s.Close())
+			all := 1<<len(names) - 1 // is a rollback of the volume, if no segment was sealed
+			for chosen := 1; chosen < all; chosen++ {
+				d, rolledBack := after.Kill(), []string(nil)
+				for i, name := range names {
+					if chosen>>i&1 != 0 {
+						overwrite(t, d, "/s/"+name, 0, contentOfFile(t, before, name))
+						rolledBack = append(rolledBack, name)
+					}
+				}
+				noError(t, checkShortcut(d.Kill(), "/s"))
+				s, err := OpenOn(d.FS(), "/s", OpenOptions{})
+				if errors.Is(err, ErrCorrupt) {
+					continue
+				}
+				noError(t, err)
+				hasWitness := len(rolledBack) == 1 || !slices.Contains(rolledBack, metafile.CursorFile)
+				if end := s.Cursors().Appended; hasWitness && end != Seq(6+more) {
+					t.Errorf("%v, %d more, with the old %v: the stream ends at %d", mode, more, rolledBack, end)
+				}
+				noError(t, s.Close())
+			}
+		}
+	}
+}
+
+// The power is cut before each operation of Close, of the next Open, and of an append after that.
+func TestPowerCutsAroundACleanClose(t *testing.T) {
+	for _, mode := range modes {
+		images := 0
+		r := newRig(t, mode, 1, &images)
+		r.every, r.depth, r.capacity = 1, 1, 4
+		r.s.Store(must[*Stream](t)(CreateOn(r.d.FS(), crashDir, Options{Schema: r.h.sch, Capacity: 4, Durability: mode})))
+		r.h.created = true
+		r.appendSome(3, false)
+		r.appendSome(3, false)
+		r.d.SetHook(r.hook())
+		for range 2 {
+			noError(t, r.s.Swap(nil).Close())
+			r.h.settled()
+			r.shoot("closed")
+			r.s.Store(must[*Stream](t)(OpenOn(r.d.FS(), crashDir, OpenOptions{})))
+			r.appendSome(1, false)
+			r.shoot("appended")
+		}
+		r.d.SetHook(nil)
+		noError(t, r.s.Swap(nil).Close())
+		r.develop()
+		if images < 20 {
+			t.Errorf("%v: only %d images", mode, images)
+		}
+	}
+}
+
+// A power cut may keep a writer's later frames without its first one, so the closing mark must be gone by then.
+func TestNoteThatCannotBeRemovedIsNotTrusted(t *testing.T) {
+	for _, mode := range modes {
+		d, s := onSim(t, mode, 16)
+		put(t, s, 4)
+		noError(t, s.Close())
+		d = d.Cut(func(versions int) int { return versions - 1 })
+		d.SetHook(func(op sim.Op) error {
+			if op.Kind == sim.OpDataSync && path.Base(op.Path) == metafile.CursorFile {
+				return os.ErrPermission
+			}
+			return nil
+		})
+		s = must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))
+		opened := d.Cut(func(int) int { return 0 })
+		noError(t, s.Close())
+		scan := must[*dirState](t)(scanDir(opened.FS(), "/s", true, nil))
+		if !scan.sessionClosed || scan.trustsClose {
+			t.Errorf("%v: the note is there: %v; it is trusted: %v", mode, scan.sessionClosed, scan.trustsClose)
+		}
+		scan.release()
+	}
+}
