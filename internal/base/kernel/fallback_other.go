@@ -30,6 +30,8 @@ func nearestFast([]uint64, []*Bucket) int { return 0 }
 
 func absoluteFast([]uint64, []uint64) int { return 0 }
 
+func mixFast([]uint64, []uint64) int { return 0 }
+
 func blendFast([]uint64, []uint64, []uint64, []uint64) int { return 0 }
 
 func addCellsFast[T int32 | int64](*[TableSize]Pair, []uint16, []T, []T) int { return 0 }

@@ -5694,6 +5694,428 @@ done:
 	VZEROUPPER
 	RET
 
+// func mixAVX2(dst *uint64, src *uint64, n int)
+// Requires: AVX, AVX2, MMX+
+TEXT ·mixAVX2(SB), NOSPLIT, $0-24
+	MOVQ    n+16(FP), AX
+	XORQ    CX, CX
+	MOVQ    dst+0(FP), DX
+	MOVQ    src+8(FP), BX
+	VMOVDQU mixFirstLow<>+0(SB), Y0
+	VMOVDQU mixFirstHigh<>+0(SB), Y1
+	VMOVDQU mixSecondLow<>+0(SB), Y2
+	VMOVDQU mixSecondHigh<>+0(SB), Y3
+
+loop:
+	CMPQ       CX, AX
+	JGE        done
+	PREFETCHT0 4096(BX)(CX*8)
+	PREFETCHT0 4160(BX)(CX*8)
+	PREFETCHT0 4224(BX)(CX*8)
+	PREFETCHT0 4288(BX)(CX*8)
+	PREFETCHT0 4352(BX)(CX*8)
+	PREFETCHT0 4416(BX)(CX*8)
+	PREFETCHT0 4480(BX)(CX*8)
+	PREFETCHT0 4544(BX)(CX*8)
+	VMOVDQU    (DX)(CX*8), Y4
+	VPXOR      (BX)(CX*8), Y4, Y4
+	VPSRLQ     $0x1e, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y0, Y5, Y5
+	VPMULUDQ   Y1, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y0, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1b, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y2, Y5, Y5
+	VPMULUDQ   Y3, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y2, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1f, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VMOVDQU    Y4, (DX)(CX*8)
+	VMOVDQU    32(DX)(CX*8), Y4
+	VPXOR      32(BX)(CX*8), Y4, Y4
+	VPSRLQ     $0x1e, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y0, Y5, Y5
+	VPMULUDQ   Y1, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y0, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1b, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y2, Y5, Y5
+	VPMULUDQ   Y3, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y2, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1f, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VMOVDQU    Y4, 32(DX)(CX*8)
+	VMOVDQU    64(DX)(CX*8), Y4
+	VPXOR      64(BX)(CX*8), Y4, Y4
+	VPSRLQ     $0x1e, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y0, Y5, Y5
+	VPMULUDQ   Y1, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y0, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1b, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y2, Y5, Y5
+	VPMULUDQ   Y3, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y2, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1f, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VMOVDQU    Y4, 64(DX)(CX*8)
+	VMOVDQU    96(DX)(CX*8), Y4
+	VPXOR      96(BX)(CX*8), Y4, Y4
+	VPSRLQ     $0x1e, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y0, Y5, Y5
+	VPMULUDQ   Y1, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y0, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1b, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y2, Y5, Y5
+	VPMULUDQ   Y3, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y2, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1f, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VMOVDQU    Y4, 96(DX)(CX*8)
+	VMOVDQU    128(DX)(CX*8), Y4
+	VPXOR      128(BX)(CX*8), Y4, Y4
+	VPSRLQ     $0x1e, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y0, Y5, Y5
+	VPMULUDQ   Y1, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y0, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1b, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y2, Y5, Y5
+	VPMULUDQ   Y3, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y2, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1f, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VMOVDQU    Y4, 128(DX)(CX*8)
+	VMOVDQU    160(DX)(CX*8), Y4
+	VPXOR      160(BX)(CX*8), Y4, Y4
+	VPSRLQ     $0x1e, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y0, Y5, Y5
+	VPMULUDQ   Y1, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y0, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1b, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y2, Y5, Y5
+	VPMULUDQ   Y3, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y2, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1f, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VMOVDQU    Y4, 160(DX)(CX*8)
+	VMOVDQU    192(DX)(CX*8), Y4
+	VPXOR      192(BX)(CX*8), Y4, Y4
+	VPSRLQ     $0x1e, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y0, Y5, Y5
+	VPMULUDQ   Y1, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y0, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1b, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y2, Y5, Y5
+	VPMULUDQ   Y3, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y2, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1f, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VMOVDQU    Y4, 192(DX)(CX*8)
+	VMOVDQU    224(DX)(CX*8), Y4
+	VPXOR      224(BX)(CX*8), Y4, Y4
+	VPSRLQ     $0x1e, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y0, Y5, Y5
+	VPMULUDQ   Y1, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y0, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1b, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y2, Y5, Y5
+	VPMULUDQ   Y3, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y2, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1f, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VMOVDQU    Y4, 224(DX)(CX*8)
+	VMOVDQU    256(DX)(CX*8), Y4
+	VPXOR      256(BX)(CX*8), Y4, Y4
+	VPSRLQ     $0x1e, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y0, Y5, Y5
+	VPMULUDQ   Y1, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y0, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1b, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y2, Y5, Y5
+	VPMULUDQ   Y3, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y2, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1f, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VMOVDQU    Y4, 256(DX)(CX*8)
+	VMOVDQU    288(DX)(CX*8), Y4
+	VPXOR      288(BX)(CX*8), Y4, Y4
+	VPSRLQ     $0x1e, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y0, Y5, Y5
+	VPMULUDQ   Y1, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y0, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1b, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y2, Y5, Y5
+	VPMULUDQ   Y3, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y2, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1f, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VMOVDQU    Y4, 288(DX)(CX*8)
+	VMOVDQU    320(DX)(CX*8), Y4
+	VPXOR      320(BX)(CX*8), Y4, Y4
+	VPSRLQ     $0x1e, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y0, Y5, Y5
+	VPMULUDQ   Y1, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y0, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1b, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y2, Y5, Y5
+	VPMULUDQ   Y3, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y2, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1f, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VMOVDQU    Y4, 320(DX)(CX*8)
+	VMOVDQU    352(DX)(CX*8), Y4
+	VPXOR      352(BX)(CX*8), Y4, Y4
+	VPSRLQ     $0x1e, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y0, Y5, Y5
+	VPMULUDQ   Y1, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y0, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1b, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y2, Y5, Y5
+	VPMULUDQ   Y3, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y2, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1f, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VMOVDQU    Y4, 352(DX)(CX*8)
+	VMOVDQU    384(DX)(CX*8), Y4
+	VPXOR      384(BX)(CX*8), Y4, Y4
+	VPSRLQ     $0x1e, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y0, Y5, Y5
+	VPMULUDQ   Y1, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y0, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1b, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y2, Y5, Y5
+	VPMULUDQ   Y3, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y2, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1f, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VMOVDQU    Y4, 384(DX)(CX*8)
+	VMOVDQU    416(DX)(CX*8), Y4
+	VPXOR      416(BX)(CX*8), Y4, Y4
+	VPSRLQ     $0x1e, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y0, Y5, Y5
+	VPMULUDQ   Y1, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y0, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1b, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y2, Y5, Y5
+	VPMULUDQ   Y3, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y2, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1f, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VMOVDQU    Y4, 416(DX)(CX*8)
+	VMOVDQU    448(DX)(CX*8), Y4
+	VPXOR      448(BX)(CX*8), Y4, Y4
+	VPSRLQ     $0x1e, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y0, Y5, Y5
+	VPMULUDQ   Y1, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y0, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1b, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y2, Y5, Y5
+	VPMULUDQ   Y3, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y2, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1f, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VMOVDQU    Y4, 448(DX)(CX*8)
+	VMOVDQU    480(DX)(CX*8), Y4
+	VPXOR      480(BX)(CX*8), Y4, Y4
+	VPSRLQ     $0x1e, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y0, Y5, Y5
+	VPMULUDQ   Y1, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y0, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1b, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VPSRLQ     $0x20, Y4, Y5
+	VPMULUDQ   Y2, Y5, Y5
+	VPMULUDQ   Y3, Y4, Y6
+	VPADDQ     Y6, Y5, Y5
+	VPSLLQ     $0x20, Y5, Y5
+	VPMULUDQ   Y2, Y4, Y4
+	VPADDQ     Y5, Y4, Y4
+	VPSRLQ     $0x1f, Y4, Y5
+	VPXOR      Y5, Y4, Y4
+	VMOVDQU    Y4, 480(DX)(CX*8)
+	ADDQ       $0x40, CX
+	JMP        loop
+
+done:
+	VZEROUPPER
+	RET
+
+DATA mixFirstLow<>+0(SB)/8, $0x000000001ce4e5b9
+DATA mixFirstLow<>+8(SB)/8, $0x000000001ce4e5b9
+DATA mixFirstLow<>+16(SB)/8, $0x000000001ce4e5b9
+DATA mixFirstLow<>+24(SB)/8, $0x000000001ce4e5b9
+GLOBL mixFirstLow<>(SB), RODATA|NOPTR, $32
+
+DATA mixFirstHigh<>+0(SB)/8, $0x00000000bf58476d
+DATA mixFirstHigh<>+8(SB)/8, $0x00000000bf58476d
+DATA mixFirstHigh<>+16(SB)/8, $0x00000000bf58476d
+DATA mixFirstHigh<>+24(SB)/8, $0x00000000bf58476d
+GLOBL mixFirstHigh<>(SB), RODATA|NOPTR, $32
+
+DATA mixSecondLow<>+0(SB)/8, $0x00000000133111eb
+DATA mixSecondLow<>+8(SB)/8, $0x00000000133111eb
+DATA mixSecondLow<>+16(SB)/8, $0x00000000133111eb
+DATA mixSecondLow<>+24(SB)/8, $0x00000000133111eb
+GLOBL mixSecondLow<>(SB), RODATA|NOPTR, $32
+
+DATA mixSecondHigh<>+0(SB)/8, $0x0000000094d049bb
+DATA mixSecondHigh<>+8(SB)/8, $0x0000000094d049bb
+DATA mixSecondHigh<>+16(SB)/8, $0x0000000094d049bb
+DATA mixSecondHigh<>+24(SB)/8, $0x0000000094d049bb
+GLOBL mixSecondHigh<>(SB), RODATA|NOPTR, $32
+
 // func appendDigitsAVX2(dst *uint64, src *uint64, n int, radix uint64, base uint64)
 // Requires: AVX, AVX2
 TEXT ·appendDigitsAVX2(SB), NOSPLIT, $0-40

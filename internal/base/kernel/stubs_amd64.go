@@ -259,6 +259,11 @@ func remainderSmallAVX2(dst *uint64, src *uint64, n int, divisor uint64, recipro
 //go:noescape
 func blendAVX2(dst *uint64, bits *uint64, yes *uint64, no *uint64, n int)
 
+// mixAVX2 sets dst[i] to MixOne(dst[i] ^ src[i]).
+//
+//go:noescape
+func mixAVX2(dst *uint64, src *uint64, n int)
+
 // appendDigitsAVX2 sets dst[i] to uint32(dst[i])*radix + src[i] - base.
 //
 //go:noescape

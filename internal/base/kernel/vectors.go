@@ -114,6 +114,21 @@ func Absolute(dst, src []uint64) {
 	}
 }
 
+// MixOne is the finalizer of SplitMix64. Stored hashes depend on it.
+func MixOne(x uint64) uint64 {
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	return x ^ x>>31
+}
+
+// Mix sets dst[i] to MixOne(dst[i] ^ src[i]).
+func Mix(dst, src []uint64) {
+	src = src[:len(dst)]
+	for i := mixFast(dst, src); i < len(dst); i++ {
+		dst[i] = MixOne(dst[i] ^ src[i])
+	}
+}
+
 // Blend sets dst[i] to yes[i] where the mask has bit i, and to no[i] elsewhere. dst may be either.
 func Blend(dst, mask, yes, no []uint64) {
 	mask, yes, no = mask[:Words(len(dst))], yes[:len(dst)], no[:len(dst)]

@@ -114,6 +114,14 @@ func absoluteFast(dst, src []uint64) int {
 	return n
 }
 
+func mixFast(dst, src []uint64) int {
+	n := fast(len(dst))
+	if n > 0 {
+		mixAVX2(&dst[0], &src[0], n)
+	}
+	return n
+}
+
 func blendFast(dst, mask, yes, no []uint64) int {
 	n := fast(len(dst))
 	if n > 0 {

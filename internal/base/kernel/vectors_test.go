@@ -83,6 +83,21 @@ func TestProducts(t *testing.T) {
 	})
 }
 
+func TestMix(t *testing.T) {
+	if got := MixOne(0x9e3779b97f4a7c15); got != 0xe220a8397b1dcdaf { // the first value of SplitMix64 from the seed 0
+		t.Errorf("MixOne gives %#x", got)
+	}
+	eachForm(func(r *rand.Rand, n int) {
+		a, b, want := randomWords[uint64](r, n), randomWords[uint64](r, n), make([]uint64, n)
+		for i := range n {
+			want[i] = MixOne(a[i] ^ b[i])
+		}
+		if Mix(a, b); !slices.Equal(a, want) {
+			t.Errorf("%d values: wrong result", n)
+		}
+	})
+}
+
 func TestAbsoluteAndBlend(t *testing.T) {
 	eachForm(func(r *rand.Rand, n int) {
 		a, b, mask := randomWords[uint64](r, n), randomWords[uint64](r, n), randomWords[uint64](r, Words(n))

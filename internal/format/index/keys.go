@@ -7,6 +7,7 @@ import (
 	"unsafe"
 
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/kernel"
 	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -16,16 +17,9 @@ import (
 func Hash(field int, words ...uint64) uint64 {
 	hash := uint64(field+1) * 0x9e3779b97f4a7c15
 	for _, word := range words {
-		hash = mix(hash ^ word)
+		hash = kernel.MixOne(hash ^ word)
 	}
 	return hash
-}
-
-// mix is the finalizer of SplitMix64.
-func mix(x uint64) uint64 {
-	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
-	x = (x ^ x>>27) * 0x94d049bb133111eb
-	return x ^ x>>31
 }
 
 // keyBlock is the number of records that are hashed at a time, a word after the other.
@@ -51,22 +45,25 @@ func (h *head) appendPairs(dst []pair, g segment.Segment, position int, pace pac
 
 func (h *head) appendField(dst []pair, g segment.Segment, m schema.Member, position int, pace pace) ([]pair, error) {
 	n := min(keyBlock, g.Len())
-	scratch, present, hashes := make([]uint64, n), make([]uint64, n), make([]uint64, n)
+	scratch, present := make([]uint64, n), make([]uint64, n)
 	seed, from, dense := sharedWords(g, m)
 	dst = slices.Grow(dst, g.Len())
 	for lo := 0; lo < g.Len(); lo += keyBlock {
 		n = min(keyBlock, g.Len()-lo)
-		clear(hashes)
+		hashes := dst[len(dst):][:n]
+		fill(hashes, seed)
 		clear(present)
-		for w, salt := from, seed; w < m.Words; w, salt = w+1, 0 {
-			column, err := g.Values(m.Index + w)
+		for w := from; w < m.Words; w++ {
+			words, err := wordsOf(g, m.Index+w, lo, scratch[:n])
 			if err != nil {
 				return nil, err
 			}
-			mixAll(hashes, present, wordsOf(&column, lo, scratch[:n]), salt)
+			kernel.Mix(hashes, words)
+			if !dense {
+				kernel.Combine('|', present[:n], present, words)
+			}
 		}
-		kept := toPairs(hashes[:n], present, dense, h.cut(math.MaxUint64), uint64(position))
-		dst = append(dst, hashes[:kept]...)
+		dst = dst[:len(dst)+toPairs(hashes, present, dense, h.cut(math.MaxUint64), uint64(position))]
 		pace(n)
 	}
 	return dst, nil
@@ -95,27 +92,24 @@ func sharedWords(g segment.Segment, m schema.Member) (hash uint64, n int, dense 
 	hash, dense = Hash(m.Index), !m.Kind.IsID()
 	for ; n < m.Words-1; n++ {
 		word, shared := g.OnlyValue(m.Index + n)
-		if !shared || g.Check(m.Index+n) != nil { // the caller reports the error
+		if !shared {
 			break
 		}
-		hash = mix(hash ^ uint64(word))
+		hash = kernel.MixOne(hash ^ uint64(word))
 		dense = dense || word != 0
 	}
 	return hash, n, dense
 }
 
-// mixAll adds a word to each hash. In their caller, this loop and the next would lose their registers.
-//
-//go:noinline
-func mixAll(hashes, present, words []uint64, salt uint64) {
-	hashes, present = hashes[:len(words)], present[:len(words)]
-	for i, word := range words {
-		hashes[i] = mix(hashes[i] ^ word ^ salt)
-		present[i] |= word
+func fill(words []uint64, word uint64) {
+	words[0] = word
+	for done := 1; done < len(words); done *= 2 {
+		copy(words[done:], words[:done])
 	}
 }
 
-// toPairs turns the hashes of the keys that are present into pairs, and returns their number.
+// toPairs turns the hashes of the keys that are present into pairs, and returns their number. In its caller, the loop
+// would lose its registers.
 //
 //go:noinline
 func toPairs(hashes, present []uint64, dense bool, mask, position uint64) (n int) {
@@ -128,8 +122,17 @@ func toPairs(hashes, present []uint64, dense bool, mask, position uint64) (n int
 	return n
 }
 
-// wordsOf returns as many values from lo on as scratch has room for.
-func wordsOf(column *segment.Values, lo int, scratch []uint64) []uint64 {
+// wordsOf returns as many values of a stored field from lo on as scratch has room for. It does not read a column whose
+// bounds show that it has only one value, such as the unused end of an ID.
+func wordsOf(g segment.Segment, field, lo int, scratch []uint64) ([]uint64, error) {
+	if only, shared := g.OnlyValue(field); shared {
+		fill(scratch, uint64(only))
+		return scratch, nil
+	}
+	column, err := g.Values(field)
+	if err != nil {
+		return nil, err
+	}
 	stored, plain := column.Slice()
 	switch {
 	case column.Kind().Size() < 8:
@@ -137,11 +140,11 @@ func wordsOf(column *segment.Values, lo int, scratch []uint64) []uint64 {
 			scratch[i] = uint64(column.At(lo + i))
 		}
 	case plain:
-		return unsafe.Slice((*uint64)(unsafe.Pointer(&stored[8*lo])), len(scratch))
+		return unsafe.Slice((*uint64)(unsafe.Pointer(&stored[8*lo])), len(scratch)), nil
 	default:
 		column.Copy(unsafe.Slice((*byte)(unsafe.Pointer(&scratch[0])), 8*len(scratch)), lo)
 	}
-	return scratch
+	return scratch, nil
 }
 
 // A sorter sorts pairs in linear time, which the even spread of hashes allows. It keeps its memory.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"path/filepath"
+	"slices"
 
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/runfile"
@@ -101,12 +102,8 @@ type mergeInput struct {
 func (in *mergeInput) take(dst []pair, last pair) (_ []pair, err error) {
 	for {
 		rest := in.decoded[in.taken:]
-		n, kept, shift := countUpTo(rest, last), in.kept, in.shift
-		for _, p := range rest[:n] {
-			if positionOf(p) < kept {
-				dst = append(dst, p+shift)
-			}
-		}
+		n := countUpTo(rest, last)
+		dst = in.moved(dst, rest[:n])
 		if n < len(rest) {
 			in.taken += n
 			return dst, nil
@@ -120,6 +117,21 @@ func (in *mergeInput) take(dst []pair, last pair) (_ []pair, err error) {
 		}
 		in.next++
 	}
+}
+
+// moved appends the pairs of the kept segments to dst, with their new positions. In its caller, the loop would lose its
+// registers.
+//
+//go:noinline
+func (in *mergeInput) moved(dst, pairs []pair) []pair {
+	n, kept, shift := len(dst), in.kept, in.shift
+	dst = slices.Grow(dst, len(pairs))[:n+len(pairs)]
+	for _, p := range pairs {
+		if dst[n] = p + shift; positionOf(p) < kept {
+			n++
+		}
+	}
+	return dst[:n]
 }
 
 // mergeStepBits makes a merge sort the pairs of 16 slots at a time, which fit in the processor's cache.

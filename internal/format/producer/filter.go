@@ -1,6 +1,10 @@
 package producer
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"example.com/ledger/internal/base/kernel"
+)
 
 // A filter is the producers that were forgotten, as a Bloom filter: it never
 // misses one, and takes a new producer for a forgotten one seldom, once in a
@@ -17,6 +21,7 @@ const (
 // places calls f with the byte and the bit of each of the id's places until it
 // returns false. Ids are random, or names: so their bytes are mixed first.
 func places(id ID, f func(at int, bit byte) bool) {
+	mix := kernel.MixOne
 	a, b := mix(binary.LittleEndian.Uint64(id[:])), mix(binary.LittleEndian.Uint64(id[8:])+0x9e3779b97f4a7c15)
 	h, step := mix(a^b<<1), mix(a+b)|1
 	for range filterHashes {
@@ -26,13 +31,6 @@ func places(id ID, f func(at int, bit byte) bool) {
 		}
 		h += step
 	}
-}
-
-// mix is the finalizer of SplitMix64.
-func mix(x uint64) uint64 {
-	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
-	x = (x ^ x>>27) * 0x94d049bb133111eb
-	return x ^ x>>31
 }
 
 func (f *filter) add(id ID) {

@@ -36,6 +36,7 @@ func vectors() {
 	divideSmall()
 	remainderSmall()
 	blend()
+	mix()
 	appendDigits()
 	for _, bits := range []int{8, 16, 32, 64} {
 		appendPlaces(bits)
