@@ -2,6 +2,7 @@ package main
 
 import (
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 
 	"example.com/ledger/internal/testkit/rig"
@@ -31,12 +32,13 @@ func (r *run) compareEmbedded() error {
 	if r.peers {
 		archive := g.Start(r.programs.peer("archive", "archive", filepath.Join(r.sharedMemory, "archive"))...)
 		systems = append(systems, followed(chronicle, r.programs.peer("chronicle", "chronicle")...),
+			followed(objects, r.programs.peer("objects", "objects")...),
 			embeddedSystem{name: aeronArchive, writer: archive})
 	}
 	for _, s := range systems {
 		s.measure(g, r.records/5, new(results)) // for the JVMs' compilers
 	}
-	for range r.rounds {
+	for range r.bursts {
 		for _, s := range systems {
 			s.measure(g, r.records, &r.results)
 		}
@@ -51,17 +53,27 @@ func (s embeddedSystem) measure(g *rig.Group, records int, to *results) {
 		w.Ask("create", synced)
 		settle(g)
 	}
-	begin(0)
-	to.add(singleAppends, s.name, w.Ask("append", records, 1))
+	burst := func(batch int) float64 {
+		begin(0)
+		warmMemory(2 * fillBytes * records)
+		return w.Ask("append", records, batch)
+	}
+	to.add(singleAppends, s.name, burst(1))
 	w.Ask("close")
 	to.add(reads, s.name, w.Ask("read", records))
 	if s.keeper != nil {
 		to.add(reads, ledgerKeeping, s.keeper.Ask("read", records))
 	}
 
-	begin(0)
-	to.add(batchAppends, s.name, w.Ask("append", records, batch))
+	to.add(batchAppends, s.name, burst(batch))
 	to.add(closing, s.name, w.Ask("close"))
+	to.add(batchReads, s.name, w.Ask("read", records))
+	if !converting[s.name] {
+		to.add(vwap, s.name, w.Ask("vwap", records))
+	}
+	if s.name == ledgerStream || s.name == chronicle { // Aeron would mostly start its driver
+		to.add(reopening, s.name, w.Ask("reopen", records))
+	}
 
 	begin(1)
 	to.add(syncedAppends, s.name, w.Ask("append", records/2000, 1))
@@ -76,6 +88,19 @@ func (s embeddedSystem) measure(g *rig.Group, records int, to *results) {
 		to.add(delay, s.name, s.follower.Answer())
 		w.Ask("close")
 	}
+}
+
+const fillBytes = 64
+
+// warmMemory touches so much memory and frees it. A virtual machine may have given its free pages back to the host, and
+// a write into those takes ten times as long. Linux gives pages back two seconds after they are freed, which leaves
+// most bursts enough time.
+func warmMemory(size int) {
+	memory := make([]byte, size)
+	for at := 0; at < size; at += 4096 {
+		memory[at] = 1
+	}
+	debug.FreeOSMemory()
 }
 
 // settle writes the dirty pages of one measurement, so that the next does not pay for them.

@@ -11,6 +11,8 @@
 //	append RECORDS BATCH  records per second, until they are in the journal's files
 //	close                 seconds
 //	read RECORDS          records per second
+//	vwap RECORDS          records per second, for the sums of a VWAP
+//	reopen RECORDS        seconds to open the journal for appends, and read its last record
 //	pace RECORDS GAP      appends a record every GAP nanoseconds
 //	follow RECORDS        answers when it is ready, and then with the median delay in microseconds
 //	send MILLIS BATCH     records per second, without waiting for each acknowledgement
@@ -35,7 +37,8 @@ import (
 
 // A run is the settings, programs and results of one run.
 type run struct {
-	rounds  int
+	rounds  int           // over the network
+	bursts  int           // rounds of an embedded journal
 	records int           // of an embedded journal
 	lasts   time.Duration // one measurement over the network
 	warmUp  time.Duration // of a JVM that serves the network, for each node
@@ -59,11 +62,12 @@ func main() {
 	only := flag.String("only", "embedded,server,cluster", "the parts to run")
 	dir := flag.String("dir", "data", "for programs and journals; it must be on a disk")
 	tiny := flag.Bool("tiny", false, "a smoke test, whose figures mean nothing")
-	flag.IntVar(&r.rounds, "rounds", 3, "rounds, of which the medians are shown")
+	flag.IntVar(&r.rounds, "rounds", 3, "rounds of servers and clusters")
+	flag.IntVar(&r.bursts, "bursts", 7, "rounds of embedded journals")
 	flag.BoolVar(&r.peers, "peers", true, "measure the peers too")
 	flag.Parse()
 	if *tiny {
-		r.rounds, r.records, r.lasts, r.warmUp = 1, 100_000, 50*time.Millisecond, 0
+		r.rounds, r.bursts, r.records, r.lasts, r.warmUp = 1, 1, 100_000, 50*time.Millisecond, 0
 	}
 	names := strings.Split(*only, ",")
 	for _, name := range names {
@@ -71,7 +75,7 @@ func main() {
 			log.Fatalf("-only: there is no part %q", name)
 		}
 	}
-	if r.rounds < 1 || flag.NArg() > 0 {
+	if r.rounds < 1 || r.bursts < 1 || flag.NArg() > 0 {
 		log.Fatal("see -help for the arguments")
 	}
 	if err := r.all(*dir, names); err != nil {
@@ -103,7 +107,8 @@ func (r *run) all(dir string, names []string) error {
 	defer os.RemoveAll(r.sharedMemory)
 	machine := facts.Read(r.dir).Lines()
 	fmt.Println(strings.Join(machine[:len(machine)-1], "\n")) // the last line is for peers that are Go modules
-	fmt.Println("\nMedians and ranges. A ratio above 1 means that Ledger is ahead of that peer.")
+	fmt.Println("\nThe median of the best three rounds, and the range of all.")
+	fmt.Println("A ratio above 1 means that Ledger is ahead of that peer.")
 	for _, name := range names {
 		if err := parts[name](r); err != nil {
 			return fmt.Errorf("%s: %w", name, err)

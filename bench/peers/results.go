@@ -21,10 +21,15 @@ const (
 	ledgerKeeping = "Ledger store, keeping batches"
 	byHand        = "By hand on stream"
 	chronicle     = "Chronicle Queue"
+	objects       = "Chronicle Queue, objects"
 	aeronArchive  = "Aeron Archive"
 	aeronCluster  = "Aeron Cluster"
 	kafka         = "Kafka"
 )
+
+// converting are the systems that take and return structs with strings. The others have finished bytes, and only
+// systems of the same kind are compared.
+var converting = map[string]bool{ledgerStore: true, ledgerKeeping: true, byHand: true, objects: true}
 
 // The units. More is better only for perSecond.
 const (
@@ -41,6 +46,9 @@ var (
 	batchAppends  = row{fmt.Sprintf("Embedded, batches of %d", batch), perSecond}
 	closing       = row{"Embedded, closing after those batches", seconds}
 	reads         = row{"Embedded, reading the single appends", perSecond}
+	batchReads    = row{"Embedded, reading the batches", perSecond}
+	vwap          = row{"Embedded, a VWAP of the batches", perSecond}
+	reopening     = row{"Embedded, reopening after the batches", seconds}
 	syncedAppends = row{"Embedded, synced single appends", perSecond}
 	delay         = row{"Embedded, from an append to a spinning process", microseconds}
 )
@@ -75,25 +83,33 @@ func (r *results) print(w io.Writer) error {
 	for _, row := range r.rows {
 		fmt.Fprintf(table, "\n%s, in %s\n", row.title, row.unit)
 		for _, system := range r.systems[row] {
-			figures := r.figures[cell{row, system}]
-			least, most := figures.Range()
-			fmt.Fprintf(table, "  %s\t%s\t%s to %s\t%s\n", system, short(figures.Median()), short(least), short(most),
+			least, most := r.figures[cell{row, system}].Range()
+			fmt.Fprintf(table, "  %s\t%s\t%s to %s\t%s\n", system, short(r.figure(row, system)), short(least), short(most),
 				strings.Join(r.ratios(row, system), ", "))
 		}
 	}
 	return table.Flush()
 }
 
-// ratios compares each of Ledger's systems with a peer.
+// figure returns the median of the best three rounds. A host's other guests slow whole rounds, and never speed one up.
+func (r *results) figure(row row, system string) float64 {
+	best := measure.Series(slices.Sorted(slices.Values(r.figures[cell{row, system}])))
+	if row.unit == perSecond {
+		slices.Reverse(best)
+	}
+	return best[:min(3, len(best))].Median()
+}
+
+// ratios compares a peer with each of Ledger's systems that does the same work.
 func (r *results) ratios(row row, peer string) (ratios []string) {
 	if strings.HasPrefix(peer, ledger) {
 		return nil
 	}
 	for _, own := range r.systems[row] {
-		if !strings.HasPrefix(own, ledger) {
+		if !strings.HasPrefix(own, ledger) || converting[own] != converting[peer] {
 			continue
 		}
-		ratio := r.figures[cell{row, own}].Median() / r.figures[cell{row, peer}].Median()
+		ratio := r.figure(row, own) / r.figure(row, peer)
 		if row.unit != perSecond {
 			ratio = 1 / ratio
 		}

@@ -45,6 +45,10 @@ func (e *embedded) do(command string, args []int) ([]float64, error) {
 	case "read":
 		took, err := e.journal.read(e.dir, args[0], nil)
 		return rate(args[0], took), err
+	case "vwap":
+		return vwapRate(e.dir, args[0])
+	case "reopen":
+		return reopenTime(e.dir, args[0])
 	case "follow":
 		delays := slices.Repeat([]int64{1}, args[0]) // so that no page of it faults later
 		_, err := e.journal.read(e.dir, args[0], delays)

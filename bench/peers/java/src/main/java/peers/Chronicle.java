@@ -7,13 +7,14 @@ import net.openhft.chronicle.core.io.BackgroundResourceReleaser;
 import net.openhft.chronicle.queue.ChronicleQueue;
 import net.openhft.chronicle.queue.ExcerptAppender;
 import net.openhft.chronicle.queue.ExcerptTailer;
+import net.openhft.chronicle.queue.TailerDirection;
 import net.openhft.chronicle.queue.impl.single.SingleChronicleQueueBuilder;
 import net.openhft.chronicle.queue.util.MicroTouched;
 import net.openhft.chronicle.wire.DocumentContext;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /** Chronicle Queue with its default roll cycle and block size. It writes raw bytes, and reads them in place. */
-final class Chronicle extends Journal {
+class Chronicle extends Journal {
     private static final int BATCH_BYTES = Fills.WIDTH * Fills.BATCH_MAX;
 
     private final Bytes<?> batch = Bytes.allocateDirect(BATCH_BYTES);
@@ -26,6 +27,24 @@ final class Chronicle extends Journal {
 
     Chronicle(Path dir) {
         super(dir);
+    }
+
+    @Override
+    double[] run(String command, int[] args) {
+        return command.equals("reopen") ? reopen(args[0]) : super.run(command, args);
+    }
+
+    private double[] reopen(int records) {
+        long began = System.nanoTime();
+        create(false);
+        try (ExcerptTailer last = queue.createTailer().direction(TailerDirection.BACKWARD).toEnd();
+                DocumentContext document = last.readingDocument()) {
+            int length = view(document);
+            Fills.check(message, length - Fills.WIDTH, records - 1L);
+        }
+        double[] figures = {(System.nanoTime() - began) / 1e9};
+        close();
+        return figures;
     }
 
     @Override
@@ -42,8 +61,11 @@ final class Chronicle extends Journal {
     @Override
     void append(long first, int count, long ts) {
         Fills.put(written, 0, first, count, ts);
-        batch.readPositionRemaining(0, (long) count * Fills.WIDTH);
-        appender.writeBytes(batch);
+        write(batch.readPositionRemaining(0, (long) count * Fills.WIDTH));
+    }
+
+    final void write(Bytes<?> bytes) {
+        appender.writeBytes(bytes);
         if (syncs) {
             appender.sync();
         }
@@ -79,10 +101,15 @@ final class Chronicle extends Journal {
                 Thread.onSpinWait();
                 return;
             }
-            Bytes<?> bytes = document.wire().bytes();
-            int length = (int) bytes.readRemaining();
-            message.wrap(bytes.addressForRead(bytes.readPosition()), length);
-            take(message, 0, length);
+            take(message, 0, view(document));
         }
+    }
+
+    /** Makes {@link #message} show a document, and returns its length. */
+    private int view(DocumentContext document) {
+        Bytes<?> bytes = document.wire().bytes();
+        int length = (int) bytes.readRemaining();
+        message.wrap(bytes.addressForRead(bytes.readPosition()), length);
+        return length;
     }
 }

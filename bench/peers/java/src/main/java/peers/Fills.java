@@ -20,7 +20,7 @@ final class Fills {
             long random = randomOf(seq);
             int at = offset + i * WIDTH;
             buffer.putLong(at, seq);
-            buffer.putLong(at + 8, ts != 0 ? ts : 1_790_000_000_000_000_000L + seq * 250);
+            buffer.putLong(at + 8, timeOf(seq, ts));
             buffer.putLong(at + 16, PREFIX);
             buffer.putLong(at + 24, serialOf(seq));
             buffer.putLong(at + 32, SUFFIX);
@@ -47,11 +47,23 @@ final class Fills {
         return buffer.getLong(at + 8);
     }
 
-    private static long randomOf(long seq) {
+    static long pxAt(DirectBuffer buffer, int at) {
+        return buffer.getLong(at + 40);
+    }
+
+    static long qtyAt(DirectBuffer buffer, int at) {
+        return buffer.getLong(at + 48);
+    }
+
+    static long timeOf(long seq, long ts) {
+        return ts != 0 ? ts : 1_790_000_000_000_000_000L + seq * 250;
+    }
+
+    static long randomOf(long seq) {
         return seq * 0x9e3779b97f4a7c15L;
     }
 
-    private static long serialOf(long seq) {
+    static long serialOf(long seq) {
         long digits = seq & 0xffffffffL;
         digits = (digits | (digits << 16)) & 0x0000ffff0000ffffL;
         digits = (digits | (digits << 8)) & 0x00ff00ff00ff00ffL;
@@ -59,16 +71,16 @@ final class Fills {
         return Long.reverseBytes(digits) + 0x4141414141414141L;
     }
 
-    private static long pxOf(long random) {
+    static long pxOf(long random) {
         return 6_400_000 + (random >>> 50);
     }
 
-    private static long qtyOf(long random) {
+    static long qtyOf(long random) {
         return 1 + ((random >>> 40) & 1023);
     }
 
     /** Returns the account, the symbol, the side and the flags. */
-    private static long codesOf(long random) {
+    static long codesOf(long random) {
         return ((random >>> 30) & 1023) | (((random >>> 22) & 255) << 32) | (((random >>> 21) & 1) << 48);
     }
 }

@@ -13,6 +13,9 @@ abstract class Journal extends Worker {
     final Path dir;
     private long checked;
     private long[] delays;
+    private boolean sums;
+    private long value;
+    private long volume;
 
     Journal(Path dir) {
         this.dir = dir;
@@ -62,6 +65,9 @@ abstract class Journal extends Worker {
             case "read", "follow" -> {
                 return read(args[0], command.equals("follow"));
             }
+            case "vwap" -> {
+                return vwap(args[0]);
+            }
             default -> throw new IllegalArgumentException(command);
         }
         return new double[0];
@@ -104,20 +110,64 @@ abstract class Journal extends Worker {
         return figures;
     }
 
+    private double[] vwap(int records) {
+        sums = true;
+        value = 0;
+        volume = 0;
+        double[] figures = read(records, false);
+        sums = false;
+        for (long seq = 0; seq < records; seq++) {
+            long random = Fills.randomOf(seq);
+            value -= Fills.pxOf(random) * Fills.qtyOf(random);
+            volume -= Fills.qtyOf(random);
+        }
+        if (value != 0 || volume != 0) {
+            throw new IllegalStateException("the sums are not those of the fills that were written");
+        }
+        return figures;
+    }
+
     private void pollStep(int records) {
         for (int i = 0; i < STEP && checked < records; i++) {
             poll();
         }
     }
 
-    /** Checks the fills of one message. */
-    final void take(DirectBuffer buffer, int offset, int length) {
+    /** Checks the fills of one message, or adds them up. */
+    void take(DirectBuffer buffer, int offset, int length) {
+        if (sums) {
+            add(buffer, offset, length);
+            return;
+        }
         for (int at = offset; at < offset + length; at += Fills.WIDTH) {
             Fills.check(buffer, at, checked);
-            if (delays != null) {
-                delays[(int) checked] = System.nanoTime() - Fills.timeAt(buffer, at);
-            }
-            checked++;
+            count(Fills.timeAt(buffer, at));
         }
+    }
+
+    private void add(DirectBuffer buffer, int offset, int length) {
+        long moreValue = 0;
+        long moreVolume = 0;
+        for (int at = offset; at < offset + length; at += Fills.WIDTH) {
+            long qty = Fills.qtyAt(buffer, at);
+            moreValue += Fills.pxAt(buffer, at) * qty;
+            moreVolume += qty;
+        }
+        value += moreValue;
+        volume += moreVolume;
+        checked += length / Fills.WIDTH;
+    }
+
+    /** Returns the number of the fill that is due next. */
+    final long next() {
+        return checked;
+    }
+
+    /** Counts a fill that was checked. */
+    final void count(long ts) {
+        if (delays != null) {
+            delays[(int) checked] = System.nanoTime() - ts;
+        }
+        checked++;
     }
 }

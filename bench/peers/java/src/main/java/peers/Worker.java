@@ -23,6 +23,7 @@ public abstract class Worker {
         List<String> rest = List.of(args).subList(1, args.length);
         Worker worker = switch (args[0]) {
             case "chronicle" -> new Chronicle(Path.of(args[1]));
+            case "objects" -> new ChronicleObjects(Path.of(args[1]));
             case "archive" -> new AeronJournal(Path.of(args[1]), args[2]);
             case "kafka" -> new KafkaClient(args[1], Short.parseShort(args[2]));
             case "aeron" -> new AeronClient(rest);
