@@ -191,3 +191,47 @@ func TestNoteThatCannotBeRemovedIsNotTrusted(t *testing.T) {
 		scan.release()
 	}
 }
+
+func trustsClose(t *testing.T, d *sim.Disk) bool {
+	scan := must[*dirState](t)(scanDir(d.FS(), "/s", true, nil))
+	defer scan.release()
+	return scan.trustsClose
+}
+
+func TestOnlyTheNoteOfTheLastCloseIsTrusted(t *testing.T) {
+	d := closedStream(t, Sealed)
+	earlier := contentOfFile(t, d, metafile.CursorFile)
+	s := must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))
+	if trustsClose(t, d.Kill()) {
+		t.Error("the closing mark is trusted after another writer has opened the stream")
+	}
+	put(t, s, 1)
+	noError(t, s.Close())
+	if !trustsClose(t, d) {
+		t.Error("the last note is not trusted")
+	}
+	if overwrite(t, d, "/s/"+metafile.CursorFile, 0, earlier); trustsClose(t, d) {
+		t.Error("an earlier note is trusted")
+	}
+}
+
+// A release without the note has appended, and a power cut has kept the page, the closing mark and a later frame.
+func TestFramesAfterAClosingMarkAreFound(t *testing.T) {
+	d, s := onSim(t, Sealed, 16)
+	put(t, s, 4)
+	noError(t, s.Close())
+	page, closed := contentOfFile(t, d, metafile.CursorFile), contentOfFile(t, d, journal.Name(0))
+	s = must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))
+	mark := s.active.j.Pos()
+	put(t, s, 1, 1)
+	cut := d.Kill()
+	noError(t, s.Close())
+	overwrite(t, cut, "/s/"+metafile.CursorFile, 0, page)
+	overwrite(t, cut, "/s/"+journal.Name(0), mark, closed[mark:][:journal.FrameSize])
+
+	s = must[*Stream](t)(OpenOn(cut.FS(), "/s", OpenOptions{}))
+	if report := s.Report(); !slices.Equal(report.Lost, []Range{{4, 6}}) || report.NextSeq != 6 {
+		t.Errorf("%+v", report)
+	}
+	noError(t, s.Close())
+}

@@ -74,6 +74,9 @@
 // On a Sealed or Os stream, a segment ends early so that a batch fits into the next one. Only a batch that is larger
 // than a segment is divided, and its segments are sealed after the whole batch is synced.
 //
+// After a clean Close, Open reads only the newest WAL file's frames, and verifies the newest sealed files. If it finds
+// anything amiss, it reads all WAL files.
+//
 // Each frame also says how far the stream had been synced when the frame was written. That distinguishes a torn write
 // from corruption. If the valid frames end below the synced position, Open returns [ErrCorrupt] with the missing range,
 // and changes nothing; [example.com/ledger/verify.Repair] handles that case.
