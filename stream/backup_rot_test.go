@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"example.com/ledger/internal/base/disk"
@@ -201,4 +202,53 @@ func TestBackupConsumers(t *testing.T) {
 		cs[1].Name != "risk" || cs[1].Position.Seq != 5 {
 		t.Errorf("the copy's consumers are %+v", cs)
 	}
+}
+
+// The stream's segments are [0, 8), [8, 16) and [16, 20), so none of them replaces the copy's [6, 14) by its name.
+func TestBackupHealsASegmentWithOtherBorders(t *testing.T) {
+	dir, s := onDisk(t, Commit, 8, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2)
+	snap := must[*Snapshot](t)(s.Snapshot())
+	defer snap.Close()
+	borders := []uint64{0, 2, 6, 14, 20}
+	for _, rotten := range borders[:4] {
+		dest := filepath.Join(t.TempDir(), "copy")
+		must[BackupReport](t)(Backup(t.Context(), dir, dest))
+		for _, first := range []uint64{8, 16} {
+			noError(t, os.Remove(filepath.Join(dest, segment.Name(first))))
+		}
+		for i, first := range borders[:4] {
+			var rows []byte
+			for seq := first; seq < borders[i+1]; seq++ {
+				rows = must[[]byte](t)(snap.Get(rows, Seq(seq)))
+			}
+			m := segment.Meta{ID: s.Info().ID, Capacity: 8, Schema: stampSchema}
+			image, _, err := new(segment.Writer).Encode(m, segment.Columns, rows, 1, segment.FlagDurable)
+			noError(t, errors.Join(err, os.WriteFile(filepath.Join(dest, segment.Name(first)), image, 0o600)))
+		}
+		copyHas(t, dest, 0, 20)
+		flipIn(t, filepath.Join(dest, segment.Name(rotten)), segment.HeaderSize+9)
+		if r, err := Backup(t.Context(), dir, dest); !errors.Is(err, ErrCorrupt) || r.Replaced != 1 {
+			t.Errorf("segment %d is corrupt: %+v, %v; want one segment replaced and ErrCorrupt", rotten, r, err)
+		}
+		if _, err := Backup(t.Context(), dir, dest); err != nil {
+			t.Fatalf("segment %d was corrupt, and the second backup fails too: %v", rotten, err)
+		}
+		copyHas(t, dest, 0, 20)
+	}
+}
+
+func TestBackupContinuesWithoutALostSegment(t *testing.T) {
+	dir, s := onDisk(t, Commit, 16, 16, 16, 2)
+	dest := filepath.Join(t.TempDir(), "copy")
+	must[BackupReport](t)(Backup(t.Context(), dir, dest))
+	must[[]retention.Dropped](t)(s.Retain(retention.Policy{BeforeSeq: 16}, false))
+	first := filepath.Join(dest, segment.Name(0))
+	flipIn(t, first, segment.HeaderSize+9)
+	_, err := Backup(t.Context(), dir, dest)
+	if !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "move the file out of the backup") {
+		t.Fatalf("got %v, want ErrCorrupt with the remedy", err)
+	}
+	noError(t, os.Remove(first))
+	must[BackupReport](t)(Backup(t.Context(), dir, dest))
+	copyHas(t, dest, 16, 34)
 }

@@ -245,11 +245,35 @@ func (b *backup) segments(n *snapshot) (journal.Ranges, error) {
 	for _, f := range b.have {
 		held = append(held, journal.Range{From: f.Header().First, To: f.Header().End()})
 	}
-	for first, err := range b.rotten {
-		b.damaged = append(b.damaged,
-			fmt.Errorf("corrupt in the copy, and no longer in the stream from %d on: %w", first, err))
+	all := journal.Union(held)
+	return all, b.settleRotten(all, n.End)
+}
+
+// settleRotten reports each corrupt segment of the copy that no segment of the same name has replaced. It removes the
+// file if the copy now holds its records within other borders.
+func (b *backup) settleRotten(held journal.Ranges, end uint64) error {
+	for first, found := range b.rotten {
+		furthest := min(first+uint64(b.info.Capacity), end) // the file's own header may be wrong
+		if first >= end || !held.Covers(first, furthest) {
+			b.damaged = append(b.damaged, fmt.Errorf("corrupt in the copy, and no longer in the stream from %d on; "+
+				"to give up those records, move the file out of the backup: %w", held.Skip(first), found))
+			continue
+		}
+		if err := b.fsys.Remove(filepath.Join(b.dest, segment.Name(first))); err != nil {
+			return err
+		}
+		if err := b.fsys.SyncDir(b.dest); err != nil {
+			return err
+		}
+		b.noteReplaced(found)
 	}
-	return journal.Union(held), nil
+	return nil
+}
+
+// noteReplaced reports that the records of a corrupt file have been copied again.
+func (b *backup) noteReplaced(found error) {
+	b.report.Replaced++
+	b.damaged = append(b.damaged, fmt.Errorf("was corrupt in the copy, and has been copied again: %w", found))
 }
 
 // image is the content of a part's file: the file's own where it is sealed.
@@ -329,8 +353,7 @@ func (b *backup) bring(n *snapshot, p SourcePart) (has bool, err error) {
 	b.report.Copied++
 	b.report.Bytes += int64(len(image))
 	if err := b.rotten[h.First]; err != nil {
-		b.report.Replaced++
-		b.damaged = append(b.damaged, fmt.Errorf("was corrupt in the copy, and has been copied again: %w", err))
+		b.noteReplaced(err)
 		delete(b.rotten, h.First)
 	}
 	return true, nil

@@ -59,8 +59,7 @@ func (b *backup) base(snap *snapshot) error {
 	b.report.Copied++
 	b.report.Bytes += image.Size()
 	if !errors.Is(found, fs.ErrNotExist) {
-		b.report.Replaced++
-		b.damaged = append(b.damaged, fmt.Errorf("was corrupt in the copy, and has been copied again: %w", found))
+		b.noteReplaced(found)
 	}
 	return nil
 }
