@@ -69,19 +69,14 @@ type openFile struct {
 
 // readInfo reads stream.json.
 func readInfo(fsys disk.FS, dir string) (Info, error) {
-	path := filepath.Join(dir, metafile.StreamFile)
-	b, err := streamdir.Read(fsys, path, streamdir.SmallMax)
+	m, err := streamdir.ReadSettings(fsys, dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return Info{}, fmt.Errorf("%w: no stream in %s", ErrNotFound, dir)
 	}
 	if err != nil {
 		return Info{}, err
 	}
-	m, err := metafile.DecodeStream(path, b)
-	if err != nil {
-		return Info{}, err
-	}
-	return infoOf(dir, path, m)
+	return infoOf(dir, filepath.Join(dir, metafile.StreamFile), m)
 }
 
 // scanDir reads a stream's directory and plans its recovery. If the caller is not
