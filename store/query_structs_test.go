@@ -67,6 +67,7 @@ func TestQueriesKeepStringsAndCodesApart(t *testing.T) {
 		each := func(selected string) report.Args { return report.Args{"by": "trade", "select": selected} }
 		wantStrings(t, s, "query", each("last(account)"), lastRow.text, accounts)
 		wantStrings(t, s, "query", each("first(desk) as whom, last( account ) AS 'who'"), aliasRow.text, accounts)
+		wantStrings(t, s, "query", each(`last(desk) as "who, else", last(account) as who , count()`), aliasRow.text, accounts)
 		wantStrings(t, s, "query", each("last(ref) as desk"), deskRow.text, accounts)
 		wantStrings(t, s, "query", report.Args{"by": "seq,account"}, accountRow.text, accounts)
 		wantStrings(t, s, "latest", report.Args{"by": "trade"}, accountRow.text, accounts)

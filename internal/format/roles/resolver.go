@@ -252,8 +252,9 @@ func (r Resolver) usuallyNamed(role string, s *schema.Schema) []string {
 	taken := slices.Collect(maps.Values(r.Stated))
 	needsNumber := slices.Contains([]string{Price, Quantity, Symbol, Side}, role)
 	var names, chars []string
-	for _, m := range s.Members() {
-		switch {
+	for i := 0; i < s.NumFields(); i += s.MemberOf(i).Words { // a query asks this dozens of times, and Members allocates
+		switch m := s.MemberOf(i); {
+		case m.Name != role && byFoldedName()[Fold(m.Name)] != role:
 		case slices.Contains(taken, m.Name), r.isTaken(m.Name):
 		case !needsNumber || !m.Kind.IsID():
 			names = append(names, m.Name)

@@ -6,13 +6,13 @@ import (
 	"encoding"
 	"fmt"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/engine/codetext"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/values"
@@ -107,18 +107,40 @@ func (r *results) sourceOf(column string) string {
 	return source
 }
 
+const callPattern = `(\w*)\s*\(\s*([\pL\w.]+)[\s)]+`
+
+// Compiling one of these takes longer than a small query.
+var (
+	anyCall   = lazyregexp.New(callPattern)
+	namedCall = lazyregexp.New(callPattern + `(?i:as)\s*`)
+)
+
 // callOf returns the function and the field of a column such as last(sym). Other columns give "" and their name.
 func (r *results) callOf(column string) (function, source string) {
-	const argument = `(\w*)\s*\(\s*([\pL\w.]+)[\s)]+`
-	named := regexp.MustCompile(argument + `(?i:as)\s*["']?` + regexp.QuoteMeta(column) + `["']?\s*(,|$)`)
-	match := named.FindStringSubmatch(r.request.Args["select"])
-	if match == nil {
-		match = regexp.MustCompile(argument).FindStringSubmatch(column)
+	if selected := r.request.Args["select"]; strings.Contains(selected, column) {
+		for _, at := range namedCall.FindAllStringSubmatchIndex(selected, -1) {
+			if beginsWithName(selected[at[1]:], column) {
+				return strings.ToLower(selected[at[2]:at[3]]), selected[at[4]:at[5]]
+			}
+		}
 	}
-	if match == nil {
-		return "", column
+	if match := anyCall.FindStringSubmatch(column); match != nil {
+		return strings.ToLower(match[1]), match[2]
 	}
-	return strings.ToLower(match[1]), match[2]
+	return "", column
+}
+
+// beginsWithName reports whether the first item of a list is the name, with or without quotes.
+func beginsWithName(list, name string) bool {
+	withoutQuote := func(text string) string {
+		if strings.HasPrefix(text, `"`) || strings.HasPrefix(text, "'") {
+			return text[1:]
+		}
+		return text
+	}
+	rest, found := strings.CutPrefix(withoutQuote(list), name)
+	rest = strings.TrimSpace(withoutQuote(rest))
+	return found && (rest == "" || rest[0] == ',')
 }
 
 // parsesText reports whether a cell of column c is read into type t with UnmarshalText. For an integer type, that needs
