@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 
 	"example.com/ledger/dictionary"
@@ -25,6 +26,9 @@ import (
 type Dictionaries struct {
 	mu            sync.Mutex
 	shared, draft cachedDictionary // for readers, and for Intern
+
+	copies  []os.FileInfo // of each partition when current was chosen; nil where there was no file
+	current int           // the partition that readers use
 }
 
 // A Loader is Dictionaries.Load or Dictionaries.OnDemand.
@@ -73,7 +77,7 @@ func Unchanged(a, b os.FileInfo) bool {
 func (c *Dictionaries) Forget() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.shared, c.draft = cachedDictionary{}, cachedDictionary{}
+	c.shared, c.draft, c.copies = cachedDictionary{}, cachedDictionary{}, nil
 }
 
 // Load returns the current dictionary, which must not be changed.
@@ -89,10 +93,31 @@ func (c *Dictionaries) Load(parts []stream.Info) (*dictionary.Dictionary, error)
 func (c *Dictionaries) OnDemand(parts []stream.Info) (*dictionary.Dictionary, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	index, file, _ := largest(parts)
+	index, file := c.currentCopy(parts)
 	c.shared.readOnly = true
 	err := c.shared.update(parts[index], file)
+	if err != nil {
+		c.copies = nil
+	}
 	return c.shared.d, err
+}
+
+// currentCopy is largest, which opens each partition's file, but only after one of those files has changed.
+func (c *Dictionaries) currentCopy(parts []stream.Info) (index int, file os.FileInfo) {
+	copies := make([]os.FileInfo, len(parts))
+	for i, part := range parts {
+		copies[i], _ = os.Stat(filepath.Join(part.Dir, metafile.DictionaryFile)) // opening the file reports the error
+	}
+	if len(parts) == 1 {
+		return 0, copies[0]
+	}
+	same := func(a, b os.FileInfo) bool { return (a == nil && b == nil) || Unchanged(a, b) }
+	if slices.EqualFunc(c.copies, copies, same) {
+		return c.current, copies[c.current]
+	}
+	index, file, _ = largest(parts)
+	c.copies, c.current = copies, index
+	return index, file
 }
 
 // Intern is store.Stream.InternEntries for the writers of all partitions. If an entry is invalid,
@@ -131,7 +156,7 @@ func (c *Dictionaries) Intern(writers []*stream.Stream, parts []stream.Info, fie
 		return nil, err
 	}
 	if d.Changed() || uneven {
-		c.shared.file = nil
+		c.shared.file, c.copies = nil, nil
 		changed := dictionaries.List(d, field).Changes()
 		for i, part := range parts {
 			if err == nil && i != index {

@@ -49,3 +49,44 @@ func TestRefusedStringsOpenNoFiles(t *testing.T) {
 		t.Errorf("%d open files, and %d before: %v", len(after), len(before), err)
 	}
 }
+
+func TestReadersFollowTheLargestCopy(t *testing.T) {
+	fields, err := schema.New(schema.Nanosecond, schema.Field{Name: "sym", Kind: schema.U32})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var parts []stream.Info
+	for range 3 {
+		s, err := stream.Create(filepath.Join(t.TempDir(), "s"), stream.Options{Schema: fields})
+		if err != nil {
+			t.Fatal(err)
+		}
+		parts = append(parts, s.Info())
+		if err := s.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var c Dictionaries
+	for step, ahead := range []int{1, 2, 2, 0} { // another process stops after each first copy
+		want := step + 1
+		d, err := dictionary.Load(parts[ahead].Dir, parts[ahead].ID)
+		for err == nil && d.Len("sym") < want {
+			_, err = d.Assign("sym", fmt.Sprint("S", d.Len("sym")))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := d.Save(parts[ahead].Dir); err != nil {
+			t.Fatal(err)
+		}
+		for range 2 {
+			got, err := c.OnDemand(parts)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got.Len("sym") != want {
+				t.Fatalf("%d strings, and partition %d has %d", got.Len("sym"), ahead, want)
+			}
+		}
+	}
+}
