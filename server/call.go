@@ -147,13 +147,13 @@ func (x *call) onScan(ctx context.Context, s *store.Stream) error {
 		steps = watchLookup(x.Scan, steps, func() { x.pages = x.conn.pages })
 	}
 	if x.Arrow == nil {
-		return x.scan(s, steps)
+		return x.scan(s, steps, x.Scan.Follow)
 	}
 	steps, err := x.arrowSteps(s, steps)
 	if err != nil {
 		return err
 	}
-	return x.scan(s, steps)
+	return x.scan(s, steps, x.Scan.Follow)
 }
 
 // parseSchema answers wirecall.OpSchema, so that clients in other languages need no copy of the shapes or of the

@@ -157,9 +157,9 @@ func (r *response) redact(message string) string {
 	return message
 }
 
-// scan sends only at checkpoints, where it holds neither a snapshot nor a scan slot.
-func (r *response) scan(s *store.Stream, steps iter.Seq2[store.Records, error]) error {
-	reported := ""
+// scan sends only at checkpoints, where it holds neither a snapshot nor a scan slot. A short scan needs one frame.
+func (r *response) scan(s *store.Stream, steps iter.Seq2[store.Records, error], follows bool) error {
+	reported, isFirst := "", true
 	var sessions wirecall.Sessions
 	defer r.endPage()
 	for records, err := range steps {
@@ -187,11 +187,18 @@ func (r *response) scan(s *store.Stream, steps iter.Seq2[store.Records, error]) 
 		if err != nil {
 			err = r.add(wirecall.KindProblem, wirecall.Problem{Failure: *r.failure(err), Cursor: records.Cursor})
 		} else if records.Len() == 0 {
-			err = r.checkpoint(records.Cursor.Remaining() > uint64(flushBytes/s.Schema().Width()))
+			remaining := records.Cursor.Remaining()
+			large := remaining > uint64(flushBytes/s.Schema().Width())
+			// Records never wait for another page, which may have to come from a bucket.
+			endsSoon := !follows && (remaining == 0 || (isFirst && !large))
+			if !endsSoon || len(r.items) > flushBytes {
+				err = r.checkpoint(large)
+			}
 		}
 		if err != nil {
 			return err
 		}
+		isFirst = false
 	}
 	return nil
 }

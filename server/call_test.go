@@ -21,8 +21,12 @@ func callProbes() []probe {
 	}
 	mismatch := call("w", "append", `,"at":9`, "", stream.ErrSeqMismatch)
 	mismatch.request.(*protocol.Call).Rows = make([]byte, 40)
+	var first protocol.Result // a short scan has its three records in its only frame
+	short := probe{"r", &protocol.Call{JSON: []byte(`{"op":"scan","name":"a","scan":{}}`)}, &first,
+		func() bool { return first.Last && len(first.Data) > 3*40 }, nil}
 	return []probe{
 		mismatch,
+		short,
 		call("", "list", "", "[", nil),
 		call("", "list", `,"unknown":1`, "", stream.ErrOption),
 		call("rw", "open", "", `"batch_max"`, nil),
