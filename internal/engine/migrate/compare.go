@@ -44,7 +44,7 @@ func (m *migration) compareSegment(f *segment.File, r run, from, to uint64) erro
 	if err := f.Check(m.ctx); err != nil {
 		return err
 	}
-	want, _, err := m.records(nil, r, from, to)
+	want, _, err := m.records(m.newRows[:0], r, from, to)
 	if err != nil {
 		return err
 	}
@@ -53,11 +53,12 @@ func (m *migration) compareSegment(f *segment.File, r run, from, to uint64) erro
 		return err
 	}
 	first := f.Header().First
-	got, err := g.Rows(nil, int(from-first), int(to-first))
+	got, err := g.Rows(m.oldRows[:0], int(from-first), int(to-first))
 	f.Release()
 	if err != nil {
 		return err
 	}
+	m.newRows, m.oldRows = want, got
 	if !bytes.Equal(got, want) {
 		return &stream.CorruptError{Path: f.Path(), Offset: -1, From: from, To: to,
 			Err: fmt.Errorf("not what the old stream has: remove %s and begin again", m.dest)}

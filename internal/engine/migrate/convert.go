@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
+	"slices"
 
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
@@ -20,7 +21,15 @@ type converter struct {
 	ids      []*idSource // fill the IDs that are converted, after fields has made them 0
 	time     factor
 	plain    bool // records are the same, byte for byte
+
+	// The first append sorts the fields into these.
+	blank    []byte // a new record with the constants
+	copied   []span
+	computed []int // the other fields
 }
+
+// A span is a run of bytes that a new record has as the old one does.
+type span struct{ from, to, size int }
 
 // A source is where a field's values come from.
 type source struct {
@@ -34,6 +43,8 @@ type source struct {
 // A factor is what a value is multiplied with, and then divided by without a rest; one of
 // them is 1.
 type factor struct{ up, down uint64 }
+
+func (f factor) isOne() bool { return f.up == f.down }
 
 // newConverter finds the fields: each has a value of its own where one is given, or is the
 // old one that renamed names, or the old one of the same name, or 0.
@@ -135,6 +146,9 @@ func (f factor) of(v uint64) (uint64, error) {
 	if over != 0 {
 		return 0, errLarge
 	}
+	if f.down == 1 { // a division takes longer than all the rest
+		return v, nil
+	}
 	if v%f.down != 0 {
 		return 0, errDigits
 	}
@@ -159,23 +173,68 @@ func (f factor) signed(v int64) (int64, error) {
 	return int64(m), nil
 }
 
+// sortFields finds the fields that need no work for each value. The nulls must be settled.
+func (c *converter) sortFields() error {
+	const seqSize, timeSize = 8, 8
+	blank := make([]byte, c.to.Width())
+	c.copied, c.computed = []span{{size: seqSize}}, nil
+	if c.time.isOne() {
+		c.copied[0].size += timeSize
+	}
+	for i, s := range c.fields {
+		kind := c.to.Field(i).Kind
+		keepsNull := s.null == nil || s.null.old == s.null.new
+		switch {
+		case s.old < 0:
+			if err := c.to.PutBits(blank, i, s.value); err != nil {
+				return err
+			}
+		case kind == c.from.Field(s.old).Kind && s.decs.isOne() && keepsNull:
+			c.addSpan(span{from: c.from.Offset(s.old), to: c.to.Offset(i), size: kind.Size()})
+		default:
+			c.computed = append(c.computed, i)
+		}
+	}
+	c.blank = blank
+	return nil
+}
+
+func (c *converter) addSpan(s span) {
+	last := &c.copied[len(c.copied)-1]
+	if last.from+last.size == s.from && last.to+last.size == s.to {
+		last.size += s.size
+		return
+	}
+	c.copied = append(c.copied, s)
+}
+
 // append appends the converted records of old to dst.
 func (c *converter) append(dst, old []byte) ([]byte, error) {
 	if c.plain {
 		return append(dst, old...), nil
 	}
-	width := c.to.Width()
-	for ; len(old) >= c.from.Width(); old = old[c.from.Width():] {
-		at := len(dst)
-		dst = append(dst, make([]byte, width)...)
-		rec := dst[at:]
-		schema.PutSeq(rec, schema.Seq(old))
-		ts, err := c.time.signed(schema.Time(old))
-		if err != nil {
-			return nil, c.refuse(old, "ts", err)
+	if c.blank == nil {
+		if err := c.sortFields(); err != nil {
+			return nil, err
 		}
-		schema.PutTime(rec, ts)
-		for i := range c.fields {
+	}
+	oldWidth := c.from.Width()
+	dst = slices.Grow(dst, len(old)/oldWidth*len(c.blank))
+	for ; len(old) >= oldWidth; old = old[oldWidth:] {
+		at := len(dst)
+		dst = append(dst, c.blank...)
+		rec := dst[at:]
+		for _, s := range c.copied {
+			copy(rec[s.to:], old[s.from:s.from+s.size])
+		}
+		if !c.time.isOne() {
+			ts, err := c.time.signed(schema.Time(old))
+			if err != nil {
+				return nil, c.refuse(old, "ts", err)
+			}
+			schema.PutTime(rec, ts)
+		}
+		for _, i := range c.computed {
 			if err := c.put(rec, old, i); err != nil {
 				return nil, c.refuse(old, c.to.Field(i).Name, err)
 			}
@@ -189,12 +248,9 @@ func (c *converter) append(dst, old []byte) ([]byte, error) {
 	return dst, nil
 }
 
-// put sets field i of a new record.
+// put sets field i of a new record from the old field.
 func (c *converter) put(rec, old []byte, i int) error {
 	s := &c.fields[i]
-	if s.old < 0 {
-		return c.to.PutBits(rec, i, s.value)
-	}
 	if s.null != nil && c.from.Int(old, s.old) == s.null.old {
 		return c.to.PutBits(rec, i, s.null.new)
 	}

@@ -112,7 +112,6 @@ func (m *migration) runs(n *stream.Snapshot) (list []run, total uint64, err erro
 // records appends the converted records [from, to) of a run, and returns when the newest
 // segment of them was sealed; 0 for one in memory.
 func (m *migration) records(dst []byte, r run, from, to uint64) (_ []byte, sealedAt int64, err error) {
-	var rows []byte
 	for _, p := range r.parts {
 		lo, hi := max(from, uint64(p.First)), min(to, uint64(p.End))
 		if lo >= hi {
@@ -122,12 +121,12 @@ func (m *migration) records(dst []byte, r run, from, to uint64) (_ []byte, seale
 		if err != nil {
 			return nil, 0, err
 		}
-		rows, err = g.Rows(rows[:0], int(lo-uint64(p.First)), int(hi-uint64(p.First)))
+		m.oldRows, err = g.Rows(m.oldRows[:0], int(lo-uint64(p.First)), int(hi-uint64(p.First)))
 		p.Release()
 		if err != nil {
 			return nil, 0, err
 		}
-		if dst, err = m.convert.append(dst, rows); err != nil {
+		if dst, err = m.convert.append(dst, m.oldRows); err != nil {
 			return nil, 0, err
 		}
 		if h, sealed := p.Header(); sealed {
@@ -144,7 +143,6 @@ func (m *migration) copy(n *stream.Snapshot) (journal.Ranges, error) {
 		return nil, err
 	}
 	var w segment.Writer
-	var rows []byte
 	for _, r := range list {
 		for at := r.from; at < r.to; {
 			end := min(at+uint64(m.meta.Capacity), r.to)
@@ -160,10 +158,10 @@ func (m *migration) copy(n *stream.Snapshot) (journal.Ranges, error) {
 				return nil, err
 			}
 			var sealedAt int64
-			if rows, sealedAt, err = m.records(rows[:0], r, at, end); err != nil {
+			if m.newRows, sealedAt, err = m.records(m.newRows[:0], r, at, end); err != nil {
 				return nil, err
 			}
-			if err := m.write(&w, at, rows, sealedAt); err != nil {
+			if err := m.write(&w, at, m.newRows, sealedAt); err != nil {
 				return nil, err
 			}
 			m.report.Copied += end - at

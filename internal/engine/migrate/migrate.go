@@ -109,6 +109,8 @@ type migration struct {
 	fresh     map[uint64]bool          // those of them that this run has written
 	done      uint64
 	report    Report
+
+	oldRows, newRows []byte // scratch
 }
 
 func runOn(ctx context.Context, fsys disk.FS, dir, dest string, o Options) (Report, error) {
