@@ -119,6 +119,8 @@ func Import(ctx context.Context, db *store.Store, name string, o Options) (Repor
 
 func (o Options) run(ctx context.Context, db *store.Store, name string, f importing.Flags) (importing.Report, error) {
 	s := o.settings(f)
+	s.Sheets = new(source.Sheets)
+	defer s.Sheets.Close()
 	if o.Preset == "" {
 		return o.inferAndRun(ctx, db, name, s)
 	}

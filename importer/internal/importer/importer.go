@@ -61,6 +61,7 @@ type Options struct {
 	Inferred *Inferred // nil if the user has named the preset
 
 	overrides      source.Overrides // of a schema that the files determine
+	sheets         *source.Sheets   // may be nil
 	acceptsOverlap bool             // rows that cannot be compared with the stream are appended
 
 	spoolMax int64 // for tests; 0 is the constant

@@ -45,6 +45,7 @@ func (im *importer) openInputs(ctx context.Context) (inputs []input, closeAll fu
 			f.Close()
 		}
 	}
+	im.o.sheets.Use(all)
 	files := im.o.Preset.WithoutForeign(all, im.o.Note)
 	if err := source.CheckSheet(files, im.o.Preset.Format.Sheet); err != nil {
 		closeAll()

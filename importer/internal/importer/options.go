@@ -21,6 +21,7 @@ func Resolve(f *source.Settings, paths []string, stdin io.Reader) (Options, erro
 	}
 	o := Options{Paths: paths, Stdin: stdin, Symbol: f.Symbol, Date: f.Values.Date, Fold: fold, DryRun: f.DryRun,
 		Again: f.Again, Dedupe: f.Dedupe, SameSchema: f.NamesSchema(), Progress: f.Progress}
+	o.sheets = f.Sheets
 	o.acceptsOverlap = slices.Contains(f.Accept, importing.OverlapDoubt)
 	p, ok := source.ByName(f.Preset)
 	switch {

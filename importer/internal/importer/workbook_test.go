@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/stream"
 )
 
 // workbookFile returns one of the workbooks that testdata/README.md describes.
@@ -102,5 +103,46 @@ Time",Price,Symbol,Fee,
 `
 	if got != want {
 		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+// Imports that share their Sheets must give what each gives alone, whatever was read before.
+func TestKeptSheetsChangeNothing(t *testing.T) {
+	counted := source.Settings{Preset: "csv", TimeColumn: "time", Maps: []string{"qty=qty"}}
+	withID := source.Settings{Preset: "csv", TimeColumn: "time", Maps: []string{"id=id:char24"}}
+	point := source.Settings{Preset: "csv", TimeColumn: "Trade Time", Maps: []string{"fee=Fee:3"},
+		Flags: flags{Empty: []string{"fee=0"}}, Values: spelling{Zone: "UTC"}}
+	comma := point
+	comma.Values.Numbers.Decimal = ","
+	sheets := new(source.Sheets)
+	defer sheets.Close()
+	outcome := func(name string, s source.Settings) (text string) {
+		o := must(Resolve(&s, []string{filepath.Join("testdata", name+".xlsx")}, nil))
+		o.Dir, o.Note = filepath.Join(t.TempDir(), "s"), func(format string, a ...any) {
+			text += strings.ReplaceAll(fmt.Sprintf(format, a...), o.Dir, "")
+		}
+		r, err := Import(t.Context(), o)
+		if err != nil {
+			return err.Error()
+		}
+		imported := must(loadPositions(o.Dir, must(stream.ReadInfo(o.Dir)).ID)).Imports
+		return fmt.Sprint(text, r, imported, dump(t, o.Dir))
+	}
+	for range 2 {
+		for _, c := range []struct {
+			name, sheet string
+			source.Settings
+		}{
+			{"microseconds", "", withID}, {"microseconds", "", counted}, {"two-sheets", "A", counted},
+			{"two-sheets", "B", counted}, {"two-sheets", "", counted}, {"formula", "", withID},
+			{"statement", "", point}, {"statement", "", comma}, {"one-row", "", withID},
+		} {
+			c.Sheet = c.sheet
+			want := outcome(c.name, c.Settings)
+			c.Sheets = sheets
+			if got := outcome(c.name, c.Settings); got != want {
+				t.Errorf("%s %q: got %s, want %s", c.name, c.sheet, got, want)
+			}
+		}
 	}
 }

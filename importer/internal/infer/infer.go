@@ -111,6 +111,7 @@ func Infer(ctx context.Context, given source.Settings, paths []string, dest Dest
 	if err != nil {
 		return Plan{}, err
 	}
+	given.Sheets.Use(files)
 	in := &inference{Plan: Plan{Settings: given}, paths: paths, dest: dest, given: given}
 	preset, t, err := recognize(files, given)
 	if err != nil {

@@ -35,6 +35,7 @@ type File struct {
 	free   func() // ends the use of what open needs; may be nil
 
 	needsSheet bool     // --sheet applies to no other input
+	sheets     *Sheets  // may be nil
 	folders    []Folder // of its path
 
 	// What reading it has found out.

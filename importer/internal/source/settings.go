@@ -27,6 +27,7 @@ type Settings struct {
 	SkipChecks            bool
 	Multileg, Rules       string
 	Values                values.Options
+	Sheets                *Sheets // shared by all readings of one import; may be nil
 	importing.Flags
 }
 

@@ -3,6 +3,7 @@ package source
 import (
 	"bufio"
 	"bytes"
+	"crypto/sha256"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -83,32 +84,35 @@ func (r *Reader) openWorkbook(p Preset) (*sheetText, error) {
 	case !textio.IsZip(mark):
 		return nil, nil
 	}
-	book, err := workbook.Open(all)
+	sum := sha256.New()
+	book, err := workbook.Open(io.TeeReader(all, sum))
 	if err != nil {
 		return nil, err
 	}
-	r.src = closers{r.src, []func() error{sync.OnceValue(book.Close), r.src.Close}}
 	switch {
 	case p.Format.Form != CSV:
-		return nil, fmt.Errorf("it is a workbook, which --preset %s cannot read: use --preset csv", p.Name)
+		err = fmt.Errorf("it is a workbook, which --preset %s cannot read: use --preset csv", p.Name)
 	case p.Format.Comma != "":
-		return nil, errors.New("it is a workbook, to which --delimiter does not apply")
+		err = errors.New("it is a workbook, to which --delimiter does not apply")
 	}
-	sheet, err := book.Sheet(p.Format.Sheet)
+	if err != nil {
+		return nil, errors.Join(err, book.Close())
+	}
+	sheet, err := r.in.sheets.open(book, [sha256.Size]byte(sum.Sum(nil)), p)
 	if err != nil {
 		return nil, err
 	}
-	r.src = closers{r.src, []func() error{sync.OnceValue(sheet.Close), r.src.Close}}
+	r.src = closers{r.src, []func() error{sync.OnceValue(sheet.close), r.src.Close}}
 	r.env.ends = append(r.env.ends, func() error {
-		if sheet.Rounded > 0 {
+		if *sheet.rounded > 0 {
 			r.env.notes = append(r.env.notes, fmt.Sprintf("date cells rounded to the millisecond: %d; "+
-				"store finer times as text", sheet.Rounded))
+				"store finer times as text", *sheet.rounded))
 		}
 		return nil
 	})
 	// The hash has all bytes of the file by now. With the name, each sheet is an input of its own.
-	r.hash.Write([]byte("\x00sheet " + sheet.Name))
-	return &sheetText{sheet: sheet, decimal: p.Numbers.Decimal}, nil
+	r.hash.Write([]byte("\x00sheet " + sheet.name))
+	return sheet, nil
 }
 
 // SheetAsCSV returns the only sheet of a small workbook as CSV, in which all rows have the same number of cells.
@@ -165,15 +169,23 @@ func rectangularCSV(rows [][]string, width int) (string, error) {
 
 // A sheetText is a sheet as CSV.
 type sheetText struct {
+	io.Reader
+	name    string
+	rounded *int // see workbook.Sheet; final at the end of the text
+	close   func() error
+}
+
+// sheetRows makes the text of a sheetText from the rows.
+type sheetRows struct {
 	sheet   *workbook.Sheet
-	decimal string // the separator that the parsers of numbers expect; "" is a point
+	decimal string // the separator that the parsers of numbers expect
 	row     int    // the last one in text
 	text    bytes.Buffer
 	err     error
 }
 
 // Read implements io.Reader.
-func (s *sheetText) Read(p []byte) (int, error) {
+func (s *sheetRows) Read(p []byte) (int, error) {
 	if s.text.Len() == 0 && s.err == nil {
 		s.err = s.writeRow()
 	}
@@ -186,7 +198,7 @@ func (s *sheetText) Read(p []byte) (int, error) {
 // quoting turns line breaks into tabs. Names ignore both and values refuse both, and lines keep the numbers of rows.
 var quoting = strings.NewReplacer(`"`, `""`, "\r", "\t", "\n", "\t")
 
-func (s *sheetText) writeRow() error {
+func (s *sheetRows) writeRow() error {
 	row, cells, err := s.sheet.Next()
 	if err != nil {
 		return err
@@ -199,7 +211,7 @@ func (s *sheetText) writeRow() error {
 		}
 		text := cell.Text
 		switch {
-		case cell.Kind == workbook.Number && s.decimal != "":
+		case cell.Kind == workbook.Number && s.decimal != ".":
 			text = strings.Replace(text, ".", s.decimal, 1)
 		case cell.Kind == workbook.Failed:
 			text = marked(text, failedMark)

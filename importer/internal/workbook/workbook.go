@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"example.com/ledger/importer/internal/columnar"
 )
@@ -39,6 +40,8 @@ type Book struct {
 	tabs    []tab
 	strings stringTable
 	styles  []style // by the index that cells have
+
+	loadStrings func() error // fills strings at its first call
 
 	date1904 bool
 	// uncomputed is set by programs that write formulas without evaluating them. Some write 0 as the result.
@@ -115,9 +118,12 @@ func (b *Book) load(r io.Reader) error {
 	if err := b.readMetadata(main, related); err != nil {
 		return err
 	}
-	if part := targetOf(related, "sharedStrings"); part != "" {
-		return b.readStrings(part)
-	}
+	b.loadStrings = sync.OnceValue(func() error {
+		if part := targetOf(related, "sharedStrings"); part != "" {
+			return b.readStrings(part)
+		}
+		return nil
+	})
 	return nil
 }
 
@@ -199,6 +205,9 @@ func targetOf(relations []relation, kind string) string {
 
 // Sheet opens the sheet of a name or, if none has that name, of a number from 1. "" chooses the only one with rows.
 func (b *Book) Sheet(choice string) (*Sheet, error) {
+	if err := b.loadStrings(); err != nil {
+		return nil, err
+	}
 	if choice == "" {
 		return b.onlySheet()
 	}
