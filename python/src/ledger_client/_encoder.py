@@ -65,7 +65,7 @@ class Encoder:
         self._doubted: set[str] = set()  # the fields whose distant date is in the log
         self._lock = threading.Lock()
         self._dictionary: Dictionary | None = None
-        self._codes: dict[str, dict[str, int]] = {}
+        self._codes: dict[str, dict[str, int]] = {}  # a code becomes a StringCode on its first use
         self._was_raw = False  # a batch may have had codes as integers
 
     def encode(self, records: Iterable[Record], raw: bool, limit: int) -> list[list[Any]]:
@@ -94,7 +94,8 @@ class Encoder:
             if not raw:
                 self.check_ticks(columns.__getitem__, "record {}, field {}")
             for at, field in enumerate(fields):
-                if new := _strings_in(columns[at]):
+                takes_strings = self._learns(field.name) or field.name in self._own
+                if takes_strings and (new := _strings_in(columns[at])):
                     codes = self.add_strings(field.name, new)
                     columns[at] = [codes[value] if isinstance(value, str) else value for value in columns[at]]
         return list(map(list, zip(*columns, strict=True)))
@@ -131,12 +132,10 @@ class Encoder:
 
     def add_strings(self, name: str, texts: list[str]) -> dict[str, int]:
         """Stores new strings, and returns their codes."""
-        codes: dict[str, int] = {}
         for start in range(0, len(texts), REQUEST_MAX):
             added = self._nodes.run(partial(self._intern, name, texts[start : start + REQUEST_MAX]))
             self._codes.setdefault(name, {}).update(added)
-            codes |= {text: StringCode.of(text, code) for text, code in added.items()}
-        return codes
+        return {text: self._codes[name][text] for text in texts}
 
     def free_codes(self, field: Field) -> int:
         return field.limits.stop - 1 - len(self._codes.get(field.name, ()))
@@ -154,7 +153,8 @@ class Encoder:
         return field.is_time and not self.holds_strings(field)
 
     def _intern(self, name: str, texts: list[str], c: Connection, deadline: float) -> dict[str, int]:
-        return _dictionary.intern(c, self._target, name, texts, deadline)
+        codes = _dictionary.intern(c, self._target, name, texts, deadline)
+        return {text: StringCode.of(text, code) for text, code in codes.items()}
 
     def refresh(self) -> None:
         nodes, known = self._nodes, self._dictionary or Dictionary()
@@ -227,7 +227,8 @@ class Encoder:
         if raw:
             return _usual_values.within(values, field) if kind is int else None
         if self.holds_strings(field):
-            return None
+            is_text = kind is str and not field.scale and not field.is_time
+            return _usual_values.codes(values, self._codes.get(field.name, {}), field) if is_text else None
         if field.is_time:
             return _usual_values.times(values, kind, field, self._schema.unit)
         return _usual_values.numbers(values, kind, field)
@@ -268,7 +269,9 @@ class Encoder:
                 raise ValueError(f"{value!r} has the code {code}, which does not fit {field}; use a newer version")
             if code is None:
                 return value
-            return StringCode.of(str.__str__(value), code) if name in self._codes else code
+            if name in self._codes and not isinstance(code, StringCode):
+                code = self._codes[name][value] = StringCode.of(str.__str__(value), code)
+            return code
         if strings and (name not in NAMED_CODES or name in self._own):
             kind = NotTextError if isinstance(value, (int, float)) else TypeError
             raise kind(f"expected a string, got {type(value).__name__}; stored codes need raw=True")
@@ -304,7 +307,7 @@ class Encoder:
             advice = f"convert it to an int, or {advice}"
         raise ValueError(f"{text!r:.80} has no code; {advice}")
 
-    def check_ticks(self, column: Callable[[int], list[Any]], place: str, first: int = 0) -> None:
+    def check_ticks(self, column: Callable[[int], Sequence[Any]], place: str, first: int = 0) -> None:
         """column returns the stored values at a position of the rows. place is a format for a row and a field."""
         symbols, prices = self._target.name_of("sym"), self._target.name_of("px")
         if not self._dictionary or not self._dictionary.ticks or not {symbols, prices} <= set(self._schema.names):

@@ -27,7 +27,7 @@ class Step(NamedTuple):
     """Records, a problem after which the scan continues, or only a new cursor."""
 
     cursor: Cursor  # after this step
-    rows: bytes = b""
+    rows: bytes | memoryview = b""
     partitions: tuple[int, ...] = ()  # of each record, for a set
     problem: ServerError | None = None
     arrow: bytes = b""  # an IPC stream, in place of rows
@@ -200,4 +200,4 @@ def _decode_step(content: bytes) -> Step:
     layout = "<16sQQQQ" if spans & WITH_HORIZONS else "<16sQQQ"
     at = 8 + struct.calcsize(layout) * (spans & ~WITH_HORIZONS)
     cursor = tuple(Span(*span) for span in struct.iter_unpack(layout, content[8:at]))
-    return Step(cursor, content[at + 2 * indexes :], struct.unpack_from(f"<{indexes}H", content, at))
+    return Step(cursor, memoryview(content)[at + 2 * indexes :], struct.unpack_from(f"<{indexes}H", content, at))

@@ -33,7 +33,7 @@ def stored_table(target: Target, steps: Iterable[Step]) -> Any:
                 chunks[field.name].append(_ids(rest, starts[1][: count + 1], field))
             else:
                 values = pa.Array.from_buffers(integer_type(field), rest.size // field.size, [None, rest])
-                chunks[field.name].append(values.take(starts[field.size][:count]))
+                chunks[field.name].append(pa.compute.take(values, starts[field.size][:count], boundscheck=False))
     # One column at a time, so that the next can have the memory of its chunks.
     columns = {name: pa.table({name: pa.chunked_array(chunks.pop(name))}).combine_chunks()[name] for name in [*chunks]}
     return pa.table(columns)

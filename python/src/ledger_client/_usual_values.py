@@ -6,12 +6,13 @@ word the errors.
 
 import contextlib
 import decimal
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 from decimal import Decimal
 from itertools import repeat
 from typing import Any
 
+from ._dictionary import StringCode
 from ._schema import Field
 from ._time import NANOSECONDS, PLAUSIBLE, epoch_ns, epoch_ns_of_all
 
@@ -20,7 +21,7 @@ _EXACT = decimal.Context(prec=40, Emin=-40, Emax=40, traps=[decimal.Inexact, dec
 
 
 def within(stored: Sequence[int], field: Field) -> Sequence[int] | None:
-    return stored if min(stored) in field.limits and max(stored) in field.limits else None
+    return stored if field.limits.start <= min(stored) and max(stored) < field.limits.stop else None
 
 
 def ids(values: Sequence[Any], kind: type, field: Field) -> list[bytes] | None:
@@ -31,6 +32,12 @@ def ids(values: Sequence[Any], kind: type, field: Field) -> list[bytes] | None:
     if joined.isascii() and joined.isprintable() and max(map(len, texts)) <= field.size:
         return list(map(str.encode, texts))
     return None
+
+
+def codes(texts: Sequence[str], known: Mapping[str, int], field: Field) -> Sequence[int] | None:
+    """Takes only the codes that have been used before, which remember their strings."""
+    found: list[Any] = list(map(known.get, texts))
+    return within(found, field) if set(map(type, found)) == {StringCode} else None
 
 
 def numbers(values: Sequence[Any], kind: type, field: Field) -> Sequence[int] | None:
