@@ -182,6 +182,7 @@ func (c *call) readRows(s *schema.Schema, o records.Options) ([]byte, error) {
 	size := min(max(0, c.r.ContentLength), bodyMax)
 	_ = c.rc.SetReadDeadline(time.Now().Add(bodyTimeout + time.Duration(size)*time.Second/bodySpeed))
 	defer func() { _ = c.rc.SetReadDeadline(time.Time{}) }()
+	o.Size = size
 	src, err := records.New(http.MaxBytesReader(c.w, c.r.Body, bodyMax), s, o)
 	if err != nil {
 		return nil, bodyError(err)

@@ -16,6 +16,7 @@ import (
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
+	"example.com/ledger/segment"
 )
 
 // Options say how input is to be read. The zero value reads CSV or JSON lines,
@@ -34,6 +35,8 @@ type Options struct {
 
 	Delimiter string // between the cells of CSV; "" detects it
 	NoEscape  bool   // see textio.CSVOptions
+
+	Size int64 // if positive, the input has at most so many bytes, and smaller buffers may do
 }
 
 // Texts are the texts that numbers of a stream's records stand for. The reader's
@@ -75,9 +78,13 @@ type Source interface {
 // JSON lines.
 func New(r io.Reader, s *schema.Schema, o Options) (Source, error) {
 	if o.Raw {
-		return &rawSource{r: bufio.NewReaderSize(r, 256<<10), width: s.Width()}, nil
+		buffer := int64(256 << 10)
+		if o.Size > 0 {
+			buffer = min(buffer, max(o.Size, segment.HeaderSize))
+		}
+		return &rawSource{r: bufio.NewReaderSize(r, int(buffer)), width: s.Width()}, nil
 	}
-	in := textio.NewLines(r)
+	in := textio.NewLinesOfSize(r, o.Size)
 	b := newBinder(s, o)
 	first, err := in.First()
 	switch {

@@ -12,8 +12,12 @@ import (
 
 // NewReader returns the text of r as UTF-8. A byte order mark selects UTF-8 or UTF-16 and is removed. Without one the
 // bytes are unchanged: only the cells that are used have to be valid. Broken UTF-16 becomes U+FFFD.
-func NewReader(r io.Reader) io.Reader {
-	raw := bufio.NewReaderSize(r, 64<<10)
+func NewReader(r io.Reader) io.Reader { return newReader(r, readSize) }
+
+const readSize = 64 << 10
+
+func newReader(r io.Reader, buffer int) io.Reader {
+	raw := bufio.NewReaderSize(r, buffer)
 	return textReader{raw, transform.NewReader(raw, unicode.BOMOverride(transform.Nop))}
 }
 

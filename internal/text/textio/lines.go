@@ -26,7 +26,7 @@ var (
 
 // Lines cuts a reader into lines and counts them.
 type Lines struct {
-	r    *bufio.Reader // its buffer holds LineMax bytes
+	r    *bufio.Reader // its buffer holds LineMax bytes, or more than the input
 	text *decoder
 	n    int
 	line []byte
@@ -36,9 +36,17 @@ type Lines struct {
 }
 
 // NewLines returns the lines of r, whose encodings are those of NewReader. Lines end with LF, CRLF or CR.
-func NewLines(r io.Reader) *Lines {
-	text := &decoder{r: NewReader(r)}
-	return &Lines{r: bufio.NewReaderSize(text, LineMax), text: text}
+func NewLines(r io.Reader) *Lines { return NewLinesOfSize(r, 0) }
+
+// NewLinesOfSize is NewLines for a reader that has at most size bytes, or any number if size is not positive.
+// For a short input, the usual buffers cost more than the reading.
+func NewLinesOfSize(r io.Reader, size int64) *Lines {
+	buffer := LineMax
+	if size > 0 && size < LineMax {
+		buffer = min(LineMax, 3*int(size)+1) // never full, even if each byte becomes U+FFFD
+	}
+	text := &decoder{r: newReader(r, min(buffer, readSize))}
+	return &Lines{r: bufio.NewReaderSize(text, buffer), text: text}
 }
 
 // Number returns the number of the line that Next returned last, from 1.
