@@ -121,13 +121,18 @@ func (o Options) run(ctx context.Context, db *store.Store, name string, f import
 	s := o.settings(f)
 	s.Sheets = new(source.Sheets)
 	defer s.Sheets.Close()
+	var recognized engine.Recognized
+	if !o.Again && !o.Dedupe && !o.DryRun {
+		recognized = engine.Recognize(ctx, db, name, o.Files)
+	}
 	if o.Preset == "" {
-		return o.inferAndRun(ctx, db, name, s)
+		return o.inferAndRun(ctx, db, name, s, recognized)
 	}
 	resolved, err := o.resolve(s)
 	if err != nil {
 		return importing.Report{}, optionError(name, err)
 	}
+	resolved.Recognized = recognized
 	return engine.Into(ctx, db, name, resolved)
 }
 

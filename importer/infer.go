@@ -18,7 +18,7 @@ import (
 
 // inferAndRun imports with the options that the files and the stream suggest.
 func (o Options) inferAndRun(ctx context.Context, db *store.Store, name string,
-	given source.Settings) (importing.Report, error) {
+	given source.Settings, recognized engine.Recognized) (importing.Report, error) {
 	if err := o.check(given); err != nil {
 		return importing.Report{}, optionError(name, err)
 	}
@@ -26,6 +26,7 @@ func (o Options) inferAndRun(ctx context.Context, db *store.Store, name string,
 	if err != nil {
 		return importing.Report{}, err
 	}
+	// Inference sees the recognized files too: an order with rows in one of those and in a new file raises a doubt.
 	plan, err := infer.Infer(ctx, given, o.Files, dest)
 	if err != nil {
 		return importing.Report{}, err
@@ -34,6 +35,7 @@ func (o Options) inferAndRun(ctx context.Context, db *store.Store, name string,
 	if err != nil {
 		return importing.Report{}, optionError(name, err)
 	}
+	resolved.Recognized = recognized
 	if err := askAboutRejects(ctx, db, name, plan, resolved); err != nil {
 		return importing.Report{}, err
 	}

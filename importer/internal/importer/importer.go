@@ -58,7 +58,8 @@ type Options struct {
 	Dedupe  bool      // leave out rows whose key another row, or a record of the stream, has
 	Rejects io.Writer // nil to stop at a bad row; else bad rows go here, as JSON lines
 
-	Inferred *Inferred // nil if the user has named the preset
+	Inferred   *Inferred // nil if the user has named the preset
+	Recognized Recognized
 
 	overrides      source.Overrides // of a schema that the files determine
 	sheets         *source.Sheets   // may be nil
@@ -92,9 +93,10 @@ type importer struct {
 	meanings *schema.Meanings // of a stream that is made
 	width    int
 	dict     *dictionary.Dictionary
-	texts    map[string]int // how many the dictionary on disk had of each field
-	end      stream.Seq     // of the stream when the dictionary was read
-	known    *known         // the stream's keys; nil if there are none, or no key
+	texts    map[string]int   // how many the dictionary on disk had of each field
+	end      stream.Seq       // of the stream when the dictionary was read
+	known    *known           // the stream's keys; nil if there are none, or no key
+	local    *stream.Snapshot // see localRecords
 	report   Report
 	stats    stats
 	spool    *spool
@@ -164,7 +166,7 @@ func run(ctx context.Context, db *store.Store, name string, o Options) (Report, 
 		err = cmp.Or(err, im.dest.Close())
 	}
 	im.stats.into(&im.report)
-	return im.report, errors.Join(err, im.spool.close(), im.known.close())
+	return im.report, errors.Join(err, im.spool.close(), im.known.close(), im.closeLocal())
 }
 
 func (im *importer) run(ctx context.Context) error {
@@ -298,12 +300,16 @@ func (im *importer) ticks(d *dictionary.Dictionary) error {
 
 // check reads an input to its end without appending anything.
 func (im *importer) check(ctx context.Context, in *input) error {
+	if isComplete, err := im.checkStored(ctx, in); isComplete || err != nil {
+		return err
+	}
+	admitted := in.records // from the stream
 	r, err := im.open(in)
 	if err != nil {
 		return err
 	}
 	defer r.Close()
-	in.spooled, in.offset, in.mapping = true, im.spool.count, r.Fingerprint
+	in.spooled, in.offset, in.mapping = admitted == 0, im.spool.count, r.Fingerprint
 	rec := make([]byte, im.width)
 	for n := uint64(0); ; n++ {
 		if n%1024 == 0 && ctx.Err() != nil {
@@ -315,6 +321,9 @@ func (im *importer) check(ctx context.Context, in *input) error {
 		}
 		if err != nil {
 			return err
+		}
+		if n < admitted {
+			continue
 		}
 		keep, err := im.admit(ctx, r, rec)
 		if err != nil {

@@ -29,6 +29,7 @@ type Conv struct {
 	sides  bool   // yields only the standard codes of sides
 	listed bool   // reads listings differently; its second argument is not empty in a row of one
 	isPart bool   // see textPart
+	rounds bool   // even without --round
 	bind   func(*env, schema.Field) (convert, error)
 
 	// literal, if not nil, returns the text of all rows, for an ID field.

@@ -246,3 +246,6 @@ func (p Preset) fingerprint(symbol, date, zone string, s *schema.Schema) string 
 	}
 	return b.String()
 }
+
+// IsCSV reports whether the preset reads CSV.
+func (p Preset) IsCSV() bool { return p.protocol == nil && p.Format.Form == CSV }

@@ -11,7 +11,7 @@ import (
 // it rounds half to even, and says how often.
 func per(quantity string) Conv {
 	about := "amount per " + quantity
-	return Conv{about: about, other: quantity, key: about, bind: func(e *env, f schema.Field) (convert, error) {
+	return Conv{about: about, other: quantity, key: about, rounds: true, bind: func(e *env, f schema.Field) (convert, error) {
 		p, rounded := e.parser(f, false), 0
 		e.ends = append(e.ends, func() error {
 			if rounded > 0 {

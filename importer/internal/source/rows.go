@@ -46,6 +46,7 @@ type Reader struct {
 	setSide  func(rec []byte) error // Config.Close
 	env      env
 	steps    *dictionary.Steps // nil where the stream has no prices by symbol
+	unfolded period            // see Accepts
 
 	fileColumns int       // how many columns the table has; those of folders follow
 	folders     []Folder  // that are columns
