@@ -1,6 +1,6 @@
 // Package chores compares everyday work with the tool that a user would take instead. Each ratio is of CPU time.
 //
-//	go test ./chores -run - -bench . -benchtime 5x
+//	go test ./chores -run - -bench . -benchtime 3x
 package chores
 
 import (
