@@ -8,7 +8,7 @@ from catalog import BUST, CORRECT, EXEC_PREFIX, EXECUTE, NEW, ORDER_PREFIX
 from day import Table
 from numpy.typing import NDArray
 
-ACCOUNTS = 2000
+ACCOUNTS, SESSIONS = 2000, 8
 DESKS, CONTRACTS = 300, 5000
 FILLS_PER_AMENDMENT = 5000
 
@@ -51,6 +51,79 @@ def executions(n: int) -> Table:
         "kind": np.where(event < orders, NEW, EXECUTE).astype("u1"),
         "side": rng.integers(0, 2, orders).astype("u1")[order],
     }
+
+
+def progress(n: int) -> Table:
+    """Return the events of orders with about three fills each, and the totals after each. A quarter stay open."""
+    rng = np.random.default_rng(13)
+    orders = n // 4
+    filled = rng.integers(0, orders, n - orders)
+    event = np.argsort(np.concatenate([np.arange(orders), filled + 1 + rng.exponential(1000, len(filled))]))
+    order = np.concatenate([np.arange(orders), filled])[event]
+    last = np.where(event < orders, 0, day.sizes(rng, n))
+    traded = np.bincount(order, last, orders).astype("i8")
+    by_order, total = np.argsort(order, kind="stable"), np.zeros(n, "i8")
+    total[by_order] = np.cumsum(last[by_order]) - (np.cumsum(traded) - traded)[order[by_order]]
+    rest = np.where((traded == 0) | (rng.random(orders) < 0.21), day.sizes(rng, orders), 0)
+    ts, sym = day.bursts(rng, n), day.skewed(rng, orders, day.SYMBOLS)[order]
+    return {
+        "ts": ts,
+        "order": order,
+        "px": day.middle(ts, sym),
+        "last": last,
+        "total": total,
+        "size": (traded + rest)[order],
+        "account": 1 + day.skewed(rng, orders, ACCOUNTS)[order],
+        "sym": 1 + sym,
+        "side": rng.integers(0, 2, orders).astype("u1")[order],
+    }
+
+
+def program_reports(n: int) -> Table:
+    """Return the reports of a program that embeds Ledger: each has the state of its order, and its last fill."""
+    p = progress(n)
+    return {
+        "ts": p["ts"],
+        "order_id": ids(ORDER_PREFIX, p["order"]).astype("S24"),
+        "order_px": 10_000 * p["sym"].astype("i8"),
+        "order_qty": p["size"],
+        "cum_qty": p["total"],
+        "last_px": np.where(p["last"] > 0, p["px"], 0),
+        "last_qty": p["last"],
+        "sym": p["sym"],
+        "side": p["side"],
+        "status": (p["total"] > 0).astype("u1") + (p["total"] == p["size"]),
+    }
+
+
+def drop_copy(n: int) -> Table:
+    """Return executions as a FIX import stores them, with CumQty and LeavesQty in the field ref."""
+    p = progress(n)
+    total, leaves = p["total"].astype("S12"), (p["size"] - p["total"]).astype("S12")
+    return {
+        "ts": p["ts"],
+        "px": p["px"] * 10**4,
+        "qty": np.where(p["last"] > 0, p["last"], p["size"]) * 10**8,
+        "exec": ids(EXEC_PREFIX, np.arange(n)),
+        "ref": np.char.add(np.char.add(b"CumQty: ", total), np.char.add(b" 151=", leaves)).astype("S40"),
+        "order": ids(ORDER_PREFIX, p["order"]),
+        "client": ids("DESK-", p["order"]),
+        "prior": np.zeros(n, "S40"),
+        "account": p["account"],
+        "sym": p["sym"],
+        "session": 1 + p["account"] % SESSIONS,
+        "day": np.full(n, 20261012, "u4"),
+        "flags": np.zeros(n, "u4"),
+        "kind": np.where(p["last"] > 0, EXECUTE, NEW).astype("u1"),
+        "side": p["side"],
+    }
+
+
+def own_fills(n: int) -> Table:
+    """Return one party's fills, whose trade IDs are text in no order."""
+    own = day.trades(n)
+    trade = ids("T", np.random.default_rng(14).permutation(n)).astype("S16")
+    return {"ts": own["ts"], "px": own["px"], "qty": own["qty"], "trade": trade, "sym": own["sym"], "side": own["side"]}
 
 
 def statement(n: int) -> Table:

@@ -146,9 +146,13 @@ def with_orders(name: str, where: str, new: str = f"kind == {NEW}") -> Query:
     return as_stored(extend(query, "--asof=o={data}/executions", "--on=order", f"--asof-where={new}", sql=sql))
 
 
+def on_table(name: str, kind: str, table: str, command: str, *args: str, compared: str, sql: str) -> Query:
+    args = (command, "{data}/" + table, "--raw-values", "-q", *args)
+    return Query(name, kind, args, sql, (table,), tuple(compared.split(",")))
+
+
 def report(name: str, command: str, *args: str, compared: str, sql: str) -> Query:
-    args = (command, "{data}/executions", "--raw-values", "-q", *args)
-    return Query(name, "broker", args, sql, ("executions",), tuple(compared.split(",")))
+    return on_table(name, "broker", "executions", command, *args, compared=compared, sql=sql)
 
 
 def amended(where: str, *fields: str) -> str:
@@ -230,6 +234,52 @@ WHERE {where} ORDER BY seq"""
     return replace(report(name, "orders", *args, compared=compared, sql=sql), kind="orders")
 
 
+def reported_orders(name: str, kind: str, having: str, *args: str) -> Query:
+    """Describe the list of a program's orders. The SQL takes each order's last report, and looks for no repeats."""
+    sql = f"""
+SELECT order_id, max(sym), max(side), arg_max(order_px, seq), arg_max(order_qty, seq) qty, max(cum_qty) filled,
+  qty - filled, sum(last_px::DOUBLE * last_qty) / nullif(filled, 0),
+  CASE WHEN filled >= qty THEN 'filled' WHEN filled > 0 THEN 'partial' ELSE 'open' END,
+  min(ts), min(if(last_qty > 0, ts, NULL)), max(ts)
+FROM program_reports GROUP BY order_id HAVING {having} ORDER BY min(seq)"""
+    compared = "order,sym,side,px,qty,filled,open,avg_px,status,entry_ts,first_fill_ts,last_ts"
+    return on_table(name, kind, "program_reports", "orders", *args, compared=compared, sql=sql)
+
+
+def logged_orders(name: str, kind: str, where: str, having: str, *args: str) -> Query:
+    """Describe the list of a FIX log's orders. The SQL groups by the sender's ID alone, and reads no totals."""
+    sql = f"""
+SELECT "order", any_value(client), max(account), max(sym), max(side), max(if(kind = {NEW}, px, 0)),
+  max(if(kind = {NEW}, qty, 0)) size, sum(if(kind = {NEW}, 0, qty)) filled, size - filled,
+  sum(if(kind = {NEW}, 0, px::DOUBLE * qty)) / nullif(filled, 0),
+  CASE WHEN filled >= size THEN 'filled' WHEN filled > 0 THEN 'partial' ELSE 'open' END,
+  min(ts), min(if(kind = {NEW}, NULL, ts)), max(ts)
+FROM drop_copy WHERE {where} GROUP BY "order" HAVING {having} ORDER BY min(seq)"""
+    compared = "order,client,account,sym,side,px,qty,filled,open,avg_px,status,entry_ts,first_fill_ts,last_ts"
+    return on_table(name, kind, "drop_copy", "orders", *args, compared=compared, sql=sql)
+
+
+def closing_turnover(name: str) -> Query:
+    """Describe a search for the accounts and symbols that have most of their turnover in the last half hour."""
+    late, whole = f"sum(if(ts >= {LAST_HALF_HOUR}, px * qty, 0))", "sum(px * qty)"
+    query = on_executions(name, f"{late}, {whole}", "account,sym", f"kind == {EXECUTE}")
+    having = f"2 * {late} > {whole}"
+    sql = query.sql.replace(" ORDER BY", f" HAVING {having} ORDER BY").replace("px * qty", "px::HUGEINT * qty")
+    return as_stored(extend(query, f"--having={having}", sql=sql))
+
+
+def fill_delays(name: str) -> Query:
+    """Describe the time from an order to each of its fills, by session."""
+    select = "count(), avg(ts - o.ts), max(ts - o.ts)"
+    query = aggregate(name, select, "session", f"kind == {EXECUTE}", table="drop_copy")
+    sql = f"""
+SELECT f.session, count(), avg(f.ts - o.ts), max(f.ts - o.ts)
+FROM (FROM drop_copy WHERE kind = {EXECUTE}) f JOIN (FROM drop_copy WHERE kind = {NEW}) o USING ("order")
+GROUP BY 1 ORDER BY 1"""
+    join = ("--asof=o={data}/drop_copy", "--on=order", f"--asof-where=kind == {NEW}")
+    return replace(extend(query, *join, sql=sql), kind="broker")
+
+
 def typed(name: str, table: str, select: str, by: str, where: str, *, sql: str, sql_where: str) -> Query:
     """Describe an aggregate as users type it, so that its time includes the checks of meanings."""
     text = aggregate(name, sql, by, sql_where, table=table).sql
@@ -271,6 +321,8 @@ WITH levels AS (
 SELECT sym, level, max(size) FILTER (side = 0), max(px) FILTER (side = 0),
     max(px) FILTER (side = 1), max(size) FILTER (side = 1)
 FROM levels GROUP BY sym, level ORDER BY sym, level"""
+
+REPORTED_FILLS = "program_reports WHERE last_qty > 0"
 
 FILLS_SQL = "SELECT seq, ts, px, qty, taker, maker, sym, side, flags FROM fills"
 
@@ -406,6 +458,52 @@ QUERIES = [
     ),
     order_states("orders", "true"),
     order_states("orders-open", "filled < qty", "--open"),
+    reported_orders("program-orders", "orders", "true"),
+    reported_orders("program-open", "open", "filled < qty", "--open"),
+    on_table(
+        "program-positions",
+        "netting",
+        "program_reports",
+        "positions",
+        compared="sym,quantity",
+        sql="SELECT sym, sum(if(side = 0, last_qty, -last_qty))"
+        f" FROM {REPORTED_FILLS} GROUP BY sym ORDER BY sym",
+    ),
+    on_table(
+        "program-candles",
+        "candles",
+        "program_reports",
+        "candles",
+        "--every=1m",
+        "--by=sym",
+        compared="sym,open,high,low,close,volume",
+        sql="SELECT sym, arg_min(last_px, ts), max(last_px), min(last_px), arg_max(last_px, ts), sum(last_qty)"
+        f" FROM {REPORTED_FILLS} GROUP BY ts // {MINUTE}, sym ORDER BY ts // {MINUTE}, sym",
+    ),
+    logged_orders("fix-orders", "orders", "true", "true"),
+    logged_orders("fix-open", "open", "true", "filled < size", "--open"),
+    logged_orders("fix-account", "orders", "account = 40", "true", "--where=account == 40"),
+    on_table(
+        "fix-positions",
+        "replay",
+        "drop_copy",
+        "positions",
+        compared="account,sym,quantity",
+        sql="SELECT account, sym, sum(if(side = 0, qty, -qty))"
+        f" FROM drop_copy WHERE kind = {EXECUTE} GROUP BY ALL ORDER BY ALL",
+    ),
+    on_table(
+        "broker-logged-positions",
+        "broker",
+        "drop_copy",
+        "positions",
+        "--where=account == 40",
+        compared="sym,quantity",
+        sql="SELECT sym, sum(if(side = 0, qty, -qty))"
+        f" FROM drop_copy WHERE kind = {EXECUTE} AND account = 40 GROUP BY sym ORDER BY sym",
+    ),
+    closing_turnover("broker-closing-turnover"),
+    fill_delays("broker-fill-delays"),
     net_fills("broker-net-fills", "account == 40"),
     net_fills("broker-last-fills", RECENT),
     on_stored(
@@ -522,6 +620,7 @@ QUERIES = [
     typed_on_fills("typed-account", "count(), sum(qty)", "sym", "account == 40", sql="count(), sum(qty) / 1e8"),
     typed_on_fills("typed-highs", "max(px)", "sym", "flags == 0", sql="max(px) / 1e8"),
     typed_on_fills("typed-average", "avg(px)", "account", "sym == 40", sql="avg(px) / 1e8"),
+    typed("typed-trades", "own_fills", "sum(qty)", "sym", "qty > 0", sql="sum(qty)", sql_where="qty > 0"),
     typed("typed-words", "stated", "sum(size)", "ticker", "way == buy", sql="sum(size)", sql_where="way == 1"),
     typed("typed-nulls", "stated", "avg(paid)", "ticker", CHEAP, sql="avg(paid)", sql_where=f"paid != 0 && {CHEAP}"),
     typed("typed-absent", "stated", "count()", "ticker", "paid is null", sql="count()", sql_where="paid == 0"),

@@ -1,4 +1,4 @@
-"""The Polars version of each query in catalog.py, except positions and book."""
+"""The Polars version of each query in catalog.py, except those that replay fills or orders."""
 
 from collections.abc import Callable
 
@@ -14,6 +14,7 @@ VWAP = (px * qty).sum() / qty.sum()
 HELD = ts.shift(-1) - ts
 LATENCY = ts - col.venue_ts
 NOTIONAL = px.cast(pl.Int128) * qty
+BOUGHT = pl.when(col.side == 0).then(qty).otherwise(-qty).sum()
 FILL = col.kind == catalog.EXECUTE
 RECENT = ts >= catalog.LAST_HALF_HOUR
 
@@ -97,8 +98,7 @@ def candles(rows: pl.LazyFrame) -> pl.LazyFrame:
 
 
 def positions(rows: pl.LazyFrame) -> pl.LazyFrame:
-    plan = aggregate(pl.when(col.side == 0).then(qty).otherwise(-qty).sum(), by="sym")
-    return plan(amended(rows.filter(col.account == 40), "qty"))
+    return aggregate(BOUGHT, by="sym")(amended(rows.filter(col.account == 40), "qty"))
 
 
 def quantity_of(side: int) -> pl.Expr:
@@ -140,6 +140,20 @@ def with_last_order(rows: pl.LazyFrame) -> pl.LazyFrame:
     orders = rows.filter(col.kind == catalog.NEW)
     pairs = rows.filter(FILL).join_asof(orders, on="ts", by="sym", check_sortedness=False)
     return pairs.select(pl.len(), (px - col.px_right).sum())
+
+
+def closing_turnover(rows: pl.LazyFrame) -> pl.LazyFrame:
+    plan = aggregate((NOTIONAL * RECENT).sum(), NOTIONAL.sum(), by="account,sym", where=FILL)
+    return plan(rows).filter(2 * col.v0 > col.v1)
+
+
+def fill_delays(rows: pl.LazyFrame) -> pl.LazyFrame:
+    pairs = rows.filter(FILL).join(rows.filter(col.kind == catalog.NEW), on="order")
+    return aggregate(pl.len(), (ts - col.ts_right).mean(), (ts - col.ts_right).max(), by="session")(pairs)
+
+
+def logged_positions(rows: pl.LazyFrame) -> pl.LazyFrame:
+    return aggregate(BOUGHT, by="sym", where=FILL & (col.account == 40))(rows)
 
 
 def against_statement(rows: pl.LazyFrame, statement: pl.LazyFrame) -> pl.LazyFrame:
@@ -230,6 +244,9 @@ PLANS: dict[str, Plan] = {
     "broker-candles": candles,
     "broker-last-candles": lambda rows: candles(rows.filter(RECENT)),
     "broker-positions": positions,
+    "broker-logged-positions": logged_positions,
+    "broker-closing-turnover": closing_turnover,
+    "broker-fill-delays": fill_delays,
     "broker-net-fills": net_fills(col.account == 40),
     "broker-last-fills": net_fills(RECENT & (col.sym == 40)),
     "broker-bought-sold": aggregate(quantity_of(0), quantity_of(1), by="account,sym", where=FILL),
@@ -261,6 +278,7 @@ PLANS: dict[str, Plan] = {
     "typed-account": aggregate(pl.len(), qty.sum() / 1e8, by="sym", where=FILL & (col.account == 40)),
     "typed-highs": aggregate(px.max() / 1e8, by="sym", where=FILL & (col.flags == 0)),
     "typed-average": aggregate(px.mean() / 1e8, by="account", where=FILL & (col.sym == 40)),
+    "typed-trades": aggregate(qty.sum(), by="sym", where=qty > 0),
     "typed-words": aggregate(col.size.sum(), by="ticker", where=col.way == 1),
     "typed-nulls": aggregate(col.paid.mean(), by="ticker", where=(col.paid != 0) & (col.paid < catalog.CHEAP_PRICE)),
     "typed-absent": aggregate(pl.len(), by="ticker", where=col.paid == 0),

@@ -24,12 +24,17 @@ SCHEMAS = {
     "fills": ["--shape=fill"],
     "orders": ["--shape=order"],
     "executions": ["--shape=execution"],
+    "drop_copy": ["--shape=execution"],
     "executions_set": ["--shape=execution", "--partitions=8", "--key=account"],
     "statement": ["--field=qty:i64:8", "--field=exec:char24"],
     "tickets": ["--field=qty:i64", "--field=desk:u32", "--field=contract:u32", "--field=trader:u32"],
 }
 STRINGS = {"tickets": "trader"}  # the field with a dictionary
-MEANINGS = {"stated": ["--role=price=paid", "--values=way:{1=buy,-1=sell}", "--null=paid=0"]}
+MEANINGS = {
+    "stated": ["--role=price=paid", "--values=way:{1=buy,-1=sell}", "--null=paid=0"],
+    "program_reports": ["--values=side:{0=buy,1=sell}", "--values=status:{0=open,1=open,2=filled}"],
+    "own_fills": ["--values=side:{0=buy,1=sell}"],
+}
 
 
 def times(rng: np.random.Generator, n: int) -> NDArray[np.int64]:
@@ -208,6 +213,9 @@ def generate(data: Path, records: int, names: list[str], stores: list[str], ledg
         "reports": reports,
         "executions": broker.executions,
         "executions_set": broker.executions,
+        "program_reports": broker.program_reports,
+        "drop_copy": broker.drop_copy,
+        "own_fills": broker.own_fills,
         "statement": broker.statement,
         "tickets": broker.tickets,
         "day": day.trades,

@@ -128,7 +128,7 @@ def differences(query: Query, files: dict[str, Path]) -> dict[str, str]:
 
 
 def run_query(o: argparse.Namespace, query: Query, scratch: Path) -> dict[str, measure.Cost | None]:
-    has_plan = query.kind not in ("replay", "orders")
+    has_plan = query.kind not in ("replay", "orders", "open", "netting", "candles")
     files = {s: scratch / f"{s}.{query.suffix}" for s in o.stores if s != "polars" or has_plan}
     if query.name not in quest.SQL:
         files.pop(QUESTDB, None)
