@@ -32,6 +32,29 @@ func indexLookup(v *stream.Snapshot, where *tree) *index.Lookup {
 	return view.Lookup(m)
 }
 
+// appendUnsealed appends the pieces of a part in memory that may have the IDs that a condition demands.
+func appendUnsealed(dst []part, v *stream.Snapshot, p part, where *tree) []part {
+	if !where.namesValues() {
+		return append(dst, p)
+	}
+	x := indexMatcher{s: v.Schema(), history: v.Versions(), fields: streamAPI.Index(v).Fields(), allIDs: true}
+	m := x.match(where)
+	if m == nil {
+		return append(dst, p)
+	}
+	before := len(dst)
+	for first, end := range streamAPI.MatchingRanges(p.Part, m) {
+		if len(dst) == before { // the first piece is the one that counts as the segment
+			p.First = first
+		}
+		dst = append(dst, p.cut(first, end))
+	}
+	if len(dst) == before {
+		p.Skip()
+	}
+	return dst
+}
+
 // namesValues reports whether t compares some field with a list of values.
 func (t *tree) namesValues() bool {
 	if t.op == opIn {
@@ -54,6 +77,7 @@ type indexMatcher struct {
 	s       *schema.Schema
 	history *schema.History
 	fields  index.Fields
+	allIDs  bool // every ID counts as one of fields
 }
 
 func (x indexMatcher) match(t *tree) *index.Match {
@@ -92,7 +116,8 @@ func (x indexMatcher) slot(col int) (int, bool) {
 		return 0, false
 	}
 	slot, ok := x.history.Slot(x.s.Field(col).Name)
-	return slot, ok && x.fields.Has(slot)
+	isIndexed := x.fields.Has(slot) || (x.allIDs && x.s.MemberOf(col).Kind.IsID())
+	return slot, ok && isIndexed
 }
 
 // matchLeaf takes the further words of an ID from the other conditions of parent.

@@ -3,6 +3,7 @@ package query
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 
 	"example.com/ledger/schema"
@@ -72,5 +73,42 @@ func TestLatestByAnIDThatIsTheCompactionKey(t *testing.T) {
 			t.Errorf("%v: %d records", p, r.Len())
 		}
 		wantLines(t, p.String(), idResult(From(v).Where(p).Run(t.Context(), Last("seq"))), []string{"11|"})
+	}
+}
+
+func TestIDsAmongUnsealedRecords(t *testing.T) {
+	s := orPanic(schema.New(schema.Nanosecond, schema.Field{Name: "qty", Kind: schema.I64},
+		schema.Field{Name: "id", Kind: schema.Char24}))
+	w := orPanic(stream.Create(t.TempDir(), stream.Options{Schema: s, Capacity: 8192, Durability: stream.Sealed}))
+	defer func() { orPanic(0, w.Close()) }()
+	text := func(n int) string { return fmt.Sprint("DESK-20261012-", n%3001) }
+	for stored, round := 0, 0; round < 16; round++ {
+		appendIDs(w, 700, func(i int) string { return text(stored + i) })
+		stored += 700
+		v := orPanic(w.Snapshot())
+		for n := round; n < 3001; n += 173 {
+			from, other := stream.Seq(n%5*300), text(n+511)
+			where := []Pred{In("id", text(n), other), Or(Eq("id", text(n)), And(Eq("id", other), Eq("qty", 0)))}[n%2]
+			var got, want []stream.Seq
+			for seq := from; seq < stream.Seq(stored); seq++ {
+				if id := text(int(seq)); id == text(n) || id == other {
+					want = append(want, seq)
+				}
+			}
+			for rows, err := range From(v).Where(where).Where(Ge("seq", from)).Rows(t.Context(), "seq") {
+				for i := range orPanic(rows, err).Len() {
+					got = append(got, rows.Seq(i))
+				}
+			}
+			if !slices.Equal(got, want) {
+				t.Fatalf("%v among %d records: got %v, want %v", where, stored, got, want)
+			}
+		}
+		absent := orPanic(From(v).filter(Eq("id", "none")))
+		listed := recordsIn(candidateParts(nil, v, 0, uint64(stored), absent.t, nil))
+		if stored > 2000 && stored < 8192 && listed > stored/2 {
+			t.Errorf("%d of %d records are scanned for an ID that none has", listed, stored)
+		}
+		orPanic(0, v.Close())
 	}
 }

@@ -46,7 +46,11 @@ func candidateParts(dst []part, v *stream.Snapshot, from, to uint64, where *tree
 			dst = append(dst, part{err: within(err, from, to)})
 			continue
 		}
-		dst = append(dst, partOf(p))
+		if listed := partOf(p); listed.sealed {
+			dst = append(dst, listed)
+		} else {
+			dst = appendUnsealed(dst, v, listed, where)
+		}
 	}
 	return dst
 }

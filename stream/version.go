@@ -19,6 +19,7 @@ type memtable struct {
 	first uint64
 	rows  []byte // capacity × width, unless small
 	j     *journal.Journal
+	ids   idFilters
 
 	// Under Stream.mu:
 	n      int    // records in rows
