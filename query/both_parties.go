@@ -8,8 +8,10 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"unsafe"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/kernel/prefetch"
 	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
@@ -205,30 +207,67 @@ func (s *pairSearch) idsRise(ctx context.Context) (bool, error) {
 // lacksPairs reports whether no purchase has the hash of a sale, as in one party's journal with IDs of any form. That
 // takes a fraction of the time and the memory of run, to which any failure is left.
 func (s *pairSearch) lacksPairs(ctx context.Context, mem *Budget) bool {
-	const bothSides = 1<<shapes.Buy | 1<<shapes.Sell
-	errMayPair := errors.New("a purchase has the hash of a sale")
-	seen := keytable.New(1, []uint64{0}, mem) // a bit for each side
-	defer seen.Free()
-	var hashes []uint64
-	var ids [rowsWindow]uint32
-	err := s.q.eachRows(ctx, s.fields, func(rows *Rows) error {
-		hashes = hashes[:0]
-		for i := range rows.n {
-			hashes = append(hashes, folded(rows, s.key, i))
-		}
-		if err := seen.Insert([][]uint64{hashes}, ids[:rows.n]); err != nil {
-			return err
-		}
-		for i, side := range s.sidesOf(rows)[:rows.n] {
-			sides := seen.Value(ids[i])
-			sides[0] |= 1 << uint64(side)
-			if sides[0]&bothSides == bothSides {
-				return errMayPair
-			}
-		}
+	trades := 0
+	err := s.q.eachRows(ctx, []string{"seq"}, func(rows *Rows) error {
+		trades += rows.n
 		return nil
 	})
-	return err == nil
+	if err != nil || trades > math.MaxInt32/2 {
+		return false
+	}
+	seen, err := budget.MakeDense[uint32](mem, 2*trades)
+	if err != nil {
+		return false
+	}
+	defer budget.Free(mem, seen)
+	fields := slices.Clone(s.fields)
+	leaveUnread(fields, slices.Concat([]int{1}, s.account, s.order)...)
+	var scratch []uint64
+	for rows, err := range s.q.storedRows(ctx, fields...) {
+		if err != nil || rows.n > trades {
+			return false
+		}
+		trades -= rows.n
+		hashes := sized(&scratch, rows.n)
+		clear(hashes)
+		for _, place := range s.key {
+			mixColumn(hashes, rows.vals[place])
+		}
+		if sideMarks(seen).addFindsPair(hashes, s.sidesOf(rows)) {
+			return false
+		}
+	}
+	return true
+}
+
+// sideMarks is a hash table that never grows, and so needs only four bytes for a trade: 30 bits of its hash that do not
+// choose the slot, and below them a bit for each side. An empty slot is 0.
+type sideMarks []uint32
+
+// addFindsPair adds some records, and reports whether one may have met its other side. The table must not become full.
+func (m sideMarks) addFindsPair(hashes []uint64, sides []int64) bool {
+	const bothSides, ahead = 1<<shapes.Buy | 1<<shapes.Sell, 16
+	home := func(hash uint64) int { return int(hash >> 32 * uint64(len(m)) >> 32) }
+	for i, hash := range hashes {
+		if i+ahead < len(hashes) {
+			prefetch.Line(uintptr(unsafe.Pointer(&m[home(hashes[i+ahead])])))
+		}
+		if uint64(sides[i]) > uint64(shapes.Sell) {
+			continue
+		}
+		at, mark := home(hash), uint32(hash)&^bothSides
+		for m[at] != 0 && m[at]&^bothSides != mark {
+			at++
+			if at == len(m) {
+				at = 0
+			}
+		}
+		m[at] |= mark | 1<<uint64(sides[i])
+		if m[at]&bothSides == bothSides {
+			return true
+		}
+	}
+	return false
 }
 
 // run finds the pairs in some passes, each of which takes a share of the trades.

@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/trading/orders"
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -143,13 +144,15 @@ func (q *Query) FillDoubts(ctx context.Context) (doubts []FillDoubt, err error) 
 // mayHaveTotals reports whether an execution for which where holds may state what its order has filled. Those of a
 // statement or a program do not, and this search takes a tenth of the time of a screen.
 func (r *orderRun) mayHaveTotals(ctx context.Context, where Pred) bool {
-	flags := r.q.role("flags").Name
-	text := fmt.Sprintf(`(%s != "" && %s & %d == 0) || %[2]s & %[4]d != 0`, r.q.role("ref").Name, flags, amendmentBits,
-		fixrecord.Filled)
-	hasTotals, err := ParseWhere(r.q.s, text)
-	if err != nil { // a field was retired
+	flags, ref := r.q.role("flags").Name, r.q.role("ref")
+	isPlain, errPlain := ParseWhere(r.q.s, fmt.Sprintf("%s & %d == 0", flags, amendmentBits))
+	// The bounds of most segments decide the first comparison.
+	saysFilled, errFilled := ParseWhere(r.q.s, fmt.Sprintf("%s >= %d && %[1]s & %[2]d != 0", flags, fixrecord.Filled))
+	if errPlain != nil || errFilled != nil || !ref.Kind.IsID() { // a field was retired
 		return true
 	}
+	hasRef := leaf(ref.Index, schema.U64, set{{1, math.MaxUint64}}).pred() // the screen too tests only the first word
+	hasTotals := Or(And(hasRef, isPlain), saysFilled)
 	q := r.upToEnd(r.q).Where(And(where, hasTotals)).OnMissing(func(*stream.DroppedError) {})
 	for range q.Limit(1).storedRows(ctx, "seq") { // the screen reports an error
 		return true

@@ -1,8 +1,10 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
 
 	"example.com/ledger/internal/base/budget"
@@ -99,12 +101,25 @@ func (r *orderRun) newScreen(part shard, mem *Budget) *totalsScreen {
 		unused, x.prior = s.names[1:], nameColumn{}
 	}
 	s.fields, s.names, s.onMissing = slices.Clone(s.fields), nil, nil
-	for _, column := range unused { // seq keeps the places of the other columns, and is not read from a file
+	for _, column := range unused {
 		for word := range column.words {
-			s.fields[column.at+word] = "seq"
+			leaveUnread(s.fields, column.at+word)
 		}
 	}
+	leaveUnread(s.fields, 0, s.places[ofPrice]) // 0 is ts, and stands for a field that the stream lacks
+	if r.IsReports {
+		leaveUnread(s.fields, s.places[ofAccount], s.places[ofSymbol])
+	} else if s.states != nil {
+		leaveUnread(s.fields, s.states.lastPxAt)
+	}
 	return x
+}
+
+// leaveUnread replaces some fields of a scan by seq, which is not read from a file. The others keep their places.
+func leaveUnread(fields []string, places ...int) {
+	for _, place := range places {
+		fields[place] = "seq"
+	}
 }
 
 func (x *totalsScreen) take(rows *Rows, visit func(id []uint64) error) error {
@@ -119,8 +134,8 @@ func (x *totalsScreen) take(rows *Rows, visit func(id []uint64) error) error {
 	s.states.begin(rows)
 	var e orders.Event
 	var suspects [][]uint64
-	for k, i := range x.places {
-		order := screenedOrder(x.totals.Value(x.ids[k]))
+	for k := x.followPlain(0, rows, &numbers); k < len(x.places); k = x.followPlain(k+1, rows, &numbers) {
+		order, i := screenedOrder(x.totals.Value(x.ids[k])), x.places[k]
 		if order[screenedOwner]&isSuspect != 0 {
 			continue
 		}
@@ -150,16 +165,11 @@ func (x *totalsScreen) take(rows *Rows, visit func(id []uint64) error) error {
 func (x *totalsScreen) findTotals(rows *Rows, numbers *[orderNumbers][]int64) error {
 	hashes := sized(&x.hashes, rows.n)
 	clear(hashes)
-	mix := func(column []int64) {
-		for i, word := range column[:rows.n] {
-			hashes[i] = keytable.Hash(hashes[i] ^ uint64(word))
-		}
-	}
 	for _, column := range x.source.run.names[orders.OrderIDs].Scope {
-		mix(numbers[column])
+		mixColumn(hashes, numbers[column])
 	}
 	for word := range x.order.words {
-		mix(rows.vals[x.order.at+word])
+		mixColumn(hashes, rows.vals[x.order.at+word])
 	}
 	x.places = x.places[:0]
 	for i, hash := range hashes {
@@ -176,6 +186,44 @@ func (x *totalsScreen) findTotals(rows *Rows, numbers *[orderNumbers][]int64) er
 	return err
 }
 
+// mixColumn adds a word to each hash.
+func mixColumn(hashes []uint64, column []int64) {
+	for i, word := range column[:len(hashes)] {
+		hashes[i] = keytable.Hash(hashes[i] ^ uint64(word))
+	}
+}
+
+// followPlain adds the rows of the shard from the kth on, for as long as their stored values show that their orders
+// stay regular, whatever their other fields are. It returns the place of the first row that is left to follow.
+func (x *totalsScreen) followPlain(k int, rows *Rows, v *[orderNumbers][]int64) int {
+	states := x.source.states
+	if states == nil || states.filled.at == 0 || states.lastQty.at == 0 {
+		return k
+	}
+	totals, fills := rows.Bits(states.filled.at), rows.Bits(states.lastQty.at)
+	most := uint64(math.MaxInt64 / max(states.filled.factor, states.lastQty.factor))
+	null := *cmp.Or(rows.nulls[states.filled.at], new(int64(-1)))
+	values, stride := x.totals.Rows(), x.totals.Stride()
+	for ; k < len(x.places); k++ {
+		i, order := x.places[k], (*[screenedWords]uint64)(values[int(x.ids[k])*stride+1:])
+		total, owner := uint64(totals[i]*states.filled.factor), ownerOf(v, i)<<screenedFlags
+		areAmounts := uint64(totals[i]|fills[i]) <= most && totals[i] != null
+		isNext := total == order[screenedTotal]+uint64(fills[i]*states.lastQty.factor)
+		isOfOwner := order[screenedOwner] == 0 || order[screenedOwner] == owner
+		if !areAmounts || !isNext || !isOfOwner || x.prior.isSet(rows, i) {
+			break
+		}
+		order[screenedTotal], order[screenedOwner] = total, owner
+	}
+	return k
+}
+
+// ownerOf returns a hash of the account, the symbol and the side in a row. It is never 0.
+func ownerOf(v *[orderNumbers][]int64, i int) uint64 {
+	return keytable.Hash(fold(fold(keytable.Hash(uint64(v[ofAccount][i])), uint64(v[ofSymbol][i])),
+		uint64(v[ofSide][i]))) | 1
+}
+
 // follow adds row i to its order, and reports whether the order is still regular. e is scratch space.
 func (x *totalsScreen) follow(order screenedOrder, e *orders.Event, rows *Rows, v *[orderNumbers][]int64,
 	i int) (bool, error) {
@@ -186,7 +234,9 @@ func (x *totalsScreen) follow(order screenedOrder, e *orders.Event, rows *Rows, 
 		return false, err
 	}
 	if s.ref.words > 0 && rows.vals[s.ref.at][i] != 0 {
-		s.readTotals(e, rows, i)
+		var ref [idSizeMax]byte
+		s.readRef(&ref, rows, i)
+		e.CumQty = fixrecord.KeptCumQty(ref[:], s.run.qtyScale)
 	}
 	if s.states != nil {
 		if err := s.states.read(e, rows, i, &s.run.Rules); err != nil {
@@ -196,9 +246,7 @@ func (x *totalsScreen) follow(order screenedOrder, e *orders.Event, rows *Rows, 
 	if s.run.IsReports {
 		return order.followExecution(e, uint64(v[ofDay][i])), nil
 	}
-	owner := fold(fold(keytable.Hash(uint64(v[ofAccount][i])), uint64(v[ofSymbol][i])), uint64(v[ofSide][i]))
-	replacesOther := x.prior.words > 0 && x.prior.isSet(rows, i)
-	return !replacesOther && order.followState(e, keytable.Hash(owner)|1), nil
+	return !x.prior.isSet(rows, i) && order.followState(e, ownerOf(v, i)), nil
 }
 
 // followState adds a state with its fill. owner is a hash of the account, the symbol and the side.

@@ -344,10 +344,14 @@ func (s *orderSource) readNumbers(rows *Rows) (v [orderNumbers][]int64, err erro
 // readTotals sets CumQty, LeavesQty and the other values in e that the FIX import packed into the field "ref".
 func (s *orderSource) readTotals(e *orders.Event, rows *Rows, i int) {
 	var ref [idSizeMax]byte
+	s.readRef(&ref, rows, i)
+	e.Read(ref[:], s.run.qtyScale)
+}
+
+func (s *orderSource) readRef(ref *[idSizeMax]byte, rows *Rows, i int) {
 	for w, column := range rows.vals[s.ref.at:][:s.ref.words] {
 		binary.LittleEndian.PutUint64(ref[wordSize*w:], uint64(column[i]))
 	}
-	e.Read(ref[:], s.run.qtyScale)
 }
 
 // appendParties appends one copy of the fill e for each order that it refers to, such as the maker and the taker. Each

@@ -75,6 +75,17 @@ func KeptTotals(ref []byte, scale uint8) (t Totals) {
 	return t
 }
 
+// KeptCumQty returns the CumQty of KeptTotals, in half the time.
+func KeptCumQty(ref []byte, scale uint8) (cumQty int64) {
+	switch {
+	case hasTag(ref, Unproven):
+		cumQty, _, _ = cutAmount(ref[len(Unproven):], scale)
+	case hasTag(ref, SharedID):
+		cumQty, _, _ = cutAmount(ref[len(SharedID):], scale)
+	}
+	return cumQty
+}
+
 // Read is KeptTotals for empty totals. It saves a replay of orders the copy of the result.
 func (t *Totals) Read(ref []byte, scale uint8) {
 	if hasTag(ref, SharedID) {

@@ -22,12 +22,15 @@ func TestTotalsAreReadAsTheyWereKept(t *testing.T) {
 			want.Expiry = 20261013
 		}
 		ref := append(want.Append(nil, uint8(scale)), make([]byte, r.IntN(12))...)
-		if got := KeptTotals(ref, uint8(scale)); got != want {
+		if got := KeptTotals(ref, uint8(scale)); got != want || KeptCumQty(ref, uint8(scale)) != want.CumQty {
 			t.Fatalf("%q with %d decimals gives %+v, want %+v", ref, scale, got, want)
 		}
 	}
+	if got := KeptCumQty([]byte("14=2.5 115=XNYS"), 2); got != 250 {
+		t.Errorf("a fill with a shared ID has the CumQty %d", got)
+	}
 	for _, id := range []string{"CumQty: 12x 151=5      ", "14=1:2        ", "E1", "14="} {
-		if got := KeptTotals([]byte(id), 2); got != (Totals{}) {
+		if got := KeptTotals([]byte(id), 2); got != (Totals{}) || KeptCumQty([]byte(id), 2) != 0 {
 			t.Errorf("%q gives %+v", id, got)
 		}
 	}
