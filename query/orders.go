@@ -170,15 +170,17 @@ func (r *orderRun) prepare(ctx context.Context, fills *Query) error {
 	return r.findSuspects(ctx)
 }
 
-// listAtOnce replays all orders, or those that may be open. After an error, their memory is free again.
+// listAtOnce replays all orders, or those that may be selected. After an error, their memory is free again.
 func (r *orderRun) listAtOnce(ctx context.Context) (list *OrderList, err error) {
 	whole, q := *r, *r.q
 	q.budget = r.q.budget.Step()
 	whole.q, whole.prepared = &q, &whole
-	var f *orderRun
-	if r.o.Open && r.o.Events == nil {
+	f := whole.replayLeads(ctx)
+	switch {
+	case f != nil:
+	case r.o.Open && r.o.Events == nil:
 		f, err = whole.findOpen(ctx)
-	} else {
+	default:
 		f, err = whole.pass(ctx, func(*orderRun) error { return nil })
 	}
 	if err == nil {
@@ -239,6 +241,7 @@ type orderRun struct {
 	tests        []orderTest
 	matches      recordSet   // the records that match the filter (nil means all); an order needs one to be selected
 	alternatives []recordSet // the matching records of each condition that OR or NOT combines with a state test
+	leads        []*tree     // see leadsOf; only for execution reports
 	eventPlaces  map[orders.Origin][]int
 	isSearch     bool // the run only groups records into orders, for Lifecycle
 	isUnordered  bool // a pass has failed with ErrUnordered, so later passes sort the records by time

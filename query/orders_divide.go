@@ -39,7 +39,8 @@ func (r *orderRun) divideTime(ctx context.Context) ([]int64, error) {
 }
 
 // firstPasses runs the first pass for open orders on each time range in parallel, and returns one run per range.
-func (r *orderRun) firstPasses(ctx context.Context, starts []int64) ([]*orderRun, error) {
+func (r *orderRun) firstPasses(ctx context.Context, starts []int64,
+	onEviction func(orders uint32) error) ([]*orderRun, error) {
 	firsts := make([]*orderRun, len(starts))
 	runs := []*orderRun{r}
 	if len(starts) > 1 {
@@ -59,6 +60,7 @@ func (r *orderRun) firstPasses(ctx context.Context, starts []int64) ([]*orderRun
 				return second.table, err
 			}
 			f.table.EvictClosed(f.generation(), uint32(checkAt), nil, replay)
+			f.table.DelayEvictions(onEviction)
 			return nil
 		})
 		return err

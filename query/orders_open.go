@@ -3,6 +3,7 @@ package query
 import (
 	"context"
 	"errors"
+	"math"
 
 	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/trading/orders"
@@ -28,7 +29,11 @@ func (r *orderRun) findOpen(ctx context.Context) (*orderRun, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, isComplete, err := r.findOpenIn(ctx, starts)
+	found, err := r.findOpenPatiently(ctx, len(starts) > 1)
+	if !errors.Is(err, errFewOpen) && !errors.Is(err, budget.ErrExceeded) {
+		return found, err
+	}
+	found, isComplete, err := r.findOpenIn(ctx, starts, nil)
 	switch {
 	case len(starts) == 1:
 		return found, err
@@ -38,14 +43,45 @@ func (r *orderRun) findOpen(ctx context.Context) (*orderRun, error) {
 	default:
 		return found, err
 	}
-	found, _, err = r.findOpenIn(ctx, starts[:1])
+	found, _, err = r.findOpenIn(ctx, starts[:1], nil)
 	return found, err
 }
 
+var errFewOpen = errors.New("query: few orders are open")
+
+// findOpenPatiently is findOpen in one time range, without evictions while many orders are open. If time can be
+// divided, and few orders are open near the start, the error is errFewOpen. After an error, the memory is free again.
+func (r *orderRun) findOpenPatiently(ctx context.Context, mayDivide bool) (*orderRun, error) {
+	const recordsPerEarlyOrder = 32 // an order has a few records, so about a tenth of them has been read
+	patient, q := *r, *r.q
+	q.budget = r.q.budget.Step()
+	patient.q, patient.prepared = &q, &patient
+	found, _, err := patient.findOpenIn(ctx, []int64{math.MinInt64}, func(orders uint32) error {
+		if mayDivide && int64(orders) < q.storedRecords()/recordsPerEarlyOrder {
+			return errFewOpen
+		}
+		return nil
+	})
+	r.isUnordered = patient.isUnordered
+	if err != nil {
+		q.budget.Reset()
+	}
+	return found, err
+}
+
+// storedRecords returns the number of records in the query's snapshots, with those in any gaps.
+func (q *Query) storedRecords() (n int64) {
+	for _, v := range q.snapshots() {
+		n += int64(v.End() - v.Oldest())
+	}
+	return n
+}
+
 // findOpenIn implements findOpen, scanning in parallel the time ranges with the given start times. The bool is false if
-// some order had too many earlier IDs to follow them all (see searchesMax).
-func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, bool, error) {
-	firsts, err := r.firstPasses(ctx, starts)
+// some order had too many earlier IDs to follow them all (see searchesMax). onEviction may be nil: see Table.DelayEvictions.
+func (r *orderRun) findOpenIn(ctx context.Context, starts []int64,
+	onEviction func(orders uint32) error) (*orderRun, bool, error) {
+	firsts, err := r.firstPasses(ctx, starts, onEviction)
 	if err != nil {
 		for _, f := range firsts {
 			if f != nil {

@@ -134,6 +134,9 @@ func (r *orderRun) bindSelection(ctx context.Context) error {
 		}
 		r.tests = append(r.tests, test)
 	}
+	if r.IsReports {
+		r.leads = r.leadsOf(p.where, ofRecords)
+	}
 	if len(ofRecords) > 0 {
 		r.matches, err = r.findRecords(ctx, combine(opAnd, ofRecords))
 	}

@@ -137,7 +137,7 @@ func (t *Table) Settle(endsInGap bool, habits func() (map[int64]BustHabit, error
 	isOneDay := true // all orders have the same session and day, so none can be the continuation of another
 	for s := range t.all {
 		t.settle(s, math.MaxUint32)
-		isOneDay = isOneDay && s.day == t.states.At(1).day && s.source == t.states.At(1).source
+		isOneDay = isOneDay && t.isLikeFirst(s)
 	}
 	if t.HoldsStates {
 		t.doubtFollowed()
@@ -151,6 +151,11 @@ func (t *Table) Settle(endsInGap bool, habits func() (map[int64]BustHabit, error
 		}
 	}
 	return t.settleBustedRests(habits)
+}
+
+// isLikeFirst reports whether an order has the session and the day of the table's first.
+func (t *Table) isLikeFirst(s *orderState) bool {
+	return s.day == t.states.At(1).day && s.source == t.states.At(1).source
 }
 
 // Assign applies an execution report for a caller that only groups records. It returns a number for the order, which

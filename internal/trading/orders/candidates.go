@@ -113,6 +113,21 @@ func (t *Table) AddBegunNames(c *Candidates, begins func(Place) bool) bool {
 	return c.addNames(t, func(s *orderState) bool { return begins(t.firsts[s.number]) })
 }
 
+// AddAllNames adds the IDs of all orders.
+func (t *Table) AddAllNames(c *Candidates) {
+	c.addNames(t, func(*orderState) bool { return true })
+}
+
+// IsSelfContained reports whether execution reports that share no ID with those of the table could change no row. They
+// can do so in two ways: by their day, and by making Settle compare the orders with one OrderID.
+func (t *Table) IsSelfContained() bool {
+	areAllCompared := !t.hasReusedOrderID
+	for s := range t.all {
+		areAllCompared = areAllCompared || !t.isLikeFirst(s)
+	}
+	return areAllCompared && !t.hasUsedToday
+}
+
 // SelectBegun leaves only the orders selected for whose first record begins holds.
 func (t *Table) SelectBegun(begins func(Place) bool) {
 	for s := range t.all {

@@ -3,6 +3,12 @@ package orders
 // Open orders are listed in two passes, so that closed orders need not stay in memory. The first pass evicts orders as
 // they close. The remaining orders are only candidates, because a late report of an evicted order looks like a new
 // order. The second pass replays all records with the candidates' IDs, to find out which are really open.
+//
+// If many orders are open, that search takes longer than a replay of all, and saves little memory. So a first pass may
+// put off its first eviction. If none happens, there is no second pass.
+
+// manyOpenShare is the inverse of the share of open orders that puts off the first eviction.
+const manyOpenShare = 16
 
 // A forgetting is the state of a pass that evicts orders from memory.
 type forgetting struct {
@@ -13,8 +19,9 @@ type forgetting struct {
 	generation uint32  // the least number of new orders between two evictions
 	waiting    []Event // during an eviction
 	replay     func(*Candidates) (*Table, error)
-	kept       map[string]bool // the OrderIDs of the orders that stay although they are closed
-	candidates *Candidates     // the orders that the second pass replays; nil in the first pass
+	onFirst    func(orders uint32) error // see DelayEvictions; nil once evictions have begun
+	kept       map[string]bool           // the OrderIDs of the orders that stay although they are closed
+	candidates *Candidates               // the orders that the second pass replays; nil in the first pass
 }
 
 // EvictClosed makes t a first pass, in which at least generation new orders lie between two evictions. Once checkAt
@@ -25,6 +32,10 @@ func (t *Table) EvictClosed(generation, checkAt uint32, kept map[string]bool,
 	t.forgetting = &forgetting{roomUntil: generation, generation: generation, checkAt: checkAt, kept: kept,
 		replay: replay}
 }
+
+// DelayEvictions makes a first pass keep all orders for as long as many are open. onFirst then gets the number of
+// orders, before the first eviction. Its error ends the pass.
+func (t *Table) DelayEvictions(onFirst func(orders uint32) error) { t.forgetting.onFirst = onFirst }
 
 // EvictOthers makes t the second pass for some candidates.
 func (t *Table) EvictOthers(generation uint32, c *Candidates) {
@@ -56,6 +67,16 @@ func (t *Table) MakeRoom(waiting []Event) error {
 		t.MarkIdle()
 		return nil
 	}
+	if f.onFirst != nil {
+		if t.hasManyOpen() {
+			f.roomUntil, f.isMarked = 2*t.count, false
+			return nil
+		}
+		if err := f.onFirst(t.count); err != nil {
+			return err
+		}
+		f.onFirst = nil
+	}
 	if err := t.RetryStrays(); err != nil {
 		return err
 	}
@@ -68,6 +89,20 @@ func (t *Table) MakeRoom(waiting []Event) error {
 	}
 	f.roomUntil, f.isMarked = t.count+max(f.generation, t.count/4), false
 	return err
+}
+
+// hasManyOpen counts only the open orders that have had no event since MarkIdle ran.
+func (t *Table) hasManyOpen() bool {
+	open := uint32(0)
+	for s := range t.all {
+		if s.notes&markIdle != 0 && !t.isClosed(s) {
+			open++
+		}
+		if open > t.count/manyOpenShare {
+			return true
+		}
+	}
+	return false
 }
 
 // forgetClosed evicts the closed orders that have had no event since MarkIdle ran.

@@ -112,6 +112,8 @@ type Table struct {
 	rebased   Event // the buffer for the result of orderState.rebase
 	uncharged int64 // bytes not yet reserved from the budget
 
+	hasUsedToday, hasReusedOrderID bool // see IsSelfContained
+
 	// These fields are used only when the table evicts orders.
 	knowsRivals bool        // an earlier pass has already added the warnings about ambiguous IDs
 	forgetting  *forgetting // nil if the table keeps all orders
@@ -289,6 +291,7 @@ func (t *Table) displace(name tableName, value uint64, s *orderState, e *Event) 
 	if old == s {
 		return
 	}
+	t.hasReusedOrderID = t.hasReusedOrderID || name.table == OrderIDs
 	mayBeOpen := !old.isOver() || old.notes&markUnsureID != 0
 	if t.KeepsHistory && mayBeOpen && name.id != old.order && name.id != old.client {
 		if more := t.rare(old); !slices.Contains(more.former, name) {
@@ -324,6 +327,7 @@ func (t *Table) share(key sharedName, value uint64) {
 	s, _ := t.resolve(value)
 	earlier, _ := t.resolve(t.shared[key])
 	hasOtherOwner := key.table == ClientIDs && earlier != nil && earlier != s && earlier.client == key.id
+	t.hasUsedToday = t.hasUsedToday || hasOtherOwner
 	if hasOtherOwner && earlier.mayWorkOn(t.today) {
 		t.shared[key.behind()] = t.shared[key]
 	}
