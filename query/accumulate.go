@@ -49,8 +49,11 @@ func (h *hashAggregation) accumulate(all batch) error {
 			return err
 		}
 	}
-	for _, in := range h.p.inputs {
+	for k, in := range h.p.inputs {
 		valid, v := h.evaluate(in.terms, all)
+		if h.p.keeper != nil && h.p.keeper.input == k+1 {
+			h.p.keeper.keep(h, valid.ids, v[0])
+		}
 		for _, i := range in.accumulators {
 			if x := &h.p.accumulators[i]; len(valid.ids) > 0 {
 				if err := h.update(i, valid, v[x.a], v[x.b]); err != nil {

@@ -233,6 +233,12 @@ func (c *calculation) operate(o operator, x, y rational) rational {
 	if x.isNull() || y.isNull() || (o == '/' || o == '%') && y.num.Sign() == 0 {
 		return rational{}
 	}
+	if o == '/' && x.den == y.den { // as for two sums with the same decimals
+		if y.num.Sign() < 0 {
+			return rational{x.num.Neg(), y.num.Neg()}
+		}
+		return rational{x.num, y.num}
+	}
 	if o == '/' {
 		o, y = '*', rational{y.den.Times(exact.Of(int64(y.num.Sign()))), y.num.Absolute()}
 	}

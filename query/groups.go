@@ -22,6 +22,8 @@ type groups struct {
 	keys   [][]uint64    // scratch
 	ids    []uint32      // scratch
 
+	kept []keptBatch // see valueKeeper
+
 	workers int // that have found the groups
 
 	snapshot uint32   // whose records are being added
@@ -157,6 +159,7 @@ func (g *groups) merge(id uint32, slots []exact.Int) error {
 func (g *groups) addAll(o *groups) error {
 	o.table.FreeIndex()
 	slots := make([]exact.Int, len(g.p.accumulators))
+	var moved []uint32 // the group in g for each of o, if o has kept values
 	for from, n := uint32(0), uint32(0); from < o.len(); from += n {
 		n = min(windowComputed, o.len()-from)
 		if g.p.hasHomes {
@@ -173,6 +176,9 @@ func (g *groups) addAll(o *groups) error {
 		if err != nil {
 			return err
 		}
+		if o.kept != nil {
+			moved = append(moved, ids...)
+		}
 		g.prefetch(ids)
 		for i, id := range ids {
 			o.load(from+uint32(i), slots)
@@ -181,6 +187,7 @@ func (g *groups) addAll(o *groups) error {
 			}
 		}
 	}
+	g.takeKept(o, moved)
 	o.table.Free()
 	o.mem.Reset()
 	return nil

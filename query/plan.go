@@ -79,6 +79,8 @@ type plan struct {
 	hasHomes bool     // a group must not have records in two snapshots: see errSpread
 	// replay, if not nil, runs a further pass on the records of one shard.
 	replay func(pass *plan) error
+
+	keeper *valueKeeper // may be nil
 	// watchesKeys makes a division by parts end with errManyKeys if its tables grow large.
 	watchesKeys bool
 

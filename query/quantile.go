@@ -67,6 +67,7 @@ func (a *boundAgg) interpolate(lower, upper exact.Int, weight uint64) Value {
 }
 
 func (r *revisit) quantiles(aggs []*boundAgg) error {
+	r.useFirstPass()
 	var searches []*quantileSearch
 	for _, a := range aggs {
 		s := &quantileSearch{revisit: r, agg: a}

@@ -139,6 +139,9 @@ func (r *Result) keepLargest(n, k int) error {
 			least = values[0]
 			quick = r.p.aggs[k].rounded(r.g, ids, values[:])
 		}
+		if len(best.items) == n && !quick {
+			ids = r.withoutSmaller(ids, k, best.items[0].group)
+		}
 		for i, id := range ids {
 			if c.group = id; !quick || values[i] >= least {
 				best.add(entry{id, c.aggregate(k)})

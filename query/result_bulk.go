@@ -165,6 +165,9 @@ func (c *calculation) filter(t *groupTest, ids []uint32) []uint32 {
 		}
 		return ids[:n]
 	}
+	if kept, ok := c.filterByEstimates(t, ids); ok {
+		return kept
+	}
 	for _, c.group = range ids {
 		ids[n] = c.group
 		n += bit(c.holds(t))

@@ -30,7 +30,7 @@ type revisit struct {
 	a      *boundAgg
 	mem    *Budget
 	total  uint64      // the number of values
-	kept   *keptValues // if not nil, scanWords reads them instead of the records
+	kept   []keptBatch // if not nil, scanWords reads them instead of the records
 	stride int         // if not 0, passes read only sampleRun of so many records
 }
 

@@ -40,6 +40,8 @@ func (q *Query) Run(ctx context.Context, aggs ...Agg) (*Result, error) {
 			run.ranks = rankAlways
 		case errors.Is(err, errUnranked):
 			run.ranks = rankNever
+		case needsOneWorker(err) && run.hasKept && !run.keepsNothing:
+			run.keepsNothing = true
 		case needsOneWorker(err) && !run.plain:
 			run.plain, run.indexed = true, false
 			run.workers, run.ranks = 1, rankIfSingle // the ranking may have been chosen for lack of memory
@@ -64,6 +66,8 @@ type attempt struct {
 	indexed bool // the joined streams are not in time order
 	plain   bool // it has one worker and no shuffle
 	ranks   rankingUse
+
+	hasKept, keepsNothing bool // see valueKeeper, whose memory may be what an attempt has lacked
 }
 
 func (q *attempt) run(ctx context.Context, mem *Budget, aggs []Agg) (*Result, error) {
@@ -84,6 +88,10 @@ func (q *attempt) run(ctx context.Context, mem *Budget, aggs []Agg) (*Result, er
 	}
 	if q.canRank(p) {
 		return q.runTop(ctx, p, len(aggs))
+	}
+	if !q.keepsNothing && p.join != nil {
+		p.keeper = p.newValueKeeper()
+		q.hasKept = p.keeper != nil
 	}
 	return q.runPlan(ctx, p, len(aggs))
 }
