@@ -263,17 +263,17 @@ def closing_turnover(name: str) -> Query:
     """Describe a search for the accounts and symbols that have most of their turnover in the last half hour."""
     late, whole = f"sum(if(ts >= {LAST_HALF_HOUR}, px * qty, 0))", "sum(px * qty)"
     query = on_executions(name, f"{late}, {whole}", "account,sym", f"kind == {EXECUTE}")
-    having = f"2 * {late} > {whole}"
+    having = f"{late} / {whole} > 0.5"
     sql = query.sql.replace(" ORDER BY", f" HAVING {having} ORDER BY").replace("px * qty", "px::HUGEINT * qty")
     return as_stored(extend(query, f"--having={having}", sql=sql))
 
 
 def fill_delays(name: str) -> Query:
     """Describe the time from an order to each of its fills, by session."""
-    select = "count(), avg(ts - o.ts), max(ts - o.ts)"
+    select = "count(), median(ts - o.ts), max(ts - o.ts)"
     query = aggregate(name, select, "session", f"kind == {EXECUTE}", table="drop_copy")
     sql = f"""
-SELECT f.session, count(), avg(f.ts - o.ts), max(f.ts - o.ts)
+SELECT f.session, count(), median(f.ts - o.ts), max(f.ts - o.ts)
 FROM (FROM drop_copy WHERE kind = {EXECUTE}) f JOIN (FROM drop_copy WHERE kind = {NEW}) o USING ("order")
 GROUP BY 1 ORDER BY 1"""
     join = ("--asof=o={data}/drop_copy", "--on=order", f"--asof-where=kind == {NEW}")
@@ -322,7 +322,9 @@ SELECT sym, level, max(size) FILTER (side = 0), max(px) FILTER (side = 0),
     max(px) FILTER (side = 1), max(size) FILTER (side = 1)
 FROM levels GROUP BY sym, level ORDER BY sym, level"""
 
-REPORTED_FILLS = "program_reports WHERE last_qty > 0"
+# A program may store a report twice, so the SQL too takes one fill for each total of an order.
+REPORTED_FILLS = """(
+SELECT DISTINCT ON (order_id, cum_qty) ts, sym, side, last_px, last_qty FROM program_reports WHERE last_qty > 0)"""
 
 FILLS_SQL = "SELECT seq, ts, px, qty, taker, maker, sym, side, flags FROM fills"
 
@@ -457,7 +459,7 @@ QUERIES = [
         f" FROM {amended('account = 40', 'sym', 'side', 'qty')} GROUP BY sym ORDER BY sym",
     ),
     order_states("orders", "true"),
-    order_states("orders-open", "filled < qty", "--open"),
+    replace(order_states("orders-open", "filled < qty", "--open"), kind="open"),
     reported_orders("program-orders", "orders", "true"),
     reported_orders("program-open", "open", "filled < qty", "--open"),
     on_table(

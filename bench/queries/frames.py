@@ -144,12 +144,12 @@ def with_last_order(rows: pl.LazyFrame) -> pl.LazyFrame:
 
 def closing_turnover(rows: pl.LazyFrame) -> pl.LazyFrame:
     plan = aggregate((NOTIONAL * RECENT).sum(), NOTIONAL.sum(), by="account,sym", where=FILL)
-    return plan(rows).filter(2 * col.v0 > col.v1)
+    return plan(rows).filter(col.v0 / col.v1 > 0.5)
 
 
 def fill_delays(rows: pl.LazyFrame) -> pl.LazyFrame:
     pairs = rows.filter(FILL).join(rows.filter(col.kind == catalog.NEW), on="order")
-    return aggregate(pl.len(), (ts - col.ts_right).mean(), (ts - col.ts_right).max(), by="session")(pairs)
+    return aggregate(pl.len(), (ts - col.ts_right).median(), (ts - col.ts_right).max(), by="session")(pairs)
 
 
 def logged_positions(rows: pl.LazyFrame) -> pl.LazyFrame:
