@@ -15,6 +15,9 @@ import (
 // consecutive numbers is bound as one span.
 const rangeKeysMax = 1 << 14
 
+// unsealedKeysMax is the length of a list from which false hits leave too few records in memory out.
+const unsealedKeysMax = 128
+
 // indexLookup returns the lookup that rules out segments for a condition, or nil if the index cannot help.
 func indexLookup(v *stream.Snapshot, where *tree) *index.Lookup {
 	if !where.namesValues() {
@@ -32,27 +35,13 @@ func indexLookup(v *stream.Snapshot, where *tree) *index.Lookup {
 	return view.Lookup(m)
 }
 
-// appendUnsealed appends the pieces of a part in memory that may have the IDs that a condition demands.
-func appendUnsealed(dst []part, v *stream.Snapshot, p part, where *tree) []part {
+// unsealedMatch returns what rules out records in memory for a condition, or nil.
+func unsealedMatch(v *stream.Snapshot, where *tree) *index.Match {
 	if !where.namesValues() {
-		return append(dst, p)
+		return nil
 	}
-	x := indexMatcher{s: v.Schema(), history: v.Versions(), fields: streamAPI.Index(v).Fields(), allIDs: true}
-	m := x.match(where)
-	if m == nil {
-		return append(dst, p)
-	}
-	before := len(dst)
-	for first, end := range streamAPI.MatchingRanges(p.Part, m) {
-		if len(dst) == before { // the first piece is the one that counts as the segment
-			p.First = first
-		}
-		dst = append(dst, p.cut(first, end))
-	}
-	if len(dst) == before {
-		p.Skip()
-	}
-	return dst
+	x := indexMatcher{s: v.Schema(), history: v.Versions(), fields: streamAPI.Index(v).Fields(), isUnsealed: true}
+	return x.match(where)
 }
 
 // namesValues reports whether t compares some field with a list of values.
@@ -77,7 +66,8 @@ type indexMatcher struct {
 	s       *schema.Schema
 	history *schema.History
 	fields  index.Fields
-	allIDs  bool // every ID counts as one of fields
+
+	isUnsealed bool // the match is for records in memory, where every ID counts as one of fields
 }
 
 func (x indexMatcher) match(t *tree) *index.Match {
@@ -116,7 +106,7 @@ func (x indexMatcher) slot(col int) (int, bool) {
 		return 0, false
 	}
 	slot, ok := x.history.Slot(x.s.Field(col).Name)
-	isIndexed := x.fields.Has(slot) || (x.allIDs && x.s.MemberOf(col).Kind.IsID())
+	isIndexed := x.fields.Has(slot) || (x.isUnsealed && x.s.MemberOf(col).Kind.IsID())
 	return slot, ok && isIndexed
 }
 
@@ -154,6 +144,9 @@ func (x indexMatcher) matchList(list *idList) *index.Match {
 
 // matchKeys takes the words of all values. The index has neither empty IDs nor the defaults that older segments show.
 func (x indexMatcher) matchKeys(m schema.Member, slot int, keys []uint64) *index.Match {
+	if x.isUnsealed && len(keys) > unsealedKeysMax*m.Words {
+		return nil
+	}
 	initial, optional := x.history.Default(m.Name)
 	match := &index.Match{Field: slot}
 	for key := range slices.Chunk(keys, m.Words) {

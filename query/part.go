@@ -41,16 +41,12 @@ func parts(dst []part, v *stream.Snapshot, from, to uint64) []part {
 func candidateParts(dst []part, v *stream.Snapshot, from, to uint64, where *tree, lookup *index.Lookup) []part {
 	first, last := where.times()
 	for p, err := range streamAPI.PartsWhere(v, stream.Seq(from), stream.Seq(to),
-		index.Filter{First: first, Last: last, Lookup: lookup}, nil) {
+		index.Filter{First: first, Last: last, Lookup: lookup, Unsealed: unsealedMatch(v, where)}, nil) {
 		if err != nil {
 			dst = append(dst, part{err: within(err, from, to)})
 			continue
 		}
-		if listed := partOf(p); listed.sealed {
-			dst = append(dst, listed)
-		} else {
-			dst = appendUnsealed(dst, v, listed, where)
-		}
+		dst = append(dst, partOf(p))
 	}
 	return dst
 }

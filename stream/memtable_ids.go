@@ -2,7 +2,6 @@ package stream
 
 import (
 	"encoding/binary"
-	"iter"
 	"slices"
 	"sync"
 
@@ -20,8 +19,6 @@ const (
 	// filterAfter is the number of lookups that scan a field first. They take about as long as building its filters,
 	// which a short command would not use again.
 	filterAfter = 8
-	// filteredHashesMax is the length of a list from which false hits leave too few blocks out.
-	filteredHashesMax = 128
 )
 
 // idFilters has the filters of a memtable. It is safe for concurrent use.
@@ -95,7 +92,7 @@ func (p Part) ruledOut(m *index.Match) []bool {
 			out[i] = isOut && (k == 0 || out[i])
 		}
 	}
-	if len(m.Hashes) == 0 || len(m.Hashes) > filteredHashesMax || m.Field >= s.NumFields() {
+	if len(m.Hashes) == 0 || m.Field >= s.NumFields() {
 		return out
 	}
 	filters := p.mem.ids.of(s, m.Field, p.mem.rows[:records*s.Width()])
@@ -108,29 +105,22 @@ func (p Part) ruledOut(m *index.Match) []bool {
 	return out
 }
 
-// MatchingRanges yields the ranges [first, end) of a part outside of which no record meets m, in order. Only a part in
-// memory is narrowed.
-//
-// Not public: m has the hashes of the index, which are internal.
-func (internalAPI) MatchingRanges(p Part, m *index.Match) iter.Seq2[Seq, Seq] {
-	return func(yield func(first, end Seq) bool) {
-		if p.mem == nil || p.Len() < filterRecords {
-			yield(p.First, p.End)
-			return
+// yieldMatching yields the pieces of a part in memory outside of which no record meets m. It returns false if yield has.
+func (p Part) yieldMatching(m *index.Match, yield func(Part, error) bool) bool {
+	piece := p
+	for block, isOut := range p.ruledOut(m) {
+		if !isOut {
+			continue
 		}
-		first := p.First
-		for block, isOut := range p.ruledOut(m) {
-			start := Seq(p.mem.first) + Seq(block*filterRecords)
-			if !isOut {
-				continue
+		piece.End = Seq(p.mem.first) + Seq(block*filterRecords)
+		if piece.First < piece.End {
+			if !yield(piece, nil) {
+				return false
 			}
-			if first < start && !yield(first, start) {
-				return
-			}
-			first = max(first, start+filterRecords)
+			piece.isFurther = true
 		}
-		if first < p.End {
-			yield(first, p.End)
-		}
+		piece.First = max(piece.First, piece.End+filterRecords)
 	}
+	piece.End = p.End
+	return piece.First >= piece.End || yield(piece, nil)
 }

@@ -114,7 +114,11 @@ func (snap *Snapshot) eachPart(from, to Seq, f partFilter, yield func(Part, erro
 			}
 		}
 		p.First, p.End = Seq(seq), min(p.End, Seq(end))
-		if !yield(p, nil) {
+		if p.mem != nil && f.Unsealed != nil && p.Len() >= filterRecords {
+			if !p.yieldMatching(f.Unsealed, yield) {
+				return
+			}
+		} else if !yield(p, nil) {
 			return
 		}
 		seq = uint64(p.End)

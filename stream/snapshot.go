@@ -269,6 +269,8 @@ type Part struct {
 	inBase bool // the records are a run of the base file, and index is their position there
 	First  Seq  // of its records in the range
 	End    Seq
+
+	isFurther bool // an earlier piece of the same segment counts for Stats
 }
 
 // Len is the number of records.
@@ -355,10 +357,18 @@ func (p Part) Release() {
 }
 
 // Skip counts the part as ruled out, for Stats.
-func (p Part) Skip() { p.n.stats.skipped.Add(1) }
+func (p Part) Skip() {
+	if !p.isFurther {
+		p.n.stats.skipped.Add(1)
+	}
+}
 
 // Count counts the part as read, for Stats.
-func (p Part) Count() { p.n.stats.read.Add(1) }
+func (p Part) Count() {
+	if !p.isFurther {
+		p.n.stats.read.Add(1)
+	}
+}
 
 // find returns the part that holds seq, with at equal to seq, or the number
 // above seq where the next one begins. hint is the index of the file that a walk

@@ -8,6 +8,9 @@ type Filter struct {
 	Lookup      *Lookup // may be nil
 	Passed      *int    // counts the skipped segments; may be nil
 	Uncounted   bool    // the skipped segments do not count in the snapshot's statistics
+
+	// Unsealed, if not nil, leaves out blocks of a segment in memory that cannot match. The rest comes in pieces.
+	Unsealed *Match
 }
 
 // Excludes reports whether a segment with these times has no ts in the filter's range.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -19,10 +20,16 @@ type accountOrder struct {
 	Px, Qty int64
 }
 
-// BenchmarkFindInSet compares Find in a set of 8 with Find in a plain stream, while the writers are open and have
-// unsealed records. The target is a ratio of at most 2.5.
+func processorTime() time.Duration {
+	var used syscall.Rusage
+	must(0, syscall.Getrusage(syscall.RUSAGE_SELF, &used))
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
+}
+
+// BenchmarkFindInSet compares the CPU time of Find in a set of 8 and in a plain stream, while the writers are open and
+// have unsealed records. The target is a ratio of at most 2.5.
 func BenchmarkFindInSet(b *testing.B) {
-	const lookups = 200
+	const lookups = 1000
 	ctx, orders := b.Context(), make([]accountOrder, 2_000_000)
 	for i := range orders {
 		orders[i] = accountOrder{TS: int64(1 + i), ID: fmt.Sprintf("DESK-%012d", i), Account: rand.Uint32N(1000), Qty: 1}
@@ -41,14 +48,14 @@ func BenchmarkFindInSet(b *testing.B) {
 	var micros [2]measure.Series
 	for b.Loop() {
 		for i, s := range streams {
-			began := time.Now()
+			began := processorTime()
 			for range lookups {
 				want := orders[rand.IntN(len(orders))]
 				if got := must(s.Find(ctx, "id", want.ID)); len(got) != 1 || got[0] != want {
 					b.Fatalf("found %v, want %v", got, want)
 				}
 			}
-			micros[i] = append(micros[i], time.Since(began).Seconds()*1e6/lookups)
+			micros[i] = append(micros[i], (processorTime()-began).Seconds()*1e6/lookups)
 		}
 	}
 	b.ReportMetric(0, "ns/op")
