@@ -3,7 +3,6 @@ package embedding
 import (
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -29,17 +28,20 @@ func processorTime() time.Duration {
 // BenchmarkFindInSet compares the CPU time of Find in a set of 8 and in a plain stream, while the writers are open and
 // have unsealed records. The target is a ratio of at most 2.5.
 func BenchmarkFindInSet(b *testing.B) {
-	const lookups = 1000
-	ctx, orders := b.Context(), make([]accountOrder, 2_000_000)
-	for i := range orders {
-		orders[i] = accountOrder{TS: int64(1 + i), ID: fmt.Sprintf("DESK-%012d", i), Account: rand.Uint32N(1000), Qty: 1}
+	const records, batchRecords, lookups = 2_000_000, 20_000, 1000
+	ctx, batch := b.Context(), make([]accountOrder, batchRecords)
+	order := func(i int) accountOrder {
+		return accountOrder{TS: int64(1 + i), ID: fmt.Sprintf("DESK-%012d", i), Account: uint32(i % 997), Qty: 1}
 	}
 	db := must(local.Open(b.TempDir(), local.Options{}))
 	defer func() { must(0, db.Close()) }()
 	var streams []store.Typed[accountOrder]
 	for i, c := range []store.Config{{}, {Partitions: 8, Key: "account"}} {
 		s := must(store.Ensure[accountOrder](ctx, db, fmt.Sprint("orders", i), c))
-		for batch := range slices.Chunk(orders, 1<<15) {
+		for first := 0; first < records; first += len(batch) {
+			for k := range batch {
+				batch[k] = order(first + k)
+			}
 			must(s.Append(ctx, batch))
 		}
 		streams = append(streams, s)
@@ -50,7 +52,7 @@ func BenchmarkFindInSet(b *testing.B) {
 		for i, s := range streams {
 			began := processorTime()
 			for range lookups {
-				want := orders[rand.IntN(len(orders))]
+				want := order(rand.IntN(records))
 				if got := must(s.Find(ctx, "id", want.ID)); len(got) != 1 || got[0] != want {
 					b.Fatalf("found %v, want %v", got, want)
 				}
