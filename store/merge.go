@@ -48,7 +48,16 @@ func (m *merger) run(ctx context.Context, v *report.View) error {
 	for i := range s.cursor {
 		next, stop := parallel.Pull(s.walk(ctx, v, i))
 		defer stop()
-		if err := m.enqueue(&head{index: i, next: next}); err != nil {
+		h := &head{index: i, next: next}
+		if s.request.fresh {
+			if err := m.findFirst(ctx, v, h); err != nil {
+				return err
+			}
+			if len(h.rows) == 0 {
+				continue
+			}
+		}
+		if err := m.enqueue(h); err != nil {
 			return err
 		}
 	}
@@ -70,6 +79,34 @@ func (m *merger) run(ctx context.Context, v *report.View) error {
 	return m.flush()
 }
 
+// findFirst gives h the first records of a lookup. Most partitions have none, and then h.next never starts its
+// goroutine, which would cost more than the search. Otherwise h.next continues at the cursor, after those records.
+func (m *merger) findFirst(ctx context.Context, v *report.View, h *head) error {
+	for p, err := range m.walk(ctx, v, h.index) {
+		if err == nil {
+			err = m.take(h, p)
+		}
+		if err != nil || len(h.rows) > 0 {
+			return err
+		}
+	}
+	return nil
+}
+
+// take gives h the records of p, or else skips p.
+func (m *merger) take(h *head, p piece) error {
+	if p.records.Len() > 0 {
+		if h.buffer, p.problem = p.records.AppendRows(h.buffer[:0]); p.problem == nil {
+			h.rows = h.buffer
+			return nil
+		}
+		if !errors.Is(p.problem, stream.ErrCorrupt) && !errors.Is(p.problem, stream.ErrFault) {
+			return p.problem
+		}
+	}
+	return m.skip(h.index, p)
+}
+
 // enqueue refills h if it is empty. Unless h's partition is exhausted, it then inserts h into m.heads in merge order.
 func (m *merger) enqueue(h *head) error {
 	for len(h.rows) == 0 {
@@ -77,16 +114,7 @@ func (m *merger) enqueue(h *head) error {
 		if err != nil || !ok {
 			return err
 		}
-		if p.records.Len() > 0 {
-			if h.buffer, p.problem = p.records.AppendRows(h.buffer[:0]); p.problem == nil {
-				h.rows = h.buffer
-				break
-			}
-			if !errors.Is(p.problem, stream.ErrCorrupt) && !errors.Is(p.problem, stream.ErrFault) {
-				return p.problem
-			}
-		}
-		if err := m.skip(h.index, p); err != nil {
+		if err := m.take(h, p); err != nil {
 			return err
 		}
 	}

@@ -66,6 +66,8 @@ type version struct {
 
 	meanings *schema.Meanings
 
+	madeHistory atomic.Pointer[schema.History] // the last that Snapshot.Versions has made, for the next snapshot
+
 	bad   []badFile // names without their content (of a Reader)
 	start *uint64   // where the records begin that must be there (of a Reader of a damaged stream)
 	dir   string

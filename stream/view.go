@@ -121,7 +121,12 @@ func (snap *Snapshot) Versions() *schema.History {
 		return h
 	}
 	if snap.versions.Load() == nil {
-		snap.versions.Store(Info{Schema: snap.s, History: snap.v.history, Meanings: snap.v.meanings}.Versions())
+		h := snap.v.madeHistory.Load()
+		if h == nil || h.Newest().Schema != snap.s {
+			h = Info{Schema: snap.s, History: snap.v.history, Meanings: snap.v.meanings}.Versions()
+			snap.v.madeHistory.Store(h)
+		}
+		snap.versions.Store(h)
 	}
 	return snap.versions.Load()
 }
