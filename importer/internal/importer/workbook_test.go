@@ -113,7 +113,7 @@ func TestKeptSheetsChangeNothing(t *testing.T) {
 	point := source.Settings{Preset: "csv", TimeColumn: "Trade Time", Maps: []string{"fee=Fee:3"},
 		Flags: flags{Empty: []string{"fee=0"}}, Values: spelling{Zone: "UTC"}}
 	comma := point
-	comma.Values.Numbers.Decimal = ","
+	comma.Values.Decimal = ","
 	sheets := new(source.Sheets)
 	defer sheets.Close()
 	outcome := func(name string, s source.Settings) (text string) {
