@@ -7,8 +7,8 @@ import (
 	"example.com/ledger/internal/format/exact"
 )
 
-// A share of a turnover is a quotient of sums that exceed 64 bits, and exact arithmetic on those is slow. Floating point
-// decides nearly every comparison for Having and Top. The other groups are compared exactly.
+// A share of a turnover is a quotient of sums that exceed 64 bits, and exact arithmetic on those is slow. Floating
+// point decides nearly every comparison for Having and Top. The other groups are compared exactly.
 //
 // That saves a third of `query -s 'sum(if(ts >= T, px * qty, 0)) / sum(px * qty)' --by account,sym --top 20`.
 

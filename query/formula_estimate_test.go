@@ -20,7 +20,8 @@ func TestSharesOfWideSumsAreComparedExactly(t *testing.T) {
 	var records [][]int64
 	var shares []*big.Rat // nil for null
 	for key := range int64(groups) {
-		a, b := pickOne(r, large+r.Int64N(5)-2, r.Int64N(large), -large, 0), pickOne[int64](r, 2*large, 2*large, -2*large, 0)
+		a := pickOne(r, large+r.Int64N(5)-2, r.Int64N(large), -large, 0)
+		b := pickOne[int64](r, 2*large, 2*large, -2*large, 0)
 		records, shares = append(records, []int64{key, key, a, b, 1 + r.Int64N(1<<40)}), append(shares, nil)
 		if b != 0 {
 			shares[key] = big.NewRat(a, b)

@@ -20,11 +20,11 @@ const (
 	narrowSearchesMax = 4
 )
 
-// leadsOf returns conditions of which each holds for some record of every order that passes a filter. ofRecords are the
-// filter's terms that one record must meet. The account and the symbol of an order may come from two records.
-func (r *orderRun) leadsOf(where *tree, ofRecords []*tree) []*tree {
-	leads := []*tree{where.on(r.columnsOf([]string{roles.Account})), where.on(r.columnsOf([]string{roles.Symbol})),
-		combine(opAnd, ofRecords)}
+// leadsOf returns conditions of which each holds for some record of every order that passes a filter. The order must
+// meet ofRow, and one of its records ofRecord. Its account and its symbol may come from two further records.
+func (r *orderRun) leadsOf(ofRow, ofRecord *tree) []*tree {
+	leads := []*tree{ofRow.on(r.columnsOf([]string{roles.Account})), ofRow.on(r.columnsOf([]string{roles.Symbol})),
+		ofRecord}
 	return slices.DeleteFunc(leads, func(t *tree) bool { return t == always })
 }
 

@@ -13,7 +13,8 @@ import (
 
 // accountReports has 100 accounts. Some reports omit the account, some replacements change it, and some IDs come again.
 func accountReports(r *rand.Rand, orders int) *tableOf {
-	own := newTableOf("exec:text ref:text order:text client:text prior:text account sym session day flags kind:code px qty")
+	own := newTableOf("exec:text ref:text order:text client:text prior:text " +
+		"account sym session day flags kind:code px qty")
 	type order struct{ id, client, account int }
 	known := map[int]*order{}
 	reused, sessions, perDay := pickOne(r, 0, 3, 10), pickOne(r, 1, 2), pickOne(r, orders, 10*orders)
@@ -80,6 +81,23 @@ func TestOrdersOfAnAccountAreThoseOfTheWholeList(t *testing.T) {
 	if narrowed == 0 {
 		t.Error("no list was made from a part of the records")
 	}
+}
+
+// The row has the account of the replacement, and the record that matches has the earlier one.
+func TestOrderWhoseRowAndRecordMeetOtherAccounts(t *testing.T) {
+	own := newTableOf("exec:text ref:text order:text client:text prior:text account session day flags kind:code px qty")
+	for n := 1; n <= 100; n++ {
+		own.add(n, n, 0, n, n, 0, 100+n, 1, 1, 0, int(shapes.New), 10, 5)
+	}
+	own.add(101, 101, 0, 3, 200, 3, 1, 1, 1, 0, int(shapes.Replace), 10, 5)
+	ofRecord := Or(And(Eq("account", 103), Eq("day", 1)), And(Eq("account", 2), Eq("day", 2)))
+	q := From(own.snapshot(t)).Where(And(In("account", 1, 2), ofRecord))
+	list := orPanic(Orders(t.Context(), q, nil, OrderOptions{}))
+	var got []string
+	for o := range list.All {
+		got = append(got, fmt.Sprint(string(o.IDText), " ", o.Account))
+	}
+	wantLines(t, "orders", got, []string{"X3 1"})
 }
 
 func TestManyOpenOrdersTakeOnePass(t *testing.T) {

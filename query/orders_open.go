@@ -78,7 +78,8 @@ func (q *Query) storedRecords() (n int64) {
 }
 
 // findOpenIn implements findOpen, scanning in parallel the time ranges with the given start times. The bool is false if
-// some order had too many earlier IDs to follow them all (see searchesMax). onEviction may be nil: see Table.DelayEvictions.
+// some order had too many earlier IDs to follow them all (see searchesMax). onEviction may be nil: see
+// Table.DelayEvictions.
 func (r *orderRun) findOpenIn(ctx context.Context, starts []int64,
 	onEviction func(orders uint32) error) (*orderRun, bool, error) {
 	firsts, err := r.firstPasses(ctx, starts, onEviction)

@@ -119,10 +119,10 @@ func (r *orderRun) bindSelection(ctx context.Context) error {
 	if p.where.op == opAnd {
 		terms = p.where.kids
 	}
-	var ofRecords []*tree
+	var ofRow, ofRecords []*tree
 	for _, t := range terms {
 		if r.isOfTerms(t) {
-			r.tests = append(r.tests, r.termsTest(t))
+			ofRow, r.tests = append(ofRow, t), append(r.tests, r.termsTest(t))
 		} else {
 			ofRecords = append(ofRecords, t)
 		}
@@ -135,7 +135,7 @@ func (r *orderRun) bindSelection(ctx context.Context) error {
 		r.tests = append(r.tests, test)
 	}
 	if r.IsReports {
-		r.leads = r.leadsOf(p.where, ofRecords)
+		r.leads = r.leadsOf(combine(opAnd, ofRow), combine(opAnd, ofRecords))
 	}
 	if len(ofRecords) > 0 {
 		r.matches, err = r.findRecords(ctx, combine(opAnd, ofRecords))

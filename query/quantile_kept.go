@@ -69,7 +69,7 @@ func (g *groups) takeKept(other *groups, ids []uint32) {
 	g.kept, other.kept = append(g.kept, other.kept...), nil
 }
 
-// useFirstPass takes the values that the first pass has kept, if those are all of this term's. Incomplete ones are freed.
+// useFirstPass takes the values that the first pass has kept, if it has all. It frees incomplete ones.
 func (r *revisit) useFirstPass() {
 	switch k := r.g.p.keeper; {
 	case k == nil || k.input != r.g.p.inputOf(r.a):

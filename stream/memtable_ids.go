@@ -105,7 +105,7 @@ func (p Part) ruledOut(m *index.Match) []bool {
 	return out
 }
 
-// yieldMatching yields the pieces of a part in memory outside of which no record meets m. It returns false if yield has.
+// yieldMatching yields the pieces of a part in memory that may meet m. It returns false if yield has.
 func (p Part) yieldMatching(m *index.Match, yield func(Part, error) bool) bool {
 	piece := p
 	for block, isOut := range p.ruledOut(m) {
