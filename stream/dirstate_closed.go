@@ -8,7 +8,10 @@ package stream
 // counts only if it finds the stream exactly as Close leaves it. Otherwise scanDir reads everything.
 
 // mayTrustClose reports whether the scan may take those shortcuts. A replica does not sync its cursors page.
-func (d *dirState) mayTrustClose() bool { return d.sessionClosed && d.info.Durability != Replicated }
+// Where producers have appended, the older journals may have numbers that a damaged or older file of producers lacks.
+func (d *dirState) mayTrustClose() bool {
+	return d.sessionClosed && d.info.Durability != Replicated && !d.info.Numbered
+}
 
 // isAsClosed reports whether the plan ends at the closing mark that the note belongs to, and has nothing to repair.
 func (d *dirState) isAsClosed() bool {

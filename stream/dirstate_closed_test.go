@@ -235,3 +235,33 @@ func TestFramesAfterAClosingMarkAreFound(t *testing.T) {
 	}
 	noError(t, s.Close())
 }
+
+func TestOpenAfterCloseRecallsNumbersFromAnOlderJournal(t *testing.T) {
+	d, s := onSim(t, Os, 64)
+	id := ProducerID{1}
+	_, _, err := s.AppendOnce(id, 1, stamped(0, 1))
+	noError(t, errors.Join(err, s.Seal(), s.Close()))
+	earlier := contentOfFile(t, d, metafile.ProducersFile)
+
+	s = must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))
+	rolled := make(chan struct{})
+	d.SetHook(func(op sim.Op) error {
+		if op.Kind == sim.OpRename && op.To == "/s/"+segment.Name(1) {
+			<-rolled // so that the batch's journal is not reused
+		}
+		return nil
+	})
+	_, _, err = s.AppendOnce(id, 2, stamped(1, 1))
+	noError(t, err)
+	put(t, s, 30, 40)
+	close(rolled)
+	poll.Until(t, "the segment is sealed", func() bool { return len(s.versions.files()) == 2 })
+	noError(t, s.Close())
+	replace(t, d, "/s/"+metafile.ProducersFile, earlier)
+
+	s = must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))
+	if first, _, err := s.AppendOnce(id, 2, stamped(1, 1)); first != 1 || err != nil {
+		t.Errorf("the repeated batch is at %d, with the error %v", first, err)
+	}
+	noError(t, s.Close())
+}

@@ -75,7 +75,7 @@
 // than a segment is divided, and its segments are sealed after the whole batch is synced.
 //
 // After a clean Close, Open reads only the newest WAL file's frames, and verifies the newest sealed files. If it finds
-// anything amiss, it reads all WAL files.
+// anything amiss, or if the stream has producers, it reads all WAL files that may have records.
 //
 // Each frame also says how far the stream had been synced when the frame was written. That distinguishes a torn write
 // from corruption. If the valid frames end below the synced position, Open returns [ErrCorrupt] with the missing range,
