@@ -26,16 +26,16 @@ func (o Options) inferAndRun(ctx context.Context, db *store.Store, name string,
 	if err != nil {
 		return importing.Report{}, err
 	}
-	// Inference sees the recognized files too: an order with rows in one of those and in a new file raises a doubt.
-	plan, err := infer.Infer(ctx, given, o.Files, dest)
+	dest.Files = recognized.Stored()
+	plan, resolved, err := o.infer(ctx, name, given, dest, recognized)
+	// The later rows of a stored file may have decided something that the stream does not remember, such as a filter.
+	if len(dest.Files) > 0 && (err != nil || !engine.ReadsAsBefore(ctx, db, name, resolved)) {
+		dest.Files = nil
+		plan, resolved, err = o.infer(ctx, name, given, dest, recognized)
+	}
 	if err != nil {
 		return importing.Report{}, err
 	}
-	resolved, err := o.resolve(plan.Settings)
-	if err != nil {
-		return importing.Report{}, optionError(name, err)
-	}
-	resolved.Recognized = recognized
 	if err := askAboutRejects(ctx, db, name, plan, resolved); err != nil {
 		return importing.Report{}, err
 	}
@@ -60,6 +60,20 @@ func (o Options) inferAndRun(ctx context.Context, db *store.Store, name string,
 		r.Unused = nil
 	}
 	return r, markTrades(err, plan)
+}
+
+func (o Options) infer(ctx context.Context, name string, given source.Settings, dest infer.Destination,
+	recognized engine.Recognized) (infer.Plan, engine.Options, error) {
+	plan, err := infer.Infer(ctx, given, o.Files, dest)
+	if err != nil {
+		return plan, engine.Options{}, err
+	}
+	resolved, err := o.resolve(plan.Settings)
+	if err != nil {
+		return plan, resolved, optionError(name, err)
+	}
+	resolved.Recognized = recognized
+	return plan, resolved, nil
 }
 
 // askAboutRejects refuses to store a list of trades without its bad rows, until the user has seen those.

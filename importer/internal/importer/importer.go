@@ -68,6 +68,8 @@ type Options struct {
 	spoolMax int64 // for tests; 0 is the constant
 	twice    bool  // check all files before anything is appended, also for a new stream
 
+	onlyMappings bool // see ReadsAsBefore
+
 	Progress func(bytes int64)           // told of bytes read; may be nil
 	Note     func(text string, a ...any) // told of what isn't an error; may be nil
 }
@@ -179,6 +181,9 @@ func (im *importer) run(ctx context.Context) error {
 	im.report.Once = slices.ContainsFunc(inputs, func(in input) bool { return in.Once })
 	if err := im.resolve(ctx, inputs); err != nil {
 		return err
+	}
+	if im.o.onlyMappings {
+		return im.compareMappings(inputs)
 	}
 	if err := im.findClosings(ctx, inputs); err != nil {
 		return err

@@ -55,6 +55,16 @@ func Recognize(ctx context.Context, db *store.Store, name string, paths []string
 	return found
 }
 
+// Stored returns the names of the files that the stream has completely.
+func (r Recognized) Stored() (names []string) {
+	for name, file := range r {
+		if file.earlier != nil {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 func (r Recognized) add(ctx context.Context, f *source.File, listed *positions) {
 	if d, err := f.Digest(ctx); err == nil {
 		r[f.Name] = recognizedFile{d, listed.find(d.Sum)}
@@ -81,6 +91,31 @@ func completeTables(db *store.Store, name string) *positions {
 		return !p.IsCSV() || old.Done != old.Records || wasCut(&old) || old.Next < old.Records
 	})
 	return listed
+}
+
+// ReadsAsBefore reports whether the options give each stored file the mapping of its earlier import. It reads no rows.
+func ReadsAsBefore(ctx context.Context, db *store.Store, name string, o Options) bool {
+	o.DryRun, o.Note, o.Progress, o.Rejects, o.onlyMappings = true, nil, nil, nil, true
+	_, err := run(ctx, db, name, o)
+	return err == nil
+}
+
+func (im *importer) compareMappings(inputs []input) error {
+	for i := range inputs {
+		earlier := im.o.Recognized[inputs[i].Name].earlier
+		if earlier == nil {
+			continue
+		}
+		r, err := im.open(&inputs[i])
+		if err != nil {
+			return err
+		}
+		r.Close()
+		if r.Fingerprint != earlier.Mapping {
+			return errOtherWay
+		}
+	}
+	return nil
 }
 
 // mayUseStored reports whether the options and the stream let stored records stand for rows.

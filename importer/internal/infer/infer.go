@@ -32,6 +32,7 @@ type Destination struct {
 	Strings    []string            // the fields that hold strings
 	Names      map[string][]string // by field, the strings of those that have few
 	Memory     []string            // the strings of importing.MemoryField
+	Files      []string            // the names of the given files that the stream has completely
 }
 
 // A Plan is the result of inference.

@@ -46,7 +46,7 @@ type sampler struct {
 	hasTerms  bool // a column may say more about each symbol
 }
 
-// survey reads all rows of all files, and fills in.rows.
+// survey reads all rows of all new files, and fills in.rows.
 func (in *inference) survey(ctx context.Context) error {
 	in.rows, in.excluded, in.parts, in.questions = nil, nil, nil, nil
 	filters, err := in.statedFilters()
@@ -82,8 +82,14 @@ func (s *sampler) read(ctx context.Context, f *source.File, filters statedFilter
 	defer cells.Close()
 	s.in.table.semicolons = cells.Semicolons
 	s.in.findTablesAbove(cells)
+	// An earlier import has judged all rows of such a file. Its first rows still count, because the sample has the
+	// first rows whole: an order in one of those and in a new file raises a doubt.
+	isJudged := s.in.recalled && slices.Contains(s.in.dest.Files, f.Name)
 	var r row
 	for n := 0; ; n++ {
+		if isJudged && n >= firstRows && s.started {
+			return nil
+		}
 		if n%1024 == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
