@@ -38,7 +38,7 @@ BUILD = GOGC=$${GOGC:-400} $(GO) build
 # What the targets put into bin.
 BUILT = ledgerctl ledgerctl.exe exchange exchange.exe desk querydriver ledger-iceberg ledger-dropcopy libledger \
 	installed packaged kafka drills ledgerctl-$(RELEASE) .compat axe eslint mypy versitygw lint-[0-9]* go-licenses-* \
-	site .site-tools .site-pages .tools .passed .releases
+	site .site-tools .site-pages .tools .passed .releases .oldest-arrow
 
 # The last release, which `make compat` compares with. When it changes, the file VERSION must rise.
 RELEASE ?= c4cabfac
@@ -323,10 +323,15 @@ test-arm64-quick: ## the same for the short tier of the assembly and of the code
 ##@ Tests of clients and other parts
 .PHONY: test-python test-java test-java-maven test-kafka test-libledger test-web test-s3 test-spark test-iceberg
 .PHONY: test-monitoring test-drills test-dropcopy race-dropcopy test-generators test-bench interop
-.PHONY: test-libledger-packaged
+.PHONY: test-libledger-packaged test-oldest-arrow
 
 test-python: ## the Python package against real servers; .ci/install lists what PYTHON needs
 	PYTHON=$(PYTHON) $(TEST) -v ./python
+
+test-oldest-arrow: ## the Python package's tests of Arrow with pyarrow 14; needs python3 3.10 to 3.12, and PyPI
+	python3 -m venv --clear bin/.oldest-arrow
+	bin/.oldest-arrow/bin/pip install --quiet --disable-pip-version-check --only-binary :all: pyarrow==14.0.2 'numpy<2'
+	PYTHON=$(CURDIR)/bin/.oldest-arrow/bin/python $(TEST) ./python -run 'TestPackage/^test_(arrow|ids|dataset)$$'
 
 test-java: test-java-maven ## test-java-maven, and the conformance suite with the Java client
 	$(FAST) $(TEST) -parallel $(PARALLEL) ./internal/testkit/clients -client java
