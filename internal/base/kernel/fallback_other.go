@@ -32,6 +32,8 @@ func absoluteFast([]uint64, []uint64) int { return 0 }
 
 func mixFast([]uint64, []uint64) int { return 0 }
 
+func copyTwiceFast(_, _, _ []byte, crc uint32) (int, uint32) { return 0, crc }
+
 func blendFast([]uint64, []uint64, []uint64, []uint64) int { return 0 }
 
 func addCellsFast[T int32 | int64](*[TableSize]Pair, []uint16, []T, []T) int { return 0 }

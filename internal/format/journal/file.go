@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"unsafe"
 
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/kernel"
 	"example.com/ledger/internal/base/packed"
 	"example.com/ledger/internal/base/parallel"
 )
@@ -70,7 +72,7 @@ type Journal struct {
 	gather gather            // of Pwrite
 	packer *packed.RowPacker // of Pwrite; others don't pack
 
-	// Scratch of headers, with the zeros between them, and of marks.
+	// Scratch of headers, with the zeros between them, and of marks and heads.
 	head [HeaderCopy + HeaderSize]byte
 	tail [FrameSize]byte
 }
@@ -235,13 +237,29 @@ func (j *Journal) Records(recs []byte, more bool, durable uint64) error {
 // meanwhile.
 func (j *Journal) Keep(rows, recs []byte, more bool, durable uint64) error {
 	end := j.pos + FrameSize + int64(len(recs))
-	if j.stores && len(recs) == int(j.header.Width) && isSmall(recs) && end <= j.size-FrameSize {
-		b := j.bytes[j.pos:end]
-		putSmallFrame(&b[0], &rows[:len(recs)][0], &recs[0], len(recs), j.seed, frameWord(KindRecords, 1, more), durable)
-		j.pos = end
-		return nil
+	if !j.stores || end > j.size-FrameSize {
+		return j.Records(rows[:copy(rows, recs)], more, durable)
 	}
-	return j.Records(rows[:copy(rows, recs)], more, durable)
+	b, n := j.bytes[j.pos:end], 1
+	if len(recs) != int(j.header.Width) { // as in Records
+		n = len(recs) / int(j.header.Width)
+	}
+	if word := frameWord(KindRecords, n, more); isSmall(recs) {
+		putSmallFrame(&b[0], &rows[:len(recs)][0], &recs[0], len(recs), j.seed, word, durable)
+	} else {
+		j.putLargeFrame(b, rows, recs, word, durable)
+	}
+	j.pos = end
+	return nil
+}
+
+// putLargeFrame is putFrame that also copies the payload to kept, in the same pass. The head comes last there too.
+func (j *Journal) putLargeFrame(b, kept, payload []byte, word uint32, durable uint64) {
+	head := j.tail[:]
+	putAnyFrame(head, nil, j.seed, word, durable)
+	sum := kernel.CopyTwice(kept, b[FrameSize:], payload, binary.LittleEndian.Uint32(head))
+	copy(b[4:], head[4:])
+	binary.LittleEndian.PutUint32(b, sum)
 }
 
 // Extension appends an extension frame. len(data) must be a multiple of 8.

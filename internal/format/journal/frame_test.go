@@ -27,8 +27,8 @@ func TestSmallFramesEqualOthers(t *testing.T) {
 func TestKeepEqualsRecords(t *testing.T) {
 	source := rand.NewChaCha8([32]byte{2})
 	for width := 16; width <= 320; width += 8 {
-		for _, n := range []int{1, 2} {
-			size := Size(2, width)
+		for _, n := range []int{1, 2, 37} {
+			size := Size(40, width)
 			open := func() *Journal {
 				j := &Journal{bytes: make([]byte, size), size: size, mode: Mmap, stores: true}
 				j.Prepare(Header{Width: uint16(width), Salt: 7})

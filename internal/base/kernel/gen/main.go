@@ -4,7 +4,7 @@
 //
 // It is a module of its own, so that the engine does not need avo to build.
 //
-// Except for those in rows.go, all kernels handle n values, n a multiple of 64, 64 in each turn of the
+// Except for those in rows.go and copy.go, all kernels handle n values, n a multiple of 64, 64 in each turn of the
 // loop. They may read at most those n values, but they prefetch 4 KiB ahead,
 // which never faults. Results that need a last step over lanes go to out, for
 // Go to finish.
@@ -185,6 +185,7 @@ func main() {
 	rows()
 	inBitmap()
 	selectBits()
+	copyTwice()
 	Generate()
 }
 
