@@ -41,7 +41,7 @@ func decisionOf(d *dirState) string {
 		len(d.files), len(d.bad))
 	for _, l := range p.Live {
 		rows, ok := p.Rows(nil, l.First, l.End)
-		text += fmt.Sprintln(l.First, l.End, l.Scan.N, l.Scan.Stop, rows, ok)
+		text += fmt.Sprintf("%d %d %d %d %x %v\n", l.First, l.End, l.Scan.N, l.Scan.Stop, rows, ok)
 	}
 	return text
 }
