@@ -205,7 +205,7 @@ func TestBackupConsumers(t *testing.T) {
 }
 
 // The stream's segments are [0, 8), [8, 16) and [16, 20), so none of them replaces the copy's [6, 14) by its name.
-func TestBackupHealsASegmentWithOtherBorders(t *testing.T) {
+func TestBackupKeepsACorruptSegmentWithOtherBorders(t *testing.T) {
 	dir, s := onDisk(t, Commit, 8, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2)
 	snap := must[*Snapshot](t)(s.Snapshot())
 	defer snap.Close()
@@ -226,9 +226,16 @@ func TestBackupHealsASegmentWithOtherBorders(t *testing.T) {
 			noError(t, errors.Join(err, os.WriteFile(filepath.Join(dest, segment.Name(first)), image, 0o600)))
 		}
 		copyHas(t, dest, 0, 20)
-		flipIn(t, filepath.Join(dest, segment.Name(rotten)), segment.HeaderSize+9)
-		if r, err := Backup(t.Context(), dir, dest); !errors.Is(err, ErrCorrupt) || r.Replaced != 1 {
-			t.Errorf("segment %d is corrupt: %+v, %v; want one segment replaced and ErrCorrupt", rotten, r, err)
+		path := filepath.Join(dest, segment.Name(rotten))
+		flipIn(t, path, segment.HeaderSize+9)
+		r, err := Backup(t.Context(), dir, dest)
+		stays := rotten == 6
+		if !errors.Is(err, ErrCorrupt) || strings.Contains(err.Error(), "move the file out of the backup") != stays ||
+			(r.Replaced == 0) != stays {
+			t.Errorf("segment %d is corrupt: %+v, %v", rotten, r, err)
+		}
+		if stays {
+			noError(t, os.Remove(path))
 		}
 		if _, err := Backup(t.Context(), dir, dest); err != nil {
 			t.Fatalf("segment %d was corrupt, and the second backup fails too: %v", rotten, err)

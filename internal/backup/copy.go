@@ -245,29 +245,12 @@ func (b *backup) segments(n *snapshot) (journal.Ranges, error) {
 	for _, f := range b.have {
 		held = append(held, journal.Range{From: f.Header().First, To: f.Header().End()})
 	}
-	all := journal.Union(held)
-	return all, b.settleRotten(all, n.End)
-}
-
-// settleRotten reports each corrupt segment of the copy that no segment of the same name has replaced. It removes the
-// file if the copy now holds its records within other borders.
-func (b *backup) settleRotten(held journal.Ranges, end uint64) error {
-	for first, found := range b.rotten {
-		furthest := min(first+uint64(b.info.Capacity), end) // the file's own header may be wrong
-		if first >= end || !held.Covers(first, furthest) {
-			b.damaged = append(b.damaged, fmt.Errorf("corrupt in the copy, and no longer in the stream from %d on; "+
-				"to give up those records, move the file out of the backup: %w", held.Skip(first), found))
-			continue
-		}
-		if err := b.fsys.Remove(filepath.Join(b.dest, segment.Name(first))); err != nil {
-			return err
-		}
-		if err := b.fsys.SyncDir(b.dest); err != nil {
-			return err
-		}
-		b.noteReplaced(found)
+	// Such a file stays: after a rollback of the stream, it may have the only copy of other records with its numbers.
+	for first, err := range b.rotten {
+		b.damaged = append(b.damaged, fmt.Errorf("corrupt in the copy, and no segment of the stream begins at %d to "+
+			"replace it; move the file out of the backup, which then keeps what the stream still has: %w", first, err))
 	}
-	return nil
+	return journal.Union(held), nil
 }
 
 // noteReplaced reports that the records of a corrupt file have been copied again.
