@@ -29,7 +29,7 @@ func (o Options) inferAndRun(ctx context.Context, db *store.Store, name string,
 	dest.Files = recognized.Stored()
 	plan, resolved, err := o.infer(ctx, name, given, dest, recognized)
 	// The later rows of a stored file may have decided something that the stream does not remember, such as a filter.
-	if len(dest.Files) > 0 && (err != nil || !engine.ReadsAsBefore(ctx, db, name, resolved)) {
+	if len(dest.Files) > 0 && (err != nil || plan.ComparesFiles || !engine.ReadsAsBefore(ctx, db, name, resolved)) {
 		dest.Files = nil
 		plan, resolved, err = o.infer(ctx, name, given, dest, recognized)
 	}

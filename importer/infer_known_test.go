@@ -34,3 +34,18 @@ func importAfterLongFile(t *testing.T, lastRow string) {
 		t.Errorf("the stream has %d records, want %d", got, trades+2)
 	}
 }
+
+// The stream lists its symbols only if they are few, so the known file is the only witness of the spelling.
+func TestLaterRowsOfAKnownFileShowASpelling(t *testing.T) {
+	const symbols = 2100
+	var known strings.Builder
+	known.WriteString(usualHeader)
+	for n := range symbols {
+		fmt.Fprintf(&known, "2026-10-12T10:00:00Z,S%04d,Buy,3,10.5\n", n)
+	}
+	known.WriteString("2026-10-12T11:00:00Z,SHEL,Buy,3,10.5\n")
+	s := emptySite(t)
+	wantDoubt(t, "the first file", s.doubts(importer.Options{}, known.String()), "")
+	next := usualHeader + tradedAt + ",Shel,Sell,3,9.5\n"
+	wantDoubt(t, next, s.doubts(importer.Options{}, known.String(), next), `looks like "SHEL"`)
+}

@@ -132,6 +132,7 @@ func (in *inference) checkQuantities() {
 func (in *inference) cumulativeOrder(rows []*row) (id string) {
 	if in.listsOrders() && !lastFill.names(in.qty) && len(in.columnsNamed(tradeName)) == 0 {
 		for _, order := range in.columnsNamed(orderName) {
+			in.ComparesFiles = true
 			id = cmp.Or(id, variesWithin(rows, order, func(r *row) string { return strconv.Itoa(r.line) }))
 		}
 	}

@@ -51,6 +51,8 @@ type Plan struct {
 	// AsBefore says that the stream has read files with this header before, and that no flag changes how.
 	AsBefore     bool
 	HasPositions bool // the records are trades with sides
+	// ComparesFiles says that a doubt depends on rows of earlier files that the stream does not remember.
+	ComparesFiles bool
 	// AskAboutRejects returns the refusal for some bad rows. It is nil if no position depends on those, or the user
 	// has accepted their loss.
 	AskAboutRejects func(count uint64, first []string) error

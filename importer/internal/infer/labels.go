@@ -143,7 +143,8 @@ func (in *inference) mapLabels() {
 
 // doubtSpellings finds a new symbol or account that looks like another one, but would be a position of its own.
 func (in *inference) doubtSpellings(role string, c *column) {
-	stored := in.dest.Names[in.field(role)]
+	stored, isListed := in.dest.Names[in.field(role)]
+	in.ComparesFiles = in.ComparesFiles || !isListed
 	spellings := map[string]string{}
 	for _, name := range stored {
 		spellings[looks(name)] = name
