@@ -35,6 +35,10 @@ func (r *orderRun) replayLeads(ctx context.Context) *orderRun {
 	if len(r.leads) == 0 || hasGaps || r.opening != nil || r.o.Events != nil {
 		return nil
 	}
+	// A sign may mean a sale. The replay of all records refuses that, also for an account that only buys.
+	if isSigned, err := r.hasRecord(ctx, Lt(r.own.members[ofQuantity].Name, 0)); isSigned || err != nil {
+		return nil
+	}
 	narrow, q := *r, *r.q
 	q.budget = r.q.budget.Step()
 	narrow.q = &q

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
 
@@ -98,6 +99,18 @@ func TestOrderWhoseRowAndRecordMeetOtherAccounts(t *testing.T) {
 		got = append(got, fmt.Sprint(string(o.IDText), " ", o.Account))
 	}
 	wantLines(t, "orders", got, []string{"X3 1"})
+}
+
+func TestNegativeQuantityOfAnotherAccountIsRefused(t *testing.T) {
+	own := newTableOf("exec:text ref:text order:text client:text prior:text account session day flags kind:code px qty")
+	for n := 1; n <= 100; n++ {
+		own.add(n, n, 0, n, n, 0, n, 1, 1, 0, int(shapes.New), 10, 99-n)
+	}
+	own.fields[len(own.fields)-1].Kind = schema.I64
+	q := From(own.snapshot(t)).Where(Eq("account", 3))
+	if _, err := Orders(t.Context(), q, nil, OrderOptions{}); !errors.Is(err, ErrInvalid) {
+		t.Errorf("got %v, want ErrInvalid", err)
+	}
 }
 
 func TestManyOpenOrdersTakeOnePass(t *testing.T) {
