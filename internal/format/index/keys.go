@@ -54,7 +54,7 @@ func (h *head) appendField(dst []pair, g segment.Segment, m schema.Member, posit
 		fill(hashes, seed)
 		clear(present)
 		for w := from; w < m.Words; w++ {
-			words, err := wordsOf(g, m.Index+w, lo, scratch[:n])
+			words, err := wordsOf(g, m, w, lo, scratch[:n])
 			if err != nil {
 				return nil, err
 			}
@@ -122,14 +122,14 @@ func toPairs(hashes, present []uint64, dense bool, mask, position uint64) (n int
 	return n
 }
 
-// wordsOf returns as many values of a stored field from lo on as scratch has room for. It does not read a column whose
-// bounds show that it has only one value, such as the unused end of an ID.
-func wordsOf(g segment.Segment, field, lo int, scratch []uint64) ([]uint64, error) {
-	if only, shared := g.OnlyValue(field); shared {
+// wordsOf returns word w of a field, for as many records from lo on as scratch has room for. It does not read a word
+// that all IDs share by the file's bounds, such as their unused end.
+func wordsOf(g segment.Segment, m schema.Member, w, lo int, scratch []uint64) ([]uint64, error) {
+	if only, shared := g.OnlyValue(m.Index + w); shared && m.Kind.IsID() {
 		fill(scratch, uint64(only))
 		return scratch, nil
 	}
-	column, err := g.Values(field)
+	column, err := g.Values(m.Index + w)
 	if err != nil {
 		return nil, err
 	}
