@@ -328,10 +328,10 @@ test-arm64-quick: ## the same for the short tier of the assembly and of the code
 test-python: ## the Python package against real servers; .ci/install lists what PYTHON needs
 	PYTHON=$(PYTHON) $(TEST) -v ./python
 
-test-oldest-arrow: ## the Python package's tests of Arrow with pyarrow 14; needs python3 3.10 to 3.12, and PyPI
+test-oldest-arrow: ## the Python package's tests of Arrow, or ONLY others, with pyarrow 14; needs python3 3.10 to 3.12, and PyPI
 	python3 -m venv --clear bin/.oldest-arrow
 	bin/.oldest-arrow/bin/pip install --quiet --disable-pip-version-check --only-binary :all: pyarrow==14.0.2 'numpy<2'
-	PYTHON=$(CURDIR)/bin/.oldest-arrow/bin/python $(TEST) ./python -run 'TestPackage/^test_(arrow|ids|dataset)$$'
+	PYTHON=$(CURDIR)/bin/.oldest-arrow/bin/python $(TEST) ./python -run "TestPackage/^test_($(or $(ONLY),arrow|ids|dataset))$$"
 
 test-java: test-java-maven ## test-java-maven, and the conformance suite with the Java client
 	$(FAST) $(TEST) -parallel $(PARALLEL) ./internal/testkit/clients -client java
