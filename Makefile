@@ -409,7 +409,7 @@ interop: ## DuckDB, Polars and Arrow's JavaScript read what is written: needs a 
 .PHONY: mutants-java mutants-values
 
 crash: ## a long run of crash images: RUNS lives for each mode from SEED
-	$(TEST) ./stream -run TestCrashImages -timeout 0 -crash.runs $(or $(RUNS),200) -crash.seed $(or $(SEED),1)
+	$(TEST) ./stream -run 'TestCrashImages|TestPowerCutsAroundACleanClose' -timeout 0 -crash.runs $(or $(RUNS),200) -crash.seed $(or $(SEED),1)
 
 faults: ## the fault campaign on real disks: needs root, loop devices and strace, and says what it skips
 	$(TEST) -tags faultfs ./internal/testkit/faults/... -skip '^TestCluster' -timeout 0 -v -faults.full

@@ -140,32 +140,43 @@ func TestOpenAfterCloseWithRolledBackFiles(t *testing.T) {
 	}
 }
 
-// The power is cut before each operation of Close, of the next Open, and of an append after that.
+// The power is cut during Close, during the next Open, and after an append that follows. The first seeds cut it before
+// each operation, and the further ones of -crash.runs before some.
 func TestPowerCutsAroundACleanClose(t *testing.T) {
-	for _, mode := range modes {
-		images := 0
-		r := newRig(t, mode, 1, &images)
-		r.every, r.depth, r.capacity = 1, 1, 4
-		r.s.Store(must[*Stream](t)(CreateOn(r.d.FS(), crashDir, Options{Schema: r.h.sch, Capacity: 4, Durability: mode})))
-		r.h.created = true
-		r.appendSome(3, false)
-		r.appendSome(3, false)
-		r.d.SetHook(r.hook())
-		for range 2 {
-			noError(t, r.s.Swap(nil).Close())
-			r.h.settled()
-			r.shoot("closed")
-			r.s.Store(must[*Stream](t)(OpenOn(r.d.FS(), crashDir, OpenOptions{})))
-			r.appendSome(1, false)
-			r.shoot("appended")
+	images := 0
+	for run := range max(*crashRuns, len(modes)) {
+		seed := *crashSeed + uint64(run)
+		r := newRig(t, modes[seed%uint64(len(modes))], seed, &images)
+		r.note(fmt.Sprint("seed ", seed))
+		r.every, r.depth = 8, 1
+		if run < len(modes) {
+			r.every = 1
 		}
-		r.d.SetHook(nil)
-		noError(t, r.s.Swap(nil).Close())
-		r.develop()
-		if images < 20 {
-			t.Errorf("%v: only %d images", mode, images)
-		}
+		r.closeAndOpen()
 	}
+	if t.Logf("%d images", images); images < 60 {
+		t.Error("those are too few")
+	}
+}
+
+func (r *rig) closeAndOpen() {
+	o := Options{Schema: r.h.sch, Capacity: 2 + r.rng.IntN(4), Durability: r.mode}
+	r.s.Store(must[*Stream](r.t)(CreateOn(r.d.FS(), crashDir, o)))
+	r.h.created = true
+	for range 1 + r.rng.IntN(5) {
+		r.appendSome(1+r.rng.IntN(o.Capacity+1), false)
+	}
+	r.shots = nil // TestCrashImages has those
+	r.d.SetHook(r.hook())
+	noError(r.t, r.s.Swap(nil).Close())
+	r.h.settled()
+	r.shoot("closed")
+	r.s.Store(must[*Stream](r.t)(OpenOn(r.d.FS(), crashDir, OpenOptions{})))
+	r.appendSome(1+r.rng.IntN(o.Capacity), false)
+	r.shoot("appended")
+	noError(r.t, r.s.Swap(nil).Close())
+	r.d.SetHook(nil)
+	r.develop()
 }
 
 // A power cut may keep a writer's later frames without its first one, so the closing mark must be gone by then.
