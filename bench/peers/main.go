@@ -1,4 +1,4 @@
-// Command peers compares Ledger with Chronicle Queue, Aeron and Kafka, on fills of 64 bytes. It needs Linux, JDK 17 and
+// Command peers compares Ledger with Chronicle Queue, Aeron and Kafka, on fills of 64 bytes. It needs Linux, JDK 25 and
 // Maven. Run it in the directory bench, on an idle machine:
 //
 //	go run ./peers

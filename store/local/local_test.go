@@ -35,8 +35,8 @@ func goList(t *testing.T, args ...string) []string {
 // go mod tidy downloads what a program's packages import, and what the tests of those packages import.
 func TestLightModules(t *testing.T) {
 	longtest.Sequential(t)
-	allowed := []string{"example.com/ledger", "github.com/edsrzf/mmap-go", "github.com/go-json-experiment/json",
-		"github.com/klauspost/crc32", "golang.org/x/mod", "golang.org/x/sys", "golang.org/x/text",
+	allowed := []string{"example.com/ledger", "github.com/edsrzf/mmap-go", "github.com/klauspost/crc32",
+		"golang.org/x/mod", "golang.org/x/sys", "golang.org/x/text",
 		"github.com/transparency-dev/merkle", "pgregory.net/rapid"} // the last two only for tests
 	own := goList(t, "-f", "{{if and .Module .Module.Main}}{{.ImportPath}}{{end}}", ".", "../audit", "../../replay")
 	for _, module := range goList(t, append([]string{"-test", "-f", "{{with .Module}}{{.Path}}{{end}}"}, own...)...) {

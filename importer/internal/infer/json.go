@@ -3,14 +3,13 @@ package infer
 import (
 	"bytes"
 	"cmp"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/base/lazyregexp"

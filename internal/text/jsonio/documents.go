@@ -5,11 +5,10 @@ package jsonio
 import (
 	"bufio"
 	"bytes"
+	"encoding/json/jsontext"
 	"errors"
 	"io"
 	"unsafe"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"example.com/ledger/internal/text/textio"
 )

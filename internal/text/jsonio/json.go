@@ -2,12 +2,11 @@ package jsonio
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/text/textio"

@@ -1,11 +1,10 @@
 package jsonio
 
 import (
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"slices"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // elementsMax limits the rows of one JSON value.

@@ -1,14 +1,14 @@
 module example.com/ledger/internal/base/kernel/gen
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/mmcloughlin/avo v0.6.0
-	golang.org/x/arch v0.22.0
+	golang.org/x/arch v0.34.0
 )
 
 require (
-	golang.org/x/mod v0.23.0 // indirect
-	golang.org/x/sync v0.11.0 // indirect
-	golang.org/x/tools v0.30.0 // indirect
+	golang.org/x/mod v0.43.0 // indirect
+	golang.org/x/sync v0.25.0 // indirect
+	golang.org/x/tools v0.53.0 // indirect
 )
