@@ -2,11 +2,11 @@
 # descriptions, which follow ##, under the headings that follow ##@.
 
 GO ?= go
-# Python 3.10 or later for test-python and bench-queries, which needs bench/queries/requirements.txt; 3.11.5 for site.
+# Python 3.15 for site, test-python and bench-queries, which needs bench/queries/requirements.txt.
 PYTHON ?= python3
 # A Python with pyspark 4.1, for demo-archive and test-spark. If it is empty, demo-archive leaves Spark out.
 SPARK_PYTHON ?= $(PYTHON)
-# Maven 3.8 or later on a JDK 17 or later, for jar, test-java, bench-clients and dist.
+# Maven 3.10 on a JDK 25, for jar, test-java, bench-clients and dist.
 MAVEN ?= mvn -B -ntp
 # Where `make install` installs. The library's Makefile runs in another directory, and so needs an absolute path.
 PREFIX ?= /usr/local
@@ -38,7 +38,7 @@ BUILD = GOGC=$${GOGC:-400} $(GO) build
 # What the targets put into bin.
 BUILT = ledgerctl ledgerctl.exe exchange exchange.exe desk querydriver ledger-iceberg ledger-dropcopy libledger \
 	installed packaged kafka drills ledgerctl-$(RELEASE) .compat axe eslint mypy versitygw lint-[0-9]* go-licenses-* \
-	site .site-tools .site-pages .tools .passed .releases .oldest-arrow
+	site .site-tools .site-pages .tools .passed .releases
 
 # The last release, which `make compat` compares with. When it changes, the file VERSION must rise.
 RELEASE ?= c4cabfac
@@ -49,10 +49,10 @@ MUTANTS_BASE ?= $(RELEASE)
 # The position of `make mutants-rotating` in the list of faults.
 TURN ?= $(shell git rev-list --count HEAD)
 # The absolute path of golangci-lint. The default is built on first use.
-LINT_VERSION = 2.12.2
+LINT_VERSION = 2.16.0
 GOLANGCI_LINT ?= $(CURDIR)/bin/lint-$(LINT_VERSION)/golangci-lint
 # What builds the archives. The default is compiled on first use, which takes minutes.
-GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.16.0
+GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.20.7
 DIST_CONFIG ?= .goreleaser.yaml
 DIST_SKIP ?= publish
 # goreleaser has no flag that selects the platform of a release, so this edits its settings.
@@ -323,15 +323,10 @@ test-arm64-quick: ## the same for the short tier of the assembly and of the code
 ##@ Tests of clients and other parts
 .PHONY: test-python test-java test-java-maven test-kafka test-libledger test-web test-s3 test-spark test-iceberg
 .PHONY: test-monitoring test-drills test-dropcopy race-dropcopy test-generators test-bench interop
-.PHONY: test-libledger-packaged test-oldest-arrow
+.PHONY: test-libledger-packaged
 
 test-python: ## the Python package against real servers; .ci/install lists what PYTHON needs
 	PYTHON=$(PYTHON) $(TEST) -v ./python
-
-test-oldest-arrow: ## the Python package's tests of Arrow, or ONLY others, with pyarrow 14; needs python3 3.10 to 3.12, and PyPI
-	python3 -m venv --clear bin/.oldest-arrow
-	bin/.oldest-arrow/bin/pip install --quiet --disable-pip-version-check --only-binary :all: pyarrow==14.0.2 'numpy<2'
-	PYTHON=$(CURDIR)/bin/.oldest-arrow/bin/python $(TEST) ./python -run "TestPackage/^test_($(or $(ONLY),arrow|ids|dataset))$$"
 
 test-java: test-java-maven ## test-java-maven, and the conformance suite with the Java client
 	$(FAST) $(TEST) -parallel $(PARALLEL) ./internal/testkit/clients -client java
@@ -376,10 +371,10 @@ test-web: $(AXE) ## the web view in Chromium, checked by axe-core from npm unles
 	AXE_CORE=$(AXE) LEDGER_SHOTS=$(abspath $(SHOTS)) $(FAST) $(TEST) -tags browser -timeout 15m ./server/web
 
 $(CURDIR)/bin/axe/package/axe.min.js:
-	mkdir -p bin/axe && cd bin/axe && npm pack --silent axe-core@4.14.1 && tar xzf axe-core-4.14.1.tgz package/axe.min.js
+	mkdir -p bin/axe && cd bin/axe && npm pack --silent axe-core@4.14.2 && tar xzf axe-core-4.14.2.tgz package/axe.min.js
 
 test-s3: ## buckets on versitygw, a real S3 server, which is built first: some minutes
-	@test -x bin/versitygw || GOBIN=$(CURDIR)/bin $(GO) install github.com/versity/versitygw/cmd/versitygw@v1.8.0
+	@test -x bin/versitygw || GOBIN=$(CURDIR)/bin $(GO) install github.com/versity/versitygw/cmd/versitygw@v1.12.0
 	LEDGER_VERSITYGW=$(CURDIR)/bin/versitygw $(TEST) ./tier/bucket
 
 test-spark: ## Spark reads exports and archived tables; needs Java, and pyspark in SPARK_PYTHON
