@@ -14,7 +14,7 @@ fn run(command: &mut Command) {
 }
 
 fn setting(name: &str) -> Option<String> {
-    println!("cargo:rerun-if-env-changed={name}");
+    println!("cargo::rerun-if-env-changed={name}");
     env::var(name).ok().filter(|value| !value.is_empty())
 }
 
@@ -34,7 +34,9 @@ fn installed() -> Option<PathBuf> {
     let version = pkg_config("--modversion")?;
     let ours = env!("CARGO_PKG_VERSION");
     if version != ours {
-        println!("cargo:warning=the crate has the version {ours}, and the engine in {dir} {version}: run make install");
+        println!(
+            "cargo::warning=the crate has the version {ours}, and the engine in {dir} {version}: run make install"
+        );
     }
     Some(dir.into())
 }
@@ -65,13 +67,13 @@ fn main() {
 
     let object = out.join("loader.o");
     run(Command::new(setting("CC").unwrap_or("cc".into()))
-        .args(["-std=c11", "-O2", "-fPIC", "-c", "../loader/loader.c"])
+        .args(["-std=c23", "-O2", "-fPIC", "-c", "../loader/loader.c"])
         .arg(format!("-DLEDGER_ENGINE_DIR=\"{}\"", dir.display()))
         .arg("-o")
         .arg(&object));
     run(Command::new(setting("AR").unwrap_or("ar".into())).arg("crs").arg(out.join("libledger-loader.a")).arg(&object));
-    println!("cargo:rustc-link-search=native={}", out.display());
-    println!("cargo:rustc-link-lib=static=ledger-loader");
-    println!("cargo:rerun-if-changed=../loader");
-    println!("cargo:rerun-if-changed=../include/ledger.h");
+    println!("cargo::rustc-link-search=native={}", out.display());
+    println!("cargo::rustc-link-lib=static=ledger-loader");
+    println!("cargo::rerun-if-changed=../loader");
+    println!("cargo::rerun-if-changed=../include/ledger.h");
 }

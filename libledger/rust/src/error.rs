@@ -1,4 +1,4 @@
-use crate::{ffi, Range};
+use crate::{Range, ffi};
 use std::fmt;
 
 /// The result of each call.

@@ -4,7 +4,7 @@
 //! pointer is valid for its length until the call returns.
 
 use crate::{Code, Range, Result};
-use std::ffi::{c_char, c_void, CString};
+use std::ffi::{CString, c_char, c_void};
 use std::time::Duration;
 
 #[repr(C)]
@@ -40,7 +40,7 @@ type E = *mut Error;
 pub const HEADER: i64 = -1;
 
 #[rustfmt::skip]
-extern "C" {
+unsafe extern "C" {
     pub fn ledger_open(location: Text, options: Texts, e: E) -> i64;
     pub fn ledger_close(h: i64, e: E) -> i64;
     pub fn ledger_note(h: i64, text: *mut u8, size: usize, e: E) -> i64;

@@ -1,4 +1,4 @@
-use crate::{ffi, Code, Result};
+use crate::{Code, Result, ffi};
 use std::io::Write;
 use std::sync::Arc;
 

@@ -48,7 +48,7 @@ macro_rules! filter {
         pub fn filter(self, condition: &str, values: &[&dyn Display]) -> Self {
             values.iter().fold(self.set("where", condition), |options, &value| {
                 if is_integer(value) {
-                    options.set("int_param", format_args!("{value}:{}", std::mem::size_of_val(value)))
+                    options.set("int_param", format_args!("{value}:{}", size_of_val(value)))
                 } else {
                     options.set("param", value)
                 }

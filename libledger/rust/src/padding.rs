@@ -2,7 +2,7 @@
 
 use crate::{Code, Error, Field, Result, Row};
 use std::ffi::c_void;
-use std::mem::{size_of, MaybeUninit};
+use std::mem::MaybeUninit;
 use std::ops::Range;
 
 /// Returns the padding within the fields of some rows. `ensure` has checked that each field lies inside its row.

@@ -1,8 +1,7 @@
 use crate::ffi::{self, call};
 use crate::handle::Handle;
-use crate::{padding, Range, Result, Row};
+use crate::{Range, Result, Row, padding};
 use std::marker::PhantomData;
-use std::mem::size_of;
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -1,8 +1,7 @@
 use crate::ffi::{self, call, call_for_text};
 use crate::handle::Handle;
-use crate::{padding, Code, Result, Row};
+use crate::{Code, Result, Row, padding};
 use std::marker::PhantomData;
-use std::mem::size_of;
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -37,7 +37,7 @@ enum Kind {
 impl Field {
     #[doc(hidden)]
     pub const fn new<R, T: Value>(name: &'static str, kind: &'static str, offset: usize, _: fn(&R) -> &T) -> Field {
-        let (size, used) = (std::mem::size_of::<T>() as u32, T::SIZE as u32);
+        let (size, used) = (size_of::<T>() as u32, T::SIZE as u32);
         Field { name, kind: Kind::Given(kind), offset: offset as u32, size, used, class: T::CLASS, is_side: T::IS_SIDE }
     }
 
@@ -89,7 +89,7 @@ macro_rules! classes {
     ($class:literal: $($t:ty),*) => {
         $(impl sealed::Class for $t {
             const CLASS: u32 = $class;
-            const SIZE: usize = std::mem::size_of::<$t>();
+            const SIZE: usize = size_of::<$t>();
 
             fn kind() -> String {
                 stringify!($t).to_lowercase()

@@ -1,9 +1,8 @@
-use crate::ffi::{self, call, call_for_text, List};
+use crate::ffi::{self, List, call, call_for_text};
 use crate::handle::Handle;
-use crate::{padding, Code, Error, Producer, Reader, Result, Row};
+use crate::{Code, Error, Producer, Reader, Result, Row, padding};
 use crate::{ConsumerOptions, ProducerOptions, QueryOptions, ScanOptions, StoreOptions, StreamOptions};
 use std::marker::PhantomData;
-use std::mem::size_of;
 use std::ptr::from_mut;
 use std::slice::from_ref;
 use std::sync::Arc;

@@ -203,7 +203,7 @@ fn padding_is_no_part_of_an_id() -> Result<()> {
 /// The crate links the loader statically, and its wrappers must still take the place of the C library's.
 #[test]
 fn late_handler_has_its_threads_stack() -> Result<()> {
-    extern "C" {
+    unsafe extern "C" {
         fn signal(number: i32, handler: extern "C" fn(i32)) -> usize;
         fn raise(number: i32) -> i32;
     }

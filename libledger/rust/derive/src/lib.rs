@@ -24,7 +24,7 @@ fn implement(item: &[TokenTree]) -> Result<String> {
         [.., keyword, TokenTree::Ident(name), TokenTree::Group(body)]
             if is(keyword, "struct") && body.delimiter() == Delimiter::Brace =>
         {
-            (name, flatten(body.stream()))
+            (raw(&name.to_string()), flatten(body.stream()))
         }
         _ => return Err("a Row is a struct with named fields, and without parameters".into()),
     };
@@ -41,8 +41,9 @@ fn implement(item: &[TokenTree]) -> Result<String> {
         let Some([member, _]) = field.windows(2).find(|pair| is(&pair[1], ":")) else {
             return Err("a field of a Row is an integer, an Id, a Uuid or a Side".into());
         };
-        members += &format!("{member}: _,");
-        fields += &describe(&member.to_string(), field)?;
+        let member = member.to_string();
+        members += &format!("{}: _,", raw(&member));
+        fields += &describe(&member, field)?;
     }
     // Field::derived takes only types for which any bytes are valid. The pattern proves that there is no other field,
     // even if a later macro changes the struct.
@@ -70,8 +71,14 @@ fn describe(member: &str, field: &[TokenTree]) -> Result<String> {
     }
     let name = name.unwrap_or_else(|| format!("{:?}", member.trim_start_matches("r#")));
     let suffix = suffix.unwrap_or_default();
+    let member = raw(member);
     let offset = format!("::std::mem::offset_of!(Self, {member})");
     Ok(format!("::ledger::Field::derived({name}, {suffix:?}, {offset}, |row: &Self| &row.{member}),"))
+}
+
+/// Generated code has this crate's edition, which reserves words that an earlier one allows as names, such as `gen`.
+fn raw(identifier: &str) -> String {
+    format!("r#{}", identifier.trim_start_matches("r#"))
 }
 
 /// Returns each `key` and `key = value` in the attributes of a name.
