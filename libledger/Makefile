@@ -1,4 +1,4 @@
-# Builds libledger in OUT, which then has the layout of an installation. It needs Go and a C compiler for glibc.
+# Builds libledger in OUT, which then has the layout of an installation. It needs Go and GCC 16 for glibc.
 # For another processor, set GOARCH and CC.
 
 GO ?= go
@@ -27,7 +27,7 @@ engine: $(OUT)/lib/libledger.so
 # Neither library can be unloaded, so dlclose must leave this one too.
 $(OUT)/lib/libledger.so: loader/loader.c $(wildcard loader/*.h) include/ledger.h
 	@mkdir -p $(@D)
-	$(CC) -std=c11 -Wall -Wextra $(CFLAGS) -fPIC -shared -pthread -Wl,-soname,libledger.so.1,-z,nodelete $(LDFLAGS) \
+	$(CC) -std=c23 -Wall -Wextra $(CFLAGS) -fPIC -shared -pthread -Wl,-soname,libledger.so.1,-z,nodelete $(LDFLAGS) \
 		-o $@.1 $< -ldl
 	ln -sf libledger.so.1 $@
 

@@ -62,9 +62,9 @@ var strict = strings.Fields(`-Wall -Wextra -Werror -pthread -no-pie
 // compile returns the program of a source file, which is linked as pkg-config says.
 func compile(t *testing.T, source string, flags ...string) string {
 	t.Helper()
-	compiler := []string{"cc", "-std=c11"}
+	compiler := []string{"cc", "-std=c23"}
 	if filepath.Ext(source) == ".cpp" {
-		compiler = []string{"c++", "-std=c++17"}
+		compiler = []string{"c++", "-std=c++23"}
 	}
 	program := filepath.Join(t.TempDir(), "program")
 	library := strings.Fields(run(t, ".", "pkg-config", "--cflags", "--libs", "ledger"))

@@ -19,11 +19,11 @@ func TestHosts(t *testing.T) {
 	sanitizers := map[string]string{"gcc": "none address thread"}
 	if longtest.Enabled() {
 		const all = "none address thread undefined leak"
-		sanitizers = map[string]string{"gcc": all, "clang": all + " memory"}
+		sanitizers = map[string]string{"gcc": all, "clang-22": all + " memory"}
 	}
 	// Like a plugin in Rust, it has a loader of its own and can be unloaded.
 	plugin := t.TempDir() + "/plugin.so"
-	run(t, ".", "gcc", "-std=c11", "-fPIC", "-shared", "-Wl,-Bsymbolic", "-o", plugin, "loader/loader.c",
+	run(t, ".", "gcc", "-std=c23", "-fPIC", "-shared", "-Wl,-Bsymbolic", "-o", plugin, "loader/loader.c",
 		fmt.Sprintf("-DLEDGER_ENGINE_DIR=%q", os.Getenv("LIBLEDGER")+"/lib"))
 	for compiler, list := range sanitizers {
 		for sanitizer := range strings.FieldsSeq(list) {
@@ -45,7 +45,7 @@ func buildHosts(t *testing.T, compiler, sanitizer string) (alone, linked string)
 	}
 	build := func(args ...string) { run(t, ".", slices.Concat(cc, args)...) }
 	object, alone, linked := dir+"/hosts.o", dir+"/alone", dir+"/linked"
-	build("-std=c11", "-O1", "-Wall", "-Wextra", "-Werror", "-Iinclude", "-c", "-o", object, "tests/hosts.c")
+	build("-std=c23", "-O1", "-Wall", "-Wextra", "-Werror", "-Iinclude", "-c", "-o", object, "tests/hosts.c")
 	build("-no-pie", "-o", alone, object, "-ldl")
 	build("-no-pie", "-o", linked, object, "-Wl,--no-as-needed,-rpath,"+lib, "-L"+lib, "-lledger", "-ldl")
 	return alone, linked

@@ -19,8 +19,19 @@ var withGo = flag.Bool("with-go", false, "let Cargo build the engine from a clon
 func TestClasses(t *testing.T) {
 	prefix(t, "c++", "pkg-config")
 	run(t, t.TempDir(), compile(t, "tests/classes.cpp"))
-	run(t, ".", "cc", "-std=c11", "-Wall", "-Wextra", "-Wpedantic", "-Werror", "-fsyntax-only", "-Iinclude",
+	run(t, ".", "cc", "-std=c23", "-Wall", "-Wextra", "-Wpedantic", "-Werror", "-fsyntax-only", "-Iinclude",
 		"-include", "tests/awkward.h", "-include", "../examples/c/order.h", "-xc", os.DevNull)
+}
+
+// A program chooses its own standard, so the headers and the printed structs must remain valid C11 and C++17.
+func TestOldestStandards(t *testing.T) {
+	prefix(t, "cc", "c++")
+	check := func(args ...string) {
+		run(t, ".", append(args, "-Wall", "-Wextra", "-Wpedantic", "-Werror", "-fsyntax-only", "-Iinclude")...)
+	}
+	dir := t.TempDir()
+	check("cc", "-std=c11", "-include", "tests/awkward.h", write(t, dir+"/first.c", guideBlock(t, "c")))
+	check("c++", "-std=c++17", "-I../examples/c", write(t, dir+"/guide.cpp", guideBlock(t, "cpp")), "tests/classes.cpp")
 }
 
 func TestCrate(t *testing.T) {
@@ -32,6 +43,31 @@ func TestCrate(t *testing.T) {
 	}
 	run(t, "rust", "env", target, "cargo", "test", "--offline", "--test", "api")
 	refusesUnsoundRows(t, target)
+	acceptsEarlierEdition(t, target)
+}
+
+// programOf returns the directory of a package that depends on the crate.
+func programOf(t *testing.T, edition, source string) string {
+	crate, err := filepath.Abs("rust")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	write(t, dir+"/Cargo.toml", fmt.Sprintf("[package]\nname = \"edition%s\"\nedition = %q\n"+
+		"[dependencies]\nledger = { path = %q }\n", edition, edition, crate))
+	write(t, dir+"/src/main.rs", source)
+	return dir
+}
+
+// acceptsEarlierEdition derives a row with a name that only the crate's own edition reserves.
+func acceptsEarlierEdition(t *testing.T, target string) {
+	dir := programOf(t, "2021", `#[repr(C)] #[derive(Clone, Copy, Default, ledger::Row)]
+		struct A { seq: u64, ts: i64, gen: u32, r#type: u8 }
+		fn main() { println!("{:?}", <A as ledger::Row>::FIELDS) }`)
+	out := run(t, dir, "env", target, "cargo", "run", "--offline")
+	if !strings.Contains(out, `name: "gen"`) || !strings.Contains(out, `name: "type"`) {
+		t.Errorf("got the fields %s", out)
+	}
 }
 
 // refusesUnsoundRows gives the derive macro types for which some bytes are not valid, and mistakes in its attributes.
@@ -48,13 +84,7 @@ func refusesUnsoundRows(t *testing.T, target string) {
 	for item := range refusals {
 		source += "#[derive(Clone, Copy, Default, ledger::Row)] " + item + "\n"
 	}
-	crate, err := filepath.Abs("rust")
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := copyOf(t, "../examples/rust")
-	write(t, dir+"/Cargo.toml", strings.Replace(read(t, dir+"/Cargo.toml"), "../../libledger/rust", crate, 1))
-	write(t, dir+"/src/main.rs", source)
+	dir := programOf(t, "2024", source)
 	out := run(t, dir, "env", target, "sh", "-c", "! cargo check --offline --message-format short 2>&1")
 	for item, want := range refusals {
 		if !strings.Contains(out, want) {

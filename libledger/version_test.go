@@ -16,7 +16,7 @@ func TestInstalledVersion(t *testing.T) {
 	installed := prefix(t, "pkg-config", "cmake", "cargo")
 	want := ledger.Version()
 	project, crate := t.TempDir(), copyOf(t, "rust")
-	write(t, project+"/CMakeLists.txt", "cmake_minimum_required(VERSION 3.16)\nproject(version NONE)\n"+
+	write(t, project+"/CMakeLists.txt", "cmake_minimum_required(VERSION 4.4)\nproject(version NONE)\n"+
 		"find_package(Ledger REQUIRED)\nmessage(STATUS \"found ${Ledger_VERSION}\")\n")
 	for _, part := range []struct {
 		command []string

@@ -4,8 +4,10 @@
 // rebuilds its state from the journal, and continues with the first order that is not there.
 #include "order.h"
 
-#include <iostream>
+#include <cstdio>
+#include <format>
 #include <ledger.hpp>
+#include <print>
 
 static void report(const ledger::Stream<order> &orders, const char *when) {
     uint64_t count = 0, shares = 0;
@@ -13,12 +15,12 @@ static void report(const ledger::Stream<order> &orders, const char *when) {
         count++;
         shares += o.qty;
     }
-    std::cout << when << " " << count << " orders, " << shares << " shares\n";
+    std::println("{} {} orders, {} shares", when, count, shares);
 }
 
 int main(int argc, char **argv) try {
     if (argc != 3) {
-        std::cerr << "usage: " << argv[0] << " LOCATION COUNT\n";
+        std::println(stderr, "usage: {} LOCATION COUNT", argv[0]);
         return 2;
     }
     uint64_t count = std::stoull(argv[2]);
@@ -32,14 +34,15 @@ int main(int argc, char **argv) try {
     o.px = 1025;
     o.sym = orders.symbol<uint16_t>("sym", "ACME");
     for (uint64_t n = gateway.newest() + 1; n <= count; n++) {
-        ledger::set_id(o.id, "A-" + std::to_string(n));
+        ledger::set_id(o.id, std::format("A-{}", n));
         o.qty = static_cast<uint32_t>(n);
         gateway.wait(gateway.send(o));
-        std::cout << "acknowledged " << ledger::id(o.id) << std::endl;
+        std::println("acknowledged {}", ledger::id(o.id));
+        std::fflush(stdout);
     }
     report(orders, "finished");
     db.close();
 } catch (const std::exception &e) {
-    std::cerr << e.what() << "\n";
+    std::println(stderr, "{}", e.what());
     return 1;
 }

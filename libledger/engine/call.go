@@ -5,7 +5,7 @@
 package main
 
 /*
-#cgo CFLAGS: -Wall -Wextra -Wno-unused-parameter
+#cgo CFLAGS: -std=gnu23 -Wall -Wextra -Wno-unused-parameter
 #cgo LDFLAGS: -Wl,--wrap=pthread_create -Wl,--wrap=sigaction -Wl,-z,now
 #include "../loader/calls.h"
 

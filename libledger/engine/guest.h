@@ -16,7 +16,7 @@ struct thread_state {
 };
 
 /* Another model would allocate on first use, which a handler cannot do and LeakSanitizer misreads. */
-#define THREAD_LOCAL _Thread_local __attribute__((tls_model("initial-exec")))
+#define THREAD_LOCAL thread_local __attribute__((tls_model("initial-exec")))
 
 /* Link-time optimisation does not see the calls that the linker's --wrap redirects. */
 #define WRAPS __attribute__((used))

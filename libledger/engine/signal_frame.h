@@ -46,7 +46,7 @@ static inline void shift_context(ucontext_t *context, uintptr_t shift) {
     }
 }
 
-static inline _Noreturn void enter_frame(const struct delivery *d, uintptr_t above, delivery_step next) {
+[[noreturn]] static inline void enter_frame(const struct delivery *d, uintptr_t above, delivery_step next) {
     __asm__ volatile("mov %1, %%rsp; mov (%0), %%r8d; mov %2, %%rsp; mov %3, %%rbp; jmp *%4"
                      :
                      : "D"(d), "S"(above), "d"(d->frame + d->shift), "c"(d->frame_pointer), "a"(next)
@@ -71,7 +71,7 @@ static inline void shift_context(ucontext_t *context, uintptr_t shift) {
     }
 }
 
-static inline _Noreturn void enter_frame(const struct delivery *d, uintptr_t above, delivery_step next) {
+[[noreturn]] static inline void enter_frame(const struct delivery *d, uintptr_t above, delivery_step next) {
     register const struct delivery *argument __asm__("x0") = d;
     register uintptr_t start __asm__("x1") = above;
     register uintptr_t frame __asm__("x2") = d->frame + d->shift;

@@ -1,4 +1,4 @@
-// libledger for C++17. docs/c.md is the guide, and ledger.h has the options and the exact rules of each call.
+// libledger for C++17 and later. docs/c.md is the guide, and ledger.h has the options and the rules of each call.
 //
 // Errors are thrown as ledger::Error. Copies of an object share its handle, which closes with the last copy of it and
 // of all that was opened through it. A destructor cannot throw, so it prints a failure: call close to get it instead.

@@ -16,7 +16,6 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -96,7 +95,7 @@ static void release_locks(void) {
     if (descriptors < 0) {
         return;
     }
-    _Alignas(struct dirent64) char entries[2048];
+    alignas(struct dirent64) char entries[2048];
     long size;
     while ((size = syscall(SYS_getdents64, descriptors, entries, sizeof entries)) > 0) {
         for (long at = 0; at < size;) {
@@ -157,8 +156,7 @@ static const char *find_engine(char *path, size_t size) {
 static size_t round_up(size_t n, size_t unit) { return (n + unit - 1) / unit * unit; }
 
 /* Is a callback of dl_iterate_phdr that stops at an object with Go's build ID, and stores its name. */
-static int find_go(struct dl_phdr_info *object, size_t size, void *name) {
-    (void)size;
+static int find_go(struct dl_phdr_info *object, size_t, void *name) {
     for (int i = 0; i < object->dlpi_phnum; i++) {
         const ElfW(Phdr) *segment = &object->dlpi_phdr[i];
         const char *notes = (const char *)(object->dlpi_addr + segment->p_vaddr);

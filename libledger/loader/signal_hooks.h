@@ -4,7 +4,6 @@
 #define LEDGER_SIGNAL_HOOKS_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 

@@ -105,7 +105,7 @@ WRAPPER sighandler_t bsd_signal(int number, sighandler_t handler) { return signa
 
 WRAPPER sighandler_t ssignal(int number, sighandler_t handler) { return signal(number, handler); }
 
-/* This is signal in a program that is compiled with -std=c11. */
+/* This is signal in a program that is compiled as strict ISO C, such as with -std=c23. */
 WRAPPER sighandler_t __sysv_signal(int number, sighandler_t handler) {
     return install_handler(number, handler, SA_RESETHAND | SA_NODEFER);
 }

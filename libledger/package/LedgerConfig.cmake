@@ -1,4 +1,4 @@
-# find_package(Ledger) defines the target Ledger::ledger, for C11 and C++17.
+# find_package(Ledger) defines the target Ledger::ledger, for C11, C++17 and later standards.
 # The engine is not linked. A program that is shipped needs the file Ledger_ENGINE beside libledger.so.1.
 get_filename_component(_ledger_prefix "${CMAKE_CURRENT_LIST_DIR}/../../.." ABSOLUTE)
 set(Ledger_ENGINE "${_ledger_prefix}/lib/libledger-engine.so.1")

@@ -15,9 +15,9 @@ static order next_order(ledger_handle reader) {
 }
 
 /* These are permanent. */
-_Static_assert(sizeof(ledger_error) == 1024 && offsetof(ledger_error, message) == 24, "");
-_Static_assert(sizeof(ledger_field) == 32 && offsetof(ledger_field, type) == 24, "");
-_Static_assert(sizeof(ledger_layout) == 32 && sizeof(ledger_range) == 24, "");
+static_assert(sizeof(ledger_error) == 1024 && offsetof(ledger_error, message) == 24);
+static_assert(sizeof(ledger_field) == 32 && offsetof(ledger_field, type) == 24);
+static_assert(sizeof(ledger_layout) == 32 && sizeof(ledger_range) == 24);
 
 static void round_trip(void) {
     CHECK(ledger_version() == LEDGER_ABI_VERSION);

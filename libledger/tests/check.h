@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static _Thread_local ledger_error e;
+static thread_local ledger_error e;
 
 #define CHECK(condition)                                                                               \
     do {                                                                                               \

@@ -1,4 +1,5 @@
 // The classes of ledger.hpp, with printed structs. It runs in an empty directory.
+// TestOldestStandards also compiles it as C++17, because a template is checked only where it is used.
 #include <ledger.hpp>
 
 #include "../../examples/c/order.h"

@@ -10,7 +10,6 @@
 #include <sched.h>
 #include <signal.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -37,8 +36,7 @@ static void exits_well(pid_t child) {
 
 static volatile sig_atomic_t own_fault;
 
-static void report_crash(int number) {
-    (void)number;
+static void report_crash(int) {
     _exit(own_fault ? 0 : 3);
 }
 
@@ -318,7 +316,7 @@ static int64_t open_in_copy(const char *directory, const char *command) {
     snprintf(line, sizeof line, "./%s/libledger.so.1", directory);
     void *copy = dlopen(line, RTLD_NOW | RTLD_LOCAL);
     CHECK(copy != NULL);
-    __typeof__(ledger_open) *open_there;
+    typeof(ledger_open) *open_there;
     *(void **)&open_there = dlsym(copy, "ledger_open");
     int64_t result = open_there("data", NULL, &e);
     CHECK(dlclose(copy) == 0);

@@ -12,7 +12,6 @@
 #include <setjmp.h>
 #include <signal.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
@@ -20,7 +19,7 @@
 #include <unistd.h>
 
 #define SHOW(value) printf("%s: %ld\n", #value, (long)(value))
-#define CALL(name) (__extension__(__typeof__(name) *) dlsym(library, #name))
+#define CALL(name) ((typeof(name) *)dlsym(library, #name))
 
 static void *library = RTLD_DEFAULT;
 static ledger_handle orders;
@@ -233,8 +232,7 @@ static void settings(void) {
     SHOW(stack.ss_size);
 }
 
-static void reap(int number) {
-    (void)number;
+static void reap(int) {
     int saved = errno;
     while (waitpid(-1, NULL, WNOHANG) > 0) {
     }

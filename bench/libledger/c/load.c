@@ -26,7 +26,7 @@ static const ledger_layout layout = LEDGER_LAYOUT(fill, "ns", fields);
 
 enum { POOL = 1024, SYMBOLS = 16, PAUSE = 200000 };
 
-static _Thread_local ledger_error e;
+static thread_local ledger_error e;
 static fill pool[POOL];
 static ledger_handle fills;
 static long count;
