@@ -50,7 +50,7 @@ func python(t *testing.T, dir string, env []string, args ...string) (string, err
 func require(t *testing.T, modules ...string) {
 	t.Helper()
 	const check = `import sys, importlib.util
-if sys.version_info < (3, 10): sys.exit("it is older than 3.10")
+if sys.version_info < (3, 15): sys.exit("it is older than 3.15")
 for name in sys.argv[1:]:
     if not importlib.util.find_spec(name): sys.exit(name + " is not installed")`
 	if out, err := python(t, ".", nil, append([]string{"-c", check}, modules...)...); err != nil {
@@ -129,11 +129,9 @@ func TestPackage(t *testing.T) {
 func TestInstall(t *testing.T) {
 	longtest.SlowSequential(t)
 	require(t, "pip", "setuptools")
-	const canBuild = `import setuptools, importlib.util as u
-version = tuple(int(n) for n in setuptools.__version__.split(".")[:2])
-assert version >= (70, 1) or version >= (64,) and u.find_spec("wheel")`
+	const canBuild = `import setuptools; assert int(setuptools.__version__.split(".")[0]) >= 84`
 	if _, err := python(t, ".", nil, "-c", canBuild); err != nil {
-		t.Skip("setuptools is too old to build a wheel")
+		t.Skip("setuptools is older than pyproject.toml requires")
 	}
 	clone, site, elsewhere := t.TempDir(), t.TempDir(), t.TempDir()
 	copyFiles(t, clone, "python/pyproject.toml")

@@ -2,7 +2,7 @@
 
     make demo
     bin/ledgerctl serve data/demo &           # names the file that has its token
-    pip install './python[arrow]' duckdb pytz matplotlib
+    pip install './python[sql]' matplotlib
     LEDGER_TOKEN=$(cat FILE) python examples/python/slippage.py   # writes slippage.png
 
 Each "# %%" starts a cell, for editors and notebooks that run them.

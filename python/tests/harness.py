@@ -156,7 +156,7 @@ class ServerTest(unittest.TestCase):
         self.ctl("create", self.url(name), *(f"--field={f}" for f in fields.split()), *flags)
         return self.connect().stream(name)
 
-    def proxy(self, target: str) -> "Proxy":
+    def proxy(self, target: str) -> Proxy:
         proxy = Proxy(target)
         self.addCleanup(proxy.close)
         return proxy

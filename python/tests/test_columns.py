@@ -3,14 +3,14 @@
 import enum
 import random
 import uuid
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta, timezone
 from decimal import Decimal
 from typing import Any
 
 import ledger_client as lc
 from harness import ServerTest
 
-WHEN = datetime(2026, 10, 12, 14, 30, tzinfo=timezone.utc)
+WHEN = datetime(2026, 10, 12, 14, 30, tzinfo=UTC)
 SECONDS = int(WHEN.timestamp())
 
 

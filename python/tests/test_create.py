@@ -2,7 +2,7 @@
 
 import itertools
 import uuid
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from typing import Any
 from unittest import mock
@@ -56,7 +56,7 @@ class CreateTest(ServerTest):
         fields: list[str | lc.Field] = ["a:i8", "b:u64", lc.Field("px", "i64", 4)]
         fields += ["desk:u16", "id:uuid", "ref:char24", "venue_ts:i64"]
         stream = self.connect().create(next(_names), fields, unit="us", learn=iter(["desk"]))
-        now = datetime(2026, 10, 12, 9, 30, 0, 1, timezone.utc)
+        now = datetime(2026, 10, 12, 9, 30, 0, 1, UTC)
         values = (now, -128, 2**64 - 1, Decimal("0.0001"), "rates", str(uuid.uuid4()), "0001", now)
         stream.append([values])
         (record,) = self.connect().stream(stream.name).read()

@@ -2,7 +2,7 @@
 
 import itertools
 import threading
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 
 import ledger_client as lc
@@ -100,8 +100,8 @@ class ReadTest(ServerTest):
 
     def test_ages_zones_and_roles(self) -> None:
         s = self.create("paid:i64 size:u32")
-        now = datetime.now(timezone.utc).replace(microsecond=0)
-        evening = datetime(2020, 10, 12, 20, tzinfo=timezone.utc)
+        now = datetime.now(UTC).replace(microsecond=0)
+        evening = datetime(2020, 10, 12, 20, tzinfo=UTC)
         s.append([(evening, 1, 1), (now, 2, 3)])
         age = timedelta(minutes=30, seconds=1.5)
         self.assertEqual(s.query(since=age).rows, [(1,)])
@@ -113,7 +113,7 @@ class ReadTest(ServerTest):
 
     def test_ages_as_text_agree_with_queries(self) -> None:
         s = self.create("n:u32")
-        now = datetime.now(timezone.utc).replace(microsecond=0)
+        now = datetime.now(UTC).replace(microsecond=0)
         s.append([(now - timedelta(minutes=age), age) for age in (20000, 5000, 200, 70, 1)])
         counts = {"now": 0, "30m": 1, "30min": 1, "now-1800s": 1, "1h30m": 2, "2 hours ago": 2, "-1d": 3, "1W": 4}
         for age, count in {**counts, "tomorrow": 0}.items():
@@ -125,7 +125,7 @@ class ReadTest(ServerTest):
 
     def test_query(self) -> None:
         s = self.create("sym:u8 px:i64:2 qty:u32")
-        noon = datetime(2026, 10, 12, 12, tzinfo=timezone.utc)
+        noon = datetime(2026, 10, 12, 12, tzinfo=UTC)
         long = "B" * 200
         s.append([(noon, "A", "1.10", 1), (noon + timedelta(seconds=90), "A", "2.30", 3), (noon, long, 0, 1)])
         result = s.query(select=["count()", "vwap(px,qty)"], by="sym", null={"px": 0})
@@ -140,7 +140,7 @@ class ReadTest(ServerTest):
 
     def test_query_of_a_field_without_a_time(self) -> None:
         s = self.create("sym:u8 venue_ts:i64")
-        noon = datetime(2026, 10, 12, 12, tzinfo=timezone.utc)
+        noon = datetime(2026, 10, 12, 12, tzinfo=UTC)
         s.append([(noon, "A", noon), (noon, "B", 0)])
         stored = [record["venue_ts"] for record in s.read()]
         self.assertEqual([row[-1] for row in s.query("latest", by="sym").rows], stored)

@@ -5,7 +5,7 @@ import re
 import subprocess
 import sys
 import uuid
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
@@ -23,7 +23,7 @@ from harness import PATIENCE, ServerTest, until
 FIELDS = "sym:u16 px:i64:2 qty:u32 side:u8 hash:u64 fee:i32:8 venue_ts:i64 order_id:uuid note:char8"
 NATIVE = """seq bigint, ts_ns bigint, sym varchar, px decimal(19, 2), qty bigint, side integer, hash decimal(20, 0),
     fee decimal(10, 8), venue_ts_ns bigint, order_id varchar, note varchar"""
-NOON = int(datetime(2026, 10, 12, 12, tzinfo=timezone.utc).timestamp()) * 10**9
+NOON = int(datetime(2026, 10, 12, 12, tzinfo=UTC).timestamp()) * 10**9
 AT = "timestamptz '2026-10-12 12:10:00+00'"
 
 QUERIES = [
@@ -64,6 +64,8 @@ QUERIES = [
     "select seq from t where note is null and order_id is not null",
     "select seq from t where note not in ('a', 'é')",
     "select seq from t where note is distinct from 'a'",
+    "select seq from t where note is distinct from 'a' or qty = 5",
+    "select seq from t where not (note in ('a', 'é') or qty > 90)",
     "select seq from t where note is not distinct from null or note < 'b'",
     "select seq from t where note < 'b' or note is not distinct from null",
     # Windows
@@ -124,7 +126,7 @@ def native(records: dict[int, tuple[Any, ...]]) -> Any:
 
 
 def rows(db: Any, sql: str) -> list[tuple[Any, ...]]:
-    """Returns sorted text, because DuckDB needs another package for Python's times."""
+    """Returns sorted text."""
     return list(db.sql(f"select columns(*)::varchar from ({sql}) order by all").fetchall())
 
 
@@ -204,7 +206,7 @@ class SQLTest(Comparison):
 
     def test_polars_and_pandas(self) -> None:
         s, records = self.filled()
-        since = datetime(2026, 10, 12, 12, 10, tzinfo=timezone.utc)
+        since = datetime(2026, 10, 12, 12, 10, tzinfo=UTC)
         live, c = polars.scan_pyarrow_dataset(s.dataset()), polars.col
         with native(records) as reference:
             frame = polars.from_arrow(reference.sql("from t order by seq").to_arrow_table())
@@ -264,13 +266,10 @@ print(len(unfinished[0].fetchone()[0]), next(unfinished[1]).num_columns)"""
         with database() as db, native(records) as reference:
             db.register("t", s.dataset())
             for sql in queries:
-                try:
-                    self.assertTrue(rows(db, sql) == rows(reference, sql), sql)
-                except duckdb.Error as e:
-                    self.assertIn("SET disabled_optimizers = 'top_n'", str(e))
-            db.execute("SET disabled_optimizers = 'top_n'")
-            for sql in queries:
                 self.assertTrue(rows(db, sql) == rows(reference, sql), sql)
+        with mock.patch.object(duckdb, "__version__", "1.5.1"):  # a program may bring its own DuckDB for datasets
+            scanner = s.dataset().scanner(filter=pyarrow.dataset.field("note").is_null())
+            self.assertRaisesRegex(lc.UnsupportedError, "SET disabled_optimizers = 'top_n'", scanner.to_reader)
         without = s.dataset().filter(pyarrow.dataset.field("note").is_null())
         self.compare(without, {n: r for n, r in records.items() if r[-1] is None}, WITHOUT_SEQ)
 
@@ -310,7 +309,7 @@ print(len(unfinished[0].fetchone()[0]), next(unfinished[1]).num_columns)"""
 
     def test_reference(self) -> None:
         page = (Path(__file__).parents[2] / "docs" / "reference" / "sql.md").read_text()
-        client, now = self.connect(), datetime.now(timezone.utc)
+        client, now = self.connect(), datetime.now(UTC)
         prices = ((now - timedelta(hours=1), "90"), (now - timedelta(seconds=2), "187.25"), (now, "187.5"))
         client.create("fills", "sym:u16 px:i64:2 qty:u32").append((ts, "AAPL", px, 100) for ts, px in prices)
         names: dict[str, Any] = {"client": client}

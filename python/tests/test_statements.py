@@ -126,6 +126,39 @@ class StatementTest(ServerTest):
         result = s.query("query", select="sum(qty)", amendments="apply")
         self.assertEqual((result.notes, result.stats), ([], {"amendments_applied": 1}))
 
+    def test_every_form_of_a_sum_is_checked(self) -> None:
+        """The check sees only the columns and filters that DuckDB's plan passes to the scans."""
+        busted, clean = (self.create("qty:u32 trade:u64 flags:u32 desk:char8") for _ in range(2))
+        fills = [(1, 5, 1, 0, "north"), (2, 7, 2, 0, "south")]
+        busted.append([*fills, (3, 5, 1, 512, "")])
+        clean.append(fills)
+        for statement, want in (
+            ("select SUM(qty), sum(qty) from {0};", [(12, 12)]),
+            ("select qty.sum() from {0} -- a method", [(12,)]),
+            ("select fsum(qty) from {0}", [(12,)]),
+            ("select weighted_avg(2, qty) from {0}", [(2,)]),
+            ("select sum(qty + 1) from {0}", [(14,)]),
+            ("select sum(qty) over (order by seq) from {0} order by 1", [(5,), (12,)]),
+            ("select sum(qty) from {0} group by rollup (desk) order by 1", [(5,), (7,), (12,)]),
+            ("select (select sum(qty) from {0})", [(12,)]),
+            ("with t as materialized (from {0}) select sum(qty) from t", [(12,)]),
+            ("with t as (from {0}) select sum(qty) from t union all select count(*) from t order by 1", [(2,), (12,)]),
+            ("select sum(a.qty) from {0} a join {0} b using (seq)", [(12,)]),
+            ("select sum(qty) from (from {0} order by seq limit 9)", [(12,)]),
+            ("pivot (select qty, desk from {0}) on desk in ('north') using sum(qty)", [(5,)]),
+            ("select sum(qty) from {0} where flags in (0, 1, 7)", [(12,)]),
+            ("select sum(qty) from {0} where flags = 0 or flags = 7", [(12,)]),
+            ("select sum(qty) from {0} where flags < 256", [(12,)]),
+        ):
+            with self.subTest(statement):
+                self.assertEqual(self.client.sql(statement.format(clean.name)).rows, want)
+                self.assertRaisesRegex(lc.UnsupportedError, "net_fills", self.client.sql, statement.format(busted.name))
+
+    def test_a_sum_keeps_its_names_and_order(self) -> None:
+        result = self.client.sql("select n, sum(n) as N, n, 1 as n_1 from range(99999) t(n) group by 1 order by 1 desc")
+        self.assertEqual(result.columns, ["n", "N", "n_2", "n_1"])
+        self.assertTrue(result.to_arrow()["N"].to_pylist() == list(reversed(range(99999))))
+
     def test_a_refused_sum_prints_no_row(self) -> None:
         done = self.command(self.url(""), "select sum(qty) from reports where kind = 'execute'")
         self.assertEqual((done.returncode, done.stdout), (1, ""))

@@ -6,7 +6,7 @@ import shutil
 import sqlite3
 import unittest
 from collections.abc import Callable
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any
 
 import ledger_client as lc
@@ -111,7 +111,7 @@ class StringsTest(ServerTest):
         self.assertEqual(self.symbols(copy), ["A", None, "0"])
 
     def test_unix_times(self) -> None:
-        when = datetime(2026, 10, 12, 14, 30, tzinfo=timezone.utc)
+        when = datetime(2026, 10, 12, 14, 30, tzinfo=UTC)
         counts = [int(when.timestamp()) * 1000**power for power in range(4)]
         stream = self.create("venue_ts:i64", "--unit=ms")
         stream.append((count, count) for count in counts)

@@ -3,14 +3,14 @@
 import copy
 import decimal
 import pickle
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta, timezone
 from decimal import Decimal
 from typing import Any
 
 from harness import ServerTest
 from ledger_client import GapError, Timestamp
 
-NOON = datetime(2026, 10, 12, 12, tzinfo=timezone.utc)
+NOON = datetime(2026, 10, 12, 12, tzinfo=UTC)
 
 
 class ValuesTest(ServerTest):
@@ -40,6 +40,7 @@ class ValuesTest(ServerTest):
             "id": [2.0**53, 2**64],
             "sym": [1.5, b"A", "x" * 257, "\ud800"],
         }
+        bad["ts"] += ["2026-10-12T24:00Z", "2026-10-12T24:00:00.5Z"]
         for name, values in bad.items():
             for value in values:
                 with self.assertRaisesRegex((ValueError, TypeError), f"record 1, field {name}", msg=repr(value)):
@@ -90,7 +91,7 @@ class ValuesTest(ServerTest):
 
     def test_timestamp_keeps_nanoseconds(self) -> None:
         a, b = Timestamp.from_epoch_ns(1001), Timestamp.from_epoch_ns(1002)
-        plain = datetime(1970, 1, 1, 0, 0, 0, 1, timezone.utc)
+        plain = datetime(1970, 1, 1, 0, 0, 0, 1, UTC)
         self.assertTrue(plain < a < b and b >= a and a != b and plain != a and not b <= a)
         for same in (pickle.loads(pickle.dumps(a)), copy.deepcopy(a), a.astimezone(timezone(timedelta(hours=2)))):
             self.assertEqual(same.epoch_ns, 1001)

@@ -71,7 +71,7 @@ def _joined(waiting: Iterator[tuple[int, bytes]]) -> Iterator[tuple[int, bytes]]
 
 def items(
     c: Connection, call: dict[str, Any], take_rows: Callable[[bytearray], None] | None = None
-) -> Generator[tuple[int, bytes], None, None]:
+) -> Generator[tuple[int, bytes]]:
     """Yields the kind and the content of each item. A failure item is raised.
 
     take_rows removes the rows of a query from the start of a buffer, so that they need not be yielded one by one.

@@ -7,7 +7,7 @@ import ssl
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from datetime import timedelta
-from typing import Any
+from typing import Any, Self
 
 from . import _create
 from ._address import Path, is_local, parse_addresses, tls_context
@@ -19,6 +19,7 @@ from ._sql_result import SQLResult, load_duckdb
 from ._stream import Stream
 from ._target import describe, with_meanings
 from ._wire import STALENESS_MAX_MS, Type
+lazy from ._sql import execute  # which imports DuckDB
 
 
 class Client:
@@ -66,13 +67,11 @@ class Client:
         A mistake in the statement raises DuckDB's own error. See docs/sql.md.
         A table that lacks records raises GapError, and one with undecided cells IncompleteError, unless partial is set.
         """
-        with self._execute(statement, params, partial) as executed:
-            return SQLResult(executed)
+        with self._execute(statement, params, partial) as (names, relation):
+            return SQLResult(names, relation)
 
-    def _execute(self, statement: str, params: object, partial: bool) -> AbstractContextManager[Any]:
+    def _execute(self, statement: str, params: object, partial: bool) -> AbstractContextManager[tuple[list[str], Any]]:
         load_duckdb()
-        from ._sql import execute  # which imports DuckDB
-
         return execute(self.streams(), self.stream, statement, params, partial)
 
     def create(
@@ -140,7 +139,7 @@ class Client:
         self._nodes.close()
         self._on_close()
 
-    def __enter__(self) -> "Client":
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:

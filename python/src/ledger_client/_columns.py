@@ -45,7 +45,7 @@ def for_engine(kind: Any, decimals: str | None) -> Any:
         return kind
     if decimals == "pandas":  # a product has the digits of both factors, and Arrow does not widen the type for them
         return pyarrow.decimal256(kind.precision, kind.scale)
-    # Up to 18 digits, DuckDB 1.5 converts to a narrower integer. Products then overflow, and some filters fail.
+    # Up to 18 digits, DuckDB converts to a narrower integer, in which products overflow.
     return pyarrow.decimal128(max(kind.precision, 19), kind.scale)
 
 

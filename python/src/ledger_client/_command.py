@@ -11,7 +11,7 @@ from typing import Any
 from . import _listing
 from ._errors import GapError, IncompleteError, LedgerError, LedgerWarning
 from ._location import open_location
-from ._sql_result import distinct_names, load_duckdb
+from ._sql_result import load_duckdb
 
 _EXAMPLE = """example:
   ledger-sql data 'select sym, sum(px * qty) / sum(qty) as vwap from fills group by sym'
@@ -45,9 +45,12 @@ def _say(message: object, *_: Any, **__: Any) -> None:
 
 
 def _run(args: argparse.Namespace) -> None:
-    with open_location(args.location) as client, client._execute(args.statement, None, args.partial) as executed:
-        batches = executed.to_arrow_reader(_BATCH_ROWS)
-        for line in _listing.lines(args.format, distinct_names(batches.schema.names), batches, not args.no_escape):
+    with (
+        open_location(args.location) as client,
+        client._execute(args.statement, None, args.partial) as (names, relation),
+    ):
+        batches = relation.to_arrow_reader(_BATCH_ROWS)
+        for line in _listing.lines(args.format, names, batches, not args.no_escape):
             print(_listing.printable_lines(line) if sys.stdout.isatty() else line)
         sys.stdout.flush()
 

@@ -220,7 +220,7 @@ class Connection:
         return True
 
 
-def _keep_alive(ref: "weakref.ref[Connection]", closed: threading.Event) -> None:
+def _keep_alive(ref: weakref.ref[Connection], closed: threading.Event) -> None:
     while not closed.wait(_KEEPALIVE) and (connection := ref()):
         connection.ping_if_idle()
         del connection

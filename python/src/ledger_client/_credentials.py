@@ -5,17 +5,14 @@ import os
 import threading
 import time
 from collections.abc import Callable
-from typing import Generic, TypeVar
 
 from ._address import Path
 from ._outage import LOG
 
-T = TypeVar("T")
-
 _TOKEN_MAX = 4096 - 10  # Hello is limited to 4 KiB
 
 
-class Credential(Generic[T]):
+class Credential[T]:
     """The result of load for some files. It is loaded again when they change, and is thread safe."""
 
     def __init__(self, load: Callable[..., T], *files: Path | None) -> None:

@@ -55,7 +55,7 @@ class Source:
 
 def open_dataset(
     nodes: Nodes, target: Target, nulls: dict[str, int], options: dict[str, Any], decimals: str | None, partial: bool
-) -> "Dataset":
+) -> Dataset:
     return Dataset(Source(nodes, target, nulls, options, decimals, partial=partial), None, None)
 
 
@@ -73,7 +73,7 @@ class Dataset(pyarrow.dataset.UnionDataset):  # type: ignore[misc, unused-ignore
     def __repr__(self) -> str:
         return f"<{'snapshot' if self._pinned else 'dataset'} of {self._source.name}>"
 
-    def snapshot(self) -> "Dataset":
+    def snapshot(self) -> Dataset:
         """Returns a dataset of the records that exist now. Every scan of it has exactly these, or fails.
 
         It fails with GapError, CompactedError or RewoundError after retention, compaction or a restore has taken
@@ -81,7 +81,7 @@ class Dataset(pyarrow.dataset.UnionDataset):  # type: ignore[misc, unused-ignore
         """
         return Dataset(self._source, self._pinned or self._source.now().pinned(), self._condition)
 
-    def filter(self, expression: Any) -> "Dataset":
+    def filter(self, expression: Any) -> Dataset:
         """Returns a dataset of the records for which a pyarrow expression holds."""
         return Dataset(self._source, self._pinned, self._and(expression))
 
@@ -96,7 +96,7 @@ class Dataset(pyarrow.dataset.UnionDataset):  # type: ignore[misc, unused-ignore
         use_threads: bool = True,
         cache_metadata: bool = True,
         memory_pool: Any | None = None,
-    ) -> "Scanner":
+    ) -> Scanner:
         """Is pyarrow's method. A scan uses no threads, files or read-ahead, so their options have no effect."""
         if fragment_scan_options is not None or memory_pool is not None:
             raise UnsupportedError("a Ledger dataset takes neither fragment_scan_options nor memory_pool")
@@ -154,7 +154,7 @@ class Scanner:
             expressions += map(pyarrow.dataset.field, self._projection)
         self._needed = mentioned(source.columns, expressions) or source.columns.all[:1]  # one, for the number of rows
 
-    def to_batches(self) -> Generator[Any, None, None]:
+    def to_batches(self) -> Generator[Any]:
         """Yields the records in the order of their partitions and sequence numbers."""
         try:
             yield from self._batches()
@@ -162,7 +162,7 @@ class Scanner:
             self._source.failure = e
             raise
 
-    def _batches(self) -> Generator[Any, None, None]:
+    def _batches(self) -> Generator[Any]:
         columns = self._source.columns
         snapshot = self._pinned or self._source.now()
         columns.check(self._needed, snapshot.dictionary)

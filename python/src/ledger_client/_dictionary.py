@@ -19,7 +19,7 @@ class StringCode(int):
     text: str
 
     @classmethod
-    def of(cls, text: str, code: int) -> "StringCode":
+    def of(cls, text: str, code: int) -> StringCode:
         result = cls(code)
         result.text = text
         return result

@@ -62,7 +62,7 @@ def _literal_types(expression: Any) -> list[Any]:
     return list(pyarrow.ipc.open_file(serialized).schema.types)
 
 
-def _zones(types: list[Any]) -> Generator[str, None, None]:
+def _zones(types: list[Any]) -> Generator[str]:
     for kind in types:
         if pyarrow.types.is_timestamp(kind) and kind.tz:
             yield kind.tz
@@ -71,13 +71,13 @@ def _zones(types: list[Any]) -> Generator[str, None, None]:
 
 # After fetchone(), DuckDB's threads keep reading. Python freezes a thread that runs it during its shutdown, and
 # DuckDB then waits for that thread for ever. So readers fail just before the shutdown, which ends their queries.
-_readers: "set[threading.Lock]" = set()  # one for each unfinished reader, held while it fetches
+_readers: set[threading.Lock] = set()  # one for each unfinished reader, held while it fetches
 _exiting = threading.Event()
 _EXIT_SECONDS = 1.0  # a reader that is not read for so long counts as idle
 _UNWIND_SECONDS = 0.1  # for the other threads of a query that has failed
 
 
-def until_exit(batches: Generator[Any, None, None]) -> Generator[Any, None, None]:
+def until_exit(batches: Generator[Any]) -> Generator[Any]:
     """Yields the batches, and fails if Python exits first."""
     fetching = threading.Lock()
     _readers.add(fetching)

@@ -82,8 +82,6 @@ def read_frame(table: Any) -> Frame:
 
 
 def _from_stream(source: Any) -> Frame:
-    if not hasattr(pyarrow.RecordBatchReader, "from_stream"):
-        raise ImportError(f"a {type(source).__name__} needs pyarrow 15 or later: pip install --upgrade pyarrow")
     library = "DuckDB" if "duckdb" in type(source).__module__ else "Arrow"
     if library == "DuckDB":
         for name, kind in zip(source.columns, source.types, strict=True):

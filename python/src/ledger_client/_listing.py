@@ -118,7 +118,7 @@ def _table(names: list[str], kinds: list[Any], pages: Iterator[Sequence[Row]]) -
         for row in rows:
             widths = [max(width, _width(cell)) for width, cell in zip(widths, row, strict=True)]
         for row in rows:
-            yield "  ".join(map(_padded, row, widths, numeric)).rstrip()
+            yield "  ".join(map(_padded, row, widths, numeric, strict=True)).rstrip()
 
 
 def _without_zeros(kinds: list[Any], pages: Iterator[Sequence[Row]]) -> Iterator[Sequence[Row]]:

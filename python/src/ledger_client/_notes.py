@@ -14,7 +14,7 @@ class Note(NamedTuple):
     severity: str
 
     @classmethod
-    def of(cls, event: dict[str, Any], op: str) -> "Note":
+    def of(cls, event: dict[str, Any], op: str) -> Note:
         return cls(worded(event["note"], event.get("parts", ()), op), event.get("kind", ""), event["severity"])
 
     def give(self, stream: str) -> None:

@@ -38,7 +38,7 @@ _FINAL = (Code.FENCED, Code.CHANGED, Code.NUMBER_IN_USE, Code.NUMBER_GAP, Code.F
 class PendingAppend:
     """A batch that was submitted to a Producer."""
 
-    def __init__(self, pipeline: "Pipeline", records: Sequence[Any], at: int | None) -> None:
+    def __init__(self, pipeline: Pipeline, records: Sequence[Any], at: int | None) -> None:
         self.number = 0  # the producer's batch number
         self._pipeline, self._count, self._at = pipeline, len(records), at
         self._records = records

@@ -57,11 +57,11 @@ class PrintedRows:
         row_ends, every_other = borders[1:], _arrow.counting(rows, 2, pa.int64())
         ends, columns = compute.add(borders[:-1], _HEADER.size), []
         for _ in range(count):
-            if compute.any(compute.greater_equal(ends, row_ends)).as_py():  # true_count would crash pyarrow 14 and 15
+            if compute.greater_equal(ends, row_ends).true_count:
                 return None
             lengths, starts = octets.take(ends), compute.add(ends, 1)
             ends = compute.add(starts, lengths)
-            if compute.max(lengths).as_py() > _ONE_BYTE_MAX or compute.any(compute.greater(ends, row_ends)).as_py():
+            if compute.max(lengths).as_py() > _ONE_BYTE_MAX or compute.greater(ends, row_ends).true_count:
                 return None
             # As offsets of 32 bits, each start and end delimit a cell, and then the bytes up to the next row's cell.
             offsets = compute.add(starts, compute.shift_left(ends, 32)).buffers()[1]

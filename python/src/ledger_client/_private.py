@@ -24,7 +24,7 @@ _VARIABLES = (
 )
 # If a stream has an S3 bucket, it also gets those that start so. Without them, it would read as another account.
 _S3_PREFIXES = ("AWS_", "MINIO_", "SSL_CERT_", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY")
-_servers: "weakref.WeakSet[subprocess.Popen[bytes]]" = weakref.WeakSet()
+_servers: weakref.WeakSet[subprocess.Popen[bytes]] = weakref.WeakSet()
 
 
 def open(directory: Path, *, ledgerctl: Path | None = None, query_memory: int = 1 << 30) -> Client:
@@ -71,7 +71,7 @@ def _environment(root: str) -> dict[str, str]:
     return {name: text for name, text in os.environ.items() if name in _VARIABLES or name.upper().startswith(prefixes)}
 
 
-def _start(command: list[str], env: dict[str, str], log: IO[bytes]) -> "tuple[subprocess.Popen[bytes], str, str]":
+def _start(command: list[str], env: dict[str, str], log: IO[bytes]) -> tuple[subprocess.Popen[bytes], str, str]:
     """Returns the server, its address and its token."""
     # In a group of its own, the server does not get the Ctrl-C that interrupts a notebook's cell.
     server = subprocess.Popen(
@@ -100,7 +100,7 @@ def _start(command: list[str], env: dict[str, str], log: IO[bytes]) -> "tuple[su
         raise
 
 
-def _check_alive(server: "subprocess.Popen[bytes]", log: IO[bytes], root: str) -> None:
+def _check_alive(server: subprocess.Popen[bytes], log: IO[bytes], root: str) -> None:
     """Nothing restarts the server, so a client must not wait for it as it would for a node."""
     status = server.poll()
     if status is None:
@@ -111,7 +111,7 @@ def _check_alive(server: "subprocess.Popen[bytes]", log: IO[bytes], root: str) -
     raise UnavailableError(f"the server for {root} {how}: call open() again" + (end and f". Its log ends: {end}"))
 
 
-def _release(server: "subprocess.Popen[bytes]", log: IO[bytes], address: str) -> None:
+def _release(server: subprocess.Popen[bytes], log: IO[bytes], address: str) -> None:
     _stop(server)
     log.close()
     was_killed = (server.returncode or 0) < 0
@@ -122,7 +122,7 @@ def _release(server: "subprocess.Popen[bytes]", log: IO[bytes], address: str) ->
             os.rmdir(os.path.dirname(socket))
 
 
-def _stop(server: "subprocess.Popen[bytes]") -> None:
+def _stop(server: subprocess.Popen[bytes]) -> None:
     if server.stdin is None or server.stdin.closed:
         return
     server.stdin.close()

@@ -3,7 +3,7 @@
 import re
 import uuid
 from collections.abc import Callable, Iterable
-from typing import Any
+from typing import Any, Self
 
 from ._encoder import Encoder, Record
 from ._pipeline import PendingAppend, Pipeline
@@ -79,7 +79,7 @@ class Producer:
         finally:
             self._pipeline.close()
 
-    def __enter__(self) -> "Producer":
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:

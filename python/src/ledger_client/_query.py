@@ -8,8 +8,10 @@ from datetime import date, datetime, timedelta
 from decimal import Decimal
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from uuid import UUID
+
+lazy import pyarrow
 
 from . import _arrow, _call
 from ._call import Item
@@ -24,9 +26,6 @@ from ._time import Timestamp, epoch_ns, parse_rfc3339
 from ._to_frames import ToFrames
 from ._values import to_integer
 from ._wire import Code
-
-if TYPE_CHECKING:
-    import pyarrow
 
 _KINDS: dict[int, type] = {0: str, 1: int, 2: Decimal, 3: Timestamp, 4: bool}  # by listing.Kind
 
@@ -69,7 +68,7 @@ class QueryResult(ToFrames):
     def __iter__(self) -> Iterator[dict[str, Any]]:
         return (dict(zip(self.columns, row, strict=True)) for row in self.rows)
 
-    def to_arrow(self, *, portable: bool = False) -> "pyarrow.Table":
+    def to_arrow(self, *, portable: bool = False) -> pyarrow.Table:
         """Returns the rows as a table, with exact decimals and nulls. For SQL, set portable: see Reader.to_arrow."""
         is_edited = "rows" in vars(self) and self.rows != self._received  # the caller may have sorted them
         arrays = [self._array(at, cells, is_edited) for at, cells in enumerate(self._printed.arrays(len(self._heads)))]

@@ -5,7 +5,9 @@ import threading
 import time
 from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any, Self
+
+lazy import pyarrow
 
 from . import _arrow
 from ._cursor import format_cursor
@@ -20,9 +22,6 @@ from ._time import from_stored
 from ._to_frames import ToFrames
 from ._transpose import stored_table
 from ._values import to_decimal
-
-if TYPE_CHECKING:
-    import pyarrow
 
 
 class Reader(ToFrames):
@@ -56,7 +55,7 @@ class Reader(ToFrames):
             if isinstance(step, Step):
                 self._step = step
 
-    def __iter__(self) -> "Reader":
+    def __iter__(self) -> Reader:
         return self
 
     def __next__(self) -> dict[str, Any]:
@@ -94,7 +93,7 @@ class Reader(ToFrames):
             spans[partition] = span._replace(end=seq + 1) if reverse else span._replace(next=seq)
         return format_cursor(tuple(spans), self._scan.filters.get("amendments_to", ()))
 
-    def to_arrow(self, *, portable: bool = False) -> "pyarrow.Table":
+    def to_arrow(self, *, portable: bool = False) -> pyarrow.Table:
         """Returns the remaining records as a table, with the types of the server's Arrow output.
 
         DuckDB compares times in nanoseconds or milliseconds wrongly, without an error. For SQL, set portable, which
@@ -106,7 +105,7 @@ class Reader(ToFrames):
         target = self._present_target  # before any record is consumed, since it may fail
         return self._table(target, self._remaining(), portable)
 
-    def arrow_batches(self, *, portable: bool = False) -> Iterator["pyarrow.RecordBatch"]:
+    def arrow_batches(self, *, portable: bool = False) -> Iterator[pyarrow.RecordBatch]:
         """Yields the remaining records in batches, as they arrive, with the types of to_arrow."""
         self._check_arrow(portable)
         target = self._present_target
@@ -122,7 +121,7 @@ class Reader(ToFrames):
             finally:
                 self._lock.release()
 
-    def __enter__(self) -> "Reader":
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -148,7 +147,7 @@ class Reader(ToFrames):
         if portable and self._raw:
             raise ValueError("portable and raw choose different types: leave out one")
 
-    def _table(self, target: Target, steps: Iterable[Step], portable: bool) -> "pyarrow.Table":
+    def _table(self, target: Target, steps: Iterable[Step], portable: bool) -> pyarrow.Table:
         stated = target.meanings.declared_nulls() if portable else target.meanings.nulls
         nulls = self._nulls if self._raw else stated | self._nulls
         stored = stored_table(target, steps)  # which may bring a newer dictionary

@@ -40,7 +40,7 @@ class Pause(Enum):
     RECONNECTING = 2
 
 
-Steps = Generator[Step | Pause, None, None]
+Steps = Generator[Step | Pause]
 
 
 @dataclass

@@ -10,7 +10,7 @@ import threading
 import time
 import weakref
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, NamedTuple
 
 from ._address import Address, is_local, parse_addresses
 from ._connection import Connection
@@ -31,8 +31,6 @@ from ._wire import DEAD_SECONDS, Code, Type
 
 if TYPE_CHECKING:
     from ._dictionary import Dictionary
-
-T = TypeVar("T")
 
 _IDLE_MAX = 4  # sessions
 _FAILOVER_SECONDS = 2.0  # of silence, before a client with several addresses tries the next one
@@ -174,7 +172,7 @@ class Nodes:
         return first.identity
 
     @contextlib.contextmanager
-    def borrow(self) -> Iterator["Session"]:
+    def borrow(self) -> Iterator[Session]:
         self.check()
         with self._lock:
             session = self._idle.pop() if self._idle else Session(self)
@@ -187,7 +185,7 @@ class Nodes:
                 else:
                     session.disconnect()
 
-    def run(self, attempt: Callable[[Connection, float], T]) -> T:
+    def run[T](self, attempt: Callable[[Connection, float], T]) -> T:
         """Repeats an idempotent operation, which receives its deadline, until it succeeds or fails permanently."""
         with self.borrow() as session:
             retry = Retry(session)

@@ -64,7 +64,7 @@ class Snapshot:
         """The sequence number after the last record, or None for a set."""
         return None if self._is_set else self._ends[0].end
 
-    def pinned(self) -> "Snapshot":
+    def pinned(self) -> Snapshot:
         """Returns a snapshot of which every read has the same records or fails."""
         pinned = copy.copy(self)
         pinned._pins = []
@@ -73,7 +73,7 @@ class Snapshot:
             pinned._pins.append(_Pin(start, self._count(index) if compacted else None))
         return pinned
 
-    def read(self, fields: list[str], ranges: Ranges, options: dict[str, Any]) -> Generator[Batch, None, None]:
+    def read(self, fields: list[str], ranges: Ranges, options: dict[str, Any]) -> Generator[Batch]:
         """Yields at least the records within the ranges. options are further members of each scan request."""
         if options.get("amendments") == "apply":  # the same ones, whatever the range and however late the request
             options = {**options, "amendments_to": [span.end for span in self._ends]}
@@ -119,7 +119,7 @@ class Snapshot:
             on_note=self._on_note,
         )
 
-    def _batches(self, index: int, scan: Scan, fields: list[str]) -> Generator[Batch, None, None]:
+    def _batches(self, index: int, scan: Scan, fields: list[str]) -> Generator[Batch]:
         pages, records, wanted = [], 0, 1  # the first batches are small, in case the reader needs no more
         with self._nodes.borrow() as session, contextlib.closing(scan.steps(session)) as steps:
             for step in steps:

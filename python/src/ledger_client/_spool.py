@@ -3,6 +3,7 @@
 import pickle
 import tempfile
 from collections.abc import Iterator
+from typing import Self
 
 import pyarrow
 
@@ -23,7 +24,7 @@ class Spool:
         self._options = pyarrow.ipc.IpcWriteOptions(compression=codec, use_threads=False)
         self._slices = 0
 
-    def __enter__(self) -> "Spool":
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:

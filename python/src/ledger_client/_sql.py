@@ -5,7 +5,6 @@ import json
 import numbers
 import re
 from collections.abc import Callable, Generator, Iterator, Mapping
-from decimal import Decimal
 from typing import Any
 
 import duckdb
@@ -21,6 +20,7 @@ from ._notes import Note, warn
 from ._portable import portable_table
 from ._pruning import Ranges
 from ._snapshot import Snapshot
+from ._sql_result import distinct_names
 from ._sql_sums import Sums
 from ._stream import Stream
 from ._wire import Code
@@ -42,27 +42,26 @@ _SETTINGS = (
 @contextlib.contextmanager
 def execute(
     streams: list[str], open_stream: Callable[[str], Stream], statement: str, params: object, partial: bool
-) -> Generator[Any, None, None]:
-    """Yields a relation of DuckDB from which the result can be fetched."""
+) -> Generator[tuple[list[str], Any]]:
+    """Yields the names of the result's columns, and a relation of DuckDB from which its rows can be fetched."""
     if isinstance(params, (str, bytes)):
         raise TypeError("params is a list with a value for each ?, or a mapping for names such as $symbol")
     streams = sorted({*streams, *(name.partition("@")[0] for name in streams)})  # a set is listed by its partitions
     with duckdb.connect(config={"autoinstall_known_extensions": False}) as db:
         db.execute("; ".join(f"set {setting}" for setting in _SETTINGS))
         nodes = list(_nodes(_parse(db, statement)))
-        if any("FIRST" in str(node.get("null_order")) for node in nodes):
-            db.execute("set disabled_optimizers = 'top_n'")  # see check_duckdb_filter
         tables = _Tables(db, open_stream, partial)
         for schema, name in _named_tables(nodes, streams):
             tables.add(schema, name)
         try:
             relation = db.sql(statement, params=_bindable(params))
+            names = distinct_names(relation.columns)  # materialize would also rename those that differ only in case
             if any(str(node.get("function_name")).lower() in _SUMS for node in nodes):
-                relation.execute()  # so that a wrong sum is refused before its first row
+                relation = relation.materialize()  # so that a wrong sum is refused before its first row
                 tables.check_fills(has_sums=True)
-                yield relation
+                yield names, relation
             else:
-                yield relation
+                yield names, relation
                 tables.check_fills(has_sums=False)
         except (duckdb.Error, OSError) as e:  # a reader of Arrow raises the latter
             if failure := tables.failure():
@@ -81,8 +80,6 @@ def _bindable(value: object) -> object:
         return {name: _bindable(item) for name, item in value.items()}
     if isinstance(value, (list, tuple)):
         return [_bindable(item) for item in value]
-    if isinstance(value, Decimal):  # DuckDB 1.5 takes 1E+2, as normalize() writes 100, for 1.00
-        return Decimal(format(value, "f"))
     if isinstance(value, numbers.Integral) and not isinstance(value, bool):  # such as a cell of a frame
         return int(value)
     return value
@@ -95,7 +92,7 @@ def _not_found(error: Exception, streams: list[str]) -> LedgerError:
 
 def _parse(db: Any, statement: str) -> Any:
     db.extract_statements(statement)  # raises a syntax error with its place
-    # After fetchone, newer versions of DuckDB refuse all other work on the connection.
+    # After fetchone, DuckDB would refuse all other work on the connection.
     [(text,)] = db.execute("select json_serialize_sql(?)", [statement]).fetchall()
     tree = json.loads(text)
     if tree["error"] or len(tree["statements"]) != 1:

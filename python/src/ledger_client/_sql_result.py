@@ -3,13 +3,12 @@
 import importlib
 from collections.abc import Iterator
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy import pyarrow
 
 from ._arrow import narrowed
 from ._to_frames import ToFrames
-
-if TYPE_CHECKING:
-    import pyarrow
 
 
 def load_duckdb() -> Any:
@@ -17,21 +16,21 @@ def load_duckdb() -> Any:
         importlib.import_module("pyarrow")
         duckdb = importlib.import_module("duckdb")
     except ImportError as e:
-        raise ImportError("SQL needs DuckDB and pyarrow: pip install duckdb pyarrow pytz") from e
-    if not hasattr(duckdb.DuckDBPyConnection, "to_arrow_reader"):
-        raise ImportError(f"SQL needs DuckDB 1.5 or later, not {duckdb.__version__}: pip install --upgrade duckdb")
+        raise ImportError("SQL needs DuckDB and pyarrow: pip install duckdb pyarrow") from e
+    if not hasattr(duckdb.DuckDBPyRelation, "materialize"):
+        raise ImportError(f"SQL needs DuckDB 2 or later, not {duckdb.__version__}: pip install --upgrade duckdb")
     return duckdb
 
 
 class SQLResult(ToFrames):
     """The complete result of Client.sql. Iterating yields each row as a dict."""
 
-    def __init__(self, executed: Any) -> None:
+    def __init__(self, columns: list[str], executed: Any) -> None:
         sums = [at for at, column in enumerate(executed.description) if str(column[1]) == "HUGEINT"]
         table = executed.to_arrow_table()
         for at in sums:  # Arrow has them as decimals, which Polars would divide without a fraction
             table = table.set_column(at, table.field(at).name, narrowed(table.column(at)))
-        self.columns = distinct_names(table.column_names)
+        self.columns = columns
         self._table = table.rename_columns(self.columns)
 
     @cached_property
@@ -47,7 +46,7 @@ class SQLResult(ToFrames):
     def __repr__(self) -> str:
         return f"<SQLResult of {len(self)} rows: {', '.join(self.columns)}>"
 
-    def to_arrow(self) -> "pyarrow.Table":
+    def to_arrow(self) -> pyarrow.Table:
         """Returns the rows as a table."""
         return self._table
 

@@ -6,7 +6,7 @@ import sys
 import uuid
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import date, timedelta
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from . import _arrow, _call, _find, _query
 from ._consumer import Consumer
@@ -36,8 +36,9 @@ from ._values import stored_nulls, to_bound
 from ._wire import Code
 from ._writer import Writer
 
-if TYPE_CHECKING:
-    from ._dataset import Dataset
+# These import pyarrow, which is optional.
+lazy from . import _frames, _table, _table_encoder
+lazy from ._dataset import Dataset, open_dataset
 
 
 class Stream:
@@ -59,7 +60,7 @@ class Stream:
         """Returns the current number of partitions of a set, or 0."""
         return len(self._reopen().parts)
 
-    def partition(self, index: int) -> "Stream":
+    def partition(self, index: int) -> Stream:
         """Opens one partition of a set."""
         parts = self._target.parts if index < len(self._target.parts) else self._reopen().parts
         if not 0 <= index < len(parts):
@@ -114,8 +115,6 @@ class Stream:
         with contextlib.ExitStack() as stack:
             try:
                 _arrow.load()
-                from . import _frames, _table, _table_encoder  # which import pyarrow
-
                 frame = stack.enter_context(contextlib.closing(_frames.read_frame(table)))
                 target = self._target
                 if target.parts:
@@ -276,7 +275,7 @@ class Stream:
         amendments: str | None = None,
         decimals: str | None = None,
         partial: bool = False,
-    ) -> "Dataset":
+    ) -> Dataset:
         """Returns a pyarrow Dataset for DuckDB, Polars and pandas. Each scan has the records that exist at its start.
 
         A query that scans it twice, such as a self-join, needs its snapshot(). Times are in microseconds, and
@@ -286,8 +285,6 @@ class Stream:
         With partial, a scan skips dropped and lost records with a warning, and raises no GapError.
         """
         _arrow.load()
-        from ._dataset import open_dataset  # which imports pyarrow
-
         if amendments not in (None, "apply", "ignore"):
             raise ValueError(f'amendments is "apply" or "ignore", got {amendments!r}')
         if decimals not in (None, "duckdb", "pandas"):

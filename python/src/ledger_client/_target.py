@@ -28,7 +28,7 @@ class Target:
     id: bytes
     schema: Schema
     records_max: int  # in one batch, whatever their size
-    parts: tuple["Target", ...] = ()  # of a set
+    parts: tuple[Target, ...] = ()  # of a set
     key: str = ""  # the field that routes the records of a set, by its original name
     versions: tuple[Version, ...] = ()  # if the schema has several
     version: Version | None = None  # None for version 1
@@ -78,13 +78,13 @@ class Target:
             stored |= (self.version or self.versions[0]).defaults
         return {name: Default(value) for name, value in stored.items()}
 
-    def in_version(self, version: Version | None) -> "Target":
+    def in_version(self, version: Version | None) -> Target:
         if not version:
             return self
         parts = tuple(part.in_version(version) for part in self.parts)
         return replace(self, schema=version.schema, version=version, parts=parts)
 
-    def with_schema(self, expected: str | None) -> "Target":
+    def with_schema(self, expected: str | None) -> Target:
         """Returns the target in the version that expected spells out, or in the newest."""
         if expected is None:
             expected = str(self.versions[-1].schema if self.versions else self.schema)

@@ -2,11 +2,11 @@
 
 import re
 from collections.abc import Iterable
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 from typing import Any, SupportsIndex
 
 NANOSECONDS = {"ns": 1, "us": 1000, "ms": 1_000_000}
-_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MICROSECOND = timedelta(microseconds=1)
 PLAUSIBLE = range(946_684_800 * 10**9, 4_102_444_800 * 10**9)  # 2000 to 2099, where no count is a time in two units
 ISO_8601 = re.compile(r"(\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d)?)(?:\.(\d{1,9}))?(Z|[+-]\d\d(?::?\d\d)?)?", re.ASCII)
@@ -49,12 +49,12 @@ class Timestamp(datetime):
     nanosecond: int = 0  # 0 to 999, in addition to microsecond
 
     @classmethod
-    def from_epoch_ns(cls, ns: int) -> "Timestamp":
+    def from_epoch_ns(cls, ns: int) -> Timestamp:
         """Returns the time in UTC that is ns nanoseconds after the start of 1970."""
         return cls._of(_EPOCH + timedelta(microseconds=ns // 1000), ns % 1000)
 
     @classmethod
-    def _of(cls, t: datetime, nanosecond: int) -> "Timestamp":
+    def _of(cls, t: datetime, nanosecond: int) -> Timestamp:
         result = cls(t.year, t.month, t.day, t.hour, t.minute, t.second, t.microsecond, t.tzinfo, fold=t.fold)
         result.nanosecond = nanosecond
         return result
@@ -70,7 +70,7 @@ class Timestamp(datetime):
         text = super().isoformat(sep, "microseconds")
         return f"{text[:26]}{self.nanosecond:03}{text[26:]}"
 
-    def astimezone(self, tz: Any = None) -> "Timestamp":
+    def astimezone(self, tz: Any = None) -> Timestamp:
         return self._of(super().astimezone(tz), self.nanosecond)
 
     def __repr__(self) -> str:
@@ -79,7 +79,7 @@ class Timestamp(datetime):
     def __reduce_ex__(self, protocol: SupportsIndex) -> tuple[Any, ...]:
         return (*super().__reduce_ex__(protocol)[:2], {"nanosecond": self.nanosecond})
 
-    def __add__(self, other: timedelta) -> "Timestamp":
+    def __add__(self, other: timedelta) -> Timestamp:
         if not isinstance(other, timedelta):
             return NotImplemented
         return self._of(super().__add__(other), self.nanosecond)
@@ -144,13 +144,12 @@ def parse_iso(text: str) -> Timestamp:
     """Reads a time with a zone. Unlike datetime.fromisoformat, it keeps the nanoseconds."""
     match = ISO_8601.fullmatch(text)
     is_fraction_of_minute = match and match[2] and match[1].count(":") == 1
-    if not match or is_fraction_of_minute:
+    if not match or is_fraction_of_minute or text[11:13] == "24":  # which only fromisoformat takes for an hour
         raise ValueError(f"{text!r:.80} is not a time such as 2026-10-12T14:30:00.5Z")
     clock, fraction, zone = match.groups("")
     if not zone:
         raise ValueError(f'{text!r} has no time zone; add "Z" for UTC, or an offset such as "-04:00"')
-    digits = zone[1:].replace(":", "").ljust(4, "0")
-    seconds = datetime.fromisoformat(f"{clock}{'-' if zone[0] == '-' else '+'}{digits[:2]}:{digits[2:]}")
+    seconds = datetime.fromisoformat(clock + zone)
     return Timestamp.from_epoch_ns(epoch_ns(seconds) + int(fraction.ljust(9, "0")))
 
 
@@ -179,7 +178,7 @@ def parse_age(value: Any) -> Any:
 
 def parse_bound(value: Any) -> Any:
     """Returns an age, a date or an ISO string as a time, and any other value unchanged. Dates are in UTC."""
-    now = datetime.now(timezone.utc)
+    now = datetime.now(UTC)
     if isinstance(value, timedelta):
         return now.replace(microsecond=now.microsecond // 1000 * 1000) - abs(value)  # every unit has milliseconds
     if isinstance(value, str) and value in _DAYS:

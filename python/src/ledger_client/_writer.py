@@ -89,7 +89,7 @@ class Writer:
         rows: list[list[int]],
         batches: dict[int, list[int]],
         reopen: Callable[[], Target],
-        sent: dict[int, "_Share"],
+        sent: dict[int, _Share],
     ) -> None:
         """Sends each partition its records. sent gets the last attempt of each before that can have an effect."""
 

@@ -9,7 +9,7 @@ import importlib.util
 import json
 import sys
 from collections.abc import Callable, Iterable, Iterator
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from itertools import islice
 from typing import Any
@@ -35,7 +35,7 @@ def partitions(s: Stream) -> list[Stream]:
 
 
 def second(n: int) -> datetime:
-    return datetime(2020, 1, 6, 10, tzinfo=timezone.utc) + timedelta(seconds=n)
+    return datetime(2020, 1, 6, 10, tzinfo=UTC) + timedelta(seconds=n)
 
 
 def pages(s: Stream, size: int) -> Iterator[Record]:
@@ -78,7 +78,7 @@ def append(s: Stream, records: list[Record], raw: bool) -> list[Record]:
 def append_csv(text: str) -> list[Record]:
     records: list[Record] = []
     for row in csv.DictReader(text.splitlines()):
-        ts, sym = datetime.fromisoformat(row.pop("ts").replace("Z", "+00:00")), row.pop("sym")
+        ts, sym = datetime.fromisoformat(row.pop("ts")), row.pop("sym")
         ids = {field: row.pop(field) or None for field in ("uid", "client_order_id") if field in row}
         records.append({"ts": ts, "sym": sym} | ids | {field: Decimal(value) for field, value in row.items()})
     return append(stream(), records, raw=False)
