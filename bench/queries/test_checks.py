@@ -30,7 +30,7 @@ class Checks(unittest.TestCase):
                 b.write_text(f"ts\n{got}\n")
                 self.assertEqual(compare([(a, ()), (b, ())]) == [""], equal)
 
-    @patch("run.isolated", call)  # forking after Polars has started threads would deadlock
+    @patch("run.isolated", call)  # or each comparison would start a process and import Polars
     def test_every_wrong_variant_is_reported(self) -> None:
         for new, warm in [(1, 1), (1, 2), (2, 1), (2, 2)]:
             with self.subTest(new=new, warm=warm), tempfile.TemporaryDirectory() as scratch:

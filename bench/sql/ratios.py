@@ -15,7 +15,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -29,9 +29,9 @@ sys.path.insert(0, str(Path(__file__).parents[2] / "python" / "src"))
 import ledger_client
 
 TOKEN = "bench"
-CLOSE = int(datetime(2026, 10, 12, 20, tzinfo=timezone.utc).timestamp())
+CLOSE = int(datetime(2026, 10, 12, 20, tzinfo=UTC).timestamp())
 DAY = 23_400  # seconds of trading
-SINCE = datetime.fromtimestamp(CLOSE - 300, timezone.utc).isoformat()
+SINCE = datetime.fromtimestamp(CLOSE - 300, UTC).isoformat()
 FIELDS = ["sym:u16", "px:i64:2", "qty:u32", "side:u8", "order_no:u64", "account:u32"]
 RECENT = f"""
     select sym, count(*), sum(abs(move)) from (
