@@ -32,8 +32,9 @@ func build(home string, peers bool) (programs, error) {
 			return p, err
 		}
 		steps = append(steps,
-			[]string{"mvn", "-q", "-B", "-f", "peers/java", "dependency:copy-dependencies",
-				"-DoutputDirectory=" + jars},
+			// Maven would otherwise contact the repositories that Chronicle's POMs name.
+			[]string{"mvn", "-q", "-B", "--ignore-transitive-repositories", "-f", "peers/java",
+				"dependency:copy-dependencies", "-DoutputDirectory=" + jars},
 			append([]string{"javac", "-proc:none", "-cp", p.classPath, "-d", classes}, sources...))
 	}
 	for _, step := range steps {
@@ -50,6 +51,7 @@ var javaFlags = strings.Fields(`
 	-Ddisable.single.threaded.check=true -Dagrona.disable.bounds.checks=true
 	-Djava.net.preferIPv4Stack=true -Dorg.slf4j.simpleLogger.defaultLogLevel=warn
 	-XX:-UsePerfData -XX:+UnlockDiagnosticVMOptions -XX:GuaranteedSafepointInterval=300000
+	--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
 	--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED --add-opens=java.base/java.util.zip=ALL-UNNAMED
 	--add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.lang.reflect=ALL-UNNAMED
 	--add-opens=java.base/java.io=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED

@@ -18,7 +18,7 @@
       <groupId>com.example.ledger</groupId>
       <artifactId>ledger-client</artifactId>
     </dependency>
-    <!-- Every worker has the next three. -->
+    <!-- Every worker has the next three, so Jackson and SLF4J have the versions that Kafka ships. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-api</artifactId>
@@ -54,7 +54,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-assembly-plugin</artifactId>
-        <version>3.7.1</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <phase>package</phase>

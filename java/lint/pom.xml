@@ -30,7 +30,12 @@
     <dependency>
       <groupId>org.quickfixj</groupId>
       <artifactId>quickfixj-core</artifactId>
-      <version>2.3.1</version>
+      <version>3.0.0</version>
+    </dependency>
+    <dependency>
+      <groupId>org.quickfixj</groupId>
+      <artifactId>quickfixj-messages-all</artifactId>
+      <version>3.0.0</version>
     </dependency>
   </dependencies>
 

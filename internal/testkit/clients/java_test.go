@@ -23,8 +23,8 @@ var quickJVM = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-Use
 func requireJDK(t *testing.T) {
 	out, _ := exec.CommandContext(t.Context(), "javac", "-version").CombinedOutput() // the pattern decides
 	m := regexp.MustCompile(`javac (\d+)`).FindSubmatch(out)
-	if m == nil || must(strconv.Atoi(string(m[1]))) < 17 {
-		t.Skip("there is no javac 17")
+	if m == nil || must(strconv.Atoi(string(m[1]))) < 25 {
+		t.Skip("there is no javac 25")
 	}
 }
 

@@ -35,7 +35,7 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- Without a binding, nothing logs. -->
+    <!-- Without a binding, nothing logs. It must match the version of SLF4J that Kafka ships. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
