@@ -176,7 +176,7 @@ public final class Ledger implements AutoCloseable {
     private <T> LedgerStream<T> stream(Target target, Codec<T> codec) {
         List<String> key =
                 List.of(target.name, HexFormat.of().formatHex(target.id), target.schema.text, target.schema.encoding);
-        Appender appender = appenders.computeIfAbsent(key, unused -> new Appender(nodes, target));
+        Appender appender = appenders.computeIfAbsent(key, _ -> new Appender(nodes, target));
         return new LedgerStream<>(nodes, target, codec, appender, producers);
     }
 

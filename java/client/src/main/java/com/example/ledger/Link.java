@@ -2,7 +2,6 @@ package com.example.ledger;
 
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.SocketTimeoutException;
 import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
@@ -12,10 +11,6 @@ import java.nio.channels.ClosedSelectorException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 
 /**
  * A socket that never blocks, because an interrupt would close a blocking channel under its other users. Any thread may
@@ -24,8 +19,6 @@ import java.util.concurrent.Executors;
 class Link extends Transport {
     /** The most bytes in one system call. The JDK copies them through a buffer that it keeps for each thread. */
     static final int CHUNK = 128 << 10;
-
-    private static final Executor SELECTING = Executors.newCachedThreadPool(t -> Waits.daemon("ledger-select", t));
 
     private final SocketChannel channel;
     private final Selector selector;
@@ -91,43 +84,11 @@ class Link extends Transport {
                 key = channel.register(selector, operations);
             }
             key.interestOps(operations);
-        } catch (CancelledKeyException | ClosedSelectorException e) {
+            selector.select(_ -> {}, millis);
+        } catch (CancelledKeyException | ClosedSelectorException _) {
             throw new ClosedChannelException();
-        }
-        if (Waits.isVirtual()) {
-            selectElsewhere(millis);
-        } else {
-            select(millis);
         }
         Waits.checkInterrupt();
-    }
-
-    private void select(long millis) throws IOException {
-        try {
-            selector.select(ready -> {}, millis);
-        } catch (ClosedSelectorException e) {
-            throw new ClosedChannelException();
-        }
-    }
-
-    /** In Java 21, a virtual thread would keep its carrier while it selects. */
-    private void selectElsewhere(long millis) throws IOException {
-        CompletableFuture<Void> selected = CompletableFuture.runAsync(() -> {
-            try {
-                select(millis);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }, SELECTING);
-        try {
-            selected.get();
-        } catch (ExecutionException e) {
-            throw new IOException(e.getCause());
-        } catch (InterruptedException e) {
-            wake();
-            selected.exceptionally(ignored -> null).join(); // only one thread may select
-            Thread.currentThread().interrupt();
-        }
     }
 
     @Override

@@ -79,7 +79,7 @@ final class Opener {
                 return versions.get(i);
             }
         }
-        throw mismatch(String.join("; ", differences(versions.get(versions.size() - 1).schema())));
+        throw mismatch(String.join("; ", differences(versions.getLast().schema())));
     }
 
     /** The order of the fields does not count. */

@@ -58,7 +58,7 @@ final class Target {
     static Target open(Connection c, String name) {
         Json opened = c.value(Json.object("op", "open", "name", name, "id_fields", true, "max_staleness_ns", 0));
         List<Version> versions = versionsOf(opened);
-        return new Target(name, opened, versions, versions.get(versions.size() - 1), -1);
+        return new Target(name, opened, versions, versions.getLast(), -1);
     }
 
     /** Opens the same stream again, to see the partitions that a set has gained. */

@@ -1,9 +1,6 @@
 package com.example.ledger;
 
 import com.example.ledger.LedgerException.Reason;
-import java.lang.invoke.MethodHandle;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
@@ -13,8 +10,6 @@ final class Waits {
     static final long SECOND = 1000 * MILLISECOND;
     /** A span of 73 years, which does not overflow when it is added to a time. */
     static final long FOREVER = Long.MAX_VALUE / 4;
-
-    private static final MethodHandle IS_VIRTUAL = findIsVirtual();
 
     private Waits() {}
 
@@ -52,26 +47,6 @@ final class Waits {
     }
 
     static Thread daemon(String name, Runnable task) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
-    }
-
-    static boolean isVirtual() {
-        try {
-            return (boolean) IS_VIRTUAL.invokeExact(Thread.currentThread());
-        } catch (Throwable e) {
-            throw new AssertionError(e);
-        }
-    }
-
-    /** Java 17 has no virtual threads, and lacks the method. */
-    private static MethodHandle findIsVirtual() {
-        try {
-            MethodType type = MethodType.methodType(boolean.class);
-            return MethodHandles.publicLookup().findVirtual(Thread.class, "isVirtual", type);
-        } catch (ReflectiveOperationException e) {
-            return MethodHandles.dropArguments(MethodHandles.constant(boolean.class, false), 0, Thread.class);
-        }
+        return Thread.ofPlatform().name(name).daemon().unstarted(task);
     }
 }

@@ -208,7 +208,7 @@ class GuestTest {
             assertNull(standby.next());
             Iterator<Tick> records = consumer.iterator();
             assertTrue(records.hasNext());
-            inThreads(1, unused -> consumer.stop());
+            inThreads(1, _ -> consumer.stop());
             assertEquals(0, records.next().n());
             assertFalse(records.hasNext());
             assertEquals(1, stream.position("risk").get().orElseThrow());
@@ -255,7 +255,7 @@ class GuestTest {
             assertNotNull(stream.scan(Scan.all().limit(1)).next());
         }
         StreamReader<Tick> successor = stream.scan(Scan.all());
-        inThreads(1, unused -> ended.close());
+        inThreads(1, _ -> ended.close());
         assertEquals(ticks(0, 3), all(successor));
         assertEquals(before, sockets.get());
     }
@@ -292,7 +292,7 @@ class GuestTest {
         inThreads(8, thread -> {
             Batch batch = stream.encode(ticks(0, 10_000), stream.newBatch());
             try (Producer<Tick> producer = stream.producer("gateway" + thread, new ProducerOptions())) {
-                IntStream.range(0, 10).forEach(unused -> producer.send(batch));
+                IntStream.range(0, 10).forEach(_ -> producer.send(batch));
             }
         });
         assertEquals(80, stream.find("n", List.of(9_999)).size());

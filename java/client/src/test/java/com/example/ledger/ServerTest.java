@@ -684,9 +684,7 @@ class ServerTest {
     /** More readers wait than there are carriers, so the append runs only if none of them holds one. */
     @Test
     void virtualThreads() throws Exception {
-        assumeTrue(Runtime.version().feature() >= 21, "Java 21 brings virtual threads");
-        ExecutorService threads =
-                (ExecutorService) Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+        ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         LedgerStream<Tick> s = stream("virtual", 0);
         int readers = Math.min(200, 2 * Runtime.getRuntime().availableProcessors());
         List<Future<Integer>> sizes = new ArrayList<>();

@@ -58,7 +58,7 @@ final class Failures {
 
     static void pause() {
         try {
-            Thread.sleep(PAUSE.toMillis());
+            Thread.sleep(PAUSE);
         } catch (InterruptedException e) {
             throw interrupted(e);
         }

@@ -140,11 +140,11 @@ public final class LedgerSourceTask extends SourceTask {
 
     /** Gathers from each tail in turn, and waits only if none has records. */
     private List<SourceRecord> read() {
+        List<SourceRecord> messages = new ArrayList<>();
         if (tails.isEmpty()) {
             Failures.pause();
-            return List.of();
+            return messages;
         }
-        List<SourceRecord> messages = new ArrayList<>();
         for (int asked = 0; asked < tails.size() && messages.size() < Tail.MESSAGES_MAX; asked++) {
             messages.addAll(nextTail().poll(Duration.ZERO));
         }

@@ -105,24 +105,20 @@ final class Messages {
     }
 
     private Map<?, ?> membersOf(Object message) {
-        if (message instanceof Map<?, ?> map) {
-            return map;
-        }
-        if (message instanceof Struct struct) {
-            Map<String, Object> members = new HashMap<>();
-            struct.schema().fields().forEach(f -> members.put(f.name(), struct.getWithoutDefault(f.name())));
-            return members;
-        }
-        if (message instanceof byte[] text) {
-            return JsonText.parse(text);
-        }
-        if (message instanceof String text) {
-            return JsonText.parse(text);
-        }
-        if (message == null) {
-            throw new IllegalArgumentException("the message is a tombstone: drop those with the transform Filter");
-        }
-        throw new IllegalArgumentException("the message has no fields: it is a " + message.getClass().getSimpleName());
+        return switch (message) {
+            case Map<?, ?> map -> map;
+            case Struct struct -> {
+                Map<String, Object> members = new HashMap<>();
+                struct.schema().fields().forEach(f -> members.put(f.name(), struct.getWithoutDefault(f.name())));
+                yield members;
+            }
+            case byte[] text -> JsonText.parse(text);
+            case String text -> JsonText.parse(text);
+            case null -> throw new IllegalArgumentException(
+                    "the message is a tombstone: drop those with the transform Filter");
+            default -> throw new IllegalArgumentException(
+                    "the message has no fields: it is a " + message.getClass().getSimpleName());
+        };
     }
 
     /** Debezium sends a NUMERIC column without a fixed scale as a struct. */

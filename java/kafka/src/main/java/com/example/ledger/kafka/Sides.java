@@ -49,21 +49,13 @@ record Sides(Field side, Field quantity) {
 
     /** Returns null unless a value is negative. A binary number keeps its type, which says how exact it is. */
     private static Object negated(Object value) {
-        if (value instanceof JsonText.Fraction fraction) {
-            return negated(fraction.number());
-        }
-        if (value instanceof String text) {
-            return text.matches("-[0.]*+[1-9].*") ? text.substring(1) : null;
-        }
-        if (!(value instanceof Number number && number.doubleValue() < 0)) {
-            return null;
-        }
-        if (number instanceof Float) {
-            return -number.floatValue();
-        }
-        if (number instanceof Double) {
-            return -number.doubleValue();
-        }
-        return new BigDecimal(number.toString()).negate();
+        return switch (value) {
+            case JsonText.Fraction fraction -> negated(fraction.number());
+            case String text when text.matches("-[0.]*+[1-9].*") -> text.substring(1);
+            case Float number when number < 0 -> Float.valueOf(-number);
+            case Double number when number < 0 -> Double.valueOf(-number);
+            case Number number when number.doubleValue() < 0 -> new BigDecimal(number.toString()).negate();
+            case null, default -> null;
+        };
     }
 }

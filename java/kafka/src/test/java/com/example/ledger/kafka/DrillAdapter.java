@@ -37,7 +37,7 @@ public final class DrillAdapter {
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
             List<String> words = List.of(line.split("\t", -1));
-            DrillAdapter connector = connectors.computeIfAbsent(words.get(1), unused -> new DrillAdapter());
+            DrillAdapter connector = connectors.computeIfAbsent(words.get(1), _ -> new DrillAdapter());
             try {
                 System.out.println("ok\t" + connector.run(words.get(0), words.subList(2, words.size())));
             } catch (RuntimeException e) {

@@ -22,7 +22,7 @@ class SettingsTest extends WithSink {
     }
 
     private String sink(String... more) {
-        return problems(new LedgerSinkConnector(unused -> kafka), settings(more));
+        return problems(new LedgerSinkConnector(_ -> kafka), settings(more));
     }
 
     private String source(String stream, String... more) {
@@ -72,7 +72,7 @@ class SettingsTest extends WithSink {
     @Test
     void workerWithoutOverrides() throws Exception {
         create("");
-        Connector connector = new LedgerSinkConnector(unused -> kafka);
+        Connector connector = new LedgerSinkConnector(_ -> kafka);
         for (Map<String, String> settings : List.of(settings(), settings("ledger.delivery=at-least-once"))) {
             settings.remove(SinkSettings.ISOLATION);
             settings.put(SinkSettings.WORKER_ISOLATION, "read_committed");

@@ -33,7 +33,7 @@ final class SimulatedKafka implements Topics {
     private final Map<String, String> ids = new HashMap<>();
 
     Log log(TopicPartition partition) {
-        return logs.computeIfAbsent(partition, unused -> new Log());
+        return logs.computeIfAbsent(partition, _ -> new Log());
     }
 
     void recreate(String topic) {
@@ -52,7 +52,7 @@ final class SimulatedKafka implements Topics {
 
     @Override
     public String id(String topic) {
-        return ids.computeIfAbsent(topic, unused -> UUID.randomUUID().toString());
+        return ids.computeIfAbsent(topic, _ -> UUID.randomUUID().toString());
     }
 
     @Override

@@ -30,7 +30,7 @@ class SinkFaultsTest extends WithSink {
         }
         List<SinkWorker> workers = new ArrayList<>(List.of(worker()));
         for (int step = 0; step < 100; step++) {
-            SinkWorker newest = workers.get(workers.size() - 1);
+            SinkWorker newest = workers.getLast();
             SinkWorker any = workers.get(random.nextInt(workers.size()));
             switch (random.nextInt(12)) {
                 case 0 -> workers.add(worker());

@@ -33,7 +33,7 @@ final class SinkWorker implements AutoCloseable {
             List<TopicPartition> partitions) {
         this.kafka = kafka;
         task = new SinkSettings(settings).exactlyOnce
-                ? new ExactlyOnceSinkTask(unused -> kafka)
+                ? new ExactlyOnceSinkTask(_ -> kafka)
                 : new AtLeastOnceSinkTask();
         InvocationHandler context = (proxy, method, args) -> {
             if (method.getName().equals("pluginMetrics")) {
