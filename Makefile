@@ -213,7 +213,7 @@ install-ledgerctl: build ## install only ledgerctl, which needs no C compiler
 	umask 022 && mkdir -p '$(INSTALL_DIR)/bin'
 	install -m 755 "bin/ledgerctl$$($(GO) env GOEXE)" '$(INSTALL_DIR)/bin/'
 
-libledger: ## the library for C, C++ and Rust, in bin/libledger; needs Linux with glibc, and a C compiler
+libledger: ## the library for C, C++ and Rust, in bin/libledger; needs Linux with glibc, and GCC 16
 	$(MAKE) -C libledger
 
 # Scripts find the jars and the archive by patterns, so those of another version must go.
@@ -483,7 +483,7 @@ bench-clients: jar ## the Java client against Go's; ARGS=-help lists the flags
 	cd bench && CGO_ENABLED=0 $(GO) run ./clients -jar $$(ls ../java/client/target/ledger-client-*[0-9].jar) $(ARGS)
 
 bench-libledger: libledger ## appends and a following reader in C against package stream; ARGS=-help lists the flags
-	$(CC) -O2 -Wall -Wextra -Werror -pthread -o bin/libledger/load bench/libledger/c/load.c -Ibin/libledger/include \
+	$(CC) -std=c23 -O2 -Wall -Wextra -Werror -pthread -o bin/libledger/load bench/libledger/c/load.c -Ibin/libledger/include \
 		-Lbin/libledger/lib -lledger -Wl,-rpath,$(CURDIR)/bin/libledger/lib
 	cd bench && CGO_ENABLED=0 $(GO) run ./libledger -c ../bin/libledger/load $(ARGS)
 
