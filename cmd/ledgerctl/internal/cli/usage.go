@@ -64,6 +64,9 @@ func labelDefaults(flags *pflag.FlagSet) *pflag.FlagSet {
 	labelled.SortFlags = flags.SortFlags
 	flags.VisitAll(func(f *pflag.Flag) {
 		shown := *f
+		if f.Value.Type() == "bool" { // this hides the method for which pflag prints [=true|false] after every switch
+			shown.Value = struct{ pflag.Value }{f.Value}
+		}
 		at := strings.LastIndex(f.Usage, " (")
 		if at >= 0 && strings.HasSuffix(f.Usage, ")") && !strings.HasPrefix(f.Usage[at:], " (default") {
 			label := " (default: "
