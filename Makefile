@@ -52,7 +52,7 @@ TURN ?= $(shell git rev-list --count HEAD)
 LINT_VERSION = 2.16.0
 GOLANGCI_LINT ?= $(CURDIR)/bin/lint-$(LINT_VERSION)/golangci-lint
 # What builds the archives. The default is compiled on first use, which takes minutes.
-GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.20.7
+GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.16.0
 DIST_CONFIG ?= .goreleaser.yaml
 DIST_SKIP ?= publish
 # goreleaser has no flag that selects the platform of a release, so this edits its settings.
@@ -88,7 +88,7 @@ CONCURRENT = . ./arrow ./client/... ./cluster/... ./control ./dictionary ./evide
 	./internal/text/records ./internal/engine/unique ./internal/base/wait ./partition ./query ./replay \
 	./internal/base/logqueue ./report ./segment ./server/... ./store/... ./stream/... ./tier ./tier/bucket \
 	./internal/export/... ./verify ./libledger/internal/abi
-# Under the race detector, all of them would take too long for .ci/run. It leaves these to .ci/full.
+# Under the race detector, all of them take a quarter of an hour. race-concurrent leaves these to race-others.
 RACED_LATER = ./arrow ./evidence ./importer/... ./internal/export/... ./query ./replay ./report ./server/... \
 	./store/internal/... ./tier/... ./verify
 RACED_FIRST = $(filter-out $(shell $(GO) list $(RACED_LATER)),$(shell $(GO) list $(CONCURRENT)))

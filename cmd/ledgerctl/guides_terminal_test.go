@@ -103,7 +103,7 @@ func (term *terminal) requireProgram(s step) {
 	}
 	probe := "command -v " + program[1]
 	if program[1] == "python3" || program[1] == "ledger-sql" {
-		probe = "python3 -c 'import sys, duckdb, pandas, pyarrow, pytz; assert sys.version_info >= (3, 10)'"
+		probe = "python3 -c 'import sys, duckdb, pandas, pyarrow; assert sys.version_info >= (3, 15)'"
 	}
 	if term.shell(probe).Run() != nil {
 		term.t.Skipf("from line %d on, because this fails: %s", s.line, probe)

@@ -44,10 +44,10 @@ func external(t *testing.T) []string {
 
 // python returns the command that runs a script of python/conformance.
 func python(t *testing.T, script string) []string {
-	const locate = "import sys; assert sys.version_info >= (3, 10); print(sys.executable)"
+	const locate = "import sys; assert sys.version_info >= (3, 15); print(sys.executable)"
 	out, err := exec.CommandContext(t.Context(), cmp.Or(os.Getenv("PYTHON"), "python3"), "-c", locate).Output()
 	if err != nil {
-		t.Skipf("there is no Python 3.10: %v", err)
+		t.Skipf("there is no Python 3.15: %v", err)
 	}
 	// Each scenario starts an interpreter, so they share the compiled modules.
 	return []string{"env", "-u", "PYTHONDONTWRITEBYTECODE", "PYTHONPATH=" + filepath.Join(root, "python/src"),

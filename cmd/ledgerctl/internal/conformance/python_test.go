@@ -64,10 +64,10 @@ var findPython = sync.OnceValues(func() (string, error) {
 		return "", errors.New("tier: make test-all runs Python")
 	}
 	name := cmp.Or(os.Getenv("PYTHON"), "python3")
-	const check = "import sys; print(sys.executable); sys.exit(sys.version_info < (3, 10))"
+	const check = "import sys; print(sys.executable); sys.exit(sys.version_info < (3, 15))"
 	out, err := exec.CommandContext(context.Background(), name, "-c", check).Output()
 	if err != nil {
-		return "", fmt.Errorf("%s is missing or older than 3.10: %w", name, err)
+		return "", fmt.Errorf("%s is missing or older than 3.15: %w", name, err)
 	}
 	return strings.TrimSpace(string(out)), nil
 })
