@@ -64,7 +64,7 @@ func TestPanicInAScanEndsItsRequest(t *testing.T) {
 	f.fill(0, 10)
 	func() {
 		defer func() { _ = recover() }()
-		for range f.Scan(f.ctx, store.ScanRequest{Follow: true}) {
+		for _, _ = range f.Scan(f.ctx, store.ScanRequest{Follow: true}) {
 			panic("a fault of the caller")
 		}
 	}()

@@ -78,7 +78,7 @@ func countRecords(dir string) (n uint64) {
 	defer reader.Close()
 	snap := must(reader.Snapshot())
 	defer snap.Close()
-	for p := range snap.Parts(0, snap.End()) {
+	for p, _ := range snap.Parts(0, snap.End()) {
 		n += uint64(p.Len())
 	}
 	return n

@@ -78,7 +78,7 @@ func (l *Log) bucketResponds(ctx context.Context) bool {
 		return false
 	}
 	defer snap.Close()
-	for range snap.Parts(0, snap.End()) { //nolint:revive // it reads the list, and its errors are the caller's to find
+	for _, _ = range snap.Parts(0, snap.End()) { // it reads the list, and its errors are the caller's to find
 	}
 	snap.BucketFirst()
 	return ctx.Err() == nil

@@ -82,7 +82,7 @@ func areAllAfter(ctx context.Context, snapshots []*stream.Snapshot, ts int64) bo
 			}
 		}
 	}
-	for range From(snapshots...).Where(Lt("ts", ts)).Limit(1).Rows(ctx, "ts") {
+	for _, _ = range From(snapshots...).Where(Lt("ts", ts)).Limit(1).Rows(ctx, "ts") { // an error is no ground for a doubt
 		return false
 	}
 	return slices.ContainsFunc(snapshots, func(v *stream.Snapshot) bool { return v.End() > v.Oldest() })

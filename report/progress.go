@@ -19,7 +19,7 @@ func (x *execution) watchProgress() {
 	from, to := x.bounds()
 	var parts, records int64
 	for i, snap := range x.view.Snapshots {
-		for p := range snap.Outline(max(from, x.view.Start(i)), to) {
+		for p, _ := range snap.Outline(max(from, x.view.Start(i)), to) { // the query reports an error
 			parts, records = parts+1, records+int64(p.Len())
 		}
 	}

@@ -176,7 +176,7 @@ func TestProgress(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer x.release()
-	for part := range x.view.Snapshots[0].Parts(0, 1) {
+	for part, _ := range x.view.Snapshots[0].Parts(0, 1) {
 		part.Skip()
 	}
 	if x.watchProgress(); <-seen != [2]int64{35_000, 70_000} {

@@ -23,7 +23,7 @@ func TestRefusalsCountByReason(t *testing.T) {
 		wantError(t, "an append", err, stream.ErrSeqMismatch)
 		b, err := s.dial("reader").Store().Open(ctx, "b", store.OpenOptions{})
 		check(t, err)
-		for range b.Scan(ctx, store.ScanRequest{Follow: true}) {
+		for _, _ = range b.Scan(ctx, store.ScanRequest{Follow: true}) {
 			break // a client that has had enough is not refused
 		}
 

@@ -61,7 +61,7 @@ func TestLookupsPassWaitingScans(t *testing.T) {
 		defer stop()
 		for _, where := range conditions {
 			analysts.Go(func() {
-				for range orders.Scan(analysis, store.ScanRequest{Where: where}) {
+				for _, _ = range orders.Scan(analysis, store.ScanRequest{Where: where}) {
 					break
 				}
 			})

@@ -98,11 +98,11 @@ func TestStaleAfterClose(t *testing.T) {
 		s := sealedAndActive(t, t.TempDir(), layout)
 		snap := must[*Snapshot](t)(s.Snapshot())
 		succeed(t, s.Close()) // a snapshot outlives its stream
-		for p := range snap.Parts(0, snap.End()) {
+		for p, _ := range snap.Parts(0, snap.End()) {
 			defer keepSegment(t, must[segment.Segment](t)(p.Acquire()))()
 			p.Release()
 		}
-		for b := range snap.Range(0, 1) {
+		for b, _ := range snap.Range(0, 1) {
 			wantStale := keepSegment(t, b.Segment())
 			succeed(t, snap.Close())
 			wantStale()

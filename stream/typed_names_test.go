@@ -89,7 +89,7 @@ func TestBindRefusesSwappedFields(t *testing.T) {
 	var errs [3]error
 	_, errs[0] = stream.Bind[qtyPx](s)
 	_, errs[1] = stream.RecordOf[qtyPx](sch, record)
-	for b := range s.Tail(t.Context(), 0) {
+	for b, _ := range s.Tail(t.Context(), 0) {
 		_, errs[2] = stream.Records[qtyPx](nil, b)
 		break
 	}

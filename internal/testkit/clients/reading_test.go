@@ -45,7 +45,7 @@ func cursors(s *suite) {
 	s.check(json.Unmarshal([]byte(text), &cursor))
 	st.withStream("orders", func(ctx context.Context, stored *store.Stream) error {
 		var want store.Cursor
-		for step := range stored.Scan(ctx, store.ScanRequest{}) {
+		for step, _ := range stored.Scan(ctx, store.ScanRequest{}) {
 			want = step.Cursor
 		}
 		if len(cursor) != 1 || cursor[0] != want[0] {

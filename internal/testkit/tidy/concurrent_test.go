@@ -11,8 +11,8 @@ import (
 	"example.com/ledger/internal/testkit/longtest"
 )
 
-// TestConcurrentLibrariesAreListed: .ci/run uses the race detector only on the Makefile's CONCURRENT, so a library
-// must be there if its code or a test starts a goroutine. Programs and test helpers are left to .ci/full.
+// TestConcurrentLibrariesAreListed: .ci/full uses the race detector only on the Makefile's CONCURRENT, programs and
+// test helpers. So a library must be in that list if its code or a test starts a goroutine.
 func TestConcurrentLibrariesAreListed(t *testing.T) {
 	longtest.Slow(t)
 	list := regexp.MustCompile(`(?m)^CONCURRENT = (.*)`).FindStringSubmatch(readScript(t, "Makefile"))

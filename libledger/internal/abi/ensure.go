@@ -170,7 +170,7 @@ func checkSides(s *store.Stream, fields string) error {
 // refuseNumbers fails if a field without strings has a value other than 0, which would later be taken for a code.
 func refuseNumbers(ctx context.Context, s *store.Stream, field string) error {
 	r := store.ScanRequest{Where: field + " != 0", Limit: 1, OnNote: func(string) {}}
-	for step := range s.Scan(ctx, r) { // an error proves nothing
+	for step, _ := range s.Scan(ctx, r) { // an error proves nothing
 		if step.Len() == 0 {
 			continue
 		}

@@ -92,7 +92,7 @@ func TestConsumerFreesNameWhenLoopEnds(t *testing.T) {
 		}
 		func() {
 			defer func() { _ = recover() }()
-			for range s.Consume(s.ctx, "c", store.ConsumeOptions{}) {
+			for _, _ = range s.Consume(s.ctx, "c", store.ConsumeOptions{}) {
 				panic("in the body")
 			}
 		}()
@@ -101,7 +101,7 @@ func TestConsumerFreesNameWhenLoopEnds(t *testing.T) {
 		}
 		for i := 0; i < 100; i += longtest.Short(5, 1) { // some end while a request for the name is under way
 			ctx, cancel := context.WithTimeout(s.ctx, time.Duration(i)*20*time.Microsecond)
-			for range s.Consume(ctx, "c", store.ConsumeOptions{}) {
+			for _, _ = range s.Consume(ctx, "c", store.ConsumeOptions{}) {
 				break
 			}
 			cancel()

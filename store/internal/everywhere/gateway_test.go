@@ -231,7 +231,7 @@ func TestResumeInAConsumedQueue(t *testing.T) {
 		defer consumer.Wait()
 		defer cancel()
 		consumer.Go(func() {
-			for some := range orders.Consume(ctx, "engine", store.ConsumeOptions{}) {
+			for some, _ := range orders.Consume(ctx, "engine", store.ConsumeOptions{}) {
 				for _, order := range some {
 					consumed.Store(order.Batch)
 				}

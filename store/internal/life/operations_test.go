@@ -63,7 +63,7 @@ func (l *life) stopped(f func()) {
 		return
 	}
 	standby := l.newProgram()
-	for range standby.orders.Scan(l.ctx, store.ScanRequest{}) { // compare checks the results
+	for _, _ = range standby.orders.Scan(l.ctx, store.ScanRequest{}) { // compare checks the results
 	}
 	l.check(l.gateway.db.Close())
 	f()
