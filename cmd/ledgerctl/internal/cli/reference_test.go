@@ -85,7 +85,7 @@ func visibleCommands(cmd *cobra.Command) []*cobra.Command {
 func helpOfFlag(f *pflag.Flag) string {
 	alone := pflag.NewFlagSet("", pflag.ContinueOnError)
 	alone.AddFlag(f)
-	return alone.FlagUsages()
+	return labelDefaults(alone).FlagUsages()
 }
 
 // sharedFlags returns the flags that at least sharedMin commands have. Of two with one name, it takes the commoner.

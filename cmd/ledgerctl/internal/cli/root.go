@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"example.com/ledger"
 	"example.com/ledger/internal/base/wording"
@@ -188,24 +189,16 @@ A result that is incomplete exits with 5, unless --partial is given.`,
 	return root
 }
 
-// flagError says of a number that can't be read what is wanted.
+// flagError names a number that is too large, which pflag would call no integer.
 func flagError(err error) error {
-	var number *strconv.NumError
-	if !errors.As(err, &number) {
+	invalid, ok := errors.AsType[*pflag.InvalidValueError](err)
+	if !ok || !slices.Contains([]string{"int", "int64", "uint", "uint64"}, invalid.GetFlag().Value.Type()) {
 		return err
 	}
-	want := "want a whole number"
-	switch {
-	case number.Func == "ParseBool":
-		want = "want true or false"
-	case errors.Is(number.Err, strconv.ErrRange):
-		want = "it is too large"
-	case number.Func == "ParseFloat":
-		want = "want a number"
-	case number.Func == "ParseUint":
-		want += " from 0"
+	if _, parsed := strconv.ParseUint(invalid.GetValue(), 10, 63); !errors.Is(parsed, strconv.ErrRange) {
+		return err
 	}
-	return errors.New(wording.Replace(err, number.Error(), want))
+	return errors.New(wording.Replace(err, invalid.Unwrap().Error(), "it is too large"))
 }
 
 // verb makes a command of its parts: RunE is wrapped so that errors before it
