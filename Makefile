@@ -76,6 +76,8 @@ ALL = $(or $(PKG),./...)
 # All but bin, where the tools have sources of their own.
 SOURCES = $(filter-out bin/,$(wildcard *.go */))
 CORE = $(shell GO=$(GO) .ci/core-packages)
+# Their full tier would take too long for .ci/run, and mostly adds seeds and cases to the short one.
+TESTED_LATER = ./query ./importer ./stream ./cmd/ledgerctl/internal/conformance ./cmd/ledgerctl/internal/compat
 # The code outside the core that decodes lengths, for which the word size also matters.
 ENCODINGS = ./internal/remote/protocol ./replay ./internal/base/digits ./internal/text/units ./internal/remote/framing \
 	./internal/remote/wirecall ./cluster/internal/command ./cluster/internal/raftlog ./cluster/internal/transport
@@ -104,7 +106,7 @@ REMOVE_OTHER_JARS = for file in java/*/target/ledger-*; do \
 PLATFORMS = darwin/arm64 windows/amd64 linux/386
 
 ##@ Every day
-.PHONY: build install demo check test test-all test-rest vet lint clean
+.PHONY: build install demo check test test-all test-rest test-later vet lint clean
 
 build: ## bin/ledgerctl
 	$(BUILD) -o bin/ ./cmd/ledgerctl
@@ -155,8 +157,12 @@ test: ## the short tier of tests; PKG=./stream RUN=TestName for a part
 test-all: ## the full tier, with temporary files in memory if there is room; TMPDIR=dir chooses the place
 	$(FAST) $(TIER) $(PQARROW) -timeout 20m $(ALL)
 
-test-rest: ## test-all for the packages in which it runs more than test does
-	$(FAST) $(TIER) $(PQARROW) -timeout 20m $(or $(PKG),$(shell GO=$(GO) .ci/tiered-packages))
+test-rest: ## test-all for the packages in which it runs more than test does, but for those of test-later
+	$(FAST) $(TIER) $(PQARROW) -timeout 20m \
+		$(or $(PKG),$(filter-out $(shell $(GO) list $(TESTED_LATER)),$(shell GO=$(GO) .ci/tiered-packages)))
+
+test-later: ## test-all for the slowest of those packages
+	$(FAST) $(TIER) $(PQARROW) -timeout 20m $(or $(PKG),$(TESTED_LATER))
 
 vet: ## vet and gofmt
 	$(GO) vet $(PQARROW) ./...
