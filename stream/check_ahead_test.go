@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strings"
 	"testing"
 
 	"example.com/ledger/internal/base/parallel"
@@ -37,10 +36,8 @@ func longStream(t *testing.T) (*Stream, *Snapshot) {
 	return s, snap
 }
 
-func isCheckingAhead() bool {
-	stacks := make([]byte, 1<<20)
-	return strings.Contains(string(stacks[:runtime.Stack(stacks, true)]), "parallel.StartAhead")
-}
+// isCheckingAhead reports whether a checker holds the files of the only snapshot. It does until its helper has ended.
+func isCheckingAhead(s *Stream) bool { return s.versions.snapshots() > 1 }
 
 func readTimes(t *testing.T, b Batch, err error) {
 	noError(t, err)
@@ -48,7 +45,7 @@ func readTimes(t *testing.T, b Batch, err error) {
 }
 
 func TestRangeChecksAheadOnlyWhatItReads(t *testing.T) {
-	_, snap := longStream(t)
+	s, snap := longStream(t)
 	must[[]byte](t)(snap.Get(nil, 0)) // all columns of the first file are checked, but not by the loop
 	const last = 3
 	for b, err := range snap.Range(0, snap.End()) {
@@ -60,21 +57,22 @@ func TestRangeChecksAheadOnlyWhatItReads(t *testing.T) {
 			break
 		}
 	}
-	poll.Until(t, "the helper has ended", func() bool { return !isCheckingAhead() })
+	if isCheckingAhead(s) {
+		t.Error("the helper outlives the loop")
+	}
 	if checked := snap.v.files[last+checkWindow].Touched(); len(checked) > 0 {
 		t.Errorf("a file beyond the window has the checked fields %v", checked)
 	}
 }
 
 func TestRangeOverCheckedFilesStartsNoHelper(t *testing.T) {
-	_, snap := longStream(t)
+	s, snap := longStream(t)
 	for _, isFirstLoop := range []bool{true, false} {
 		for b, err := range snap.Range(0, snap.End()) {
-			if readTimes(t, b, err); b.First() == checkRecordsMin && isCheckingAhead() != isFirstLoop {
+			if readTimes(t, b, err); b.First() == checkRecordsMin && isCheckingAhead(s) != isFirstLoop {
 				t.Errorf("the first loop: %v; it has a helper: %v", isFirstLoop, !isFirstLoop)
 			}
 		}
-		poll.Until(t, "the helper has ended", func() bool { return !isCheckingAhead() })
 	}
 }
 
