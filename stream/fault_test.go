@@ -70,6 +70,11 @@ func quiet(t testing.TB, s *Stream) {
 	t.Helper()
 	settle(t, s)
 	s.awaitIdle()
+	poll.Until(t, "no sync is due, which a later append would share", func() bool {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return s.fail != nil || s.closed || !s.group.asked && !s.group.running
+	})
 }
 
 // failFirst fails the first operation that pick picks.
