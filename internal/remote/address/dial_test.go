@@ -32,7 +32,7 @@ func atAnyPort(t *testing.T) client.Options {
 		if err := errors.Join(s.Shutdown(context.Background()), registry.Close()); err != nil {
 			t.Error(err)
 		}
-		_ = <-served
+		<-served //nolint:errcheck // only the end of the call matters
 	})
 	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, l.Addr().String())
