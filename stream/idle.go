@@ -1,5 +1,7 @@
 package stream
 
+import "slices"
+
 // awaitIdle returns when the background work that earlier calls started has ended: sealing, preparing WAL files,
 // unlinking retired files and delivering events. Tests call it before they count syncs, files or allocations. It does
 // not wait for work that a timer starts, nor for compaction, uploads or signing. An event hook must not call it.
@@ -7,6 +9,10 @@ package stream
 // The order of the steps matters: a seal can retire files, and every step can emit an event.
 func (s *Stream) awaitIdle() {
 	s.mu.Lock()
+	sealedAfterSync := func(m *memtable) bool { return m.whole > s.durable } // the append has asked for that sync
+	for s.usable() == nil && slices.ContainsFunc(s.live, sealedAfterSync) {
+		s.idle.Wait()
+	}
 	for s.sealer.busy || s.preparingJournalsLocked() {
 		s.room.Wait()
 	}
