@@ -61,7 +61,7 @@ func serve(t *testing.T) (string, *store.Store) {
 	t.Cleanup(func() {
 		check(t, db.Close())
 		_ = s.Shutdown(t.Context()) // which has ended, so connections are closed at once
-		<-served //nolint:errcheck // only the end of the call matters
+		<-served                    //nolint:errcheck // only the end of the call matters
 		check(t, registry.Close())
 	})
 	return l.Addr().String(), db

@@ -137,7 +137,7 @@ func (s *site) stop(n *node) {
 	cancel()
 	_ = n.server.Shutdown(ended) // it returns the context's error
 	_ = n.listener.Close()       // in case Serve had not begun
-	<-n.served //nolint:errcheck // only the end of the call matters
+	<-n.served                   //nolint:errcheck // only the end of the call matters
 	n.server = nil
 	err := n.registry.Close()
 	if n.member != nil {

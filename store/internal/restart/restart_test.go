@@ -261,7 +261,7 @@ func TestFirstReadWaitsForReceivedAppends(t *testing.T) {
 	life, kill := context.WithCancel(ctx)
 	outcome := stall.stallFourth(life, killed, store.Config{})
 	kill()
-	<-outcome //nolint:errcheck // only the end of the call matters
+	<-outcome          //nolint:errcheck // only the end of the call matters
 	_ = killed.Close() // of a dead client
 	time.AfterFunc(50*time.Millisecond, stall.resume)
 	if n := len(scan(t, orders, 0)); n != 4 {
