@@ -183,6 +183,17 @@ class FramesTest(ServerTest):
             stream.append_table(db.sql("select 1 as ts, 255 as n"))
         self.assertEqual([r["n"] for r in stream.read()], [255])
 
+    def test_times_compare_with_those_of_pandas(self) -> None:
+        s = self.create("n:i64")
+        s.append([(NOW + 1, 1)])
+        (record,) = s.read()
+        time, cell = record["ts"], s.read().to_pandas()["ts"][0]
+        for same in (cell, cell.tz_convert("America/New_York"), s.read().to_arrow()["ts"][0].as_py()):
+            self.assertEqual((time == same, time != same, time <= same, time < same), (True, False, True, False))
+            later = same + pandas.Timedelta(1, "ns")
+            self.assertEqual((time == later, time < later, time >= later), (False, True, False))
+        self.assertNotEqual(time, pandas.NaT)
+
     def test_iso_strings(self) -> None:
         stream = self.create("v_ts:i64")
         good = {

@@ -92,12 +92,18 @@ class Timestamp(datetime):
     def __hash__(self) -> int:
         return super().__hash__()
 
+    def _has_microsecond_of(self, other: object) -> bool:
+        # Across zones, datetime copies an operand through its class, with arguments that pandas.Timestamp misreads.
+        if isinstance(other, datetime) and type(other) not in (datetime, Timestamp):
+            other = datetime.combine(datetime.date(other), datetime.timetz(other))
+        return super().__eq__(other)
+
     def _tie(self, other: object) -> int:
         """Orders two times within the same microsecond. Otherwise it returns 0."""
-        return self.nanosecond - getattr(other, "nanosecond", 0) if super().__eq__(other) is True else 0
+        return self.nanosecond - getattr(other, "nanosecond", 0) if self._has_microsecond_of(other) is True else 0
 
     def __eq__(self, other: object) -> bool:
-        return False if self._tie(other) else super().__eq__(other)
+        return False if self._tie(other) else self._has_microsecond_of(other)
 
     def __ne__(self, other: object) -> bool:
         return not self == other
