@@ -24,7 +24,7 @@ func (p *parser) checkCodes(a, b *expr, pos int) error {
 	first := ""
 	for _, name := range b.choices(a.choices(nil)) {
 		f, _ := p.scope.field(name, pos) // the parser has found it
-		if d, listed := f.texts.(Dictionary); !f.hasTexts() || listed && d.Len(f.name) == 0 {
+		if !f.hasStoredTexts() {
 			continue
 		}
 		if first != "" && name != first {

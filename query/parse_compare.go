@@ -146,7 +146,7 @@ func (c *comparand) isTruth(f scopedField, t syntax.Token) bool {
 		return false
 	}
 	isInteger := f.name != "" && f.id >= 0 && f.scale == 0 && f.unit == 0 && !f.kind.IsID()
-	return isInteger && !f.hasTexts() && !c.isName(t)
+	return isInteger && !f.hasStoredTexts() && !c.isName(t)
 }
 
 // computed reads a right side that is more than a literal.

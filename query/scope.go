@@ -83,6 +83,12 @@ func (s Scope) field(name string, pos int) (scopedField, error) {
 
 func (f scopedField) hasTexts() bool { return f.texts != nil && f.texts.Has(f.name) }
 
+// hasStoredTexts is hasTexts without the fields that may only get strings later. Some Texts allow that for every field.
+func (f scopedField) hasStoredTexts() bool {
+	d, isListed := f.texts.(Dictionary)
+	return f.hasTexts() && (!isListed || d.Len(f.name) > 0)
+}
+
 // A translation maps one field's codes to another's. Codes beyond its end have no string in either.
 type translation []uint64
 
