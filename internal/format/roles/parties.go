@@ -3,6 +3,7 @@ package roles
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"example.com/ledger/schema"
 )
@@ -95,24 +96,54 @@ func (r Resolver) mayBeAccount(field string) bool {
 	return found && m.Kind.Size() > 1
 }
 
-// partyWords are the words by which the names of a trade's two parties differ.
-var partyWords = [][2]string{
-	{"buyer", "seller"}, {"taker", "maker"}, {"aggressor", "passive"}, {"aggressor", "resting"},
+// A partyWording is the two words by which the names of a trade's parties differ.
+type partyWording struct {
+	first, second string
+	isFirstBuyer  bool
+	needsOwner    bool // the words name no party by themselves: bid is a price, and buy_id an order
 }
 
-// ownerWords may follow such a word in the name of an account. They prove none: taker_id may be an order.
-var ownerWords = []string{"", "id", "name", "uid", "client", "clientid", "member", "memberid", "firm", "firmid",
-	"participant", "participantid", "party", "partyid", "wallet", "address", "addr"}
+var partyWordings = []partyWording{
+	{"buyer", "seller", true, false}, {"taker", "maker", false, false},
+	{"aggressor", "passive", false, false}, {"aggressor", "resting", false, false},
+	{"buy", "sell", true, true}, {"buying", "selling", true, true}, {"buyside", "sellside", true, true},
+	{"bid", "ask", true, true}, {"bid", "offer", true, true}, {"long", "short", true, true},
+	{"active", "passive", false, true}, {"incoming", "resting", false, true},
+}
+
+// Beside such a word, the name of an account may have an owner and then a label, as buy_member_code does. They prove
+// no account: taker_id may be an order.
+var (
+	ownerWords = []string{"account", "acct", "acc", "subaccount", "user", "uid", "trader", "owner", "customer", "client",
+		"member", "firm", "participant", "party", "wallet", "address", "addr"}
+	labelWords = []string{"", "id", "name", "code", "no", "num", "number", "key", "pubkey", "uuid"}
+)
+
+// counterpart returns the name of the second party's account, if name may be that of the first. Both are folded.
+func (w partyWording) counterpart(name string) (string, bool) {
+	before, after, found := strings.Cut(name, w.first)
+	if !found {
+		return "", false
+	}
+	rest := before + after
+	hasOwner := slices.ContainsFunc(ownerWords, func(owner string) bool {
+		label, isOwner := strings.CutPrefix(rest, owner)
+		return isOwner && slices.Contains(labelWords, label)
+	})
+	isBare := before == "" && !w.needsOwner && slices.Contains(labelWords, after)
+	return before + w.second + after, hasOwner || isBare
+}
 
 // PossibleParties returns two of some names that may be those of a trade's accounts, or nothing.
 func PossibleParties(names []string) Parties {
-	find := func(folded string) int {
-		return slices.IndexFunc(names, func(name string) bool { return Fold(name) == folded })
-	}
-	for _, words := range partyWords {
-		for _, owner := range ownerWords {
-			if first, second := find(words[0]+owner), find(words[1]+owner); first >= 0 && second >= 0 {
-				return Parties{First: names[first], Second: names[second], IsFirstBuyer: words[0] == "buyer"}
+	for _, w := range partyWordings {
+		for _, first := range names {
+			other, isParty := w.counterpart(Fold(first))
+			if !isParty {
+				continue
+			}
+			if at := slices.IndexFunc(names, func(name string) bool { return Fold(name) == other }); at >= 0 {
+				return Parties{First: first, Second: names[at], IsFirstBuyer: w.isFirstBuyer}
 			}
 		}
 	}
