@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/stream"
@@ -43,6 +44,11 @@ func (c *BookCheckpoint) Seq() stream.Seq {
 		return 0
 	}
 	return c.next[0].Seq
+}
+
+// MatchesRequests reports whether the records were read as Requests.
+func (c *BookCheckpoint) MatchesRequests() bool {
+	return strings.Contains(c.scope.Options, " requests=true ")
 }
 
 // Size returns about how many bytes of memory the checkpoint takes.

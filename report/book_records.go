@@ -15,6 +15,10 @@ func (x *execution) settleRecords(ctx context.Context, o *query.BookOptions) err
 	if o.Records != query.RecordsBySchema || !x.holdsVenueEvents(*o) || x.hasField("venue_seq") {
 		return nil
 	}
+	if o.From != nil && o.From.MatchesRequests() { // the records that showed it may have been dropped
+		o.Records = query.Requests
+		return nil
+	}
 	hasKind := func(kinds ...shapes.Kind) bool {
 		_, _, found := x.findAnywhere(ctx, hasCode(x.roles(), roles.Kind, kinds...), "ts")
 		return found

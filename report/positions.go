@@ -180,7 +180,7 @@ func positions(ctx context.Context, x *execution) error {
 		return invalid("%s; --fees names another field", bare(err))
 	}
 	condition := x.args["where"]
-	accountTerms := x.cutAccountTerms()
+	accountTerms, isOfOpening := x.cutAccountTerms()
 	if err := x.takeDayCondition(ctx); err != nil {
 		return err
 	}
@@ -208,7 +208,7 @@ func positions(ctx context.Context, x *execution) error {
 		return err
 	}
 	r.describeRules()
-	if accountTerms != "" {
+	if accountTerms != "" && !isOfOpening {
 		r.state.Where = condition
 	}
 	if err := r.readOpening(); err != nil {

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"iter"
 
 	"example.com/ledger/internal/format/roles"
@@ -104,14 +105,44 @@ func (x *execution) hasBuyerAndSeller() bool {
 	return x.args.has("maker") && x.args["taker"] == r.Field(roles.Buyer) && x.args["maker"] == r.Field(roles.Seller)
 }
 
-// cutAccountTerms removes the terms about the column account from the argument where, and returns them. No record can
-// be tested for those if the stream lacks that field: a trade has an account on either side.
-func (x *execution) cutAccountTerms() (terms string) {
-	if x.hasField(roles.Account) || !x.hasField(x.makerField()) {
-		return ""
+// cutAccountTerms removes the terms about the account from the argument where if they are to select rows, and returns
+// them. No record can be tested for the account of a trade with two parties. And an opening that was saved without the
+// terms has all accounts, so it needs all their records. isOfOpening reports the second case.
+func (x *execution) cutAccountTerms() (terms string, isOfOpening bool) {
+	column := x.accountColumn()
+	if column.Name == "" {
+		return "", false
 	}
-	terms, x.args["where"] = syntax.CutTerms(x.args["where"], roles.Account)
-	return terms
+	terms, rest := syntax.CutTerms(x.args["where"], column.Name)
+	// With save, one account's positions might replace the only file that has the others.
+	isOfOpening = terms != "" && !x.args.flag("save") && isSavedWhere(x.args["opening"], rest)
+	if !isOfOpening && !x.hasField(x.makerField()) {
+		return "", false
+	}
+	x.args["where"] = rest
+	return terms, isOfOpening
+}
+
+// accountColumn returns the column account as a condition names it. It is zero if that name means something else.
+func (x *execution) accountColumn() schema.Field {
+	own, hasOwn := x.schema.Member(x.args["taker"])
+	switch hasTwo := x.hasField(x.makerField()); {
+	case hasTwo && !x.hasField(roles.Account):
+		return schema.Field{Name: roles.Account, Kind: schema.U64}
+	case hasTwo, !hasOwn:
+		return schema.Field{}
+	case own.Kind.Signed():
+		return schema.Field{Name: own.Name, Kind: schema.I64}
+	}
+	return schema.Field{Name: own.Name, Kind: schema.U64}
+}
+
+// isSavedWhere reports whether an opening is a file of positions that was saved with a condition.
+func isSavedWhere(opening, condition string) bool {
+	var saved struct {
+		Where string `json:"where"`
+	}
+	return json.Unmarshal([]byte(opening), &saved) == nil && saved.Where == condition
 }
 
 // bindAccountTerms makes the terms of cutAccountTerms select the positions. An opening may have added names.
@@ -119,12 +150,13 @@ func (r *positionsRun) bindAccountTerms() error {
 	if r.accountTerms == "" {
 		return nil
 	}
-	row, err := schema.New(r.schema.Unit(), schema.Field{Name: roles.Account, Kind: schema.U64})
+	column := r.accountColumn()
+	row, err := schema.New(r.schema.Unit(), column)
 	if err != nil {
 		return err
 	}
 	for _, m := range r.schema.Members() {
-		if mentionsField(r.accountTerms, m.Name) {
+		if m.Name != column.Name && mentionsField(r.accountTerms, m.Name) {
 			return invalid("--where: account selects whole positions, so join it to a condition on %s with &&", m.Name)
 		}
 	}
@@ -138,7 +170,7 @@ func (r *positionsRun) bindAccountTerms() error {
 	}
 	record := make([]byte, row.Width())
 	r.options.Accounts = func(account uint64) bool {
-		_ = row.PutUint(record, 0, account) // the field has 64 bits
+		_ = row.PutBits(record, 0, int64(account)) // the field has 64 bits
 		return filter.Match(record)
 	}
 	return nil
