@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"testing"
 
 	"example.com/ledger/client"
@@ -51,7 +52,7 @@ func TestFollow(t *testing.T) {
 	}
 }
 
-// TestZone: candles of days begin at midnight in the zone that is asked for.
+// TestZone: the days of candles and of aggregates begin at midnight in the zone that is asked for.
 func TestZone(t *testing.T) {
 	a := newAPI(t, 10)
 	path := "/api/v1/streams/trades/candles?every=1d&role=symbol%3D"
@@ -62,6 +63,14 @@ func TestZone(t *testing.T) {
 		}
 	}
 	a.refused(http.StatusBadRequest, "invalid", http.MethodGet, path+"&tz=Nowhere", "")
+
+	// The trades are of 12 October, before that day begins in Pago Pago.
+	path = "/api/v1/streams/trades/query?select=" + url.QueryEscape("sum(if(ts >= 2026-10-12, 1, 0)) as n")
+	for zone, want := range map[string]string{"UTC": "10", "Pacific/Pago_Pago": "0"} {
+		if got := a.rows(path + "&tz=" + zone).Rows; len(got) != 1 || fmt.Sprint(got[0]["n"]) != want {
+			t.Errorf("%s: %v, want %s", zone, got, want)
+		}
+	}
 }
 
 // TestConsumer: a consumer's place is read and changed by those who may.

@@ -60,7 +60,8 @@ func (c *call) args(params []report.Param) report.Args {
 
 // zonedParams are those that tz can apply to. A response has its times in UTC.
 var zonedParams = []string{
-	"every", "session", "since", "until", "day", "where", "having", "asof_where", "right_where", "marks", "marks_stream",
+	"select", "every", "session", "since", "until", "day", "where", "having", "asof_where", "right_where", "marks",
+	"marks_stream",
 }
 
 // applyHTTPRules handles the parameters whose released HTTP meaning differs from the flag's.

@@ -51,3 +51,40 @@ func TestDayFollowsTheZone(t *testing.T) {
 	b.choose("zone", "UTC")
 	b.wait(tapeReady)
 }
+
+// acrossMidnight opens fills of 1, 2 and 4 on both sides of the start of 13 January in UTC and in New York.
+func acrossMidnight(t *testing.T) *tab {
+	t.Helper()
+	b := market(t)
+	for i, ts := range []string{"2027-01-12T23:00:00Z", "2027-01-13T01:00:00Z", "2027-01-13T06:00:00Z"} {
+		b.fill(ts, "CRUX", 10, 1<<i)
+	}
+	return b
+}
+
+func TestEveryTimeOfAQueryHasItsZone(t *testing.T) {
+	b := acrossMidnight(t)
+	b.goTo("#/fills/query?zone=America/New_York&select=sum(if(ts >= 2027-01-13, qty, 0))", formReady)
+	b.shows(".rows td", "4")
+	b.submit("tz", "UTC")
+	b.shows(".rows td", "6")
+	b.submit("select", "count()", "since", "2027-01-13", "tz", "Asia/Tokyo")
+	b.shows(".rows td", "7")
+	b.submit("since", "09:30") // of the newest record's day in Tokyo
+	b.shows(".rows td", "6")
+	b.submit("tz", "")
+	b.shows(".rows td", "0")
+}
+
+// The charts' library marks the days of UTC, which begin at another hour in the page's zone.
+func TestChartNamesDaysInAnyZone(t *testing.T) {
+	b := acrossMidnight(t)
+	b.eval(`const canvas = CanvasRenderingContext2D.prototype, { fillText } = canvas;
+		window.drawn = new Set();
+		canvas.fillText = function (text, ...rest) {
+			drawn.add(text);
+			fillText.call(this, text, ...rest);
+		}`)
+	b.goTo(`#/fills?zone=America/New_York&symbol=sym == "CRUX"&every=1h`, tapeReady)
+	b.wait(`drawn.has('01-12 20:00')`)
+}

@@ -51,7 +51,7 @@ export async function signIn(token, signal) {
 }
 
 // The parameters that a time zone applies to. The server refuses a zone without one of them.
-const zoned = ['every', 'session', 'since', 'until', 'where', 'having', 'asof_where', 'marks', 'marks_stream'];
+const zoned = 'select every session since until where having asof_where marks marks_stream'.split(' ');
 
 // query writes the parameters that have a value. Days and times are those of the page's zone, unless tz is given.
 const query = (params) => {

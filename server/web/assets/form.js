@@ -13,9 +13,9 @@ export const field = (label, control, size = '') => h('label', { class: size }, 
 export const values = (form) => Object.fromEntries([...new FormData(form)].filter(([, v]) => v.trim()));
 
 // timeOf is toUTC for the text of an input. Its error names the input.
-export function timeOf(name, text, near) {
+export function timeOf(name, text, near, timeZone) {
   try {
-    return toUTC(text, near);
+    return toUTC(text, near, timeZone);
   } catch (err) {
     throw Object.assign(err, { input: name });
   }

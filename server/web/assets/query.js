@@ -87,7 +87,7 @@ export async function show(main, { name, facts, params, signal }) {
       const args = { select: 'count()', ...values(form) };
       const unknown = params.names.find((key) => !ofResult.includes(key) && !form.elements.namedItem(key));
       if (unknown && !submitted) throw new RangeError(`The link has a parameter that this screen lacks: ${unknown}`);
-      for (const end of ['since', 'until']) args[end] &&= timeOf(end, args[end], facts.max_ts);
+      for (const end of ['since', 'until']) args[end] &&= timeOf(end, args[end], facts.max_ts, args.tz);
       if (submitted) params.push({ ...args, ...params.only('chart') });
       const response = await get(streamPath(name, 'query'), args, turn);
       status.textContent = `${Math.round(performance.now() - start)} ms`;

@@ -26,7 +26,6 @@ export function useZone(name, select) {
     select.value = '';
     throw new RangeError(`This browser does not know the time zone ${name}. Choose another.`);
   }
-  if (name !== zone) formats.clear();
   zone = name;
   if (![...select.options].some((o) => o.value === zone)) select.append(h('option', { value: zone }, zone));
   select.value = zone;
@@ -43,13 +42,14 @@ export function zonePicker(select, changed) {
   });
 }
 
-function parts(ms, fields) {
-  let f = formats.get(fields);
+function parts(ms, fields, timeZone = zone) {
+  const key = `${fields} ${timeZone}`;
+  let f = formats.get(key);
   if (!f) {
-    const o = { timeZone: zone, hourCycle: 'h23', hour: '2-digit', minute: '2-digit', second: '2-digit' };
+    const o = { timeZone, hourCycle: 'h23', hour: '2-digit', minute: '2-digit', second: '2-digit' };
     if (fields === 'date') Object.assign(o, { year: 'numeric', month: '2-digit', day: '2-digit' });
     f = new Intl.DateTimeFormat('en-CA', o);
-    formats.set(fields, f);
+    formats.set(key, f);
   }
   const p = {};
   for (const { type, value } of f.formatToParts(ms)) p[type] = value;
@@ -85,8 +85,8 @@ export function stamp(text) {
   return h('data', { title: full(text), value: text }, shown);
 }
 
-function day(ms) {
-  const p = parts(ms, 'date');
+function day(ms, timeZone) {
+  const p = parts(ms, 'date', timeZone);
   return `${p.year}-${p.month}-${p.day}`;
 }
 
@@ -104,28 +104,36 @@ export const chartClock = (s) => {
   const p = parts(s * 1000, 'time');
   return `${p.hour}:${p.minute}${p.second === '00' ? '' : `:${p.second}`}`;
 };
-export const chartTick = (s) => {
-  const text = chartClock(s);
-  return text === '00:00' ? day(s * 1000).slice(5) : text;
+
+const dayTick = 2; // the library's kinds of tick up to this one begin a year, a month or a day, but those of UTC
+
+export const chartTick = (s, kind) => {
+  const [date, text] = [day(s * 1000).slice(5), chartClock(s)];
+  if (text === '00:00') return date;
+  return kind <= dayTick ? `${date} ${text}` : text;
 };
 
 const dayLength = 86_400_000;
 
-// wallClock returns what the zone's clocks show at a time, as if that were UTC.
-const wallClock = (ms) => Date.parse(`${day(ms)}T${chartClock(ms / 1000)}Z`);
+// wallClock returns what a zone's clocks show at a time, as if that were UTC.
+function wallClock(ms, timeZone) {
+  const p = parts(ms, 'time', timeZone);
+  return Date.parse(`${day(ms, timeZone)}T${p.hour}:${p.minute}:${p.second}Z`);
+}
 
-// toUTC converts a date, a time of day or both from the selected zone to RFC 3339. A time of day
+// toUTC converts a date, a time of day or both from a zone to RFC 3339. A time of day
 // belongs to the day of the time near. Other forms, such as 10m, are left to the server.
-export function toUTC(text, near) {
+export function toUTC(text, near, timeZone = zone) {
   const match = text.trim().match(/^(\d{4}-\d\d-\d\d)?[ T]?(?:(\d\d?:\d\d)(?:(:\d\d)(\.\d+)?)?)?$/);
   if (!match?.[1] && !match?.[2]) return text.trim();
-  const [, date = day(Date.parse(near) || Date.now()), minute = '00:00', second = ':00', digits = ''] = match;
+  const nearDay = day(Date.parse(near) || Date.now(), timeZone);
+  const [, date = nearDay, minute = '00:00', second = ':00', digits = ''] = match;
   const wall = Date.parse(`${date}T${minute.padStart(5, '0')}${second}Z`);
   // The offsets of the day before and the day after cover a clock change. The earlier time wins.
   const ms = (Number.isNaN(wall) ? [] : [wall - dayLength, wall + dayLength])
-    .map((t) => wall - (wallClock(t) - t))
-    .find((t) => wallClock(t) === wall && day(t) === date);
-  if (ms === undefined) throw new RangeError(`The time ${text} does not exist in ${zone}.`);
+    .map((t) => wall - (wallClock(t, timeZone) - t))
+    .find((t) => wallClock(t, timeZone) === wall && day(t, timeZone) === date);
+  if (ms === undefined) throw new RangeError(`The time ${text} does not exist in ${timeZone}.`);
   return `${new Date(ms).toISOString().slice(0, 19)}${digits}Z`;
 }
 
