@@ -27,6 +27,10 @@ type OrderOptions struct {
 	To *stream.Seq
 	// Open selects only the orders that are open or may be. Closed orders are then not kept in memory.
 	Open bool
+	// Doubts, if not nil, is called once all amendments have been reported. Its result, if not nil, tells the orders
+	// whose state the caller will withhold, and must be safe for concurrent use. Open and the conditions on an order's
+	// state then also select such an order as if its status were unknown.
+	Doubts func() func(*Order) bool
 	// InParts accepts a list that continues in OrderList.Next, if the orders do not fit in memory at once.
 	InParts bool
 	// Events, if not nil, selects the orders with these events, which come from Lifecycle with the History option.
@@ -102,6 +106,9 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 	}
 	if err := r.prepare(ctx, fills); err != nil {
 		return nil, err
+	}
+	if o.Doubts != nil {
+		r.isDoubted = o.Doubts()
 	}
 	list, err := r.listAtOnce(ctx)
 	if errors.Is(err, ErrMemory) && o.InParts && o.Events == nil {
@@ -239,9 +246,10 @@ type orderRun struct {
 	scope        []string     // the fields, such as the symbol, that identify an order together with its ID
 	qtyScale     uint8
 	tests        []orderTest
-	matches      recordSet   // the records that match the filter (nil means all); an order needs one to be selected
-	alternatives []recordSet // the matching records of each condition that OR or NOT combines with a state test
-	leads        []*tree     // see leadsOf; only for execution reports
+	matches      recordSet         // the records that match the filter (nil means all); an order needs one to be selected
+	alternatives []recordSet       // the matching records of each condition that OR or NOT combines with a state test
+	leads        []*tree           // see leadsOf; only for execution reports
+	isDoubted    func(*Order) bool // see OrderOptions.Doubts; may be nil
 	eventPlaces  map[orders.Origin][]int
 	isSearch     bool // the run only groups records into orders, for Lifecycle
 	isUnordered  bool // a pass has failed with ErrUnordered, so later passes sort the records by time

@@ -58,6 +58,10 @@ func (r *orderRun) fork() *orderRun {
 	f.table = orders.NewTable(r.Rules, f.mem, r.names)
 	f.names = f.table.Names()
 	f.own = r.own.fork(&f)
+	if r.isDoubted != nil {
+		var described Order
+		f.table.IsDoubted = func(row *orders.Row) bool { return f.isDoubted(f.describe(&described, row)) }
+	}
 	if r.fills != nil {
 		f.fills = r.fills.fork(&f)
 	}

@@ -277,6 +277,18 @@ func (r *orderRun) selects(row *orders.Row) bool {
 	if len(r.tests) == 0 {
 		return true
 	}
+	if r.passesTests(row) {
+		return true
+	}
+	if r.o.stateTerms == nil || r.isDoubted == nil || !r.table.IsDoubted(row) {
+		return false
+	}
+	withheld := *row
+	withheld.Status, withheld.StatusKey, withheld.KnowsFills, withheld.Open = "unknown", nil, false, -1
+	return r.passesTests(&withheld)
+}
+
+func (r *orderRun) passesTests(row *orders.Row) bool {
 	r.row.Row = row
 	r.putTerms(&r.row)
 	if r.o.stateNames != nil {

@@ -126,6 +126,20 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	if err != nil {
 		return err
 	}
+	if fills != nil {
+		amendments.readsOther(fills)
+	}
+	stored, err := x.storedOrderDoubts(ctx, o.Until)
+	if err != nil {
+		return err
+	}
+	var amended orderDoubts
+	if events == nil {
+		o.Doubts = func() func(*query.Order) bool {
+			amended = amendments.ofSelectedOrders(ctx, holds).doubtsOfOrders(stored)
+			return amended.selection(o.Open)
+		}
+	}
 	list, err := query.Orders(ctx, selected, ofFills, o)
 	if err != nil {
 		return x.explainOrders(err)
@@ -133,21 +147,13 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	traded := cmp.Or(fills, x.view)
 	columns := x.orderColumns(traded.Snapshots[0])
 	amendments.noteUnapplied(ctx, traded.Snapshots[0], x.from(traded))
-	if fills != nil {
-		amendments.readsOther(fills)
-	}
-	var amended orderDoubts
 	if events == nil {
-		amended = amendments.ofSelectedOrders(ctx, holds).doubtsOfOrders()
 		x.noteOrderList(ctx, list)
 	} else {
 		if err := amendments.findBeside(ctx, events, traded); err != nil {
 			return err
 		}
-		amended, columns = amendments.doubtsOfOrders(), append(columns, textColumn("events"))
-	}
-	if amended.stored, err = x.storedOrderDoubts(ctx, o.Until); err != nil {
-		return err
+		amended, columns = amendments.doubtsOfOrders(stored), append(columns, textColumn("events"))
 	}
 	if err := saved.write(x, amended); err != nil {
 		return err

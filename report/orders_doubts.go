@@ -15,12 +15,12 @@ type orderDoubts struct {
 	stored []tradeDoubt     // of FIX imports
 }
 
-// doubtsOfOrders is takeDoubts for a list of orders.
-func (l *amendmentLog) doubtsOfOrders() orderDoubts {
+// doubtsOfOrders is takeDoubts for a list of orders. The result also has the stored doubts.
+func (l *amendmentLog) doubtsOfOrders(stored []tradeDoubt) orderDoubts {
 	x := l.x
 	order, hasOrder := x.schema.Member(x.roles().Field(roles.Order))
 	if !l.executions || !hasOrder || !order.Kind.IsID() {
-		return orderDoubts{trades: l.takeDoubts()}
+		return orderDoubts{trades: l.takeDoubts(), stored: stored}
 	}
 	byID := map[string]doubt{}
 	for _, a := range l.doubtful {
@@ -33,7 +33,7 @@ func (l *amendmentLog) doubtsOfOrders() orderDoubts {
 		}
 	}
 	l.reportApplied()
-	return orderDoubts{byID: byID}
+	return orderDoubts{byID: byID, stored: stored}
 }
 
 // findBeside adds the doubts about the amendments that may concern the trades of a lifecycle. Unlike an execution, such
@@ -61,8 +61,28 @@ func (l *amendmentLog) findBeside(ctx context.Context, events []query.Event, tra
 	return nil
 }
 
+// selection returns the result of query.OrderOptions.Doubts. Only the bust of an execution reopens an order, so no
+// other doubt adds to the open orders.
+func (d orderDoubts) selection(onlyOpen bool) func(*query.Order) bool {
+	if onlyOpen {
+		d = orderDoubts{byID: d.byID}
+	}
+	if len(d.byID)+len(d.trades)+len(d.stored) == 0 {
+		return nil
+	}
+	return func(o *query.Order) bool { return d.causeOf(o) != "" }
+}
+
 // withhold empties what an order has filled, if a doubt concerns the order.
 func (d orderDoubts) withhold(o *query.Order) {
+	if cause := d.causeOf(o); cause != "" {
+		o.Filled, o.Open, o.Average = query.Value{}, query.Value{}, query.Value{}
+		o.Status, o.IsUndecided, o.Notes = "unknown", true, append(o.Notes, string(cause))
+	}
+}
+
+// causeOf returns the first doubt that concerns an order, or "".
+func (d orderDoubts) causeOf(o *query.Order) doubt {
 	cause := d.byID[string(o.IDText)]
 	for i := 0; i < len(d.trades) && cause == ""; i++ {
 		if d.trades[i].mayBeOf(o) {
@@ -74,10 +94,7 @@ func (d orderDoubts) withhold(o *query.Order) {
 			cause = d.stored[i].doubt
 		}
 	}
-	if cause != "" {
-		o.Filled, o.Open, o.Average = query.Value{}, query.Value{}, query.Value{}
-		o.Status, o.IsUndecided, o.Notes = "unknown", true, append(o.Notes, string(cause))
-	}
+	return cause
 }
 
 // mayBeOf reports whether an order has traded in the symbol and within the times of a doubt.

@@ -192,6 +192,9 @@ func (t *Table) isClosed(s *orderState) bool {
 	if s.notes&markUnsureID != 0 && t.forgetting.candidates == nil { // the records may mix two orders, one still open
 		return false
 	}
+	if t.IsDoubted != nil && t.isDoubted(t.settled(s)) {
+		return false
+	}
 	if t.IsReports && s.more == nil && s.isOver() && s.notes&noteUnclear == 0 {
 		return true
 	}

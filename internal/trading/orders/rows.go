@@ -55,7 +55,7 @@ func (t *Table) Select(onlyOpen bool, test func(*Row) bool) Counts {
 	var row Row
 	for s := range t.all {
 		_, open := t.statusOf(s)
-		isExcluded := (onlyOpen && open == 0) || t.isHidden(s)
+		isExcluded := (onlyOpen && open == 0 && !t.isDoubted(s)) || t.isHidden(s)
 		s.isSelected = s.isSelected && !isExcluded && (test == nil || test(t.describe(&row, s)))
 		if !s.isSelected {
 			continue
@@ -68,6 +68,11 @@ func (t *Table) Select(onlyOpen bool, test func(*Row) bool) Counts {
 		}
 	}
 	return counts
+}
+
+// isDoubted reports whether the caller doubts the state of a settled order.
+func (t *Table) isDoubted(s *orderState) bool {
+	return t.IsDoubted != nil && t.IsDoubted(t.describe(&t.preview.row, s))
 }
 
 // All yields the selected orders, by their first record. Each Row is valid until the next.

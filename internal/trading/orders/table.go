@@ -87,6 +87,8 @@ type Rules struct {
 	Days      map[int64]SessionDays     // by session, for execution reports
 	LearnDays func(session int64) error // ensures that days has a session
 	Mark      func(*Event) Marks        // nil selects all orders
+	// IsDoubted, if not nil, reports the orders that may be open for a reason that their events do not show.
+	IsDoubted func(*Row) bool
 	// AreApart, if not nil, reports whether an event is of another order than the one with a tag.
 	AreApart func(tag int, e *Event) bool
 }
@@ -108,7 +110,8 @@ type Table struct {
 	preview      struct {
 		state orderState
 		more  rareOrderState
-	} // see copyOf
+		row   Row
+	} // see copyOf and isDoubted
 	rebased   Event // the buffer for the result of orderState.rebase
 	uncharged int64 // bytes not yet reserved from the budget
 
