@@ -98,6 +98,9 @@ func book(ctx context.Context, x *execution) (err error) {
 		o.From, err = query.ParseBookCheckpoint([]byte(x.args["opening"]), x.memory)
 	}
 	if err == nil {
+		err = x.checkEntries(ctx, o)
+	}
+	if err == nil {
 		err = x.settleRecords(ctx, &o)
 	}
 	if err == nil && x.args.flag("quotes") {
@@ -178,7 +181,7 @@ func (x *execution) holdsVenueEvents(o query.BookOptions) bool {
 // writeUnknownOrders adds an empty row to a book, which stands for the orders that the stream lacks.
 func (x *execution) writeUnknownOrders(p *printing.Results, b query.Book, columns int, hasSymbol bool) error {
 	if hasSymbol {
-		p.Cell(printing.Whole(b.Instrument))
+		p.Cell(p.Code(0, b.Instrument))
 	}
 	for p.Row.Len() < columns {
 		p.Row.Empty()

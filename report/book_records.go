@@ -19,14 +19,10 @@ func (x *execution) settleRecords(ctx context.Context, o *query.BookOptions) err
 		o.Records = query.Requests
 		return nil
 	}
-	hasKind := func(kinds ...shapes.Kind) bool {
-		_, _, found := x.findAnywhere(ctx, hasCode(x.roles(), roles.Kind, kinds...), "ts")
-		return found
-	}
-	if hasKind(shapes.Execute, shapes.Print) {
+	if x.hasKind(ctx, shapes.Execute, shapes.Print) {
 		return nil
 	}
-	if hasKind(shapes.IOC, shapes.FOK, shapes.Market) { // no venue shows an order that never rests
+	if x.hasKind(ctx, shapes.IOC, shapes.FOK, shapes.Market) { // no venue shows an order that never rests
 		o.Records = query.Requests
 		return nil
 	}
@@ -47,6 +43,24 @@ func (x *execution) settleRecords(ctx context.Context, o *query.BookOptions) err
 		}
 	}
 	return nil
+}
+
+// checkEntries refuses a stream that enters its orders as new. That kind does not say whether an order rests, so the
+// book would stay empty. Beside limit orders, such a record is only an acknowledgement.
+func (x *execution) checkEntries(ctx context.Context, o query.BookOptions) error {
+	if o.From != nil || x.holdsExecutions() { // executions have a refusal of their own
+		return nil
+	}
+	if !x.hasKind(ctx, shapes.New) || x.hasKind(ctx, shapes.Limit, shapes.PostOnly) {
+		return nil
+	}
+	return invalid("the orders have the kind new, which does not say whether they rest in the book; if they are limit " +
+		"orders, state limit in place of new with ledgerctl alter DIR --values")
+}
+
+func (x *execution) hasKind(ctx context.Context, kinds ...shapes.Kind) bool {
+	_, _, found := x.findAnywhere(ctx, hasCode(x.roles(), roles.Kind, kinds...), "ts")
+	return found
 }
 
 func isCrossed(q query.BestQuote) bool {

@@ -37,6 +37,10 @@ func (d *draftNames) code(record []byte, field, name string) (code uint64, err e
 		digits = name
 	}
 	number, notNumber := strconv.ParseUint(digits, 10, 64)
+	isSigned := ok && d.x.schema.Field(index).Kind.Signed()
+	if negative, err := strconv.ParseInt(digits, 10, 64); isSigned && err == nil && negative < 0 && d.Len(field) == 0 {
+		return uint64(negative), d.x.schema.PutInt(record, index, negative)
+	}
 	switch {
 	case field == "" && name == "0": // the one account, as it is printed
 	case !ok && name != "":

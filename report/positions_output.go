@@ -175,12 +175,12 @@ func (r *positionsRun) writeEach(p *printing.Results, positions []query.Position
 // addCells has cost and profit in money if there are instruments. It leaves out a profit that is no amount of money.
 // It returns the least decimals of the row's amounts.
 func (r *positionsRun) addCells(p *printing.Results, position query.Position, empty cellSet) uint8 {
-	sym := printing.Whole(position.Instrument)
+	sym := p.Code(1, position.Instrument)
 	p.Begin(func(int) query.Value { return sym })
 	if name, ok := r.names.makerOnly(position.Account); ok && !r.args.flag("raw") {
 		p.Row.Text(name)
 	} else {
-		p.Cell(printing.Whole(position.Account))
+		p.Cell(p.Code(0, position.Account))
 	}
 	if r.hasField(r.sym) {
 		p.Cell(sym)

@@ -62,6 +62,7 @@ type quoteWriter struct {
 	p                          *printing.Results
 	pending                    []query.BestQuote
 	partitions, symbols, begun bool
+	symbolAt                   int // the column
 }
 
 func newQuoteWriter(x *execution) (*quoteWriter, error) {
@@ -77,6 +78,7 @@ func newQuoteWriter(x *execution) (*quoteWriter, error) {
 	if w.partitions {
 		columns = slices.Insert(columns, 0, countColumn("partition"))
 	}
+	w.symbolAt = slices.IndexFunc(columns, func(c printing.ResultColumn) bool { return c.Name == "ts" }) + 1
 	w.p, err = x.printer(columns, keys)
 	return w, err
 }
@@ -92,7 +94,7 @@ func (w *quoteWriter) flush() error {
 		return err
 	}
 	for _, quote := range w.pending {
-		sym := printing.Whole(quote.Instrument)
+		sym := w.p.Code(w.symbolAt, quote.Instrument)
 		w.p.Begin(func(int) query.Value { return sym })
 		if w.partitions {
 			w.p.Row.Int(int64(quote.Stream))

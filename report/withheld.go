@@ -104,7 +104,7 @@ func (x *execution) withhold(doubts []tradeDoubt, columns []printing.ResultColum
 	for _, d := range doubts {
 		symbol := ""
 		if w.symbol >= 0 && !d.anySymbol && !columns[w.symbol].Kind.IsID() {
-			symbol = string(p.AppendValue(nil, w.symbol, printing.Whole(d.symbol)))
+			symbol = string(p.AppendValue(nil, w.symbol, p.Code(w.symbol, d.symbol)))
 		}
 		if layout.cumulative {
 			d.to = math.MaxInt64

@@ -1,6 +1,8 @@
 package printing
 
 import (
+	"strconv"
+
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/query"
@@ -29,8 +31,14 @@ func FieldColumns(s *schema.Schema, columns [][]string) ([]ResultColumn, error) 
 	return out, nil
 }
 
-// Whole returns a whole number as a value.
-func Whole(n uint64) query.Value { return query.WholeValue(n) }
+// Code returns an account or a symbol as a value of a column. Queries have the bits of a negative one as a uint64.
+func (r *Results) Code(column int, bits uint64) query.Value {
+	if int64(bits) >= 0 || !r.columns[column].Kind.Signed() {
+		return query.WholeValue(bits)
+	}
+	negative, _ := query.ParseValue(strconv.FormatInt(int64(bits), 10)) // every integer is a value
+	return negative
+}
 
 // Candle begins a row with the cells of CandleColumns.
 func (r *Results) Candle(c *query.Candle) {
@@ -87,7 +95,7 @@ func BookColumns(s *schema.Schema, sym, px, qty string) (columns []ResultColumn,
 // columns begin with the symbol.
 func (r *Results) Books(books []query.Book, symbols bool, write func(*listing.Row) error) error {
 	for _, b := range books {
-		sym := Whole(b.Instrument)
+		sym := r.Code(0, b.Instrument)
 		for i := range max(len(b.Bids), len(b.Asks)) {
 			r.Begin(func(int) query.Value { return sym })
 			if symbols {

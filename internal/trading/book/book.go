@@ -196,7 +196,7 @@ func (b *Book) apply(o *Record) {
 			o.Kind = shapes.Limit
 			b.enter(o, keepsID)
 		}
-	case shapes.Cancel:
+	case shapes.Cancel, shapes.Expire:
 		if i := b.find(o.ID); i >= 0 {
 			b.reduce(i, math.MaxInt64)
 		}
