@@ -100,7 +100,8 @@ func vwap(s *stream.Stream, from, to int64) (int64, error) {
 		return 0, err
 	}
 	defer snapshot.Close()
-	var value, volume big.Int                              // with eight decimals each, a single price times a quantity overflows an int64
+	// With eight decimals each, a single price times a quantity overflows an int64.
+	var value, volume big.Int
 	for batch, err := range snapshot.TimeRange(from, to) { // skips other segments by their headers
 		if err != nil {
 			return 0, err

@@ -16,8 +16,8 @@ import (
 )
 
 // Whoever imports a folder every night gives mostly files that the stream has. The summary counts their rows too, but
-// imports.json has only their number. So the check takes the records of such a file from the stream, which is much faster
-// than parsing. Whenever that might give another result, it parses the file: see source.Reader.Sample.
+// imports.json has only their number. So the check takes the records of such a file from the stream, which is much
+// faster than parsing. Whenever that might give another result, it parses the file: see source.Reader.Sample.
 
 // Recognized has, by name, what the checksums of some inputs show before any is parsed. nil shows nothing.
 type Recognized map[string]recognizedFile
