@@ -396,7 +396,7 @@ race-dropcopy: ## the short tier and the sessions of the drop copy under the rac
 	cd importer/dropcopy && $(RACE) $(TIER) -race -short $(ALL)
 
 test-generators: ## the assembly is what its generators write
-	for module in internal/*/gen; do (cd $$module && $(TEST) ./...) || exit 1; done
+	for module in internal/base/*/gen; do (cd $$module && $(TEST) ./...) || exit 1; done
 
 test-bench: ## the benchmarks build, and Ledger and its peers give equal results
 	cd bench && CGO_ENABLED=0 $(TIER) $(ALL)
