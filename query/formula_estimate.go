@@ -64,9 +64,9 @@ func (a *boundAgg) estimate(g *groups, ids []uint32, dst *estimates, depth int) 
 			dst[i] = float64(g.words(id, a.count)[0])
 		}
 	case isSum:
-		unit := exact.PowersOfTen[a.scale].Float()
+		acc, unit := a.from[0], exact.PowersOfTen[a.scale].Float()
 		for i, id := range ids {
-			dst[i] = g.total(id, a.from[0]).Float() / unit
+			dst[i] = g.excessAt(id, acc).FloatOfSum(int64(g.words(id, acc)[0])) / unit
 		}
 	default:
 		return false

@@ -44,12 +44,20 @@ func (g *groups) words(id uint32, acc int) []uint64 {
 }
 
 // total returns the value of a sum.
-func (g *groups) total(id uint32, acc int) (sum exact.Int) {
-	if g.excess != nil && int(id) < len(g.excess[acc]) {
-		sum = g.excess[acc][id]
-	}
+func (g *groups) total(id uint32, acc int) exact.Int {
+	sum := *g.excessAt(id, acc)
 	sum.AddInt(int64(g.words(id, acc)[0]))
 	return sum
+}
+
+var noExcess exact.Int
+
+// excessAt returns the excess of one group's sum, which the caller must not change.
+func (g *groups) excessAt(id uint32, acc int) *exact.Int {
+	if g.excess != nil && int(id) < len(g.excess[acc]) {
+		return &g.excess[acc][id]
+	}
+	return &noExcess
 }
 
 // excessOf returns a sum's excess with room for every group.
@@ -193,13 +201,20 @@ func (g *groups) addAll(o *groups) error {
 	return nil
 }
 
-// prefetch reads the rows of groups, so that their cache misses overlap.
+// prefetch reads the rows and the excess of groups, so that their cache misses overlap.
 //
 //go:noinline
 func (g *groups) prefetch(ids []uint32) (sum uint64) {
 	rows, stride := g.table.Rows(), g.table.Stride()
 	for _, id := range ids {
 		sum += rows[int(id)*stride] + rows[int(id)*stride+stride-1]
+	}
+	for _, excess := range g.excess {
+		for _, id := range ids {
+			if int(id) < len(excess) {
+				sum += excess[id][0] + excess[id][2]
+			}
+		}
 	}
 	return sum
 }

@@ -42,10 +42,7 @@ func (n *Int) Length() int {
 }
 
 // Approximate returns the absolute value of n as a float64.
-func (n Int) Approximate() float64 {
-	m := n.Absolute()
-	return float64(m[2])*0x1p128 + float64(m[1])*0x1p64 + float64(m[0])
-}
+func (n Int) Approximate() float64 { return math.Abs(n.Float()) }
 
 // Times returns the product, which must fit.
 func (n Int) Times(o Int) Int {
@@ -123,5 +120,21 @@ func (n Int) appendDigits(b []byte) []byte {
 	return slices.Delete(b, at, at+1)
 }
 
-// Float is approximate with the sign.
-func (x Int) Float() float64 { return math.Copysign(x.Approximate(), float64(int64(x[2]))) }
+// Float returns about the value of n.
+func (n Int) Float() float64 { return n.FloatOfSum(0) }
+
+// FloatOfSum returns about the value of n + v. The words stay in registers, because a copy of an Int that has just been
+// written stalls the processor.
+func (n *Int) FloatOfSum(v int64) float64 {
+	lo, carry := bits.Add64(n[0], uint64(v), 0)
+	mid, carry := bits.Add64(n[1], uint64(v>>63), carry)
+	hi, _ := bits.Add64(n[2], uint64(v>>63), carry)
+	sign := uint64(int64(hi) >> 63)
+	lo, borrow := bits.Sub64(lo^sign, sign, 0)
+	mid, borrow = bits.Sub64(mid^sign, sign, borrow)
+	hi, _ = bits.Sub64(hi^sign, sign, borrow)
+	return math.Copysign(float64(hi)*0x1p128+float64(mid)*0x1p64+wordAsFloat(lo), float64(int64(sign)))
+}
+
+// wordAsFloat is float64(word), without that conversion's branch on the highest bit.
+func wordAsFloat(word uint64) float64 { return float64(uint32(word>>32))*0x1p32 + float64(uint32(word)) }

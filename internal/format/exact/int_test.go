@@ -72,3 +72,18 @@ func TestWideDecimalsAgreeWithBig(t *testing.T) {
 		}
 	})
 }
+
+func TestFloatOfSumIsNear(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		n := Int{edgy().Draw(t, "low"), edgy().Draw(t, "middle"), uint64(int64(edgy().Draw(t, "high")) >> 2)}
+		v := int64(edgy().Draw(t, "addend"))
+		want, _ := new(big.Int).Add(n.Big(), big.NewInt(v)).Float64()
+		if got := n.FloatOfSum(v); math.Abs(got-want) > 0x1p-50*math.Abs(want) {
+			t.Fatalf("%v + %d is %g, want %g", n.Big(), v, got, want)
+		}
+		small := Of(v)
+		if got := small.FloatOfSum(0); got != float64(v) || small.Approximate() != math.Abs(float64(v)) {
+			t.Fatalf("%d is %g, with the magnitude %g", v, got, small.Approximate())
+		}
+	})
+}
