@@ -2,7 +2,6 @@ package infer
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -95,12 +94,17 @@ func recognizeFile(f *source.File, given source.Settings) (string, *table, error
 		return recognizeCSV(f, given)
 	case jsonStart.Match(text):
 		return recognizeJSON(f)
-	case fixMessage.Match(text):
+	case holdsFIX(text):
 		return "fix", nil, nil
 	case itchMessage.Match(start):
 		return "", nil, undecided("it is binary, and may be a part of a day of ITCH; if so, give --preset itch")
 	}
 	return recognizeCSV(f, given)
+}
+
+// holdsFIX searches for the literal parts of fixMessage first, because that expression takes 5 ms for a file's start.
+func holdsFIX(text []byte) bool {
+	return (bytes.Contains(text, []byte("8=FIX")) || bytes.Contains(text, []byte("35="))) && fixMessage.Match(text)
 }
 
 func recognizeDBN(start []byte) (string, error) {
@@ -188,12 +192,16 @@ type headerSearch struct {
 // consider prefers the section that the user has named, then a header with the usual names of a trade's numbers, then
 // the row that names the most roles, and then the widest.
 func (s *headerSearch) consider(cells []string) textio.Match {
+	// Nearly all of the thousands of rows are records, so those are passed without an allocation.
+	if len(cells) < 2 || s.firstRecord != "" && slices.ContainsFunc(cells, isFigure) {
+		return textio.Match{}
+	}
 	names := where(cells, func(cell string) bool { return cell != "" })
 	if len(names) < 2 {
 		return textio.Match{}
 	}
 	if slices.ContainsFunc(names, isFigure) {
-		s.firstRecord = cmp.Or(s.firstRecord, strings.Join(cells, ","))
+		s.firstRecord = strings.Join(cells, ",")
 		return textio.Match{}
 	}
 	keys := make([]string, len(names))
