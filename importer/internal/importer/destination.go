@@ -82,6 +82,7 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	}
 	defer r.Close()
 	im.appendTime = r.Info().AppendTime
+	im.openLocal(r)
 	if im.end = r.Cursors().Published; im.compared != nil {
 		im.end = im.compared[0]
 	}

@@ -98,7 +98,7 @@ type importer struct {
 	texts    map[string]int   // how many the dictionary on disk had of each field
 	end      stream.Seq       // of the stream when the dictionary was read
 	known    *known           // the stream's keys; nil if there are none, or no key
-	local    *stream.Snapshot // see localRecords
+	local    *stream.Snapshot // may be nil; see openLocal
 	report   Report
 	stats    stats
 	spool    *spool

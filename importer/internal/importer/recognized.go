@@ -85,10 +85,13 @@ func completeTables(db *store.Store, name string) *positions {
 	if err != nil {
 		return &positions{}
 	}
+	isCSV := map[string]bool{}
+	for _, p := range source.Presets() {
+		isCSV[p.Name] = p.IsCSV()
+	}
 	listed.Imports = slices.DeleteFunc(listed.Imports, func(old position) bool {
 		name, _, _ := strings.Cut(old.Mapping, " ")
-		p, _ := source.ByName(name)
-		return !p.IsCSV() || old.Done != old.Records || wasCut(&old) || old.Next < old.Records
+		return !isCSV[name] || old.Done != old.Records || wasCut(&old) || old.Next < old.Records
 	})
 	return listed
 }
@@ -160,11 +163,10 @@ func (im *importer) usesDateAndZone(s source.Summary) bool {
 // admitStored takes the records of an earlier import into the report, up to the first one that needs its row.
 func (im *importer) admitStored(ctx context.Context, r *inputReader, earlier *position, sample []byte) error {
 	first := stream.Seq(earlier.Next - earlier.Records)
-	snap := im.localRecords()
-	if snap == nil || !im.beginsWith(snap, first, sample) {
+	if im.local == nil || !im.beginsWith(im.local, first, sample) {
 		return nil
 	}
-	for batch, err := range snap.Range(first, stream.Seq(earlier.Next)) {
+	for batch, err := range im.local.Range(first, stream.Seq(earlier.Next)) {
 		if err == nil {
 			im.rows, err = batch.Rows(im.rows[:0])
 		}
@@ -203,21 +205,14 @@ func (im *importer) beginsWith(snap *stream.Snapshot, first stream.Seq, records 
 	return true
 }
 
-// localRecords returns a snapshot without the bucket, which is slower than parsing. It is nil if there can be none.
-func (im *importer) localRecords() *stream.Snapshot {
-	if im.local != nil {
-		return im.local
+// openLocal takes the snapshot that admitStored needs. The reader has no bucket, which would be slower than parsing.
+func (im *importer) openLocal(r *stream.Reader) {
+	if im.mayUseStored() && len(im.o.Recognized.Stored()) > 0 {
+		im.local, _ = r.Snapshot() // without one, the files are parsed
 	}
-	r, err := stream.OpenReaderWith(im.o.Dir, stream.ReadOptions{Schema: im.schema})
-	if err != nil {
-		return nil
-	}
-	defer r.Close()
-	im.local, _ = r.Snapshot() // without one, the file is parsed
-	return im.local
 }
 
-// closeLocal ends the use of localRecords.
+// closeLocal ends the use of that snapshot.
 func (im *importer) closeLocal() error {
 	if im.local == nil {
 		return nil

@@ -26,6 +26,7 @@ type ahead struct {
 
 	block aheadBlock // the one at hand
 	rest  []byte     // what is left of it
+	added int        // blocks besides the first
 }
 
 type aheadBlock struct {
@@ -38,9 +39,7 @@ type aheadBlock struct {
 func readAhead(src io.ReadCloser, sum hash.Hash) *ahead {
 	a := &ahead{src: src, full: make(chan aheadBlock, aheadBlocks), free: make(chan []byte, aheadBlocks),
 		stop: make(chan struct{})}
-	for range aheadBlocks {
-		a.free <- make([]byte, aheadBytes)
-	}
+	a.free <- make([]byte, aheadBytes)
 	a.done.Go(func() {
 		for {
 			select {
@@ -72,6 +71,10 @@ func (a *ahead) Read(p []byte) (int, error) {
 		}
 		if a.block.bytes != nil {
 			a.free <- a.block.bytes[:cap(a.block.bytes)]
+			// The other blocks come only now, because the check of a known file reads no more than its first rows.
+			for ; a.added < aheadBlocks-1; a.added++ {
+				a.free <- make([]byte, aheadBytes)
+			}
 		}
 		select {
 		case a.block = <-a.full:

@@ -67,8 +67,9 @@ func isPlain(text []byte) bool {
 		return false
 	}
 	var bits uint64
-	for ; len(text) >= 8; text = text[8:] {
-		bits |= binary.LittleEndian.Uint64(text)
+	for ; len(text) >= 32; text = text[32:] {
+		bits |= binary.LittleEndian.Uint64(text) | binary.LittleEndian.Uint64(text[8:]) |
+			binary.LittleEndian.Uint64(text[16:]) | binary.LittleEndian.Uint64(text[24:])
 	}
 	for _, c := range text {
 		bits |= uint64(c)
