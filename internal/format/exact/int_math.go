@@ -137,4 +137,6 @@ func (n *Int) FloatOfSum(v int64) float64 {
 }
 
 // wordAsFloat is float64(word), without that conversion's branch on the highest bit.
-func wordAsFloat(word uint64) float64 { return float64(uint32(word>>32))*0x1p32 + float64(uint32(word)) }
+func wordAsFloat(word uint64) float64 {
+	return float64(uint32(word>>32))*0x1p32 + float64(uint32(word))
+}
