@@ -165,7 +165,7 @@ func (c *CSV) holdRow() error {
 			if c.o.Delimiter == "" {
 				c.delimiters = []string{d}
 			}
-		} else if strings.Trim(c.row.text, " \t\""+strings.Join(c.delimiters, "")) != "" {
+		} else if c.hasContent() {
 			c.row.text = strings.Clone(c.row.text)
 			c.held = append(c.held, c.row)
 			return nil
@@ -173,12 +173,21 @@ func (c *CSV) holdRow() error {
 	}
 }
 
+// hasContent reports whether the current row has more than blanks, quotes and delimiters.
+func (c *CSV) hasContent() bool {
+	return strings.ContainsFunc(c.row.text, func(r rune) bool {
+		isDelimiter := slices.ContainsFunc(c.delimiters, func(d string) bool { return strings.ContainsRune(d, r) })
+		return !isDelimiter && r != ' ' && r != '\t' && r != '"'
+	})
+}
+
 // interpret splits the current row with each candidate, and returns the best reading. fits means that it
 // is a row of input without a header.
 func (c *CSV) interpret() (best reading, fits bool, err error) {
 	var headers, rows []reading
 	for _, d := range c.delimiters {
-		cells, open, err := split(nil, c.row.text, d, false)
+		cells := make([]string, 0, min(strings.Count(c.row.text, d), ColumnsMax)+1)
+		cells, open, err := split(cells, c.row.text, d, false)
 		r := reading{row: c.row, delimiter: d, cells: cells}
 		if len(cells) > ColumnsMax {
 			return best, false, fmt.Errorf("more than %d columns, the limit for CSV", ColumnsMax)
