@@ -18,7 +18,13 @@ type head struct {
 	next   func() (piece, error, bool)
 	buffer []byte
 	rows   []byte // the records in buffer that are not merged yet
+
+	searches int // how many more refills come from merger.search, before next takes over
 }
+
+// lookupSearches is enough for a usual lookup: one search finds the record, and another finds no more. Each search
+// lists the segments again, so a partition with further matches is cheaper to read with a goroutine.
+const lookupSearches = 2
 
 // A merger interleaves partitions by ts. Equal times are ordered by partition.
 type merger struct {
@@ -50,14 +56,9 @@ func (m *merger) run(ctx context.Context, v *report.View) error {
 		defer stop()
 		h := &head{index: i, next: next}
 		if s.request.fresh {
-			if err := m.findFirst(ctx, v, h); err != nil {
-				return err
-			}
-			if len(h.rows) == 0 {
-				continue
-			}
+			h.searches = lookupSearches
 		}
-		if err := m.enqueue(h); err != nil {
+		if err := m.enqueue(ctx, v, h); err != nil {
 			return err
 		}
 	}
@@ -72,16 +73,16 @@ func (m *merger) run(ctx context.Context, v *report.View) error {
 				return err
 			}
 		}
-		if err := m.enqueue(h); err != nil {
+		if err := m.enqueue(ctx, v, h); err != nil {
 			return err
 		}
 	}
 	return m.flush()
 }
 
-// findFirst gives h the first records of a lookup. Most partitions have none, and then h.next never starts its
-// goroutine, which would cost more than the search. Otherwise h.next continues at the cursor, after those records.
-func (m *merger) findFirst(ctx context.Context, v *report.View, h *head) error {
+// search gives h the first records after the cursor, if there are any. It saves a lookup the goroutine of h.next, which
+// costs more than the search. A later h.next continues at the cursor, after those records.
+func (m *merger) search(ctx context.Context, v *report.View, h *head) error {
 	for p, err := range m.walk(ctx, v, h.index) {
 		if err == nil {
 			err = m.take(h, p)
@@ -108,7 +109,13 @@ func (m *merger) take(h *head, p piece) error {
 }
 
 // enqueue refills h if it is empty. Unless h's partition is exhausted, it then inserts h into m.heads in merge order.
-func (m *merger) enqueue(h *head) error {
+func (m *merger) enqueue(ctx context.Context, v *report.View, h *head) error {
+	if len(h.rows) == 0 && h.searches > 0 {
+		h.searches--
+		if err := m.search(ctx, v, h); err != nil || len(h.rows) == 0 {
+			return err
+		}
+	}
 	for len(h.rows) == 0 {
 		p, err, ok := h.next()
 		if err != nil || !ok {
