@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -45,6 +47,7 @@ type held struct {
 // A state is immutable. Adding partitions replaces it.
 type state struct {
 	layout  partition.Layout
+	file    os.FileInfo // of a set's layout, from before that was read; may be nil
 	members []*member
 }
 
@@ -77,6 +80,10 @@ func (d *held) Refresh(context.Context) (err error) {
 	}
 	next := &state{members: slices.Clip(old.members)}
 	if len(old.members) > 0 || mayBeSet(d.dir) {
+		next.file, _ = os.Stat(filepath.Join(d.dir, partition.SettingsFile)) // reading the file reports the error
+		if Unchanged(old.file, next.file) {
+			return nil
+		}
 		if next.layout, err = partition.ReadLayout(d.dir); err != nil {
 			return err
 		}
@@ -236,7 +243,7 @@ func (d *held) infos(now stream.Info) (infos []stream.Info) {
 
 // Dictionary implements Holder.
 func (d *held) Dictionary(_ context.Context, load Loader) (*dictionary.Dictionary, error) {
-	info, err := d.members()[0].current()
+	info, err := d.members()[0].sharedCurrent()
 	if err != nil {
 		return nil, err
 	}

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 
 	"example.com/ledger/control"
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -31,6 +33,8 @@ type member struct {
 	// The last of each, so that the next operation in the same version allocates nothing.
 	appending atomic.Pointer[heldPart]
 	reading   atomic.Pointer[versionedView]
+
+	settings atomic.Pointer[readSettings] // see sharedCurrent
 
 	wasRead atomic.Bool                  // by a scan or query
 	unread  atomic.Pointer[stream.Range] // see findUnread
@@ -99,6 +103,25 @@ func (l *member) current() (stream.Info, error) {
 		err = fmt.Errorf("%w: %s", stream.ErrStreamChanged, l.info.Dir)
 	}
 	return info, cmp.Or(context.Cause(l.d.life), err)
+}
+
+type readSettings struct {
+	file os.FileInfo // from before info was read; may be nil
+	info stream.Info
+}
+
+// sharedCurrent is current for a caller that changes nothing to which the result points. It reads stream.json only if
+// the file has changed, which saves a tenth of a small query.
+func (l *member) sharedCurrent() (stream.Info, error) {
+	file, _ := os.Stat(filepath.Join(l.info.Dir, metafile.StreamFile)) // reading the file reports the error
+	if last := l.settings.Load(); last != nil && Unchanged(last.file, file) {
+		return last.info, context.Cause(l.d.life)
+	}
+	info, err := l.current()
+	if err == nil {
+		l.settings.Store(&readSettings{file: file, info: info})
+	}
+	return info, err
 }
 
 // latest is current with a fallback to the settings at Open. The next operation reports the error.
