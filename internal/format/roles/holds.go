@@ -131,8 +131,7 @@ func (r Resolver) stateFields() (fields []string) {
 		}
 	}
 	for _, m := range r.Schema.Members() {
-		isNew := !slices.Contains(fields, m.Name) && m.Name != r.Field(Kind)
-		if isNew && slices.Contains(eventNames, Fold(m.Name)) {
+		if slices.Contains(eventNames, Fold(m.Name)) && !slices.Contains(fields, m.Name) && m.Name != r.Field(Kind) {
 			fields = append(fields, m.Name)
 		}
 	}
