@@ -60,11 +60,11 @@ type arrowPage struct {
 }
 
 func (p *arrowPage) add(records store.Records) error {
-	at := records.At
-	if len(at) == records.Segment.Len() && at[0] == 0 { // all of them, and not in reverse
-		at = nil
+	g, at := records.Segment, records.At
+	if first, end := int(at[0]), int(at[len(at)-1])+1; end-first == len(at) { // consecutive, and not in reverse
+		g, at = g.Slice(first, end), nil // so that each column is copied in one piece
 	}
-	batch, err := p.converter.Copy(records.Segment, at)
+	batch, err := p.converter.Copy(g, at)
 	if err != nil {
 		return err
 	}

@@ -35,7 +35,8 @@ func TestScanAsArrow(t *testing.T) {
 	}
 	for scan, want := range map[string][]int64{
 		`{}`: {0, 1, 2}, `{"reverse":true}`: {2, 1, 0}, `{"limit":2}`: {0, 1}, `{"where":"seq != 1"}`: {0, 2},
-		`{"since":9}`: nil,
+		`{"since":9}`: nil, `{"where":"seq != 0"}`: {1, 2}, `{"where":"seq != 0","reverse":true}`: {2, 1},
+		`{"where":"seq % 2 == 1"}`: {1},
 	} {
 		result, err := call("a", scan, `{"columns":["ts"]}`)
 		check(t, err)
