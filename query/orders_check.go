@@ -154,7 +154,8 @@ func (r *orderRun) mayHaveTotals(ctx context.Context, where Pred) bool {
 	hasRef := leaf(ref.Index, schema.U64, set{{1, math.MaxUint64}}).pred() // the screen too tests only the first word
 	hasTotals := Or(And(hasRef, isPlain), saysFilled)
 	q := r.upToEnd(r.q).Where(And(where, hasTotals)).OnMissing(func(*stream.DroppedError) {})
-	for _, _ = range q.Limit(1).storedRows(ctx, "seq") { // the screen reports an error
+	// A limit would keep the search on one thread. The screen reports any error.
+	for _, _ = range q.storedRows(ctx, "seq") {
 		return true
 	}
 	return false
