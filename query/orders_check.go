@@ -154,7 +154,7 @@ func (r *orderRun) mayHaveTotals(ctx context.Context, where Pred) bool {
 	hasRef := leaf(ref.Index, schema.U64, set{{1, math.MaxUint64}}).pred() // the screen too tests only the first word
 	hasTotals := Or(And(hasRef, isPlain), saysFilled)
 	q := r.upToEnd(r.q).Where(And(where, hasTotals)).OnMissing(func(*stream.DroppedError) {})
-	// A limit would keep the search on one thread. The screen reports any error.
+	// The loop ends at the first match, because Limit would keep the search on one thread. The screen reports an error.
 	for _, _ = range q.storedRows(ctx, "seq") {
 		return true
 	}

@@ -22,8 +22,8 @@ type head struct {
 	searches int // how many more refills come from merger.search, before next takes over
 }
 
-// lookupSearches is enough for a usual lookup: one search finds the record, and another finds no more. Each search
-// lists the segments again, so a partition with further matches is cheaper to read with a goroutine.
+// lookupSearches is enough for a usual lookup: one search finds a batch of matches, and another finds no more. Each
+// search lists the segments again, so a partition with further batches is cheaper to read with a goroutine.
 const lookupSearches = 2
 
 // A merger interleaves partitions by ts. Equal times are ordered by partition.

@@ -68,7 +68,8 @@ func (c *cachedDictionary) update(part stream.Info, file os.FileInfo) (err error
 	return err
 }
 
-// Unchanged reports whether two results of os.Stat are of one file with the same content. Either may be nil.
+// Unchanged reports whether two results of os.Stat are of one file, with the same size and modification time. That
+// suits files that only grow, or that a rename replaces. Either result may be nil.
 func Unchanged(a, b os.FileInfo) bool {
 	return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
 }

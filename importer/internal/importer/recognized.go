@@ -205,7 +205,7 @@ func (im *importer) beginsWith(snap *stream.Snapshot, first stream.Seq, records 
 	return true
 }
 
-// openLocal takes the snapshot that admitStored needs. The reader has no bucket, which would be slower than parsing.
+// openLocal takes the snapshot that admitStored needs. r reads no bucket, because a download is slower than parsing.
 func (im *importer) openLocal(r *stream.Reader) {
 	if im.mayUseStored() && len(im.o.Recognized.Stored()) > 0 {
 		im.local, _ = r.Snapshot() // without one, the files are parsed

@@ -118,7 +118,8 @@ var (
 // callOf returns the function and the field of a column such as last(sym). Other columns give "" and their name.
 func (r *results) callOf(column string) (function, source string) {
 	selected := r.request.Args["select"]
-	if strings.Contains(selected, column) && strings.Contains(strings.ToUpper(selected), "AS") { // the search is slow
+	mayHaveAlias := strings.Contains(strings.ToUpper(selected), "AS") // most lists are spared the slow namedCall
+	if mayHaveAlias && strings.Contains(selected, column) {
 		for _, at := range namedCall.FindAllStringSubmatchIndex(selected, -1) {
 			if beginsWithName(selected[at[1]:], column) {
 				return strings.ToLower(selected[at[2]:at[3]]), selected[at[4]:at[5]]
