@@ -60,7 +60,8 @@ type arrowPage struct {
 }
 
 func (p *arrowPage) add(records store.Records) error {
-	g, at := records.Segment, records.At                                      // at is not empty, and ascends or descends
+	// The positions ascend or descend, and there is at least one.
+	g, at := records.Segment, records.At
 	if first, end := int(at[0]), int(at[len(at)-1])+1; end-first == len(at) { // consecutive, and not in reverse
 		g, at = g.Slice(first, end), nil // so that each column is copied in one piece
 	}
