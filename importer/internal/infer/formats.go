@@ -104,7 +104,8 @@ func recognizeFile(f *source.File, given source.Settings) (string, *table, error
 
 // holdsFIX searches for the literal parts of fixMessage first, because that expression takes 5 ms for a file's start.
 func holdsFIX(text []byte) bool {
-	return (bytes.Contains(text, []byte("8=FIX")) || bytes.Contains(text, []byte("35="))) && fixMessage.Match(text)
+	hasLiteralPart := bytes.Contains(text, []byte("8=FIX")) || bytes.Contains(text, []byte("35="))
+	return hasLiteralPart && fixMessage.Match(text)
 }
 
 func recognizeDBN(start []byte) (string, error) {
@@ -193,7 +194,8 @@ type headerSearch struct {
 // the row that names the most roles, and then the widest.
 func (s *headerSearch) consider(cells []string) textio.Match {
 	// Nearly all of the thousands of rows are records, so those are passed without an allocation.
-	if len(cells) < 2 || s.firstRecord != "" && slices.ContainsFunc(cells, isFigure) {
+	isLaterRecord := s.firstRecord != "" && slices.ContainsFunc(cells, isFigure)
+	if len(cells) < 2 || isLaterRecord {
 		return textio.Match{}
 	}
 	names := where(cells, func(cell string) bool { return cell != "" })
