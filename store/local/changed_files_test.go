@@ -49,6 +49,9 @@ func TestReaderNoticesChangedSettings(t *testing.T) {
 	if got, err := reader.Find(ctx, "id", "A"); err != nil || !slices.Equal(got, want) {
 		t.Errorf("after the set has grown: got %v, %v; want %v", got, err, want)
 	}
+	if got := reader.Stream().Partitions(); got != 4 {
+		t.Errorf("the reader sees %d partitions, want 4", got)
+	}
 
 	_, err = store.Ensure[order](ctx, db, "other", store.Config{Partitions: 4, Key: "account"})
 	check(err)
