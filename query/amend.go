@@ -251,7 +251,7 @@ func (q *Query) recordPlan() (*plan, error) {
 	}
 	plain := From(q.snapshots()...)
 	plain.pred, plain.session, plain.nulls = q.pred, q.session, q.nulls
-	plain.env.Names, plain.env.Roles = q.env.Names, q.env.Roles
+	plain.env.Names, plain.env.Roles, plain.env.Holds = q.env.Names, q.env.Roles, q.env.Holds
 	return plain.plan(nil)
 }
 

@@ -8,6 +8,8 @@ type Environment struct {
 	Names Dictionary
 	// Roles override the stream's own, by the role's standard name. "" means that no field has the role.
 	Roles map[string]string
+	// Holds overrides the stream's schema.Meanings.Holds, unless it is "".
+	Holds string
 
 	// Others are the other partitions of the query's one partition, whose amendments apply too. OthersOpened has the
 	// end of each when the query's Opening was saved, or is shorter.

@@ -11,7 +11,9 @@ import (
 // role in package roles, the same records would give another result, so the query is refused.
 
 func (q *Query) resolver() roles.Resolver {
-	return roles.Resolve(q.v.Versions(), q.s, q.env.Names, q.env.Roles)
+	r := roles.Resolve(q.v.Versions(), q.s, q.env.Names, q.env.Roles)
+	r.HoldsFlag = q.env.Holds
+	return r
 }
 
 // field returns the name of the field with a role. If there is none, the schema lacks that name.

@@ -24,7 +24,7 @@ type Meanings struct {
 	Values map[string]map[string]string `json:"values,omitempty"`
 	// Null maps a field name to the stored integer that means "no value", as Schema.Int returns it.
 	Null map[string]int64 `json:"null,omitempty"`
-	// Holds says what each record represents: HoldsFills, HoldsOrders, or "" if that is not stated.
+	// Holds says what each record represents: HoldsFills, HoldsOrders, HoldsTable, or "" if that is not stated.
 	Holds string `json:"holds,omitempty"`
 	// Required means that a release of Ledger that does not support meanings would misread the stream, and must refuse
 	// to open it. The stream sets Required and never clears it.
@@ -35,6 +35,7 @@ type Meanings struct {
 const (
 	HoldsFills  = "fills"  // each record is a fill
 	HoldsOrders = "orders" // each record is a state of an order
+	HoldsTable  = "table"  // the records are not about trading, whatever their fields are called
 )
 
 // IsZero reports whether nothing is stated. m may be nil.

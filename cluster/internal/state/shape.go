@@ -17,7 +17,7 @@ import (
 
 // LevelMax is the newest format level that this release knows. A release that gives entries a new
 // kind, or files another content, raises it, and does neither before the log has that level.
-const LevelMax = LevelParties
+const LevelMax = LevelReadings
 
 // levelPacked is that of streams with layout packed.
 const levelPacked = 2
@@ -71,9 +71,17 @@ const LevelPassNulls = 16
 // LevelParties adds the roles of a trade's parties and their orders, which an older release would refuse to state.
 const LevelParties = 17
 
+// LevelReadings adds the time in force and the declaration of a plain table, which an older release would refuse too.
+const LevelReadings = 18
+
 // LevelToState returns the format level that some meanings need, and a name for them in a message.
 func LevelToState(m *schema.Meanings) (level uint32, what string) {
-	if roles.StatesParties(m) {
+	switch {
+	case roles.StatesTimeInForce(m):
+		return LevelReadings, "a time in force"
+	case m != nil && m.Holds == schema.HoldsTable:
+		return LevelReadings, "the declaration of a plain table"
+	case roles.StatesParties(m):
 		return LevelParties, "the roles of a trade's parties"
 	}
 	return LevelMeanings, "meanings"

@@ -46,7 +46,7 @@ type Value struct {
 	lacksString bool // see addBuiltInKinds
 }
 
-// Codes returns the meaning of the values in the field with a role: Side, Kind or Status.
+// Codes returns the meaning of the values in the field with a role: Side, Kind, Status or TimeInForce.
 func (r Resolver) Codes(role string) Codes { return r.CodesIn(r.Field(role), role) }
 
 // CodesOf is Codes for a field. It reports false if the field has neither such a role nor stated values.
@@ -56,11 +56,9 @@ func (r Resolver) CodesOf(field string) (Codes, bool) {
 			return r.CodesIn(field, role), true
 		}
 	}
-	for _, word := range r.statedValues(field) {
-		for _, role := range codedRoles {
-			if slices.Contains(wordsOf(role), word) {
-				return r.CodesIn(field, role), true
-			}
+	if words := r.statedValues(field); len(words) > 0 {
+		if role := roleOfWords(words); role != "" {
+			return r.CodesIn(field, role), true
 		}
 	}
 	return Codes{}, false
@@ -68,7 +66,7 @@ func (r Resolver) CodesOf(field string) (Codes, bool) {
 
 // CodesIn is Codes for a field that the caller has chosen.
 func (r Resolver) CodesIn(field, role string) Codes {
-	c := Codes{Role: role, IsStandard: role != Status}
+	c := Codes{Role: role, IsStandard: role == Side || role == Kind}
 	m, ok := r.Schema.Member(field)
 	if !ok {
 		return c
@@ -458,7 +456,8 @@ func (c *Codes) Remedy(values ...string) string {
 			items = append(items, item)
 		}
 	}
-	example := map[string]string{Side: "buy or sell", Kind: "execute or cancel", Status: "open or filled"}[c.Role]
+	example := map[string]string{Side: "buy or sell", Kind: "execute or cancel", Status: "open or filled",
+		TimeInForce: "gtc or ioc"}[c.Role]
 	forShell := strings.ReplaceAll(strings.Join(items, ","), "'", `'\''`)
 	return fmt.Sprintf("give each value a word, such as %s: ledgerctl alter DIR --values '%s:{%s}'", example,
 		c.Field.Name, forShell)

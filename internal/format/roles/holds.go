@@ -27,9 +27,6 @@ type Holding struct {
 	HasLastFill bool
 }
 
-// eventNames are usual for a field that tells an order's events apart, and too vague for a role.
-var eventNames = []string{"state", "event", "eventtype", "exectype", "executiontype"}
-
 // Holds returns what the stream holds.
 func (r Resolver) Holds() Holding {
 	h := Holding{What: schema.HoldsFills}
@@ -45,10 +42,7 @@ func (r Resolver) Holds() Holding {
 	if r.has(kind) {
 		h.Fields = append(h.Fields, kind)
 	}
-	var stated string
-	if m := r.History.Meanings(); m != nil {
-		stated = m.Holds
-	}
+	stated := r.holds()
 	switch {
 	case HoldsExecutions(r.History, r.Schema):
 		h.What, h.IsStated, h.FillKinds = HoldsEvents, true, []uint8{uint8(shapes.Execute)}
@@ -63,8 +57,7 @@ func (r Resolver) Holds() Holding {
 	case r.has(kind):
 		h.What = HoldsEvents
 	}
-	isOfLastFill := strings.HasPrefix(Fold(r.Field(Quantity)), "last")
-	h.HasLastFill = h.What == schema.HoldsOrders && isOfLastFill && r.has(r.Field(Filled)) && r.has(r.Field(Order))
+	h.HasLastFill = h.What == schema.HoldsOrders && isOfLastFill(r.Field(Quantity)) && r.has(r.Field(Filled)) && r.has(r.Field(Order))
 	return h
 }
 
@@ -175,20 +168,6 @@ func SayFill(texts []string) bool {
 // orderStems are parts of the words for an order's state that are not plain.
 var orderStems = []string{"fill", "cancel", "cxl", "exec", "replac", "pendingnew", "live", "done", "submit", "placed"}
 
-// statesTrades reports whether the kinds are stated, and can tell a trade.
-func (r Resolver) statesTrades() bool {
-	if !r.IsStated(Kind) {
-		return false
-	}
-	kinds := r.Codes(Kind)
-	for _, word := range r.statedValues(kinds.Field.Name) {
-		if word == shapes.Execute.String() || word == shapes.Print.String() {
-			return true
-		}
-	}
-	return !kinds.IsStated
-}
-
 // Warning says that a sum of all records is no sum of fills, or is "".
 func (h Holding) Warning() string {
 	const remedy = "ledgerctl alter DIR --holds fills"
@@ -201,32 +180,6 @@ func (h Holding) Warning() string {
 	}
 	return fmt.Sprintf("the field %s suggests order events, but every record counts as a fill; "+
 		"state what the records are: %s, or ledgerctl alter DIR --holds orders", h.Fields[0], remedy)
-}
-
-// HoldsExecutions is query.HoldsExecutions.
-func HoldsExecutions(h *schema.History, s *schema.Schema) bool {
-	if h.Len() == 1 {
-		return HasExecutionFields(s)
-	}
-	_, own := h.Find(s)
-	for n := 1; n < own; n++ {
-		if HasExecutionFields(h.Version(n).Schema) {
-			return true
-		}
-	}
-	return HasExecutionFields(s)
-}
-
-// HasExecutionFields is HoldsExecutions for one version.
-func HasExecutionFields(s *schema.Schema) bool {
-	for i, name := range []string{"exec", "ref", "kind", "flags", "session", "day"} {
-		m, ok := s.Member(name)
-		if !ok || m.Kind.IsID() != (i < 2) {
-			return false
-		}
-	}
-	flags, _ := s.Member("flags")
-	return flags.Kind.Size() > 1
 }
 
 // Unpriced returns the text of the condition of query.Unpriced, or "" if the stream can hold no such records.
@@ -254,19 +207,4 @@ func (r Resolver) SideWarning() string {
 	}
 	return fmt.Sprintf("the meaning of %s is not stated, so 0 counts as buy and 1 as sell; confirm or correct that: "+
 		"ledgerctl alter DIR --values '%[1]s:{0=buy,1=sell}'", c.Field.Name)
-}
-
-// HasShape reports whether the stream began with all fields of one of Ledger's shapes, and a side or a kind is the
-// shape's.
-func (r Resolver) HasShape(field string) bool {
-	first, original := r.History.Version(1).Schema, r.History.Original(field)
-	isLacking := func(m schema.Member) bool {
-		_, ok := first.Member(m.Name)
-		return !ok
-	}
-	return slices.ContainsFunc(shapes.Names(), func(name string) bool {
-		shape, _ := shapes.ByName(name)
-		_, hasField := shape.Member(original)
-		return shapes.NamesOf(original) != nil && hasField && !slices.ContainsFunc(shape.Members(), isLacking)
-	})
 }

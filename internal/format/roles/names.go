@@ -52,6 +52,8 @@ var usualNames = map[string][]string{
 	Prior:   {"prior", "prior_order_id", "orig_order_id", "orig_cl_ord_id"},
 	Kind:    {"kind"},
 
+	TimeInForce: {"tif", "time_in_force"},
+
 	Status:        {"status", "order_status", "ord_status", "order_state"},
 	Filled:        {"filled", "cum_qty", "cum_quantity", "cumulative_qty", "cumulative_quantity"},
 	Leaves:        {"leaves", "leaves_qty", "leaves_quantity", "remaining_qty", "remaining_quantity"},
@@ -112,7 +114,8 @@ func Of(name string) string {
 
 // IsOfFill reports whether a name is usual for a part of a fill, and not for the kind or the state of an order.
 func IsOfFill(name string) bool {
-	return !slices.Contains([]string{"", Kind, Status, Filled, Leaves, OrderPrice, OrderQuantity}, Of(name))
+	return !slices.Contains([]string{"", Kind, Status, Filled, Leaves, OrderPrice, OrderQuantity, TimeInForce},
+		Of(name))
 }
 
 // Word returns a role as messages name it, such as "price".

@@ -2,7 +2,6 @@ package roles
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -22,7 +21,7 @@ func Parse(list string) (Stated, error) {
 		switch {
 		case !isPair || role == "" || role == Exec:
 			return nil, fmt.Errorf("%.40q is not ROLE=FIELD with one of the roles price, quantity, symbol, account, "+
-				"buyer, seller, taker, maker, side, order, trade, client, prior, kind and status", item)
+				"buyer, seller, taker, maker, side, order, trade, client, prior, kind, status and tif", item)
 		case field == "" && slices.Contains([]string{Price, Order}, role):
 			return nil, fmt.Errorf("the %s needs a field", Word(role))
 		case isRepeated && earlier != field:
@@ -38,6 +37,7 @@ type Resolver struct {
 	History    *schema.History
 	Schema     *schema.Schema
 	Stated     Stated     // fields that Schema lacks do not count: they may be those of a query's other stream
+	HoldsFlag  string     // unless "", it overrides Meanings.Holds
 	Dictionary Dictionary // may be nil; it is read only for the values of a side, a kind or a status
 }
 
@@ -123,12 +123,83 @@ func (r Resolver) IsOneAccount() bool {
 	return hasNone || r.Field(Account) == ""
 }
 
+// Has reports whether one field has a role.
+func (r Resolver) Has(role string) bool { return r.has(r.Field(role)) }
+
 func (r Resolver) has(field string) bool {
 	_, ok := r.Schema.Member(field)
 	return ok
 }
 
+// candidates returns the fields that compete for a role.
 func (r Resolver) candidates(role string) []string {
+	if field := r.besideTotals(role); field != "" {
+		return []string{field}
+	}
+	return r.namedCandidates(role)
+}
+
+// besideTotals settles the amounts of an execution report. Beside cum_qty, last_qty is the quantity, and one other
+// quantity is that of the order. The same holds for last_px and another price. The result is "" for other streams.
+func (r Resolver) besideTotals(role string) string {
+	var ofFill, ofOrder string
+	switch role {
+	case Quantity, OrderQuantity:
+		ofFill, ofOrder = Quantity, OrderQuantity
+	case Price, OrderPrice:
+		ofFill, ofOrder = Price, OrderPrice
+	default:
+		return ""
+	}
+	last, others := r.amountsNamed(ofFill)
+	if len(last) != 1 || len(others) == 0 || r.isDeclared(role) || r.isDeclared(ofFill) {
+		return ""
+	}
+	if !r.isDeclared(Filled) && len(r.usuallyNamed(Filled, r.Schema)) == 0 {
+		return ""
+	}
+	if role == ofFill {
+		return last[0]
+	}
+	if len(others) == 1 && len(r.namedCandidates(ofOrder)) == 0 {
+		return others[0]
+	}
+	return ""
+}
+
+// amountsNamed returns the free fields with a usual name of a role: those of an order's last fill, and the others.
+func (r Resolver) amountsNamed(role string) (last, others []string) {
+	for i := 0; i < r.Schema.NumFields(); i += r.Schema.MemberOf(i).Words {
+		switch m := r.Schema.MemberOf(i); {
+		case m.Kind.IsID(), Of(m.Name) != role, r.isTaken(m.Name), r.isFlagged(m.Name):
+		case isOfLastFill(m.Name):
+			last = append(last, m.Name)
+		default:
+			others = append(others, m.Name)
+		}
+	}
+	return last, others
+}
+
+// isDeclared reports whether a flag or the stream names the field of a role, or rules the role out.
+func (r Resolver) isDeclared(role string) bool {
+	field, isFlag := r.Stated[role]
+	_, isStated := r.statedRoles()[role]
+	return isStated || (isFlag && (field == "" || r.has(field)))
+}
+
+// isFlagged reports whether a flag gives a field a role.
+func (r Resolver) isFlagged(field string) bool {
+	for _, flagged := range r.Stated {
+		if flagged == field {
+			return true
+		}
+	}
+	return false
+}
+
+// namedCandidates is candidates by the declarations and the names alone.
+func (r Resolver) namedCandidates(role string) []string {
 	field, isFlag := r.Stated[role]
 	original, isStated := r.statedRoles()[role]
 	switch {
@@ -211,8 +282,7 @@ func (r Resolver) renamedFrom(role string) (field string, version int) {
 			continue
 		}
 		m, exists := r.History.Member(r.Schema, found[0])
-		isFlagged := slices.Contains(slices.Collect(maps.Values(r.Stated)), m.Name)
-		if exists && Of(m.Name) == "" && !isFlagged {
+		if exists && Of(m.Name) == "" && !r.isFlagged(m.Name) {
 			return m.Name, n
 		}
 	}
@@ -249,13 +319,12 @@ func (r Resolver) Rival(role string) string {
 
 // usuallyNamed returns the fields of a version that have a usual name of a role, and no other role.
 func (r Resolver) usuallyNamed(role string, s *schema.Schema) []string {
-	taken := slices.Collect(maps.Values(r.Stated))
 	needsNumber := slices.Contains([]string{Price, Quantity, Symbol, Side}, role)
 	var names, chars []string
 	for i := 0; i < s.NumFields(); i += s.MemberOf(i).Words { // a query asks this dozens of times, and Members allocates
 		switch m := s.MemberOf(i); {
 		case m.Name != role && byFoldedName()[Fold(m.Name)] != role:
-		case slices.Contains(taken, m.Name), r.isTaken(m.Name):
+		case r.isFlagged(m.Name), r.isTaken(m.Name):
 		case !needsNumber || !m.Kind.IsID():
 			names = append(names, m.Name)
 		case role == Side && m.Kind != schema.UUID:

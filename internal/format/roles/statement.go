@@ -19,7 +19,7 @@ const (
 	revisionMax  = 1 << 52
 )
 
-// StatedWords returns the words that a statement may give to the values of a side, a kind or a status, or nil.
+// StatedWords returns the words that a statement may give to the values of a role, or nil.
 func StatedWords(role string) []string {
 	switch role {
 	case Side:
@@ -28,13 +28,15 @@ func StatedWords(role string) []string {
 		return shapes.NamesOf("kind")[1:]
 	case Status:
 		return statusWords[1:]
+	case TimeInForce:
+		return tifWords[1:]
 	}
 	return nil
 }
 
 // IsWord reports whether a text spells one of the StatedWords of any role.
 func IsWord(text string) bool {
-	return standardWord(Side, text)+standardWord(Status, text)+standardWord(Kind, text) != ""
+	return slices.ContainsFunc(codedRoles, func(role string) bool { return standardWord(role, text) != "" })
 }
 
 // SharedSetting names the part of a change that all partitions of a set must share, or is "" if there is none.
@@ -88,8 +90,8 @@ func normalize(h *schema.History, m *schema.Meanings) (*schema.Meanings, error) 
 	for _, field := range slices.Sorted(maps.Keys(m.Null)) {
 		problems = append(problems, addNull(h, n, field, m.Null[field]))
 	}
-	if !slices.Contains([]string{"", schema.HoldsFills, schema.HoldsOrders}, m.Holds) {
-		problems = append(problems, fmt.Errorf("a stream holds fills or orders, not %.40q", m.Holds))
+	if !slices.Contains([]string{"", schema.HoldsFills, schema.HoldsOrders, schema.HoldsTable}, m.Holds) {
+		problems = append(problems, fmt.Errorf("a stream holds fills, orders or a table, not %.40q", m.Holds))
 	}
 	if m.Revision > revisionMax {
 		problems = append(problems, fmt.Errorf("the revision %d is too high", m.Revision))
@@ -152,8 +154,8 @@ func addValues(h *schema.History, m *schema.Meanings, name string, words map[str
 	}
 	role := roleOfValues(h, m, field, words)
 	if role == "" {
-		return fmt.Errorf("the words for %s must all be sides (%s), statuses (%s) or kinds (%s)", name,
-			listWords(Side), listWords(Status), listWords(Kind))
+		return fmt.Errorf("the words for %s must all be sides (%s), statuses (%s), kinds (%s) or times in force (%s)",
+			name, listWords(Side), listWords(Status), listWords(Kind), listWords(TimeInForce))
 	}
 	m.Values[field] = map[string]string{}
 	for _, value := range slices.Sorted(maps.Keys(words)) {
@@ -169,7 +171,7 @@ func addValues(h *schema.History, m *schema.Meanings, name string, words map[str
 	}
 	_, isStated := m.Roles[role]
 	guessed := guess(h, role)
-	isStandard := field == role && role != Status
+	isStandard := field == role && (role == Side || role == Kind)
 	if !isStated && (guessed == "" || (guessed == field && !isStandard)) {
 		m.Roles[role] = field
 	}
@@ -180,18 +182,25 @@ func listWords(role string) string { return strings.Join(StatedWords(role), ", "
 
 // roleOfValues returns the role of a field that has words: the stated one, the guessed one, or that of the words.
 func roleOfValues(h *schema.History, m *schema.Meanings, field string, words map[string]string) string {
-	coded := []string{Side, Status, Kind}
-	for _, role := range coded {
+	for _, role := range impliedRoles {
 		if m.Roles[role] == field {
 			return role
 		}
 	}
-	for _, role := range coded {
+	for _, role := range impliedRoles {
 		if _, isStated := m.Roles[role]; !isStated && guess(h, role) == field {
 			return role
 		}
 	}
-	for _, role := range coded {
+	return roleOfWords(words)
+}
+
+// impliedRoles are the codedRoles, in the order in which words that several of them have imply one.
+var impliedRoles = []string{Side, Status, Kind, TimeInForce}
+
+// roleOfWords returns the role that has all words of a field, or "".
+func roleOfWords(words map[string]string) string {
+	for _, role := range impliedRoles {
 		isOther := func(word string) bool { return standardWord(role, word) == "" }
 		if !slices.ContainsFunc(slices.Collect(maps.Values(words)), isOther) {
 			return role
@@ -230,11 +239,12 @@ func addNull(h *schema.History, m *schema.Meanings, name string, null int64) err
 
 // guess returns the first name of the field that has a role by its name alone, or "".
 func guess(h *schema.History, role string) string {
-	field := Resolver{History: h, Schema: h.Newest().Schema}.Field(role)
-	if _, ok := h.Newest().Schema.Member(field); !ok {
+	r := Resolver{History: h, Schema: h.Newest().Schema}
+	found := r.namedCandidates(role)
+	if len(found) != 1 || !r.has(found[0]) {
 		return ""
 	}
-	return h.Original(field)
+	return h.Original(found[0])
 }
 
 // ChangesReading reports whether stating m would change what queries make of the stream with the history h.
@@ -250,11 +260,12 @@ func ChangesReading(h *schema.History, m *schema.Meanings) bool {
 
 // confirms reports whether a release without meanings reads the stream as m states, or refuses the query by itself.
 func confirms(h *schema.History, m *schema.Meanings) bool {
-	if len(m.Null) > 0 || m.Holds == schema.HoldsOrders || StatesParties(m) {
+	holdsOther := m.Holds == schema.HoldsOrders || m.Holds == schema.HoldsTable
+	if len(m.Null) > 0 || holdsOther || StatesParties(m) {
 		return false
 	}
 	for role, field := range m.Roles {
-		isOfOrders := slices.Contains([]string{Status, Filled, Leaves, OrderPrice, OrderQuantity}, role)
+		isOfOrders := slices.Contains([]string{Status, Filled, Leaves, OrderPrice, OrderQuantity, TimeInForce}, role)
 		known := guess(h, role)
 		if isOfOrders {
 			known = ""

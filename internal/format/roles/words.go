@@ -11,7 +11,7 @@ import (
 )
 
 // codedRoles are those whose values have words.
-var codedRoles = []string{Side, Kind, Status}
+var codedRoles = []string{Side, Kind, Status, TimeInForce}
 
 // The codes of statuses. Unlike those of sides and kinds, they are never stored.
 const (
@@ -30,8 +30,11 @@ func StatusWord(code uint8) string { return statusWords[code] }
 
 // wordsOf returns the words of a role, each at its code.
 func wordsOf(role string) []string {
-	if role == Status {
+	switch role {
+	case Status:
 		return statusWords
+	case TimeInForce:
+		return tifWords
 	}
 	return shapes.NamesOf(role)
 }
@@ -46,7 +49,7 @@ func PlainWord(role, text string) string {
 	if code, ok := shapes.ParseCode(role, text); ok {
 		return wordsOf(role)[code]
 	}
-	if role != Status {
+	if role != Status && role != TimeInForce {
 		return ""
 	}
 	for spelling, word := range lowerSpellings(role) {

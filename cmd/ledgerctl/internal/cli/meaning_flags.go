@@ -13,8 +13,9 @@ import (
 
 const meaningsHelp = `--role, --values, --null and --holds state how every query reads the fields.
 They change no record. The words of --values are buy, sell and none for a side;
-open, filled, cancelled, rejected and expired for a status; and kinds such as
-new, execute and cancel. See docs/meanings.md.`
+open, filled, cancelled, rejected and expired for a status; kinds such as new,
+execute and cancel; and gtc, day, gtd, ioc, fok and post-only for a time in
+force. See docs/meanings.md.`
 
 // meaningFlags are the flags of create and alter that state meanings.
 type meaningFlags struct {
@@ -29,18 +30,18 @@ func (f *meaningFlags) add(cmd *cobra.Command) {
 	flags.StringArrayVar(&f.values, "values", nil,
 		"state the `words` for a field's values, as in 'side:{1=buy,0=sell}'; repeatable")
 	flags.StringSliceVar(&f.nulls, "null", nil, "state that this `field=value` means absent, as in price=0")
-	flags.Var(&f.holds, "holds", "`what` each record is: fills, or orders for their states")
-	complete(cmd, "holds", schema.HoldsFills, schema.HoldsOrders)
+	flags.Var(&f.holds, "holds", "`what` each record is: fills, orders for their states, or table for none")
+	complete(cmd, "holds", schema.HoldsFills, schema.HoldsOrders, schema.HoldsTable)
 }
 
 func parseHolds(text string) (string, error) {
 	switch text {
-	case schema.HoldsFills, schema.HoldsOrders:
+	case schema.HoldsFills, schema.HoldsOrders, schema.HoldsTable:
 		return text, nil
 	case "auto":
 		return "", nil
 	}
-	return "", errors.New("want fills or orders, or auto to go by the fields")
+	return "", errors.New("want fills, orders or table, or auto to go by the fields")
 }
 
 func (f *meaningFlags) given() bool {

@@ -1,0 +1,163 @@
+package roles
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+)
+
+// A name that is on no list says nothing. If a query needs a role that no field has, and an unexplained field could
+// have it, the user must say which is so. The lists of usual names only spare such questions.
+
+// askedRoles are the roles that a stream can leave undecided, in the order of a message.
+var askedRoles = []string{Account, Symbol, Kind, TimeInForce}
+
+// knownNames have no role, and are no account, symbol, kind or time in force either. The fields of the shapes are
+// known too.
+var knownNames = []string{
+	"id", "fee", "commission", "import_map", "kafka_offset",
+	"first", "last", "taker_hi", "taker_lo", "maker_hi", "maker_lo", // the IDs that presets of imports store
+}
+
+// Spare returns the fields that nothing explains. A time and a number with decimals are never spare.
+func (g Reading) Spare() (fields []string) {
+	explained := slices.Concat(g.Selectors, g.SymbolFields(), g.OrderFields())
+	for role := range usualNames {
+		if g.explains(role) {
+			explained = append(explained, g.candidates(role)...)
+		}
+	}
+	if p := g.Parties(); p != (Parties{}) {
+		explained = append(explained, p.First, p.Second)
+	}
+	for _, m := range g.Schema.Members() {
+		isNumber := m.IsTime() || m.Scale > 0
+		hasWords := g.statedValues(m.Name) != nil
+		if !isNumber && !hasWords && !slices.Contains(explained, m.Name) && !g.isKnownName(m.Name) {
+			fields = append(fields, m.Name)
+		}
+	}
+	return fields
+}
+
+// explains is false if a field may have a usual name of a role by chance. One name alone proves no party, and a client
+// is the ID of an order only beside that order.
+func (g Reading) explains(role string) bool {
+	switch {
+	case g.IsStated(role):
+		return true
+	case role == Client:
+		return g.Has(Order)
+	}
+	return !slices.Contains(partyRoles, role)
+}
+
+func (g Reading) isKnownName(field string) bool {
+	if role := Of(field); role != "" {
+		return g.explains(role)
+	}
+	original := g.History.Original(field)
+	isOfShape := func(name string) bool {
+		shape, _ := shapes.ByName(name)
+		_, ok := shape.Member(original)
+		return ok && Of(original) == ""
+	}
+	isSame := func(known string) bool { return Fold(known) == Fold(field) }
+	return slices.ContainsFunc(knownNames, isSame) || slices.ContainsFunc(shapes.Names(), isOfShape)
+}
+
+// lacks reports whether a role matters for the stream's form, and neither a field nor a declaration settles it.
+func (g Reading) lacks(role string) bool {
+	if len(g.candidates(role)) > 0 { // "" is one, if the role is ruled out
+		return false
+	}
+	switch role {
+	case Account:
+		return g.IsOneAccount()
+	case Symbol:
+		return len(g.SymbolFields()) == 0
+	case Kind: // an order has several events, and only a fill has the ID of a trade
+		return g.Form == Fills && !g.IsDeclared && g.Has(Order) && len(g.usuallyNamed(Trade, g.Schema)) == 0 &&
+			!g.Has(Trade)
+	}
+	return g.mayHoldRequests()
+}
+
+// mayHoldRequests is false for the events of a venue, which shows only the orders that rest.
+func (g Reading) mayHoldRequests() bool {
+	hasEntries := g.Form == Requests || g.Form == Events
+	return hasEntries && g.Has(Order) && !g.has("venue_seq")
+}
+
+// Undecided returns the roles that some query would ask for.
+func (g Reading) Undecided() []string {
+	if g.IsTable {
+		return nil
+	}
+	open, _ := g.openPoints(askedRoles, nil)
+	return open
+}
+
+// openPoints returns those of the needed roles that a spare field may have, and those fields.
+func (g Reading) openPoints(needed, used []string) (open, fields []string) {
+	for _, role := range askedRoles {
+		if slices.Contains(needed, role) && g.lacks(role) {
+			open = append(open, role)
+		}
+	}
+	if open == nil {
+		return nil, nil
+	}
+	spare := slices.DeleteFunc(g.Spare(), func(field string) bool { return slices.Contains(used, field) })
+	open = slices.DeleteFunc(open, func(role string) bool {
+		return !slices.ContainsFunc(spare, func(field string) bool { return g.canHave(field, role) })
+	})
+	return open, slices.DeleteFunc(spare, func(field string) bool {
+		return !slices.ContainsFunc(open, func(role string) bool { return g.canHave(field, role) })
+	})
+}
+
+// canHave is false if the type of a field rules a role out.
+func (g Reading) canHave(field, role string) bool {
+	m, _ := g.Schema.Member(field)
+	return m.Kind != schema.UUID || role == Account
+}
+
+// Ask returns an error that has all open points, if a spare field may have one of the roles that a query needs. used
+// are the fields for which the query has a purpose of its own, such as its keys.
+func (g Reading) Ask(needed, used []string) error {
+	open, fields := g.openPoints(needed, used)
+	if open == nil {
+		return nil
+	}
+	var nouns, denials []string
+	for _, role := range open {
+		noun, denial := "the "+Word(role), "--role "+Word(role)+"="
+		switch role {
+		case Kind:
+			noun, denial = "the kind of record", "--holds "+schema.HoldsFills
+		case TimeInForce:
+			noun = "the time in force"
+		}
+		nouns, denials = append(nouns, noun), append(denials, denial)
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s may be %s; if not, declare that: ledgerctl alter DIR %s; otherwise name the field, as in ",
+		either(fields), either(nouns), strings.Join(denials, " "))
+	first := slices.IndexFunc(fields, func(field string) bool { return g.canHave(field, open[0]) })
+	fmt.Fprintf(&b, "--role %s=%s; a query takes the same flags, and Go has Config.Meanings", Word(open[0]), fields[first])
+	return errors.New(b.String())
+}
+
+// either joins some words as in "a, b or c".
+func either(words []string) string {
+	last := len(words) - 1
+	if last == 0 {
+		return words[0]
+	}
+	return strings.Join(words[:last], ", ") + " or " + words[last]
+}

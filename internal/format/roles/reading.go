@@ -1,0 +1,235 @@
+package roles
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+)
+
+// A Form says what the records of a stream are, and so which of them are fills.
+type Form string
+
+// The forms. The first that fits a stream is its form, unless the stream declares what it holds.
+const (
+	Executions Form = "executions" // the shape execution; its fills have the kind execute
+	Reports    Form = "reports"    // states of orders, each with the fill that caused it
+	States     Form = "states"     // states of orders, which may or may not be fills
+	Requests   Form = "requests"   // the input of a matching engine, whose fills are in another stream
+	Events     Form = "events"     // of several kinds; the fills have the kind execute or print
+	Quotes     Form = "quotes"     // bids and asks
+	Fills      Form = "fills"      // each record is a fill, of one party or two
+)
+
+// A Reading is what a stream's records mean. Every query and every client takes it from Read.
+type Reading struct {
+	Resolver
+	Form Form
+	// IsDeclared means that the form rests on a declaration or on the shape execution, and not only on usual names.
+	IsDeclared bool
+	// IsTable means that the stream is not about trading, so that aggregates, scans and SQL take it as stored.
+	IsTable bool
+	// Statuses are the fields that may have the status of an order.
+	Statuses []string
+	// Selectors are the fields by which a filter can tell fills from other records: the statuses, the filled and the
+	// remaining quantity, and the kind.
+	Selectors []string
+	// FillKinds are the kinds of the fills, if the records have kinds and are no states.
+	FillKinds []uint8
+}
+
+// Read decides the reading of a stream from its schema, its declared meanings and a query's flags. It reads no record
+// and no dictionary, so no append can change its result.
+func Read(r Resolver) Reading {
+	g := Reading{Resolver: r, Statuses: r.statusFields()}
+	g.Selectors = slices.Concat(g.Statuses, r.fieldsOf(Filled, Leaves))
+	hasStates := len(g.Selectors) > 0
+	g.Selectors = append(g.Selectors, r.fieldsOf(Kind)...)
+	g.Form, g.IsDeclared = r.form(hasStates)
+	switch g.Form {
+	case Executions:
+		g.FillKinds = []uint8{uint8(shapes.Execute)}
+	case Events, Requests:
+		g.FillKinds = []uint8{uint8(shapes.Execute), uint8(shapes.Print)}
+	}
+	g.IsTable = r.holds() == schema.HoldsTable || !r.isAboutTrading()
+	return g
+}
+
+// holds returns what a flag or the stream declares its records to be, or "".
+func (r Resolver) holds() string {
+	if m := r.History.Meanings(); m != nil {
+		return cmp.Or(r.HoldsFlag, m.Holds)
+	}
+	return r.HoldsFlag
+}
+
+// IsDeclaredTable reports whether a flag or the stream says that the records are not about trading.
+func (r Resolver) IsDeclaredTable() bool { return r.holds() == schema.HoldsTable }
+
+func (r Resolver) form(hasStates bool) (_ Form, isDeclared bool) {
+	switch holds := r.holds(); {
+	case HoldsExecutions(r.History, r.Schema):
+		return Executions, true
+	case holds == schema.HoldsOrders:
+		return r.formOfStates(), true
+	case holds != "":
+		return Fills, true
+	case r.statesTrades():
+		return Events, true
+	case hasStates:
+		// Beside the order's quantity, the other quantity may be that of a fill.
+		isNamed := slices.ContainsFunc([]string{Status, Filled, Leaves}, r.IsStated)
+		return r.formOfStates(), isNamed && !r.Has(OrderQuantity)
+	case r.IsStated(Kind):
+		return Requests, true
+	case r.Has(Kind) && r.beganAs(shapes.OrderSchema()) && !r.beganAs(shapes.OrderEventSchema()):
+		return Requests, false
+	case r.Has(Kind):
+		return Events, false
+	case r.hasQuotes() && len(r.fieldsOf(Price)) == 0:
+		return Quotes, false
+	}
+	return Fills, false
+}
+
+func (r Resolver) formOfStates() Form {
+	if isOfLastFill(r.Field(Quantity)) && r.Has(Filled) && r.Has(Order) {
+		return Reports
+	}
+	return States
+}
+
+func isOfLastFill(field string) bool { return strings.HasPrefix(Fold(field), "last") }
+
+// statesTrades reports whether the kinds are stated, and can tell a trade. A field that only has the role holds the
+// standard codes.
+func (r Resolver) statesTrades() bool {
+	if !r.IsStated(Kind) {
+		return false
+	}
+	words := r.statedValues(r.Field(Kind))
+	for _, word := range words {
+		if word == shapes.Execute.String() || word == shapes.Print.String() {
+			return true
+		}
+	}
+	return len(words) == 0
+}
+
+// isAboutTrading is false for a stream such as one of payments, whose side and kind mean something else.
+func (r Resolver) isAboutTrading() bool {
+	if r.holds() != "" || r.IsStated(Kind) || r.hasQuotes() || HoldsExecutions(r.History, r.Schema) {
+		return true
+	}
+	has := func(roles ...string) bool { return len(r.fieldsOf(roles...)) > 0 }
+	if has(Price) && (len(r.SymbolFields()) > 0 || has(Trade)) {
+		return true
+	}
+	return has(Quantity, Filled, Leaves) && (has(Side, Order, Trade) || r.Parties() != Parties{})
+}
+
+func (r Resolver) hasQuotes() bool { return r.has("bid_px") && r.has("ask_px") }
+
+// fieldsOf returns the fields that have one of some roles, or that compete for it.
+func (r Resolver) fieldsOf(roles ...string) (fields []string) {
+	for _, role := range roles {
+		for _, field := range r.candidates(role) {
+			if r.has(field) {
+				fields = append(fields, field)
+			}
+		}
+	}
+	return fields
+}
+
+// SymbolFields returns the field of the symbol. Without one, it returns the fields that only have a usual name for it,
+// because there are several, or because their type is one of IDs.
+func (r Resolver) SymbolFields() (fields []string) {
+	switch field := r.Field(Symbol); {
+	case r.has(field):
+		return []string{field}
+	case field == "":
+		return nil
+	}
+	for _, m := range r.Schema.Members() {
+		if Of(m.Name) == Symbol && !r.isTaken(m.Name) {
+			fields = append(fields, m.Name)
+		}
+	}
+	return fields
+}
+
+// eventNames are usual for a field that tells an order's events apart, and too vague for a role.
+var eventNames = []string{"state", "event", "eventtype", "exectype", "executiontype"}
+
+// statusFields returns the field with the role Status, and those that are named like one.
+func (r Resolver) statusFields() []string {
+	fields := r.fieldsOf(Status)
+	for i := 0; i < r.Schema.NumFields(); i += r.Schema.MemberOf(i).Words {
+		name := r.Schema.MemberOf(i).Name
+		if slices.Contains(eventNames, Fold(name)) && !slices.Contains(fields, name) && name != r.Field(Kind) {
+			fields = append(fields, name)
+		}
+	}
+	return fields
+}
+
+// FormName returns the form as users and clients see it.
+func (g Reading) FormName() string {
+	if g.IsTable {
+		return schema.HoldsTable
+	}
+	return string(g.Form)
+}
+
+// HasStates reports whether the records are, or may be, states of orders.
+func (g Reading) HasStates() bool { return g.Form == States || g.Form == Reports }
+
+// HoldsExecutions is query.HoldsExecutions.
+func HoldsExecutions(h *schema.History, s *schema.Schema) bool {
+	if h.Len() == 1 {
+		return HasExecutionFields(s)
+	}
+	_, own := h.Find(s)
+	for n := 1; n < own; n++ {
+		if HasExecutionFields(h.Version(n).Schema) {
+			return true
+		}
+	}
+	return HasExecutionFields(s)
+}
+
+// HasExecutionFields is HoldsExecutions for one version.
+func HasExecutionFields(s *schema.Schema) bool {
+	for i, name := range []string{"exec", "ref", "kind", "flags", "session", "day"} {
+		m, ok := s.Member(name)
+		if !ok || m.Kind.IsID() != (i < 2) {
+			return false
+		}
+	}
+	flags, _ := s.Member("flags")
+	return flags.Kind.Size() > 1
+}
+
+// HasShape reports whether the stream began with all fields of one of Ledger's shapes, and a side or a kind is the
+// shape's.
+func (r Resolver) HasShape(field string) bool {
+	original := r.History.Original(field)
+	return slices.ContainsFunc(shapes.Names(), func(name string) bool {
+		shape, _ := shapes.ByName(name)
+		_, hasField := shape.Member(original)
+		return shapes.NamesOf(original) != nil && hasField && r.beganAs(shape)
+	})
+}
+
+// beganAs reports whether the stream's first version has all fields of a shape.
+func (r Resolver) beganAs(shape *schema.Schema) bool {
+	first := r.History.Version(1).Schema
+	return !slices.ContainsFunc(shape.Members(), func(m schema.Member) bool {
+		_, ok := first.Member(m.Name)
+		return !ok
+	})
+}
