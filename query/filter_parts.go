@@ -75,3 +75,9 @@ func (f *Filter) FirstTime() int64 {
 	first, _ := f.t.times()
 	return first
 }
+
+// LastTime returns a ts after which f holds for no record.
+func (f *Filter) LastTime() int64 {
+	_, last := f.t.times()
+	return last
+}

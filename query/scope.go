@@ -23,6 +23,8 @@ type Scope struct {
 	Schema *schema.Schema
 	Texts  Texts // may be nil
 	Join   *Join // may be nil
+	// Aliases has further names, such as those of roles, with the fields that they stand for. It may be nil.
+	Aliases map[string]string
 }
 
 // A GroupFilter is a condition on the rows of a result. The zero value keeps all rows.
@@ -53,6 +55,11 @@ func parse[T any](s Scope, text string, rule func(*parser) (T, error)) (zero T, 
 	toks, err := syntax.Lex(text)
 	if err != nil {
 		return zero, inText(err, text)
+	}
+	for i, t := range toks {
+		if field, isAlias := s.Aliases[t.Text]; isAlias && t.Kind == syntax.Word {
+			toks[i].Text = field
+		}
 	}
 	result, err := rule(&parser{scope: s, text: text, toks: toks})
 	if err != nil {

@@ -75,6 +75,7 @@ need the same stream, --where, --records and --ignore-venue.`,
 var recordKinds = map[string]query.Records{"requests": query.Requests, "events": query.Events}
 
 func book(ctx context.Context, x *execution) (err error) {
+	x.named = roleNamesOf(x.roles(), true)
 	o := query.BookOptions{Depth: int(x.args.number("levels")), Records: recordKinds[x.args["records"]],
 		IgnoreVenue: x.args.flag("ignore_venue")}
 	if o.Records != query.Requests && x.hasField("venue_seq") {

@@ -176,6 +176,7 @@ type lazyDictionary struct {
 	awaited      map[string]*awaitedField // nil unless allowUnknown applied
 	peeked       bool                     // Stored has tried to load d
 	onUnknown    func(Event)              // if not nil, a string that has not traded yet is a note
+	excused      []string                 // if not nil, only a string of these fields may not have traded yet
 	meanings     roles.Resolver           // without a dictionary; may be zero
 	noted        []string                 // the fields that it was called for
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"maps"
 	"math/big"
 	"slices"
@@ -102,6 +103,7 @@ func (m *fixMemory) instrument(symbol string, names accountNames) instrument {
 	if decimals, _ := found.worth.FloatPrec(); decimals > worthDecimalsMax {
 		found.conflict = "a worth with more than " + strconv.Itoa(worthDecimalsMax) + " decimals"
 	}
+	found.conflict = cmp.Or(found.conflict, amountConflict(parts))
 	if found.conflict != "" {
 		found.worth.SetInt64(1)
 	}
@@ -109,6 +111,22 @@ func (m *fixMemory) instrument(symbol string, names accountNames) instrument {
 		found.currency = currencies[0]
 	}
 	return found
+}
+
+// amountConflict says why the amounts of a symbol's fills do not support its one multiplier, or is "".
+func amountConflict(parts map[string][]string) string {
+	stated := parts[fixrecord.WorthMultiplier]
+	switch {
+	case len(stated) == 0 && len(parts[fixrecord.WorthDenied]) > 0:
+		return "no multiplier, and a GrossTradeAmt that is not price times quantity"
+	case len(stated) == 0:
+		return ""
+	case slices.Contains(parts[fixrecord.WorthDenied], stated[0]):
+		return "the multiplier " + stated[0] + ", which their GrossTradeAmt contradicts"
+	case !slices.Contains(parts[fixrecord.WorthConfirmed], stated[0]):
+		return "the multiplier " + stated[0] + ", which no GrossTradeAmt has confirmed"
+	}
+	return ""
 }
 
 // addInstruments adds the symbols that have no line in all, which may be nil. Only a symbol that is not worth its price

@@ -169,6 +169,7 @@ func (x *execution) noteNamesakes(events []query.Event) {
 }
 
 func lifecycle(ctx context.Context, x *execution) error {
+	x.named = roleNamesOf(x.roles(), false)
 	if err := x.requireRoles(x.view.Snapshots[0], roles.Price, roles.Quantity); err != nil {
 		return err
 	}

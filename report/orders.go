@@ -49,6 +49,7 @@ then lacks the orders that were closed by then.`,
 
 func orders(ctx context.Context, x *execution) error {
 	r := x.roles()
+	x.named = roleNamesOf(r, true)
 	needed := []string{roles.Order, r.OfOrder(roles.Price), r.OfOrder(roles.Quantity)}
 	if r.HoldsStates() && r.Check(needed...) == nil { // a state may have only the rest of its order
 		needed = needed[:1]

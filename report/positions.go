@@ -57,7 +57,7 @@ and the profit and the trades are those of the period. --flat starts from none.
 Cost and profit are price times quantity. --instruments turns them into money,
 from a CSV with the columns symbol, multiplier, price_factor and currency. A
 root, such as MES, stands for all its contracts, and * for all other symbols.
-The multipliers that a FIX log has stated apply without it.
+The multiplier of a FIX log applies without it, if GrossTradeAmt agrees.
 
 --fees adds the columns fees, open_fees and net_realised. A fee stays with the
 lot that its fill opens, and reduces the profit when that lot is closed.`,
@@ -171,6 +171,7 @@ type positionsRun struct {
 }
 
 func positions(ctx context.Context, x *execution) error {
+	x.named = roleNamesOf(x.roles(), false)
 	err := cmp.Or(x.bindAccount(ctx), x.requireRoles(x.view.Snapshots[0], roles.Price, roles.Quantity),
 		x.askRoles(roles.Symbol, roles.Side))
 	if err != nil {

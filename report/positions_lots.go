@@ -152,6 +152,10 @@ func (s *statement) addLot(p *query.Position, l statementLot) error {
 	if err != nil {
 		return err
 	}
+	if conflict := s.instruments.of(l.row.text("symbol")).conflict; conflict != "" { // --save must keep this doubt
+		s.withhold(l, positionDoubt{Cells: moneyCells,
+			Reason: doubtf("the cost on line %d of --opening needs its symbol's line in --instruments", l.row.line)})
+	}
 	units, total := unitsOf(l.quantity, s.qty), unitsOf(cost.Rat(), s.px+s.qty)
 	if units.Sign() < 0 {
 		units.Neg(units)

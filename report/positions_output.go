@@ -57,6 +57,9 @@ func (r *positionsRun) positionColumns() ([]printing.ResultColumn, []printing.Co
 	if r.prices != nil && r.prices.showsTimes { // last, so that the released columns keep their places
 		columns = append(columns, printing.ResultColumn{Column: query.Column{Name: "mark_ts", Kind: schema.I64, Time: true}})
 	}
+	if r.prices != nil && r.prices.showsDays {
+		columns = append(columns, textColumn("mark_day"))
+	}
 	if r.hasNotes {
 		columns = append(columns, noteColumn())
 	}
@@ -160,6 +163,9 @@ func (r *positionsRun) writeEach(p *printing.Results, positions []query.Position
 			}
 			if r.prices != nil && r.prices.showsTimes {
 				r.addPriceTime(p, rows[i])
+			}
+			if r.prices != nil && r.prices.showsDays {
+				r.addPriceDay(p, rows[i])
 			}
 			if r.hasNotes {
 				p.Row.Text(r.doubts.cell(v.reasons...))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"iter"
+	"slices"
 
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/format/syntax"
@@ -113,7 +114,11 @@ func (x *execution) cutAccountTerms() (terms string, isOfOpening bool) {
 	if column.Name == "" {
 		return "", false
 	}
-	terms, rest := syntax.CutTerms(x.args["where"], column.Name)
+	names := []string{column.Name}
+	if x.named.aliases[roles.Account] == column.Name {
+		names = append(names, roles.Account)
+	}
+	terms, rest := syntax.CutTerms(x.args["where"], names...)
 	// With save, one account's positions might replace the only file that has the others.
 	isOfOpening = terms != "" && !x.args.flag("save") && isSavedWhere(x.args["opening"], rest)
 	if !isOfOpening && !x.hasField(x.makerField()) {
@@ -160,7 +165,10 @@ func (r *positionsRun) bindAccountTerms() error {
 			return invalid("--where: account selects whole positions, so join it to a condition on %s with &&", m.Name)
 		}
 	}
-	holds, err := query.ParseWhereTexts(row, r.accountTerms, accountTexts(r.names.accountNames))
+	isEmpty := slices.Max(r.view.ends()) == 0
+	scope := query.Scope{Schema: row, Texts: accountTexts{r.names.accountNames, isEmpty},
+		Aliases: map[string]string{roles.Account: column.Name}}
+	holds, err := scope.ParseWhere(r.accountTerms)
 	if err != nil {
 		return inParam("where", err)
 	}
@@ -182,11 +190,20 @@ func mentionsField(condition, field string) bool {
 }
 
 // accountTexts are the query.Texts of the column account.
-type accountTexts accountNames
+type accountTexts struct {
+	names   accountNames
+	isEmpty bool // the stream has no record, so its accounts may yet get strings
+}
 
-func (n accountTexts) Has(string) bool { return n.Dictionary.Has(n.taker) || n.Dictionary.Has(n.maker) }
+func (t accountTexts) Has(string) bool {
+	return t.isEmpty || t.names.Has(t.names.taker) || t.names.Has(t.names.maker)
+}
 
-func (n accountTexts) Number(_, name string) (uint64, bool) {
+// Excuses lets an account that has not traded yet select no position.
+func (accountTexts) Excuses(_, _ string) bool { return true }
+
+func (t accountTexts) Number(_, name string) (uint64, bool) {
+	n := t.names
 	if code, isTaker := n.Dictionary.Number(n.taker, name); isTaker {
 		return code, true
 	}

@@ -1,15 +1,21 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
+	"fmt"
 	"iter"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/text/printing"
+	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/query"
+	"example.com/ledger/schema"
 )
 
 // A priceTime says when a mark was made.
@@ -18,19 +24,77 @@ type priceTime struct {
 	day int64     // the trading day that its record or line states, or 0
 }
 
-// readPriceTime takes the time or the date from a line of the argument marks. It reports whether the cell is readable.
-func (r *positionsRun) readPriceTime(symbol, cell string) bool {
-	if day, err := parseDay(cell); err == nil {
-		r.prices.times[symbol] = priceTime{day: day}
-		return true
+// readPriceTime takes the time or the date from a line of the argument marks. A time of day alone says nothing.
+func (r *positionsRun) readPriceTime(symbol, cell string) error {
+	if cell == "" || timeOfDay.MatchString(cell) {
+		return nil
 	}
 	for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05", time.DateTime} {
 		if at, err := time.ParseInLocation(layout, cell, r.calendar.days().Zone); err == nil {
 			r.prices.times[symbol], r.prices.showsTimes = priceTime{at: at}, true
-			return true
+			return nil
 		}
 	}
-	return cell == ""
+	day, isClear := parseMarkDay(cell)
+	if !isClear {
+		return fmt.Errorf("%.40q is no clear date; write it as in 2026-10-13 or 2026-10-13T16:00:00Z", cell)
+	}
+	r.prices.times[symbol], r.prices.showsDays = priceTime{day: day}, true
+	return nil
+}
+
+var timeOfDay = lazyregexp.New(`^\d\d?:\d\d[\d:.]*( ?[A-Za-z]+)?$`)
+
+// parseMarkDay returns the day of a date, if all formats that fit it agree. 10/13/2026 is clear, and 10/12/2026 is not.
+func parseMarkDay(text string) (day int64, isClear bool) {
+	if day, err := parseDay(text); err == nil {
+		return day, true
+	}
+	days := map[int64]bool{}
+	for _, format := range lotDateFormats {
+		reader, _ := walltime.NewReader(walltime.Must(format), walltime.Options{Unit: schema.Millisecond, Round: true})
+		if ms, err := reader.Read(text, ""); err == nil {
+			day = dayOf(instant(ms, schema.Millisecond))
+			days[day] = true
+		}
+	}
+	return day, len(days) == 1 && isDay(day)
+}
+
+// dropLaterMarks removes the marks of a file that are of a later trading day than the end of the period.
+func (r *positionsRun) dropLaterMarks(ctx context.Context) {
+	end := r.lastDayOfPeriod(ctx)
+	for symbol, t := range r.prices.times {
+		if day := r.dayOfPrice(t); end != 0 && day > end {
+			r.prices.refused[symbol] = doubtf("the mark is of %s, which is after the period; give that of %s",
+				dateOf(day).Format(time.DateOnly), dateOf(end).Format(time.DateOnly))
+			delete(r.prices.bySymbol, symbol)
+			delete(r.prices.times, symbol)
+		}
+	}
+}
+
+// lastDayOfPeriod returns the trading day in which the period ends, or 0 if the period has no end.
+func (r *positionsRun) lastDayOfPeriod(ctx context.Context) int64 {
+	if day := r.pricesEnd(ctx).Day; day != 0 {
+		return day
+	}
+	last := int64(math.MaxInt64)
+	if until, _ := r.args.time("until", r.schema.Unit()); until != nil { // the query has checked it
+		last = *until - 1
+	}
+	if where, err := r.filter(r.where); err == nil { // likewise
+		last = min(last, where.LastTime())
+	}
+	if _, to := r.bounds(); to < r.view.Snapshots[0].End() {
+		if next, err := r.view.Snapshots[0].Get(nil, to); err == nil { // a dropped record has ended no period
+			last = min(last, schema.Time(next))
+		}
+	}
+	if last == math.MaxInt64 {
+		return 0
+	}
+	return max(r.dayAt(last).Day, r.lastTradedDay(ctx, last+1)) // a trading day may begin on the evening before
 }
 
 // pricesEnd returns the end of the period in trading days, which a condition such as day == 20261013 may give too.
@@ -83,10 +147,9 @@ func (r *positionsRun) eveningBefore(ctx context.Context, day int64) (time.Time,
 	return instant(ts, unit), true
 }
 
-// lastTradedDay returns the trading day of the period's latest fill, or 0.
-func (r *positionsRun) lastTradedDay(ctx context.Context) int64 {
-	until, _ := r.args.time("until", r.schema.Unit()) // the query has checked it
-	fills := query.And(r.isFill(), r.before(cut{Until: until}))
+// lastTradedDay returns the trading day of the latest fill before a time, or 0.
+func (r *positionsRun) lastTradedDay(ctx context.Context, until int64) int64 {
+	fills := query.And(r.isFill(), query.Lt("ts", until))
 	_, stored, found := r.findLast(ctx, fills, "ts")
 	if !found {
 		return 0
@@ -125,7 +188,8 @@ func (r *positionsRun) noteOldMarks(ctx context.Context, list iter.Seq[query.Pos
 	}
 	day := r.pricesEnd(ctx).Day
 	if day == 0 {
-		day = r.lastTradedDay(ctx)
+		until, _ := r.args.time("until", r.schema.Unit()) // the query has checked it
+		day = r.lastTradedDay(ctx, *cmp.Or(until, new(int64(math.MaxInt64))))
 		for _, t := range r.prices.times {
 			day = max(day, r.dayOfPrice(t))
 		}
@@ -152,5 +216,14 @@ func (r *positionsRun) addPriceTime(p *printing.Results, position query.Position
 		p.Row.Empty()
 	} else {
 		p.Time(stamp(at, r.schema.Unit()))
+	}
+}
+
+// addPriceDay adds the cell mark_day.
+func (r *positionsRun) addPriceDay(p *printing.Results, position query.Position) {
+	if day := r.prices.times[r.names.symbol(position)].day; day == 0 {
+		p.Row.Empty()
+	} else {
+		p.Row.Text(dateOf(day).Format(time.DateOnly))
 	}
 }

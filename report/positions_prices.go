@@ -24,7 +24,9 @@ type marketPrices struct {
 	scale    uint8 // covers all of them, and the prices of the fills
 
 	times      map[string]priceTime // of those that have one
+	refused    map[string]doubt     // why the mark that a file has for a symbol does not count
 	showsTimes bool
+	showsDays  bool
 	goneUntil  time.Time // the latest time that a dropped price may have had
 }
 
@@ -41,7 +43,8 @@ func (r *positionsRun) readPrices(ctx context.Context) error {
 		return nil
 	}
 	px, _ := r.schema.Member(r.px)
-	r.prices = &marketPrices{bySymbol: map[string]*big.Rat{}, scale: px.Scale, times: map[string]priceTime{}}
+	r.prices = &marketPrices{bySymbol: map[string]*big.Rat{}, scale: px.Scale, times: map[string]priceTime{},
+		refused: map[string]doubt{}}
 	if r.args.has("marks_stream") {
 		return r.readLastPrices(ctx)
 	}
@@ -50,7 +53,6 @@ func (r *positionsRun) readPrices(ctx context.Context) error {
 		return err
 	}
 	defer t.noteRest()
-	hasNoted := false
 	return t.each(func(row inputRow) error {
 		symbol := row.text("symbol")
 		if !r.hasField(r.sym) {
@@ -71,11 +73,7 @@ func (r *positionsRun) readPrices(ctx context.Context) error {
 			return fmt.Errorf("an earlier line has another price for %.60q", symbol)
 		}
 		r.prices.bySymbol[symbol], r.prices.scale = price, max(r.prices.scale, uint8(decimals))
-		if cell := row.text("markts"); !r.readPriceTime(symbol, cell) && !hasNoted {
-			r.note("--marks: times such as %.40q are not used; write them as in 2026-10-13 or 2026-10-13T16:00:00Z", cell)
-			hasNoted = true
-		}
-		return nil
+		return r.readPriceTime(symbol, row.text("markts"))
 	})
 }
 
@@ -197,12 +195,15 @@ func (r *positionsRun) takeLastPrices(ctx context.Context, q *query.Query, other
 
 // reviewMarks doubts the open positions whose price is missing, or may be old or in other units.
 func (r *positionsRun) reviewMarks(ctx context.Context, list iter.Seq[query.Position]) {
+	if r.args.has("marks") && len(r.prices.times) > 0 {
+		r.dropLaterMarks(ctx)
+	}
 	for p := range list {
 		switch symbol := r.names.symbol(p); {
 		case p.Quantity.Rat().Sign() == 0:
 		case r.prices.bySymbol[symbol] == nil:
 			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: markCells,
-				Reason: "--marks has no price for the symbol"})
+				Reason: cmp.Or(r.prices.refused[symbol], "--marks has no price for the symbol")})
 		case r.args.has("marks") && r.names.hasPrices(symbol, dividedPrice) && isInPercent(r.prices.bySymbol[symbol], p):
 			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: markCells,
 				Reason: "the prices of this bond are stored per unit, so --marks needs 0.985 for 98.5"})

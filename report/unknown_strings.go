@@ -23,7 +23,10 @@ func (d Definition) accepted() []Param { return slices.Concat(d.Params, unlisted
 func (x *execution) codes(ctx context.Context, v *View, load loader) *lazyDictionary {
 	codes := &lazyDictionary{ctx: ctx, load: load, meanings: x.rolesOf(v.Snapshots[0])}
 	if !x.args.flag(AllowUnknown) {
-		return codes
+		if len(x.named.accounts) == 0 {
+			return codes
+		}
+		codes.excused = x.named.accounts
 	}
 	// Before the first record, any field may yet get strings.
 	codes.allowUnknown = !slices.ContainsFunc(v.Snapshots, func(s *stream.Snapshot) bool { return s.End() > 0 })
@@ -39,6 +42,9 @@ func (x *execution) codes(ctx context.Context, v *View, load loader) *lazyDictio
 // a misspelt side or kind, or if a repair has given the field's strings up.
 func (l *lazyDictionary) Excuses(field, text string) bool {
 	if l.onUnknown == nil || l.d == nil || field == "side" || field == "kind" {
+		return false
+	}
+	if l.excused != nil && !slices.Contains(l.excused, field) {
 		return false
 	}
 	if first, ok := l.d.Text(field, 1); !ok || metafile.IsPlaceholder(1, first) {

@@ -130,13 +130,9 @@ func endsOrder(m *Message) bool { return strings.IndexByte("B34C", m.char(execTy
 // valueOf returns what a quantity is worth at a price, or nil. It overwrites px.
 func valueOf(m *Message, quantity, px *big.Rat) *big.Rat {
 	value, multiplier := px, numberOf([]byte(multiplierOf(m, m.price)))
-	kind := string(m.value(securityType))
-	isContract := kind == "FUT" || kind == "OPT" || kind == "OOF" || m.has(maturityMonthYear) || m.has(strikePrice) ||
-		namesContract(m.value(symbol), false)
-	lacksMultiplier := isContract && !isDebt(m) && isZero(m.value(contractMultiplier)) && m.char(qtyType) != '0'
-	isNoPrice := m.char(multiLegReportingType) == '3' || (m.price == otherPrice && m.char(priceType) != '2')
-	if value == nil || lacksMultiplier || isNoPrice {
-		if m.group != nil && len(m.group.entries) > 1 { // the amount is that of all
+	isDenied := multiplier != nil && judgeAmount(m, m.price) == amountDenies
+	if value == nil || lacksMultiplier(m) || lacksUnitPrice(m, m.price) || isDenied {
+		if isOfSeveralFills(m) {
 			return nil
 		}
 		return numberOf(m.value(grossTradeAmt))

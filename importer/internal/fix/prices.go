@@ -39,15 +39,11 @@ func isDebt(m *Message) bool {
 
 // isWorth reports whether GrossTradeAmt is a fill's price times its quantity times a factor, within a tolerance.
 func isWorth(m *Message, times, tolerance float64) bool {
-	number := func(s slot) float64 {
-		v, _ := strconv.ParseFloat(asString(m.value(s)), 64) // 0 proves nothing, and Map refuses a bad price
-		return math.Abs(v)
-	}
-	worth := number(lastPx) * number(lastQty) * times
+	worth := magnitude(m, lastPx) * magnitude(m, lastQty) * times
 	if hasFactor(m) {
-		worth *= number(factor)
+		worth *= magnitude(m, factor)
 	}
-	return worth > 0 && math.Abs(number(grossTradeAmt)-worth) <= worth*tolerance
+	return worth > 0 && math.Abs(magnitude(m, grossTradeAmt)-worth) <= worth*tolerance
 }
 
 // mayBeHundredth rules out most reports for isWorth by the number of their digits, which costs far less.

@@ -1,7 +1,9 @@
 package fix
 
 import (
+	"cmp"
 	"hash/maphash"
+	"math"
 	"strconv"
 	"strings"
 
@@ -22,13 +24,14 @@ const (
 	dividedPrice  priceForm = "divided" // a hundredth of a quote in percent
 )
 
-// seeWorth examines the first fill of each symbol with given traits.
+// seeWorth examines the first fill of each symbol with given traits and a given verdict.
 func (p *Mapper) seeWorth(rec []byte, m *Message, r *Report) error {
 	if r.Kind != shapes.Execute || r.Flags&shapes.FlagBust != 0 || (r.Status && !r.Counts) {
 		return nil
 	}
 	code := uint64(p.get(rec, &p.sym))
-	key := code*spread + m.traits[ofInstrument]
+	verdict := judgeAmount(m, r.price)
+	key := code*spread + m.traits[ofInstrument] + uint64(verdict)
 	if m.unusual && m.has(factor) {
 		key += maphash.Bytes(traitSeed, m.value(factor))
 	}
@@ -39,7 +42,7 @@ func (p *Mapper) seeWorth(rec []byte, m *Message, r *Report) error {
 	if err := p.memory.seePrice(name, r.price); err != nil {
 		return m.wrong(symbol, err)
 	}
-	for _, part := range worthOf(m, r.price) {
+	for _, part := range worthOf(m, r.price, verdict) {
 		if err := p.memory.add(fixrecord.WorthEntry, name, part[0], part[1]); err != nil {
 			return m.wrong(symbol, err)
 		}
@@ -50,12 +53,16 @@ func (p *Mapper) seeWorth(rec []byte, m *Message, r *Report) error {
 }
 
 // worthOf returns the parts of a fill's worth with their values. Most fills have none.
-func worthOf(m *Message, form priceForm) (parts [][2]string) {
-	if multiplier := multiplierOf(m, form); multiplier != "" {
+func worthOf(m *Message, form priceForm, verdict amountVerdict) (parts [][2]string) {
+	multiplier := multiplierOf(m, form)
+	if multiplier != "" {
 		parts = append(parts, [2]string{fixrecord.WorthMultiplier, multiplier})
-		if omitsMultiplier(m, form) { // queries take two multipliers as a doubt
-			parts = append(parts, [2]string{fixrecord.WorthMultiplier, "1"})
-		}
+	}
+	switch verdict {
+	case amountConfirms:
+		parts = append(parts, [2]string{fixrecord.WorthConfirmed, multiplier})
+	case amountDenies:
+		parts = append(parts, [2]string{fixrecord.WorthDenied, cmp.Or(multiplier, "1")})
 	}
 	if form == percentPrice {
 		parts = append(parts, [2]string{fixrecord.WorthPercent, "0.01"})
@@ -84,15 +91,91 @@ func multiplierOf(m *Message, form priceForm) string {
 	return stated
 }
 
-// omitsMultiplier reports whether a fill's GrossTradeAmt is its price times its quantity alone. Either the quantity has
-// the multiplier already, as the face amount of a bond does, or the sender's amount is not money.
-func omitsMultiplier(m *Message, form priceForm) bool {
-	const roundingOnly = 0.001
-	if form == percentPrice {
-		return isWorth(m, 0.01, roundingOnly)
+// An amountVerdict is what the GrossTradeAmt of a fill says about its multiplier. A multiplier alone does not give
+// money: grain is quoted in cents, an inverse future is not worth its price, and an option may omit the tag.
+type amountVerdict uint8
+
+const (
+	amountIsSilent amountVerdict = iota // there is no amount, or no multiplier is stated and none is needed
+	amountConfirms
+	amountDenies
+)
+
+// judgeAmount compares the GrossTradeAmt of a fill with its price times its quantity times its factors. Before FIX 5.0,
+// the amount may also be that of all the order's fills so far.
+func judgeAmount(m *Message, form priceForm) amountVerdict {
+	if !m.has(grossTradeAmt) || lacksUnitPrice(m, form) || isOfSeveralFills(m) {
+		return amountIsSilent
 	}
-	return isWorth(m, 1, roundingOnly)
+	multiplier := multiplierOf(m, form)
+	amount, worth := magnitude(m, grossTradeAmt), 1.0
+	if multiplier != "" {
+		worth = magnitude(m, contractMultiplier)
+	}
+	if hasFactor(m) {
+		worth *= magnitude(m, factor)
+	}
+	if form == percentPrice {
+		worth /= 100
+	}
+	ofFill := magnitude(m, lastPx) * magnitude(m, lastQty) * worth
+	if amount == 0 || ofFill == 0 {
+		return amountIsSilent
+	}
+	if !isNearAmount(m, ofFill) {
+		average := magnitude(m, avgPx)
+		if form == dividedPrice {
+			average /= 100
+		}
+		ofOrder := cmp.Or(average, magnitude(m, lastPx)) * magnitude(m, cumQty) * worth
+		if !isNearAmount(m, ofOrder) {
+			return judgeOtherAmount(m, multiplier, amount/max(ofFill, ofOrder))
+		}
+	}
+	if multiplier == "" {
+		return amountIsSilent
+	}
+	return amountConfirms
 }
+
+// judgeOtherAmount is judgeAmount for an amount that is some times what the fill seems to be worth. The amount of a
+// share or a currency may include fees or be in another currency, so only a multiple shows that a multiplier is missing.
+func judgeOtherAmount(m *Message, multiplier string, times float64) amountVerdict {
+	const leastMultiplier = 1.9
+	if multiplier != "" || lacksMultiplier(m) || times >= leastMultiplier {
+		return amountDenies
+	}
+	return amountIsSilent
+}
+
+// isNearAmount reports whether GrossTradeAmt is a value, apart from its rounding and the accrued interest of a bond.
+func isNearAmount(m *Message, value float64) bool {
+	const roundingOnly, withInterest, cent = 0.005, 0.15, 0.01
+	difference := math.Abs(magnitude(m, grossTradeAmt) - value)
+	return difference <= max(value*roundingOnly, cent) || (difference <= value*withInterest && isDebt(m))
+}
+
+// magnitude returns a number without its sign. It is 0 if the tag is missing or no number, which proves nothing.
+func magnitude(m *Message, s slot) float64 {
+	v, _ := strconv.ParseFloat(asString(m.value(s)), 64)
+	return math.Abs(v)
+}
+
+// lacksMultiplier reports whether a report counts contracts, and does not say what one is worth.
+func lacksMultiplier(m *Message) bool {
+	kind := string(m.value(securityType))
+	isContract := kind == "FUT" || kind == "OPT" || kind == "OOF" || m.has(maturityMonthYear) || m.has(strikePrice) ||
+		namesContract(m.value(symbol), false)
+	return isContract && !isDebt(m) && isZero(m.value(contractMultiplier)) && m.char(qtyType) != '0'
+}
+
+// lacksUnitPrice reports whether the price is that of a spread, a yield or the like.
+func lacksUnitPrice(m *Message, form priceForm) bool {
+	return m.char(multiLegReportingType) == '3' || (form == otherPrice && m.char(priceType) != '2')
+}
+
+// isOfSeveralFills reports whether a report has several fills or legs, so that its amount is that of all.
+func isOfSeveralFills(m *Message) bool { return m.group != nil && len(m.group.entries) > 1 }
 
 // positiveNumber returns the shortest form of a decimal above 0, or "".
 func positiveNumber(text []byte) string {

@@ -56,6 +56,13 @@ const (
 	WorthCurrency   = "currency"
 )
 
+// The parts of a WorthEntry that say what the GrossTradeAmt of a fill has shown. Their value is the fill's multiplier,
+// or 1 if the fill has none.
+const (
+	WorthConfirmed = "confirmed"
+	WorthDenied    = "denied"
+)
+
 const entryPrefix = "(fix) "
 
 var (

@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// CutTerms divides the text of a condition at its outermost && into the terms that have a name, and the others. A text
-// that is no condition is left for the parser to refuse.
-func CutTerms(text, name string) (with, without string) {
+// CutTerms divides the text of a condition at its outermost && into the terms that have one of some names, and the
+// others. A text that is no condition is left for the parser to refuse.
+func CutTerms(text string, names ...string) (with, without string) {
 	toks, err := Lex(text)
 	if err != nil {
 		return "", text
@@ -15,7 +15,7 @@ func CutTerms(text, name string) (with, without string) {
 	var named, others []string
 	for _, term := range termsOf(toks) {
 		own := strings.TrimSpace(text[term[0].Pos:term[len(term)-1].Pos])
-		if slices.ContainsFunc(term, func(t Token) bool { return t.Kind == Word && t.Text == name }) {
+		if slices.ContainsFunc(term, func(t Token) bool { return t.Kind == Word && slices.Contains(names, t.Text) }) {
 			named = append(named, own)
 		} else {
 			others = append(others, own)

@@ -45,11 +45,15 @@ func (t *Table) orderOfReport(e *Event) (*orderState, error) {
 	}
 	if e.hasPriorOf(byPrior, s) && t.mayJoin(byPrior.order, e) { // match by OrigClOrdID
 		s = t.merge(s, byPrior.order)
+		if byClient.order != nil { // the merge may have taken that order in, whose fills must not be added again
+			byClient.order, _ = t.resolve(uint64(byClient.order.number))
+		}
 	}
 	if e.hasClientOf(byClient, s) && t.mayJoin(byClient.order, e) { // match by ClOrdID
 		s = t.merge(s, byClient.order)
 	}
-	if s == nil && e.restates(byClient) && t.mayJoin(byClient.order, e) { // the order gets a new OrderID
+	getsNewID := s == nil && (e.restates(byClient) || e.takesUp(byClient))
+	if getsNewID && t.mayJoin(byClient.order, e) {
 		s = byClient.order
 		s.order = e.Order
 	}
@@ -265,6 +269,21 @@ func (e *Event) restates(byClient orderClaim) bool {
 	hasLapsed := !byClient.isToday && s.notes&markDayOnly != 0
 	hasSameTerms := e.Client == s.client && e.Side == s.side && e.Qty != 0 && !e.terms().differFrom(s.terms())
 	return hasSameTerms && !s.isOver() && !hasLapsed
+}
+
+// takesUp reports whether e, whose OrderID is new, continues the working order with its ClOrdID exactly where that
+// order's reports have left off. Some senders give each report an OrderID of its own.
+func (e *Event) takesUp(byClient orderClaim) bool {
+	s := byClient.order
+	if !byClient.agrees || e.Order == 0 || e.Opens() || e.IsCopy() || e.Kind == shapes.Replace {
+		return false
+	}
+	isWorking := (byClient.isToday || s.notes&markLasting != 0) && !s.isOver()
+	isSameOrder := e.Client == s.client && e.Side == s.side && e.Flags&shapes.FlagImplied == 0
+	statesQuantity := e.Kind != shapes.Execute || e.HasLeaves
+	hasOtherQuantity := statesQuantity && differ(s.orderedIn(e), s.qty)
+	followsOn := (e.hasTotals() || e.IsUntraded) && e.tradedBefore() == s.knownFilled()
+	return isWorking && isSameOrder && !hasOtherQuantity && followsOn
 }
 
 // hasPriorOf reports whether e should join c, the match by e's OrigClOrdID. s is the match by e's OrderID, or nil.

@@ -29,6 +29,7 @@ const optionalColumns = [
   currency,
   ...columnsOf({ avg_px: 'Average price', mark: 'Mark', ...unrealised }, true),
   { key: 'mark_ts', name: 'Time of the mark', mono: true, time: true, kind: 'whole' },
+  { key: 'mark_day', name: 'Day of the mark', mono: true, kind: 'whole' },
 ];
 
 // writers returns a function for each column that writes its cell, with the decimals of all rows in line.

@@ -121,7 +121,7 @@ func TestInstrumentsThatAnImportRemembers(t *testing.T) {
 	longtest.Slow(t)
 	t.Chdir(t.TempDir())
 	writeInput(t, "a.log", "8=FIX.4.4|9=0|35=8|49=V|56=D|34=1|52=20261012-14:30:00|17=E|37=O|150=F|54=1|1=A|"+
-		"55=T4%|32=2|31=99|423=1|231=1000|15=USD|10=000|\n")
+		"55=T4%|32=2|31=99|423=1|231=1000|381=1980|15=USD|10=000|\n")
 	for _, c := range [][3]string{{"divided", "", "1980.00,0.00"}, {"quoted", " --map px=31", "1980,0"}} {
 		succeeds(t, "import "+c[0]+" a.log -p fix --skip-checks"+c[1])
 		prints(t, "positions "+c[0], "A,T4%,2,"+c[2]+",2,0,1,USD")

@@ -107,9 +107,19 @@ func TestMarksFollowTheTradingDay(t *testing.T) {
 	notesThat(t, "positions s --marks p", old)
 	writeInput(t, "m.csv", "symbol,price,date\nX,8,2026-10-13\nY,9,2026-10-12\n")
 	notesThat(t, "positions s --marks m.csv", old)
-	writeInput(t, "m.csv", "symbol,price,ts\nY,50,2026-10-12T20:00:00Z\nX,8,noon\n")
+	hasRows(t, "positions s --marks m.csv", "sym mark mark_day", "Y 9 2026-10-12", "X 8 2026-10-13")
+	for _, end := range []string{"--day 2026-10-12", "--where day==20261012", "--until 2026-10-12T22:00:00Z",
+		"--where ts<2026-10-12T22:00:00Z"} {
+		writeInput(t, "m.csv", "symbol,price,date\nX,8,10/30/2026\nY,9,2026-10-14\n")
+		if rows, _ := succeeds(t, "positions s --marks m.csv --partial "+end); !strings.Contains(rows, ",,,,") ||
+			!strings.Contains(rows, "the mark is of 2026-10-14, which is after the period") {
+			t.Errorf("%s: a later mark counts: %s", end, rows)
+		}
+	}
+	writeInput(t, "m.csv", "symbol,price,date\nX,8,10/12/2026\n")
+	failsWith(t, "positions s --marks m.csv", "no clear date")
+	writeInput(t, "m.csv", "symbol,price,ts\nY,50,2026-10-12T20:00:00Z\nX,8,12:00\n")
 	hasRows(t, "positions s --marks m.csv", columns, y, "X 8 -")
-	notesThat(t, "positions s --marks m.csv", `"noon" are not used`)
 	lots, _ := succeeds(t, "positions s --marks s --lots")
 	if !strings.Contains(lots, ",avg_px,mark,unrealised,lot,day,end,mark_ts\n") {
 		t.Errorf("released columns have moved: %s", lots)

@@ -83,18 +83,21 @@ func TestFrozenExecutions(t *testing.T) {
 	p := unpack(t, frozenExecutions)
 	p.expectTable("positions executions", executionPositions)
 
-	// The stream has not read some messages, nor kept a forward apart. Its logs also give an option's multiplier.
+	// The stream has not read some messages, nor kept a forward apart. Its logs also give an option's multiplier,
+	// which no amount confirms.
+	p.write("worth.csv", "symbol,multiplier\nACME 202612 C 15,100\n*,1\n")
+	const inMoney = "positions executions --instruments worth.csv"
 	p.write("accept.rules", "accept 35=AE\naccept 35=n\naccept instruments\n")
 	p.run("import executions monday.fix tuesday.fix --preset fix --again --rules accept.rules")
 	p.expectTable("dump executions", executions)
-	p.expectTable("positions executions", strings.Replace(executionPositions, "C 15,5,7.5,", "C 15,5,750,", 1))
+	p.expectTable(inMoney, strings.Replace(executionPositions, "C 15,5,7.5,", "C 15,5,750,", 1))
 	p.expectTable("lifecycle executions C2", "event,exec,client,qty\n"+
 		"new,E1,C1,200\nexecute,E2,C1,40\nreplace,E3,C2,300\n")
 
 	// The next log corrects a frozen fill, and adds to a frozen position.
 	p.run("import executions wednesday.fix --preset fix")
 	changes := strings.NewReplacer("C 15,5,7.5,", "C 15,4,600,", "USD,1500,1700,", "USD,1600,1830,")
-	p.expectTable("positions executions", changes.Replace(executionPositions))
+	p.expectTable(inMoney, changes.Replace(executionPositions))
 	p.run("verify executions")
 }
 
