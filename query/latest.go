@@ -31,7 +31,8 @@ type LatestOptions struct {
 // order of Rows, and Limit, Last and Reverse apply to it.
 //
 // A dropped range may hide a key or its newest record. It is ErrIncomplete unless OnMissing is set
-// or the filter on seq excludes it. If the filter lists the keys, the scan stops once it has them all.
+// or the filter on seq or ts excludes it. If the filter lists the keys, the scan stops once it has them all,
+// and needs no earlier record.
 //
 // On a compacted stream the result is complete if Keys is the compaction key, the filter uses only those
 // fields, and the order is by sequence number. Any other search treats the compacted range as dropped.
@@ -53,7 +54,7 @@ func (q *Query) LatestBy(ctx context.Context, o LatestOptions) (*LatestRecords, 
 	if q, err = q.amendedWhole(ctx); err != nil {
 		return nil, err
 	}
-	search := q.withHistory()
+	search := q.withPeriod()
 	if !fetch.having.All() { // most keys do not become records
 		search.groups = math.MaxInt32
 	}
@@ -149,10 +150,15 @@ func (l *latestSearch) scan(ctx context.Context, q *Query, snapshot uint64) (str
 		return 0, nil // no record was considered, so a reader must not skip any
 	}
 	q.newest = l.unaffected(s)
-	readable, err := q.readableParts(from, to, s.p.where)
 	possible := l.possibleKeys(s)
-	if err != nil || l.table.Len() == possible {
-		return stream.Seq(to), err
+	if l.table.Len() == possible {
+		return stream.Seq(to), nil
+	}
+	readable, gaps := q.readableParts(from, to, s.p.where)
+	if possible < 0 { // every gap counts, so the query need not read before it fails
+		if err := q.missAll(gaps, from, to); err != nil {
+			return 0, err
+		}
 	}
 	w := &walk{parts: readable, reverse: true, window: rowsWindow, stretch: true, cols: s.out.ids, missing: q.miss}
 	if len(l.keys) == 1 {
@@ -170,25 +176,55 @@ func (l *latestSearch) scan(ctx context.Context, q *Query, snapshot uint64) (str
 	if err = errors.Join(failed, err); err == nil && q.newest && l.table.Len() != possible {
 		err = l.scanBase(ctx, s, from, snapshot)
 	}
-	return stream.Seq(to), err
+	if err != nil || possible < 0 {
+		return stream.Seq(to), err
+	}
+	if l.table.Len() == possible {
+		from = l.oldestChosen(snapshot)
+	}
+	return stream.Seq(to), q.missAll(gaps, from, to)
 }
 
-// readableParts reports all dropped ranges within [from, to), and returns the parts in which where may hold.
-func (q *Query) readableParts(from, to uint64, where *tree) (readable []part, err error) {
-	if err := q.begin(from, to); err != nil {
-		return nil, err
+// oldestChosen returns the lowest sequence number among the records that the search has chosen from a snapshot.
+func (l *latestSearch) oldestChosen(snapshot uint64) uint64 {
+	oldest := uint64(math.MaxUint64)
+	for id := range uint32(l.table.Len()) {
+		if v := l.table.Value(id); v[latestSnapshot] == snapshot {
+			oldest = min(oldest, v[latestSeq])
+		}
 	}
+	return oldest
+}
+
+// readableParts returns the parts of [from, to) in which where may hold, and the gaps between them.
+func (q *Query) readableParts(from, to uint64, where *tree) (readable []part, gaps []*stream.DroppedError) {
 	if q.newest { // scanBase reads the rest
 		from = max(from, uint64(q.v.Horizon()))
 	}
 	for _, pt := range q.editedParts(max(from, uint64(q.v.Oldest())), to, where) {
-		if d, ok := errors.AsType[*stream.DroppedError](pt.err); !ok {
+		if d, ok := errors.AsType[*stream.DroppedError](pt.err); ok {
+			gaps = append(gaps, d)
+		} else {
 			readable = append(readable, pt)
-		} else if err := q.miss(d); err != nil {
-			return nil, err
 		}
 	}
-	return readable, nil
+	return readable, gaps
+}
+
+// missAll reports all dropped ranges within [from, to). gaps are those of readableParts.
+func (q *Query) missAll(gaps []*stream.DroppedError, from, to uint64) error {
+	if err := q.begin(from, to); err != nil {
+		return err
+	}
+	for _, d := range gaps {
+		if uint64(d.To) <= from {
+			continue
+		}
+		if err := q.miss(d); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // possibleKeys returns the number of keys that the filter lists, or −1 if the scan cannot stop early.

@@ -97,7 +97,8 @@ func TestLatestByNeedsEveryRecord(t *testing.T) {
 		err     error
 	}{
 		{From(v), 0, ErrIncomplete},
-		{From(v).Where(Eq("key", 2)), 0, ErrIncomplete},
+		{From(v).Where(Eq("key", 1)), 0, ErrIncomplete},
+		{From(v).Where(Eq("key", 2)), 1, nil},
 		{From(v).Seqs(4, 9), 1, nil},
 		{From(v).Seqs(0, 2).Last(1), 1, nil},
 		{From(v).OnMissing(func(*stream.DroppedError) { reported++ }), 2, nil},

@@ -39,6 +39,13 @@ func (q *Query) withHistory() *Query {
 	return &all
 }
 
+// withPeriod is withHistory for an answer that depends only on the records within the times of the condition.
+func (q *Query) withPeriod() *Query {
+	all := q.withHistory()
+	all.inPeriod = true
+	return all
+}
+
 // begin is called before anything is read: what needs all history needs the
 // records before the snapshot's first one, too.
 func (q *Query) begin(from, to uint64) error {
@@ -64,6 +71,11 @@ func (q *Query) begin(from, to uint64) error {
 
 // miss is called for each range that is gone.
 func (q *Query) miss(d *stream.DroppedError) error {
+	if q.inPeriod {
+		if since, _ := q.pred.FirstTime(q.s); q.v.GoneBefore(d, since) {
+			return nil
+		}
+	}
 	d = q.placed(d)
 	if q.whole {
 		return incomplete(d)

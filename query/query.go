@@ -40,6 +40,7 @@ type Query struct {
 	reverse  bool
 	whole    bool // Complete
 	history  bool // the answer depends on all records from the first one on
+	inPeriod bool // but not on those that are older than the times that the condition allows
 	missing  func(*stream.DroppedError)
 	joined   bool // it is the right side of a join, whose matches compaction may have removed
 	newest   bool // it needs only records that compaction keeps

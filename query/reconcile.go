@@ -165,7 +165,7 @@ type reconcileSide struct {
 }
 
 func newReconcileSide(q *Query, sign int64, place string) *reconcileSide {
-	s := &reconcileSide{q: q.withHistory(), sign: sign, place: place}
+	s := &reconcileSide{q: q.withPeriod(), sign: sign, place: place}
 	if q.missing != nil {
 		reported := map[stream.DroppedError]bool{} // both passes find them
 		s.q.missing = func(d *stream.DroppedError) {

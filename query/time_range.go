@@ -27,7 +27,9 @@ func (n *node) firstTime(s *schema.Schema) (first int64, isRange bool) {
 		}
 		return first, isRange
 	case opNot:
-		return n.kids[0].firstTimeOutside(s)
+		if outside, ok := n.kids[0].opposite(); ok {
+			return outside.firstTime(s)
+		}
 	case opLt, opLe:
 		return math.MinInt64, n.field == "ts"
 	case opEq, opIn, opBetween, opGe, opGt:
@@ -36,24 +38,26 @@ func (n *node) firstTime(s *schema.Schema) (first int64, isRange bool) {
 	return math.MinInt64, false
 }
 
-// firstTimeOutside is firstTime for the records that n rejects.
-func (n *node) firstTimeOutside(s *schema.Schema) (first int64, isRange bool) {
+// opposite returns a condition that holds for the records that n rejects, and does not begin with a negation.
+func (n *node) opposite() (_ *node, ok bool) {
 	opposites := map[op]op{opAnd: opOr, opOr: opAnd, opLt: opGe, opLe: opGt, opGe: opLt, opGt: opLe, opNe: opEq}
 	opposite, hasOpposite := opposites[n.op]
 	switch {
 	case n.bound != nil:
 	case n.op == opNot:
-		return n.kids[0].firstTime(s)
-	case n.op == opBetween:
-		return math.MinInt64, n.field == "ts"
+		return n.kids[0], true
+	case n.op == opBetween && len(n.vals) == 2:
+		below := &node{op: opLt, field: n.field, vals: n.vals[:1]}
+		above := &node{op: opGt, field: n.field, vals: n.vals[1:]}
+		return &node{op: opOr, kids: []*node{below, above}}, true
 	case hasOpposite:
-		outside := node{op: opposite, field: n.field, vals: n.vals}
+		outside := &node{op: opposite, field: n.field, vals: n.vals}
 		for _, kid := range n.kids {
 			outside.kids = append(outside.kids, &node{op: opNot, kids: []*node{kid}})
 		}
-		return outside.firstTime(s)
+		return outside, true
 	}
-	return math.MinInt64, false
+	return nil, false
 }
 
 // firstValue is firstTime for a comparison that accepts nothing below its values.

@@ -57,6 +57,14 @@ func timesIn(ctx context.Context, text string, v *View, load loader) query.Pred 
 	if !strings.Contains(text, "ts") {
 		return query.Pred{}
 	}
+	return parseLeniently(ctx, text, v, load)
+}
+
+// parseLeniently parses a condition whose strings may be unknown. One with a mistake selects all records.
+func parseLeniently(ctx context.Context, text string, v *View, load loader) query.Pred {
+	if text == "" {
+		return query.Pred{}
+	}
 	codes := &lazyDictionary{ctx: ctx, load: load, allowUnknown: true,
 		meanings: roles.Resolve(v.Snapshots[0].Versions(), v.Snapshots[0].Schema(), nil, nil)}
 	where, _ := query.ParseWhereTexts(v.Snapshots[0].Schema(), text, codes)

@@ -41,7 +41,8 @@ last candle of any group.
 ` + intervalHelp + `
 
 --running begins again with each trading day if the records have a field day,
-and otherwise at midnight. --offset and --session override both.
+and otherwise at midnight. --offset and --session override both. A day that
+retention may have cut is left out.
 
 --follow prints each candle when a record of a later interval arrives, until
 Ctrl-C. It prints a candle again if a late record or a bust changes it.
@@ -175,7 +176,9 @@ func (c *candleRun) compute(ctx context.Context) (*query.Query, iter.Seq[query.C
 		q.MaxGroups(max(1, c.o.MaxGroups/2))
 	}
 	q.WatchAmendments(c.watched)
-	if !c.args.flag("running") { // whose totals begin with the records of a cut interval
+	if c.args.flag("running") {
+		c.omitCutTotals(ctx, q)
+	} else {
 		c.omitCutIntervals(ctx, q)
 	}
 	isUnordered := !c.args.has("order") && slices.ContainsFunc(c.view.Snapshots, unsorted)
@@ -187,17 +190,25 @@ func (c *candleRun) compute(ctx context.Context) (*query.Query, iter.Seq[query.C
 
 // withholdDoubts is withhold for the candles or bars of q, which has run. time is as in a rowLayout.
 func (c *candleRun) withholdDoubts(ctx context.Context, q *query.Query, time int) (end func() error, _ error) {
+	doubts, err := c.findDoubts(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	return c.withhold(doubts, c.columns, c.layout(time)), nil
+}
+
+func (c *candleRun) findDoubts(ctx context.Context, q *query.Query) ([]tradeDoubt, error) {
 	c.amendments.noteUnapplied(ctx, c.view.Snapshots[0], q)
 	doubts, err := c.tradeDoubts(ctx, c.amendments)
 	if err != nil {
 		return nil, err
 	}
 	unpriced, err := c.unpricedDoubts(ctx, c.options.Price)
-	if err != nil {
-		return nil, err
-	}
-	layout := rowLayout{keys: 1 + len(c.keys), time: time, cumulative: c.args.flag("running") || !c.args.has("every")}
-	return c.withhold(append(doubts, unpriced...), c.columns, layout), nil
+	return append(doubts, unpriced...), err
+}
+
+func (c *candleRun) layout(time int) rowLayout {
+	return rowLayout{keys: 1 + len(c.keys), time: time, cumulative: c.args.flag("running") || !c.args.has("every")}
 }
 
 func candles(ctx context.Context, x *execution) error {

@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
+	"example.com/ledger/stream"
 )
 
 // dayTotals add up the trades of each group by their stored trading day. A day can begin within a candle, and a late
@@ -40,6 +41,33 @@ func (c *candleRun) followsStoredDays(ctx context.Context) bool {
 	return found
 }
 
+// firstStoredDay returns the earliest trading day among the records after the time dropped. The dropped records are of
+// no later day. ok is false if no such record has a day.
+func (c *candleRun) firstStoredDay(ctx context.Context, dropped int64) (day int64, ok bool) {
+	later := c.from(c.view).Where(query.And(c.hasDay(), query.Gt("ts", dropped)))
+	return onlyValue(ctx, later, query.Min(c.dayField()))
+}
+
+// endOfStoredDay is endOfCutDay for trading days. The first one that remains may have begun on any earlier evening.
+func (c *candleRun) endOfStoredDay(ctx context.Context, dropped int64) int64 {
+	day, ok := c.firstStoredDay(ctx, dropped)
+	if !ok {
+		return dropped
+	}
+	ofDay := c.from(c.view).Where(query.And(c.hasDay(), query.Le(c.dayField(), day)))
+	last, _ := onlyValue(ctx, ofDay, query.Max("ts"))
+	return max(dropped, last)
+}
+
+// onlyValue returns an aggregate over the stored records of q. The query itself reports an error.
+func onlyValue(ctx context.Context, q *query.Query, agg query.Agg) (value int64, ok bool) {
+	r, err := q.OnMissing(func(*stream.DroppedError) {}).Run(ctx, agg)
+	if err != nil || r.Len() == 0 {
+		return 0, false
+	}
+	return r.At(0, 0).Int64()
+}
+
 // beginStoredDays returns the totals before the argument since.
 func (c *candleRun) beginStoredDays(ctx context.Context) (_ *dayTotals, err error) {
 	t := &dayTotals{keys: len(c.keys), zone: cmp.Or(c.args.interval().Zone, time.UTC), unit: c.schema.Unit(),
@@ -62,11 +90,16 @@ func (c *candleRun) beginStoredDays(ctx context.Context) (_ *dayTotals, err erro
 		return t, err
 	}
 	const longestBreak = 10 // days: the evening session before a holiday belongs to the day after it
-	period := Args{"since": "", "until": absolute(*since, t.unit), "every": "1d"}
 	earliest := first
 	earliest.Day = min(first.Day, t.dateOf(&t.parts[0]))
-	isRecent := query.Ge("ts", c.midnight(earliest, -longestBreak))
-	isDated := query.And(query.Between(c.dayField(), first.Day, lastDay), isRecent)
+	start := c.midnight(earliest, -longestBreak)
+	if dropped := latestDropped(c.execution); dropped >= start && dropped < *since {
+		if day, ok := c.firstStoredDay(ctx, dropped); ok && day < first.Day { // these days began after the drop
+			start = dropped + 1
+		}
+	}
+	period := Args{"since": absolute(start, t.unit), "until": absolute(*since, t.unit), "every": "1d"}
+	isDated := query.Between(c.dayField(), first.Day, lastDay)
 	isUndated := query.And(query.Not(c.hasDay()), query.Ge("ts", c.midnight(first, 0)))
 	earlier, err := c.otherCandles(ctx, period, query.Or(isDated, isUndated), more...)
 	for i := range earlier {

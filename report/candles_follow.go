@@ -49,8 +49,16 @@ type candleFollower struct {
 	newest  int64        // the start of the newest interval seen
 	changed int64        // the earliest time of a trade that the round's new amendments change
 	ends    []stream.Seq // of the previous round; nil in the first, unless the query is resumed
-	needed  []stream.Seq // the newest interval may have records from here on
+	open    candleBatch  // the previous round's candles that were not complete
+	rescued candleBatch  // those of them whose records retention has dropped since, and that this round writes first
 	begun   bool
+}
+
+// A candleBatch has candles with all that it takes to write them without their records.
+type candleBatch struct {
+	candles []query.Candle
+	doubts  []tradeDoubt
+	running runningAdder // has the candles before them; may be nil
 }
 
 func (c *candleRun) follow(ctx context.Context) error {
@@ -106,16 +114,20 @@ func (f *candleFollower) candlesFrom(ctx context.Context, start int64) (*query.Q
 	return f.compute(ctx)
 }
 
+// unread returns a query over the round's new records in a partition.
+func (f *candleFollower) unread(partition int, snap *stream.Snapshot) *query.Query {
+	var from stream.Seq // of a partition that is new
+	if partition < len(f.ends) {
+		from = f.ends[partition]
+	}
+	return query.From(snap).Seqs(from, snap.End()).Workers(1)
+}
+
 // firstLate returns the start of the earliest printed interval that the round's new records concern, or f.printed.
 func (f *candleFollower) firstLate(ctx context.Context) (int64, error) {
 	first := min(f.printed, f.changed)
 	for i, snap := range f.view.Snapshots {
-		var from stream.Seq // of a partition that is new
-		if i < len(f.ends) {
-			from = f.ends[i]
-		}
-		late := query.From(snap).Seqs(from, snap.End()).Where(query.Lt("ts", f.printed)).Workers(1)
-		r, err := late.Run(ctx, query.Min("ts"))
+		r, err := f.unread(i, snap).Where(query.Lt("ts", f.printed)).Run(ctx, query.Min("ts"))
 		if err != nil {
 			return 0, err
 		}
@@ -176,19 +188,53 @@ func (f *candleFollower) newestOf(list iter.Seq[query.Candle]) int64 {
 			previous, newest = newest, c.Start
 		}
 	}
-	const skew = time.Minute
-	isFuture := func(ts int64) bool { return ts/f.schema.Unit().PerSecond() > time.Now().Add(skew).Unix() }
-	if isFuture(newest) && !isFuture(previous) {
+	if f.isFuture(newest) && !f.isFuture(previous) {
 		return previous
 	}
 	return newest
 }
 
+func (f *candleFollower) isFuture(ts int64) bool {
+	const skew = time.Minute
+	return ts/f.schema.Unit().PerSecond() > time.Now().Add(skew).Unix()
+}
+
+// rescueOpen takes the open candles from the previous round if retention has dropped their records, as after a quiet
+// weekend. It cannot if their interval has a new record, so the query then fails for the gap.
+func (f *candleFollower) rescueOpen(ctx context.Context) {
+	f.rescued = candleBatch{}
+	dropped := int64(math.MinInt64)
+	for _, snap := range f.view.Snapshots {
+		dropped = max(dropped, snap.RetainedAfter())
+	}
+	if !f.begun || dropped == math.MinInt64 || dropped < f.printed {
+		return
+	}
+	interval, unit := f.args.interval(), f.schema.Unit()
+	_, end, err := interval.Bounds(dropped, unit)
+	if err != nil {
+		return // the query reports a bad interval
+	}
+	for i, snap := range f.view.Snapshots {
+		if hasRecord(ctx, *f.unread(i, snap), query.Le("ts", end)) {
+			return
+		}
+	}
+	next, ok := onlyValue(ctx, f.from(f.view).Where(query.Gt("ts", end)), query.Min("ts"))
+	if !ok || f.isFuture(next) {
+		next = end + 1
+	}
+	f.printed, _, _ = interval.Bounds(next, unit)
+	f.rescued = f.open
+	f.rescued.candles = slices.DeleteFunc(f.open.candles, func(c query.Candle) bool { return c.Start > end })
+}
+
 // unwritten returns the candles that are not yet written, or not as they are now.
 func (f *candleFollower) unwritten(ctx context.Context) (*query.Query, iter.Seq[query.Candle], error) {
-	for i, from := range f.needed {
-		f.lacksDropped(i, from, math.MaxUint64)
+	for i, end := range f.ends {
+		f.lacksDropped(i, end, math.MaxUint64)
 	}
+	f.rescueOpen(ctx)
 	f.watched, f.changed = f.ends, math.MaxInt64
 	q, list, err := f.candlesFrom(ctx, f.printed)
 	if err != nil || f.printed == math.MinInt64 {
@@ -216,24 +262,19 @@ func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
 		return false, invalid("the stream now has several symbols: start the query again with --by %s", field)
 	}
 	open := f.newest
-	if newest := f.newestOf(list); newest > f.newest {
-		f.newest, f.needed = newest, f.ends
-	}
+	f.newest = max(f.newest, f.newestOf(list))
 	f.ends = f.view.ends()
-	if !f.begun {
-		f.needed = f.ends
-	}
 	if !f.begun || !f.view.Partitioned {
 		open = f.newest
 	}
 	open = max(open, f.printed)
-	hasRows := false
+	hasRows := len(f.rescued.candles) > 0
 	for c := range list {
-		hasRows = c.Start < open
+		hasRows = hasRows || c.Start < open
 		break
 	}
 	isFirst := !f.begun
-	if err := f.writeBefore(ctx, q, list, open, hasRows); err != nil {
+	if err := f.writeBefore(ctx, q, list, open); err != nil {
 		return false, err
 	}
 	f.printed = open
@@ -243,19 +284,18 @@ func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
 	return open < f.newest, f.writeEvents()
 }
 
-// writeBefore releases the view, and writes the candles of q that start before a time.
-func (f *candleFollower) writeBefore(ctx context.Context, q *query.Query, list iter.Seq[query.Candle], open int64,
-	hasRows bool) error {
-	end, err := f.withholdDoubts(ctx, q, 0)
+// writeBefore releases the view, writes the candles of q that start before a time, and keeps the others.
+func (f *candleFollower) writeBefore(ctx context.Context, q *query.Query, list iter.Seq[query.Candle],
+	open int64) error {
+	doubts, err := f.findDoubts(ctx, q)
 	if err != nil {
 		return err
 	}
-	var running runningAdder
-	if hasRows {
-		if running, err = f.beginRunning(ctx); err != nil {
-			return err
-		}
+	running, err := f.beginRunning(ctx)
+	if err != nil {
+		return err
 	}
+	end := f.withhold(slices.Concat(f.rescued.doubts, doubts), f.columns, f.layout(0))
 	start := f.printer
 	if !f.begun {
 		start = f.begin
@@ -266,8 +306,19 @@ func (f *candleFollower) writeBefore(ctx context.Context, q *query.Query, list i
 		return err
 	}
 	f.begun = true
+	if err := f.write(p, slices.Values(f.rescued.candles), f.rescued.running); err != nil {
+		return err
+	}
+	f.open = candleBatch{doubts: doubts, running: running}
 	complete := func(yield func(query.Candle) bool) {
-		list(func(c query.Candle) bool { return c.Start < open && yield(c) })
+		for c := range list {
+			if c.Start >= open {
+				c.Keys, c.IDs = slices.Clone(c.Keys), slices.Clone(c.IDs)
+				f.open.candles = append(f.open.candles, c)
+			} else if !yield(c) {
+				return
+			}
+		}
 	}
 	if err := f.write(p, complete, running); err != nil {
 		return err

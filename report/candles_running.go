@@ -47,6 +47,33 @@ func (c *candleRun) addRunningColumns() error {
 	return nil
 }
 
+// omitCutTotals is omitCutIntervals for running totals, which are wrong for the rest of a day that retention has cut.
+// It moves the argument since to the first candle that remains, so that the totals include the day's earlier records.
+func (c *candleRun) omitCutTotals(ctx context.Context, q *query.Query) {
+	cut, ok := findCut(ctx, c.execution)
+	if !ok {
+		return
+	}
+	if !c.args.has("since") { // otherwise beginRunning fails if the day lacks records
+		cut.lastLacking = c.endOfCutDay(ctx, cut.lastLacking)
+		cut.cause = "retention may have dropped records of their day"
+	}
+	if next, ok := cut.omit(ctx, c.execution, q); ok {
+		c.args["since"] = absolute(next, c.schema.Unit())
+	}
+}
+
+// endOfCutDay returns the last time of the days that may have had a record at or before the time dropped.
+func (c *candleRun) endOfCutDay(ctx context.Context, dropped int64) int64 {
+	if c.followsStoredDays(ctx) {
+		return c.endOfStoredDay(ctx, dropped)
+	}
+	days := c.args.interval()
+	days.Length = dayLength
+	_, end, _ := days.Bounds(dropped, c.schema.Unit()) // the query checks the offset
+	return end
+}
+
 // beginRunning returns the totals of the day before the argument since, or nil without the argument running.
 func (c *candleRun) beginRunning(ctx context.Context) (runningAdder, error) {
 	if !c.args.flag("running") {

@@ -181,7 +181,11 @@ func (x *execution) isNewestFirst() bool {
 		if v.Oldest() >= v.End() || !unsorted(v) {
 			return false
 		}
-		first, err := v.Get(nil, v.Oldest())
+		oldest := v.Oldest()
+		if v.HasStrayTime(oldest) {
+			oldest++
+		}
+		first, err := v.Get(nil, oldest)
 		last, lastErr := v.Get(nil, v.End()-1)
 		return err == nil && lastErr == nil && schema.Time(last) < schema.Time(first)
 	})

@@ -31,34 +31,41 @@ func (x *execution) retained(ctx context.Context) (*query.Query, error) {
 		return nil, err
 	}
 	from, to := x.bounds()
+	seqs := x.holds.Seqs()
+	from, to = max(from, seqs.From), min(to, seqs.To)
 	since, isTimeRange := x.holds.FirstTime(x.schema)
+	hasRange := isTimeRange || seqs.IsBounded || x.args.has("from") || x.args.has("to")
 	var harmless []stream.DroppedError
 	for i, snap := range x.view.Snapshots {
-		start := from
+		start := x.view.Start(i)
 		switch {
 		case x.args.has("from"):
+			start = from
 		case isTimeRange:
 			start = snap.StartSince(since)
-		default:
-			start = x.view.Start(i)
+		case x.args.has("to"):
+			start = from
+		case seqs.IsBounded:
+			start = min(start, seqs.Start)
 		}
 		for _, d := range snap.Dropped() {
 			isOlder := snap.GoneBefore(&d, since)
 			isUnused := metafile.KindOf(d.Reason) == metafile.DropBefore
+			isPassed := !hasRange && snap.FollowsStrayTimes(&d)
+			whole := *x.view.Locate(i, d)
 			d.From, d.To = max(d.From, from), min(d.To, to)
 			switch gap := x.view.Locate(i, d); {
 			case d.From >= d.To:
 			case d.To <= start || isUnused:
 				x.gap(Gap{DroppedError: *gap, Prefix: true})
-			case isOlder:
-				harmless = append(harmless, *gap)
+			case isOlder || isPassed:
+				harmless = append(harmless, whole)
 			default:
 				x.lacks(gap)
 			}
 		}
 	}
 	x.watchProgress()
-	hasRange := isTimeRange || x.args.has("from")
 	return q.OnMissing(func(d *stream.DroppedError) {
 		switch {
 		case slices.ContainsFunc(harmless, func(old stream.DroppedError) bool { return covers(old, *d) }):
@@ -124,11 +131,19 @@ func covers(outer, inner stream.DroppedError) bool {
 	return outer.Reason == inner.Reason && outer.From <= inner.From && inner.To <= outer.To
 }
 
-// FirstTimeIn returns the earliest ts that a scan's condition may accept. isRange reports whether it limits ts at all.
-func (c Condition) FirstTimeIn(ctx context.Context, v *View, load loader) (first int64, isRange bool) {
-	first, isRange = c.inTimes(timesIn(ctx, c.Where, v, load)).FirstTime(v.Snapshots[0].Schema())
-	if !isRange {
-		return math.MinInt64, false
+// A Reach is how far back a scan's condition asks for records.
+type Reach struct {
+	Since       int64 // the earliest ts that it may accept
+	IsTimeRange bool  // it limits ts at either end
+	Seqs        query.SeqRange
+}
+
+// ReachIn returns the bounds of a scan's condition. The scan itself reports a mistake in the condition.
+func (c Condition) ReachIn(ctx context.Context, v *View, load loader) Reach {
+	where := c.inTimes(parseLeniently(ctx, c.Where, v, load))
+	r := Reach{Seqs: where.Seqs()}
+	if r.Since, r.IsTimeRange = where.FirstTime(v.Snapshots[0].Schema()); !r.IsTimeRange {
+		r.Since = math.MinInt64
 	}
-	return first, true
+	return r
 }

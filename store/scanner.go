@@ -50,10 +50,10 @@ type scanner struct {
 	// held back briefly, so that records with an earlier ts can still arrive in other partitions and be merged first.
 	due []stream.Seq
 
-	since       int64        // the earliest ts that the request selects: see bindTimes
-	isTimeRange bool         // the request limits ts at either end
-	starts      []stream.Seq // by partition, if the request has no range: where the records may begin
-	unconfirmed error        // ends the scan: see findUnconfirmed
+	reach       report.Reach            // see bindReach
+	passed      [][]stream.DroppedError // by partition: the inner gaps that a scan without a range passes
+	starts      []stream.Seq            // by partition, if the request has no range: where the records may begin
+	unconfirmed error                   // ends the scan: see findUnconfirmed
 
 	examined, total int64
 	workers         int // how many goroutines may read in parallel now
@@ -197,7 +197,7 @@ func (s *scanner) copyCursor() Cursor {
 func (s *scanner) resolve(ctx context.Context, v *report.View) error {
 	r := s.request
 	s.cursor = slices.Clone(r.Resume)
-	s.bindTimes(ctx, v)
+	s.bindReach(ctx, v)
 	s.findUnconfirmed(v)
 	if len(s.cursor) == 0 {
 		s.beginAtStart(v)

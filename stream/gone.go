@@ -7,7 +7,6 @@ import (
 	"math"
 
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/schema"
 )
 
 // GoneUntil returns the latest ts among the deleted or lost records with seq >= from, or math.MinInt64 if there are
@@ -42,21 +41,13 @@ func (snap *Snapshot) latestIn(gap *DroppedError) int64 {
 			continue
 		}
 		if d.MaxTime != 0 && !d.Tiered() { // retention stored the latest ts when it deleted the records
-			return d.MaxTime
+			return snap.storedLatest(d)
 		}
 		// This is only an estimate. If d is tiered, the gap could be just the part of d that has expired in the bucket.
 		latest = cmp.Or(d.MaxTime, timeIn(d.At, snap.s.Unit()))
 	}
-	for seq := gap.To; seq < snap.End(); {
-		record, err := snap.Get(nil, seq)
-		if err == nil {
-			return min(latest, schema.Time(record))
-		}
-		next, dropped := errors.AsType[*DroppedError](err)
-		if !dropped {
-			break
-		}
-		seq = max(seq+1, next.To)
+	if next, ok := snap.nextTime(gap.To); ok {
+		return min(latest, next)
 	}
 	return latest
 }

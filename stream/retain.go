@@ -217,6 +217,7 @@ func (s *Stream) recordDrop(chosen []retention.Dropped, tiered bool, at time.Tim
 	s.mu.Lock()
 	drops, why := s.drops, dropReason(tiered)
 	s.mu.Unlock()
+	drops, chosen = s.withoutStrayTimes(drops, chosen, at)
 	gone := make(map[uint64]bool)
 	for _, d := range chosen {
 		drops = drops.Add(metafile.Drop{From: d.First, To: d.End, Reason: why + ": " + d.Reason, At: at,

@@ -70,7 +70,7 @@ func (snap *Snapshot) GoneBefore(gap *DroppedError, since int64) bool {
 // latestTimeOf returns the latest ts of a dropped range if that was stored, and otherwise the time of the drop.
 func (snap *Snapshot) latestTimeOf(d metafile.Drop) int64 {
 	if d.MaxTime != 0 {
-		return d.MaxTime
+		return snap.storedLatest(d)
 	}
 	return timeIn(d.At, snap.s.Unit())
 }

@@ -95,9 +95,12 @@ class Snapshot:
             start, compacted = self._pins[index].start, self._pins[index].records is not None
         else:
             start, compacted = self._oldest(index)
+        seq = part.schema.columns[0]
+        seqs = ranges.of(seq)
         if start:
+            if seqs != seq.limits:
+                where = f"({where}) && seq >= {seqs.start}" if where else f"seq >= {seqs.start}"
             start = min(start, self._dropped_in_range(index, {**ranges.filters(), "where": where}))
-        seqs = ranges.of(part.schema.columns[0])
         stop = min(end.end, seqs.stop)
         first = min(max(start, seqs.start), stop)
         # A pass may replace a record by one after the end. Unless the horizon marks a fixed range, the server then
@@ -158,7 +161,7 @@ class Snapshot:
         return span.next, span.horizon == ANY
 
     def _dropped_in_range(self, index: int, filters: dict[str, Any]) -> int:
-        """Returns the first dropped record that a range of time reaches, or ANY. A scan from there reports the gap."""
+        """Returns the first dropped record that a range reaches, or ANY. A scan from there reports the gap."""
         if all(value is None for value in filters.values()):
             return ANY
         filters = {name: value for name, value in filters.items() if value is not None}

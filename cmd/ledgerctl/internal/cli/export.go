@@ -189,6 +189,9 @@ func (e *exportRun) write(ctx context.Context, w io.Writer) error {
 		if e.part.partition < len(e.pinned) {
 			end = e.pinned[e.part.partition]
 		}
+		if r.From == nil && r.To != nil && *r.To >= end { // the pin replaces that bound, but it is still a range
+			r.From = new(stream.Seq)
+		}
 		r.AmendmentsTo, r.To = e.pinned, new(min(end, *cmp.Or(r.To, &end)))
 	}
 	bar := e.progress("records", 1, true)
