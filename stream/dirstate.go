@@ -32,9 +32,9 @@ type dirState struct {
 	names    []disk.Entry    // of the directory, without sizes and IDs, for a writer
 	journals [journal.Ring]journalFile
 	scans    []*journal.Scan
-	rows     []byte              // for the records of the newest journal: its pages are there
-	mapped   []disk.Mapping      // journals that the scans are of: see release
-	sizes    [journal.Ring]int64 // of the journals; -1: not there
+	rows     []byte                       // for the records of the newest journal: its pages are there
+	mapped   [journal.Ring][]disk.Mapping // journals that the scans are of: see release
+	sizes    [journal.Ring]int64          // of the journals; -1: not there
 	cursor   metafile.Cursors
 	session  *metafile.Session // of the last writer; nil: no page, or another stream's
 	plan     *journal.Plan

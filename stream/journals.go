@@ -110,16 +110,22 @@ func (d *dirState) readJournal(fsys disk.FS, n int) ([]byte, error) {
 	if m == nil {
 		return nil, err
 	}
-	d.mapped = append(d.mapped, m)
+	d.mapped[n] = append(d.mapped[n], m)
 	return m.Bytes(), nil
 }
 
 // release ends the mappings of journals. The plan has no records after that.
 func (d *dirState) release() {
-	for _, m := range d.mapped {
+	for n := range d.mapped {
+		d.unmapJournal(n)
+	}
+}
+
+func (d *dirState) unmapJournal(n int) {
+	for _, m := range d.mapped[n] {
 		_ = m.Unmap() // it was only read
 	}
-	d.mapped = nil
+	d.mapped[n] = nil
 }
 
 func (d *dirState) journalPath(n int) string { return filepath.Join(d.info.Dir, journal.Name(n)) }

@@ -19,6 +19,7 @@ import (
 // begins has it (step 7).
 func (s *Stream) rebuild(v *dirState) error {
 	p := v.plan
+	space := &spaceMaker{s: s, v: v}
 	var rewriting sync.WaitGroup
 	var failed error
 	rewriting.Go(func() { failed = s.rewrite(v) })
@@ -29,16 +30,19 @@ func (s *Stream) rebuild(v *dirState) error {
 			return failed
 		}
 		// The journals of sealed records are not read again.
-		if err := s.saveProducers(p.Next); err != nil {
+		if err := withReserve(s.fsys, s.dir, func() error { return s.saveProducers(p.Next) }); err != nil {
 			return err
 		}
 		// A file above a hole that nothing names would prove the hole to have been
 		// durable, and a sealed tail frees the journal with the orphan frames.
-		return s.nameLoss(v)
+		return s.nameLoss(v, space)
 	})
-	rest, err := s.resealFull(v, noted)
+	rest, err := s.resealFull(v, space, noted)
 	if err := cmp.Or(noted(), err); err != nil {
 		return err
+	}
+	if p.Next > p.Stop {
+		space.renewReserve()
 	}
 	n, err := s.rejournal(v, rest)
 	if err != nil {
@@ -113,7 +117,7 @@ func writeHead(fsys disk.FS, path string, b []byte) error {
 // resealFull seals the full segments, oldest first, and the last one too if
 // numbers are skipped after it (7b). None gets its name before noted has had no error. It
 // returns what is left for a journal.
-func (s *Stream) resealFull(v *dirState, noted func() error) (rest journal.Live, err error) {
+func (s *Stream) resealFull(v *dirState, space *spaceMaker, noted func() error) (rest journal.Live, err error) {
 	p := v.plan
 	rest = journal.Live{First: p.Next, End: p.Next}
 	for i, l := range p.Live {
@@ -130,9 +134,16 @@ func (s *Stream) resealFull(v *dirState, noted func() error) (rest journal.Live,
 				To: l.End, Detail: "records are not where replay found them"}
 		}
 		f, err := s.writeSegment(rows, nil, segment.FlagDurable, true, noted)
+		if errors.Is(err, ErrNoSpace) && noted() == nil {
+			err = space.retry(func() (err error) {
+				f, err = s.writeSegment(rows, nil, segment.FlagDurable, true, noted)
+				return err
+			})
+		}
 		if err != nil {
 			return rest, err
 		}
+		space.sealedEnd = l.End
 		s.report.Resealed++
 		s.insert(f)
 	}
@@ -153,10 +164,10 @@ func (s *Stream) insert(f *segment.File) {
 
 // nameLoss writes the ranges that are lost to drops.json, and sets the frames
 // after the stop aside.
-func (s *Stream) nameLoss(v *dirState) error {
+func (s *Stream) nameLoss(v *dirState, space *spaceMaker) error {
 	p := v.plan
 	if p.Next > p.Stop {
-		if err := s.saveOrphans(v); err != nil {
+		if err := s.saveOrphans(v, space); err != nil {
 			return err
 		}
 	}
@@ -170,17 +181,22 @@ func (s *Stream) nameLoss(v *dirState) error {
 		s.report.Lost = append(s.report.Lost, Range{Seq(l.From), Seq(l.To)})
 		s.emit(Event{Kind: EventLost, From: Seq(l.From), To: Seq(l.To)})
 	}
-	if err := saveDrops(s.fsys, s.dir, s.drops); err != nil {
+	if err := space.retry(func() error { return saveDrops(s.fsys, s.dir, s.drops) }); err != nil {
 		return err
 	}
+	space.orphansAreSafe = true
 	s.show(s.versions.files())
 	return nil
 }
 
 // saveOrphans writes good frames that are not to be read again to quarantine,
 // each run of numbers as a segment of rows, so that inspect can show it.
-func (s *Stream) saveOrphans(v *dirState) error {
-	q, err := streamdir.Quarantine(s.fsys, s.dir)
+func (s *Stream) saveOrphans(v *dirState, space *spaceMaker) error {
+	var q string
+	err := space.retry(func() (err error) {
+		q, err = streamdir.Quarantine(s.fsys, s.dir)
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -193,7 +209,11 @@ func (s *Stream) saveOrphans(v *dirState) error {
 			rows = append(rows, orphans[k].Scan.Records(orphans[k].Frame)...)
 			end = orphans[k].Frame.End()
 		}
-		name, err := s.saveRows(q, orphans[i].Frame.First, rows)
+		var name string
+		err := space.retry(func() (err error) {
+			name, err = s.saveRows(q, orphans[i].Frame.First, rows)
+			return err
+		})
 		if err != nil {
 			return err
 		}
@@ -283,6 +303,9 @@ func (s *Stream) prepareFreeJournal(v *dirState, keep *journal.Scan) (int, error
 		return n, err
 	}
 	oldest, generation := -1, v.newestGeneration()
+	if keep == nil { // every record is sealed, so even the newest is free
+		generation++
+	}
 	for _, x := range v.scans {
 		isKept := keep != nil && keep.N == x.N
 		fits := x.N < v.info.Journals && v.sizes[x.N] == size
