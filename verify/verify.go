@@ -84,7 +84,7 @@ var ErrNotFound = streamdir.ErrNotFound
 
 // Stream checks everything in a stream's directory: metadata, headers, footers,
 // columns, padding, numbers, gaps, journals. What recovery may find after a
-// crash and repairs by itself, such as a torn tail, is no problem; what it would
+// crash and repairs by itself, such as a torn tail or a gap from a power cut, is no problem; what it would
 // refuse is. All problems are reported, and none of them is an error: an error
 // is ErrNotFound, ctx's, or of a file that can't be opened.
 //
@@ -110,6 +110,7 @@ func StreamOn(ctx context.Context, fsys disk.FS, dir string, progress func(done,
 	if err != nil {
 		return nil, fmt.Errorf("ledger: verify %s: %w", dir, err)
 	}
+	d.excusePowerCut(fsys)
 	for _, p := range d.report.Problems {
 		if kind := streamdir.KindOf(p.File); kind == streamdir.KindSegment || kind == streamdir.KindBase {
 			segment.Distrust(p.File)

@@ -2,6 +2,7 @@ package codes
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -15,12 +16,21 @@ type Strings interface {
 	Err() error
 }
 
-// Unnamed returns, by field and in order, the codes of local records that have no string: those beyond the dictionary,
+// A Lack is the codes of a field that have no string.
+type Lack struct {
+	Codes []uint64 // in order
+	// IsRolledBack means that the dictionary is older than the records: one of them holds the code that the next string
+	// would get, although the field had strings before that record. A number from before the field had strings proves
+	// nothing, and neither does any other code.
+	IsRolledBack bool
+}
+
+// Unnamed returns, by field, the codes of local records that have no string: those beyond the dictionary,
 // and those that it only reserves. load is called after the snapshot is taken, because a running writer saves a string
 // before its records.
 func Unnamed(ctx context.Context, dir string, fields []string,
-	load func(stream.Info) (Strings, error)) (map[string][]uint64, error) {
-	found := map[string][]uint64{}
+	load func(stream.Info) (Strings, error)) (map[string]Lack, error) {
+	found := map[string]Lack{}
 	err := withSnapshot(ctx, dir, nil, func(info stream.Info, snap *stream.Snapshot) error {
 		d, err := load(info)
 		if err != nil {
@@ -35,13 +45,40 @@ func Unnamed(ctx context.Context, dir string, fields []string,
 			if err != nil {
 				return err
 			}
+			lack := Lack{Codes: unnamed}
+			if slices.Contains(unnamed, uint64(d.Len(field))+1) {
+				if lack.IsRolledBack, err = followsStrings(snap, d, field, index); err != nil {
+					return err
+				}
+			}
 			if len(unnamed) > 0 {
-				found[snap.Schema().Field(index).Name] = unnamed
+				found[snap.Schema().Field(index).Name] = lack
 			}
 		}
 		return nil
 	})
 	return found, err
+}
+
+// followsStrings reports whether a record holds the field's next code, after one that holds a string. A string never
+// gets a code that a record holds already, so the field had strings from then on.
+func followsStrings(snap *stream.Snapshot, d Strings, field string, index int) (isFound bool, _ error) {
+	next := uint64(d.Len(field)) + 1
+	hadStrings := next == 1 // stream.json says that it had some
+	for p, err := range snap.Parts(0, snap.End()) {
+		if err == nil {
+			err = eachValue(p, index, func(code uint64) {
+				if !hadStrings {
+					_, hadStrings = d.Text(field, code)
+				}
+				isFound = isFound || (hadStrings && code == next)
+			})
+		}
+		if isFound || (err != nil && !errors.Is(err, stream.ErrDropped)) {
+			return isFound, err
+		}
+	}
+	return false, nil
 }
 
 // unnamedIn searches only from codes without a string, so the bounds of the segments suffice for a whole dictionary.

@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
@@ -93,8 +94,16 @@ func (a *app) repair(ctx context.Context, dir string, f *repairFlags) error {
 			a.note("%s: %s", n.File, n.Detail)
 		}
 	}
+	isIntact := r.Before.OK && len(r.Actions) == 0
+	if isIntact || (r.After != nil && r.After.OK) {
+		isRolledBack, err := a.repairRolledBack(ctx, dir, f)
+		if err != nil {
+			return err
+		}
+		isIntact = isIntact && !isRolledBack
+	}
 	switch {
-	case r.Before.OK && len(r.Actions) == 0:
+	case isIntact:
 		a.note("nothing to repair: %s is valid", dir)
 		return a.signRepair(ctx, dir, r)
 	case !f.apply && r.Before.OK:
@@ -117,6 +126,26 @@ func (a *app) repair(ctx context.Context, dir string, f *repairFlags) error {
 	}
 	a.note("repaired %s", dir)
 	return a.signRepair(ctx, dir, r)
+}
+
+// repairRolledBack gives up the strings that an older copy of the dictionary lacks, and reports whether it did.
+func (a *app) repairRolledBack(ctx context.Context, dir string, f *repairFlags) (bool, error) {
+	fields, err := host.RolledBackFields(ctx, dir)
+	if err != nil || len(fields) == 0 {
+		return false, err
+	}
+	names := strings.Join(fields, ", ")
+	if !f.apply {
+		a.note("ledgerctl: the dictionary of %s is older than its records, and lacks strings of %s; --from a newer "+
+			"backup restores them, and --apply without one gives them up", dir, names)
+		return false, errDamage
+	}
+	if err := host.GiveUpStrings(dir, fields); err != nil {
+		return false, err
+	}
+	a.note("gave up the lost strings of %s, whose codes stay reserved; to get them back, repair --from a newer "+
+		"backup before you append", names)
+	return true, nil
 }
 
 func (a *app) listActions(list []verify.Action, f *repairFlags) error {

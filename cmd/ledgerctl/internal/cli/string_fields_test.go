@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestVerifyNotesOlderDictionary(t *testing.T) {
+func TestVerifyFailsForOlderDictionary(t *testing.T) {
 	for _, capacity := range []string{"1", "8"} {
 		w := newWorkspace(t)
 		w.run("create s --field sym:u16 --durability os --capacity " + capacity)
@@ -15,9 +15,13 @@ func TestVerifyNotesOlderDictionary(t *testing.T) {
 		w.feed(byAppend, "2Z,B", "3Z,C")
 		w.run("backup s newer")
 		w.write("s/dictionary.json", older)
+		w.exits(3, "corrupt", "verify s")
+		w.exits(3, "older than its records", "repair s")
+		w.run("repair s --apply")
 		if got := w.run("verify s --format json"); !strings.Contains(got, "2 of the codes in sym, from 2 on") {
-			t.Errorf("with the older copy: %s", got)
+			t.Errorf("after the strings are given up: %s", got)
 		}
+		w.write("s/dictionary.json", older)
 		w.run("repair s --from newer --apply")
 		w.wantSymbols("A B C")
 		if got := w.run("verify s --format json"); strings.Contains(got, "of the codes") {

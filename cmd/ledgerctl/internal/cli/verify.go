@@ -38,8 +38,8 @@ directory is an error, because it may have lost its stream or volume. A server's
 URL stands for the streams that ls lists there. In a cluster, one node is
 checked: give a single address to choose it.
 
-Crash leftovers that the next writer recovers from, such as a torn write, are
-not problems.
+Crash leftovers that the next writer recovers from, such as a torn write or a
+gap from a power cut, are not problems.
 
 If a stream has tamper evidence, its signed records are hashed again, including
 those in its bucket. That proves nothing against someone who can replace the
