@@ -27,12 +27,14 @@ import (
 func (n *Node) transport(l net.Listener, seeds []string) transport.Config {
 	return transport.Config{
 		Listener: l, TLS: n.o.TLS, MessageBytesMax: messageMax, Receive: n.screen, Serve: n.serve, Dial: n.o.dial,
-		Removed:   func(node uint64) bool { return n.members().Removed(node) },
-		Expelled:  func() { n.fail(ErrRemoved) },
-		Duplicate: func() { n.fail(ErrDuplicate) },
-		Failed:    n.connectionFailed,
-		Seeds:     seeds,
-		Secret:    n.secret,
+		Removed:    func(node uint64) bool { return n.members().Removed(node) },
+		Expelled:   func() { n.fail(ErrRemoved) },
+		Duplicate:  func() { n.fail(ErrDuplicate) },
+		Failed:     n.connectionFailed,
+		Seeds:      seeds,
+		Secret:     n.secret.text,
+		Offered:    n.secret.offered,
+		OfferInUse: n.secret.requireOffered,
 		Lost: func(node uint64, refused bool) {
 			e := n.running()
 			if e == nil {
@@ -194,12 +196,12 @@ func joinOn(ctx context.Context, fsys disk.FS, root string, j JoinOptions, o Opt
 		}()
 	}
 	o.foldsCase = foldsCase(fsys, root)
-	if j.secret, err = readSecret(fsys, root); err != nil {
+	if j.secret, err = readSecret(fsys, root, secretFile); err != nil {
 		return nil, fmt.Errorf("cluster: join: %w", err)
 	}
 	answer, err := askToJoin(ctx, j, id, o)
 	if err == nil && answer.secret != "" {
-		err = writeSecret(fsys, root, answer.secret)
+		err = writeSecret(fsys, root, secretFile, answer.secret)
 	}
 	if err == nil {
 		err = savedAddresses{Joined: j.Members}.write(fsys, root)

@@ -36,8 +36,7 @@ type Node struct {
 	stop   context.CancelFunc
 	done   sync.WaitGroup
 
-	secret         string // see secret.go
-	withdrawSecret func()
+	secret nodeSecret
 
 	sessions sessions
 
@@ -179,12 +178,13 @@ func openOn(fsys disk.FS, root string, o Options) (*Node, error) {
 	n.tiers = tiering{node: n, o: &n.o, fsys: fsys, roles: &n.roles, level: &n.level, cluster: id.Cluster,
 		ctx: n.ctx, done: &n.done}
 	n.backups = backups{node: n, fsys: fsys}
-	n.withdrawSecret, err = n.shareSecret()
+	n.secret.n = n
+	err = n.secret.load()
 	if err == nil {
 		err = n.start(previous)
 	}
 	if err != nil {
-		n.withdrawSecret()
+		n.secret.withdraw()
 		n.stop()
 		_ = lock.Close()
 		return nil, fmt.Errorf("cluster: open %s: %w", root, err)
@@ -212,7 +212,9 @@ func (n *Node) start(previous string) error {
 		n.spaces.set(n.id.Node, free)
 	}
 	n.roles.start(n.ctx, &n.done, n.o.OnLeadership)
+	n.secret.mu.Lock() // a connection may change the secret at once, which needs n.net
 	n.net = transport.Start(n.identity(), n.transport(l, n.seeds(saved)))
+	n.secret.mu.Unlock()
 	n.noteExpiry(n.o.TLS)
 	var e *engine
 	if err = n.saveAddresses(previous, saved); err == nil {
@@ -232,6 +234,7 @@ func (n *Node) start(previous string) error {
 	n.done.Go(n.keepAge)
 	n.done.Go(n.watch)
 	n.done.Go(n.serveRequests)
+	n.done.Go(n.secret.issueWhenLeading)
 	return nil
 }
 
@@ -332,7 +335,7 @@ func (n *Node) Close() error {
 	n.mu.Unlock()
 	n.stop()
 	err := n.net.Close()
-	n.withdrawSecret()
+	n.secret.withdraw()
 	n.done.Wait()
 	e := n.running() // a take-over may have ended with another one meanwhile
 	if e != nil {

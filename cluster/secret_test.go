@@ -7,13 +7,14 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/testkit/poll"
 )
 
 func TestJoinNeedsTheSecret(t *testing.T) {
 	shared := t.TempDir()
 	t.Setenv("XDG_RUNTIME_DIR", shared)
 	b := newBench(t, 2)
-	own, err := readSecret(disk.OS(), b.dirs[1])
+	own, err := readSecret(disk.OS(), b.dirs[1], secretFile)
 	b.ok(err)
 	info, err := os.Stat(filepath.Join(b.dirs[1], nodeDir, secretFile))
 	b.ok(err)
@@ -38,15 +39,35 @@ func TestJoinNeedsTheSecret(t *testing.T) {
 	b.equal(len(left), 0)
 }
 
-// A cluster of an earlier release has no secret, and its nodes must still reach each other and admit new ones.
-func TestClusterWithoutASecretContinues(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, 1)
-	b.stop(0)
-	b.ok(os.Remove(filepath.Join(b.dirs[0], nodeDir, secretFile)))
+// A cluster of an earlier release has no secret. It continues without one while a member is down, and then gets one.
+func TestLeaderIssuesTheSecret(t *testing.T) {
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
+	b := newBench(t, 3)
+	for i := range 3 {
+		b.stop(i)
+		b.ok(os.Remove(filepath.Join(b.dirs[i], nodeDir, secretFile)))
+	}
 	b.start(0)
-	joined := b.join()
+	b.start(1)
 	b.ok(b.leader().Create(b.ctx, "orders", smallOrders))
-	b.ok(b.nodes[joined].Barrier(b.ctx))
-	b.equal(b.nodes[joined].secret, "")
+	joined := b.join()
+	b.equal(b.nodes[joined].secret.required(), "")
+
+	b.start(2)
+	for i := range 4 {
+		poll.Until(t, "the secret", func() bool { return b.nodes[i].secret.required() != "" })
+	}
+	for i := range 4 {
+		b.stop(i)
+		saved, err := readSecret(disk.OS(), b.dirs[i], secretFile)
+		b.ok(err)
+		b.start(i)
+		b.equal(saved, b.nodes[0].secret.required())
+	}
+	b.ok(b.leader().Create(b.ctx, "fills", smallOrders))
+
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // as for another user
+	j := JoinOptions{Members: []string{b.leader().id.Address}, Learner: true}
+	_, err := Join(b.ctx, t.TempDir(), j, Options{Listen: "127.0.0.1:0", logBytes: 1 << 20})
+	b.is(err, ErrSecret)
 }

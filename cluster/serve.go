@@ -38,6 +38,7 @@ type question struct {
 	Reach   *reachQuestion   `json:"reach,omitempty"`   // opReach
 	Built   *state.Built     `json:"built,omitempty"`   // opBuilt
 	Root    *rootQuestion    `json:"root,omitempty"`    // opRoot
+	Secret  *secretOffer     `json:"secret,omitempty"`  // opSecret
 }
 
 const (
@@ -102,7 +103,7 @@ func (n *Node) serve(ctx context.Context, from transport.Identity, b []byte, w i
 		return err
 	}
 	if r.Op == opJoin {
-		answer, err := n.join(ctx, r.Member)
+		answer, err := n.secret.join(ctx, r.Member, from.HasSecret)
 		if err != nil {
 			return err
 		}
@@ -139,6 +140,8 @@ func (n *Node) serve(ctx context.Context, from transport.Identity, b []byte, w i
 		return n.evidence.serveRoot(ctx, r.Stream, r.Root, w)
 	case opBackupEnds:
 		return n.evidence.serveBackupEnds(ctx, r.Stream, w)
+	case opSecret:
+		return n.secret.serveOffer(from.Node, r.Secret)
 	case opMark:
 		return n.mark(ctx)
 	case opInstalled:

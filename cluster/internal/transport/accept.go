@@ -74,7 +74,7 @@ func (t *Transport) handle(raw net.Conn) {
 	if err != nil || json.Unmarshal(said, &h) != nil {
 		return
 	}
-	if err := t.admit(c, r, h, said); err != nil {
+	if err := t.admit(raw, c, r, &h, said); err != nil {
 		if errors.Is(err, ErrSecret) {
 			t.config.Failed(raw.RemoteAddr().String(), true, err)
 		}

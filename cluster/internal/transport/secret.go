@@ -12,12 +12,14 @@ package transport
 
 import (
 	"bufio"
+	"cmp"
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 )
 
 // ErrSecret means that two nodes without TLS do not have the same secret.
@@ -47,17 +49,40 @@ func prove(secret, by, nonce string, hello []byte) []byte {
 	return mac.Sum(nil)
 }
 
-// secret returns what connections must prove, or "". With TLS, the certificates take its place.
-func (t *Transport) secret() string {
+// secrets are Config.Secret and Config.Offered as they are now.
+type secrets struct{ required, offered string }
+
+// secret returns what connections prove. With TLS, the certificates take its place.
+func (t *Transport) secret() secrets {
 	if t.tls.Load() != nil {
-		return ""
+		return secrets{}
 	}
-	return t.config.Secret
+	return *t.secrets.Load()
 }
 
-// admit lets a caller prove that it has the secret. said is its hello as it has arrived.
-func (t *Transport) admit(c io.Writer, r *bufio.Reader, h hello, said []byte) error {
-	secret := t.secret()
+// OfferSecret sets Config.Offered of a node that has no secret.
+func (t *Transport) OfferSecret(secret string) { t.secrets.Store(&secrets{offered: secret}) }
+
+// RequireSecret makes the offered secret the one that all must prove, and ends the incoming connections that have not.
+func (t *Transport) RequireSecret() {
+	t.secrets.Store(&secrets{required: t.secrets.Load().offered})
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for c, isUnproven := range t.conns {
+		if isUnproven {
+			_ = c.Close()
+		}
+	}
+}
+
+// admit lets a caller prove that it has the secret. raw is the accepted connection below c, and said is the caller's
+// hello as it has arrived.
+func (t *Transport) admit(raw net.Conn, c io.Writer, r *bufio.Reader, h *hello, said []byte) error {
+	known := t.secret()
+	secret := known.required
+	if secret == "" && h.Demands {
+		secret = known.offered
+	}
 	if secret == "" {
 		return nil
 	}
@@ -72,6 +97,13 @@ func (t *Transport) admit(c io.Writer, r *bufio.Reader, h hello, said []byte) er
 			return err
 		}
 		if hmac.Equal(proof, prove(secret, byCaller, nonce, said)) {
+			t.mu.Lock()
+			t.conns[raw] = false
+			t.mu.Unlock()
+			h.From.HasSecret = h.Kind == kindRequest
+			if known.required == "" && h.From.Cluster != "" { // a node that has yet to join may have been given any file
+				t.config.OfferInUse()
+			}
 			return nil
 		}
 	}
@@ -82,10 +114,10 @@ func (t *Transport) admit(c io.Writer, r *bufio.Reader, h hello, said []byte) er
 // respond checks the acceptor's first answer to the hello in said. If that is a challenge, respond sends the caller's
 // proof, and reads the second answer.
 func (t *Transport) respond(c *outgoing, said []byte) error {
-	secret, asked := t.secret(), c.answer.Challenge
+	known, asked := t.secret(), c.answer.Challenge
 	if asked == nil {
 		harmless := c.answer.Refused == refusedOther || c.answer.Refused == refusedTLS
-		if secret != "" && !harmless { // a stranger could say that this node was removed
+		if known.required != "" && !harmless { // a stranger could say that this node was removed
 			return ErrSecret
 		}
 		return nil
@@ -93,6 +125,7 @@ func (t *Transport) respond(c *outgoing, said []byte) error {
 	if t.self.Cluster != "" && asked.Cluster != t.self.Cluster {
 		return ErrOther
 	}
+	secret := cmp.Or(known.required, known.offered)
 	if secret == "" && t.config.FindSecret != nil {
 		secret = t.config.FindSecret(asked.Cluster, asked.Node)
 	}
@@ -102,6 +135,9 @@ func (t *Transport) respond(c *outgoing, said []byte) error {
 	}
 	if err := writeFrame(c.Conn, prove(secret, byCaller, asked.Nonce, said)); err != nil {
 		return err
+	}
+	if known.required == "" && known.offered != "" {
+		t.config.OfferInUse()
 	}
 	c.answer = answer{}
 	return readJSON(c.r, &c.answer)

@@ -49,6 +49,8 @@ type Identity struct {
 	Node        uint64 `json:"node"`
 	Address     string `json:"address"`     // where others reach it
 	Incarnation uint64 `json:"incarnation"` // another one each time the node begins
+
+	HasSecret bool `json:"-"` // of the caller of Config.Serve: it has proved the secret
 }
 
 // A Config is what a Transport works with. The functions are called from many goroutines.
@@ -57,6 +59,10 @@ type Config struct {
 	TLS      *tls.Config // for both directions; nil for none
 	// Secret is what both ends must have if there is no TLS; "" for none.
 	Secret string
+	// Offered is a secret that the node does not demand yet, because other members may lack it.
+	Offered string
+	// OfferInUse is called when another node has proved that it demands the offered secret. It calls RequireSecret.
+	OfferInUse func()
 	// FindSecret, if not nil, is asked for the secret of a member by a node that has yet to join. It returns "" if it
 	// does not know the secret.
 	FindSecret func(cluster string, node uint64) string
@@ -93,14 +99,15 @@ type Transport struct {
 	done   sync.WaitGroup
 	retry  time.Duration // the first time after which a lost connection is tried again
 
-	self Identity
-	tls  atomic.Pointer[tls.Config]
+	self    Identity
+	tls     atomic.Pointer[tls.Config]
+	secrets atomic.Pointer[secrets]
 
 	mu     sync.Mutex
 	peers  map[uint64]*peer
 	logged map[uint64]string   // addresses from SetPeer
 	heard  map[uint64]Identity // what nodes have said about themselves
-	conns  map[net.Conn]bool   // accepted
+	conns  map[net.Conn]bool   // accepted; false once the caller has proved the secret
 }
 
 // Start listens.
@@ -115,6 +122,7 @@ func newTransport(self Identity, config Config) *Transport {
 	t := &Transport{config: config, self: self, peers: make(map[uint64]*peer), conns: make(map[net.Conn]bool),
 		retry: retryMin, logged: make(map[uint64]string), heard: make(map[uint64]Identity)}
 	t.tls.Store(config.TLS)
+	t.secrets.Store(&secrets{required: config.Secret, offered: config.Offered})
 	if t.config.Failed == nil {
 		t.config.Failed = func(string, bool, error) {}
 	}
@@ -227,7 +235,8 @@ type hello struct {
 	To      uint64   `json:"to"`   // 0: whoever is there
 	Kind    string   `json:"kind"` // kindData, kindUrgent, kindRequest or kindProbe
 
-	Nonce string `json:"nonce,omitempty"` // see secret.go
+	Nonce   string `json:"nonce,omitempty"`   // see secret.go
+	Demands bool   `json:"demands,omitempty"` // the caller demands a secret
 }
 
 const (
@@ -297,7 +306,7 @@ func (t *Transport) connect(ctx context.Context, address string, to uint64, kind
 }
 
 func (t *Transport) exchange(c *outgoing, h hello) error {
-	h.Nonce = rand.Text()
+	h.Nonce, h.Demands = rand.Text(), t.secret().required != ""
 	said, err := json.Marshal(h)
 	if err != nil {
 		return err
