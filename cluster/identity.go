@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
@@ -107,6 +108,11 @@ func prepare(fsys disk.FS, root string) error {
 	}
 	if _, err := readIdentity(fsys, root); !errors.Is(err, ErrNoCluster) {
 		return errors.Join(fmt.Errorf("%w: %s has a node", ErrExists, root), err)
+	}
+	if disk.IsOS(fsys) {
+		if err := backup.CheckOutside(root); err != nil {
+			return err
+		}
 	}
 	for _, dir := range []string{root, filepath.Join(root, nodeDir), filepath.Join(root, nodeDir, logDir)} {
 		if err := fsys.Mkdir(dir); err != nil && !errors.Is(err, fs.ErrExist) {

@@ -38,6 +38,9 @@ func BackupWith(ctx context.Context, dir, dest string, o stream.BackupOptions) (
 	if err := vacant(dest); err != nil {
 		return nil, fmt.Errorf("ledger: backup to %s: %w", dest, err)
 	}
+	if err := backup.CheckNesting(disk.OS(), dest); err != nil {
+		return nil, fmt.Errorf("ledger: backup to %s: %w", dest, err)
+	}
 	if info, err := stream.ReadInfo(Dir(dir, 0)); err == nil && info.Durability == stream.Replicated {
 		return nil, fmt.Errorf("ledger: backup: %w", backup.NodeStream(dir, stream.ErrOption))
 	}
@@ -70,7 +73,7 @@ func BackupWith(ctx context.Context, dir, dest string, o stream.BackupOptions) (
 	}
 	if len(errs) == 0 {
 		backuplog.Add(folder, dest)
-		errs = append(errs, set.write(dest))
+		errs = append(errs, set.write(dest), backup.CheckNoInnerStreams(dir))
 	}
 	return reports, errors.Join(errs...)
 }

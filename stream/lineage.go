@@ -179,7 +179,7 @@ func (s *Stream) beginLineage(d *dirState) error {
 	_, _ = rand.Read(id[:]) // never fails
 	l := metafile.Lineage{ID: binary.LittleEndian.Uint64(id[:]) | 1, From: d.plan.Next, At: s.now().UTC()}
 	if d.session != nil && d.isCopy(s.fsys) { // a restore leaves no cursors page, and begins a lineage of its own
-		l.Cause = metafile.CauseCopy
+		l.Cause, l.Origin = metafile.CauseCopy, disk.Origin(s.fsys, filepath.Join(d.info.Dir, metafile.CursorFile))
 	}
 	// Recovery turns some lost records into a gap. A reader that has passed them would never see it.
 	for _, lost := range d.losses() {

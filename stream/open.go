@@ -34,6 +34,11 @@ func createOn(fsys disk.FS, dir string, o Options) (*Stream, error) {
 	if err := backup.CheckWritable(fsys, dir); err != nil {
 		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
+	if o.replica == nil { // the log has decided on a replica
+		if err := backup.CheckNesting(fsys, dir); err != nil {
+			return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
+		}
+	}
 	if err := streamdir.Make(fsys, dir); err != nil {
 		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
 	}

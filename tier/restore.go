@@ -176,6 +176,9 @@ func (r *restore) run(ctx context.Context) (err error) {
 
 // lockVacant creates and locks dest, which must hold neither a stream nor a set.
 func lockVacant(fsys disk.FS, dest string) (io.Closer, error) {
+	if err := backup.CheckNesting(fsys, dest); err != nil {
+		return nil, err
+	}
 	if err := disk.MakeDirs(fsys, filepath.Clean(dest)); err != nil {
 		return nil, err
 	}

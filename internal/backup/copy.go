@@ -35,6 +35,9 @@ func resolved(dir string) string {
 // complete runs the backup, and returns its report also after an error.
 func (b *backup) complete() (CopyReport, error) {
 	err := b.run(b.dir)
+	if err == nil && !b.isRestore && disk.IsOS(b.fsys) {
+		err = CheckNoInnerStreams(b.dir)
+	}
 	if err != nil {
 		err = fmt.Errorf("ledger: backup of %s: %w", b.dir, err)
 	}
@@ -63,6 +66,9 @@ type backup struct {
 	writer segment.Writer
 	gaps   []metafile.Drop // found while copying
 
+	unopened uint64 // see unopenedOrigin
+	adopted  uint64 // the same, if the stream has adopted the copy in that state
+
 	isRestore       bool // the copy will be a stream in service
 	evidenceFailed  bool // damaged says so
 	consumersUnread bool // the copy may have the only good file of one, so it forgets none
@@ -83,6 +89,17 @@ func (b *backup) run(dir string) error {
 	b.id, _ = metafile.ParseID(b.info.ID) // the engine has validated the settings
 	if b.info.Durability == durabilityReplicated && b.o.Replica == nil {
 		return NodeStream(dir, streamdir.ErrOption)
+	}
+	if b.o.Replica == nil { // a cluster's backup belongs to the cluster
+		b.unopened = unopenedOrigin(b.fsys, dir) // before the snapshot, which otherwise could lack the lineage too
+	}
+	if b.o.Adopt {
+		b.adopted = b.unopened
+	}
+	if !has(b.fsys, filepath.Join(b.dest, metafile.StreamFile)) {
+		if err := CheckNesting(b.fsys, b.dest); err != nil {
+			return err
+		}
 	}
 	if err := streamdir.Make(b.fsys, b.dest); err != nil {
 		return err

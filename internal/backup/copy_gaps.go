@@ -34,7 +34,8 @@ func (b *backup) drops(n *snapshot, held journal.Ranges) metafile.Drops {
 	if b.isRestore {
 		return drops.Restored(n.End)
 	}
-	drops.Source = &metafile.Source{First: n.First, End: n.End, Session: n.Sessions.Newest(n.End), Owned: true}
+	drops.Source = &metafile.Source{First: n.First, End: n.End, Session: n.Sessions.Newest(n.End), Owned: true,
+		Origin: b.adopted}
 	for _, d := range n.Drops {
 		if metafile.KindOf(d.Reason) == metafile.DropTiered {
 			drops.Source.Tiered = append(drops.Source.Tiered, d)

@@ -104,8 +104,15 @@ func (b *backup) findFork(n *snapshot) (fork, error) {
 		return at, err
 	}
 	_, unfinished := b.fsys.Stat(filepath.Join(b.dest, metafile.DropsFile)) // a new copy has no owner yet
-	if unfinished == nil && !b.o.Adopt && !ownsCopy(n.Lineages, copied) {
+	if b.o.Replica != nil && copied.Source != nil {
+		copied.Source.Origin = 0 // the stream may have become a cluster's before a writer opened it
+	}
+	if unfinished == nil && !b.o.Adopt && !ownsCopy(n.Lineages, b.unopened, copied) {
 		return at, NotOwner(b.dest, streamdir.ErrExists)
+	}
+	wasAdopted := copied.Source != nil && copied.Source.Origin != 0
+	if unfinished != nil || wasAdopted {
+		b.adopted = b.unopened
 	}
 	theirs, own := sinceCommon(copied.Lineages, n.Lineages)
 	at.certain = min(at.certain, earliestStart(theirs))

@@ -4,39 +4,128 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"iter"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // Nested returns the streams and sets at any depth below dir. It passes over hidden directories, and does not search
 // behind further links.
 func Nested(dir string) (streams []string, _ error) {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		if info, unknown := os.Stat(dir); errors.Is(unknown, fs.ErrNotExist) || (unknown == nil && !info.IsDir()) {
-			return nil, nil // a link to a file or to nothing, or a directory that was removed meanwhile
+	for stream, err := range below(dir) {
+		if err != nil {
+			return nil, err
 		}
-		return nil, err
-	}
-	for _, e := range entries {
-		path := filepath.Join(dir, e.Name())
-		switch {
-		case e.Type().IsRegular(), strings.HasPrefix(e.Name(), "."), e.Name() == "lost+found":
-		case IsStream(path):
-			streams = append(streams, path)
-		case e.IsDir():
-			deeper, err := Nested(path)
-			if err != nil {
-				return nil, err
-			}
-			streams = append(streams, deeper...)
-		}
+		streams = append(streams, stream)
 	}
 	return streams, nil
+}
+
+// below yields what Nested returns, and an error for each directory that it cannot read.
+func below(dir string) iter.Seq2[string, error] {
+	return func(yield func(string, error) bool) {
+		entries, err := os.ReadDir(dir)
+		if err != nil {
+			// A link may lead to a file or to nothing, and a directory may have been removed meanwhile.
+			info, unknown := os.Stat(dir)
+			isAbsent := errors.Is(unknown, fs.ErrNotExist) || (unknown == nil && !info.IsDir())
+			if !isAbsent {
+				yield("", err)
+			}
+			return
+		}
+		for _, e := range entries {
+			path := filepath.Join(dir, e.Name())
+			switch {
+			case e.Type().IsRegular(), strings.HasPrefix(e.Name(), "."), e.Name() == "lost+found":
+			case IsStream(path):
+				if !yield(path, nil) {
+					return
+				}
+			case e.IsDir():
+				for stream, err := range below(path) {
+					if !yield(stream, err) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+// CheckNesting refuses a new stream or set in dir if it would lie inside another, or have one inside it. The outer one
+// would hide the inner one from lists and backups. A partition of a set passes. The error matches streamdir.ErrOption.
+func CheckNesting(fsys disk.FS, dir string) error {
+	if !disk.IsOS(fsys) || IsStream(dir) { // the caller reports a stream that exists
+		return nil
+	}
+	dir = filepath.Clean(dir)
+	whole := resolved(dir)
+	if isPartitionName(filepath.Base(whole)) && has(fsys, filepath.Join(filepath.Dir(whole), metafile.PartitionsFile)) {
+		return nil
+	}
+	if err := CheckOutside(filepath.Dir(whole)); err != nil {
+		return err
+	}
+	for inner, err := range below(dir) {
+		if err == nil && !isOwnPart(dir, inner) { // a backup fails for what cannot be read
+			return Refuse(fmt.Sprintf("%s holds the stream %s, and streams do not nest; name a new directory in it, "+
+				"as in %s", dir, inner, filepath.Join(dir, "NAME")), streamdir.ErrOption)
+		}
+	}
+	return nil
+}
+
+// CheckOutside refuses a directory for new streams if it is a stream or a set, or lies inside one.
+func CheckOutside(dir string) error {
+	for outer := resolved(dir); ; outer = filepath.Dir(outer) {
+		if IsStream(outer) {
+			return Refuse(fmt.Sprintf("%s is a stream, and streams do not nest; choose a directory outside it, or if "+
+				"it became a stream by mistake, run ledgerctl rm %[1]s, which keeps the streams inside", outer),
+				streamdir.ErrOption)
+		}
+		if outer == filepath.Dir(outer) {
+			return nil
+		}
+	}
+}
+
+// CheckNoInnerStreams returns an error for each stream inside the stream or set in dir, because the backup of dir
+// leaves those out. Earlier releases could create them.
+func CheckNoInnerStreams(dir string) (all error) {
+	for inner, err := range below(dir) {
+		switch {
+		case err != nil:
+			all = errors.Join(all, fmt.Errorf("%s may hold streams, which the backup would lack: %w", dir, err))
+		case !isOwnPart(dir, inner) && !isCopy(inner):
+			all = errors.Join(all, Refuse(fmt.Sprintf("%s is not in the backup, because it lies inside the stream %s; "+
+				"move it out, or if %[2]s became a stream by mistake, run ledgerctl rm %[2]s, which keeps the "+
+				"streams inside", inner, dir)))
+		}
+	}
+	return all
+}
+
+// isOwnPart reports whether inner, which looks like a stream, is the quarantine of the stream in dir, or a partition.
+// A set may lack its settings while it is being created or copied.
+func isOwnPart(dir, inner string) bool {
+	name, _ := filepath.Rel(dir, inner) // inner lies in dir
+	isPlain := has(disk.OS(), filepath.Join(dir, metafile.StreamFile))
+	return name == metafile.Quarantine || (isPartitionName(name) && !isPlain)
+}
+
+func isPartitionName(name string) bool {
+	return len(name) == len(firstPartition) && strings.Trim(name, "0123456789") == ""
+}
+
+// isCopy reports whether the stream or set in dir is the copy in a backup.
+func isCopy(dir string) bool {
+	return isMarkedCopy(disk.OS(), dir) || isMarkedCopy(disk.OS(), filepath.Join(dir, firstPartition))
 }
 
 // IsStream reports whether dir is a stream or a set.
@@ -53,7 +142,7 @@ func CheckNotNested(dir string) error {
 		return fmt.Errorf("%s may hold streams, which the backup would lack: %w", dir, err)
 	}
 	for _, stream := range streams {
-		if isMarkedCopy(disk.OS(), stream) || isMarkedCopy(disk.OS(), filepath.Join(stream, firstPartition)) {
+		if isCopy(stream) {
 			continue
 		}
 		root := filepath.Dir(dir)

@@ -2,8 +2,12 @@ package backup
 
 // This file decides which directory may update a backup. A restored stream, a drill and a copy by cp all have the ID
 // of the original. But each begins a lineage that has a cause, and a backup has the lineages of its owner.
+//
+// A copy by cp begins its lineage only when a writer opens it. If it adopts the backup before that, the backup notes the
+// origin of its cursors page instead, and the later lineage has the same origin.
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"math/rand/v2"
@@ -31,13 +35,19 @@ func NotOwner(dest string, kinds ...error) error {
 		"restored or copied", kinds...)
 }
 
-// ownsCopy reports whether a stream with the lineages own is the one from which a copy was last updated. A copy of an
-// earlier release also continues from a directory that has moved, as it may have for the upgrade.
-func ownsCopy(own []metafile.Lineage, copied metafile.Drops) bool {
+// ownsCopy reports whether a stream with the lineages own is the one from which a copy was last updated. unopened is
+// the stream's unopenedOrigin. A copy of an earlier release also continues from a directory that has moved, as it may
+// have for the upgrade.
+func ownsCopy(own []metafile.Lineage, unopened uint64, copied metafile.Drops) bool {
+	source := cmp.Or(copied.Source, &metafile.Source{})
+	isAdopted := func(l metafile.Lineage) bool { return source.Origin != 0 && l.Origin == source.Origin }
+	if source.Origin != 0 && source.Origin != unopened && !slices.ContainsFunc(own, isAdopted) {
+		return false
+	}
 	onlyOwn, onlyOfCopy := sinceCommon(own, copied.Lineages)
-	hasOwner := copied.Source != nil && copied.Source.Owned
 	isOtherDirectory := slices.ContainsFunc(onlyOwn, func(l metafile.Lineage) bool {
-		return l.Cause == metafile.CauseRestore || (l.Cause != "" && hasOwner)
+		isOtherCopy := l.Cause != "" && source.Owned && !isAdopted(l)
+		return l.Cause == metafile.CauseRestore || isOtherCopy
 	})
 	return len(onlyOfCopy) == 0 && !isOtherDirectory
 }
@@ -61,11 +71,12 @@ func (l *Listing) CheckOwner(backup string, kinds ...error) error {
 		if copied == "" {
 			continue
 		}
+		unopened := unopenedOrigin(disk.OS(), firstPartOf(filepath.Join(l.Root, e.Name))) // before a writer ends that
 		own, errOwn := dropsOf(filepath.Join(l.Root, e.Name))
 		ofCopy, errCopy := dropsOf(copied)
 		switch {
 		case errOwn != nil || errCopy != nil: // copying compares the records
-		case ownsCopy(own.Lineages, ofCopy):
+		case ownsCopy(own.Lineages, unopened, ofCopy):
 			ownsSome = true
 		default:
 			l.notOwned[e.Name] = NotOwner(copied)
@@ -101,7 +112,7 @@ func removedElsewhere(root, backup string, names map[string]string) bool {
 		}
 		ofCopy, err := dropsOf(filepath.Join(backup, names[r.ID]))
 		isKnown := slices.ContainsFunc(ofCopy.Lineages, func(l metafile.Lineage) bool { return l.ID == r.copied.ID })
-		return err == nil && !isKnown && !ownsCopy(append(ofCopy.Lineages, r.copied), ofCopy)
+		return err == nil && !isKnown && !ownsCopy(append(ofCopy.Lineages, r.copied), 0, ofCopy)
 	})
 }
 
@@ -113,21 +124,25 @@ func lastCopied(dir string) (last metafile.Lineage) {
 			last = l
 		}
 	}
-	if isUnopenedCopy(firstPartOf(dir)) { // its first writer would have begun such a lineage
-		return metafile.Lineage{ID: rand.Uint64() | 1, Cause: metafile.CauseCopy}
+	if origin := unopenedOrigin(disk.OS(), firstPartOf(dir)); origin != 0 { // as its first writer would have begun
+		return metafile.Lineage{ID: rand.Uint64() | 1, Cause: metafile.CauseCopy, Origin: origin}
 	}
 	return last
 }
 
-// isUnopenedCopy reports whether the stream in dir was copied after its last writer had opened it.
-func isUnopenedCopy(dir string) bool {
+// unopenedOrigin returns the origin of the cursors page if the stream in dir was copied after its last writer had
+// opened it, and otherwise 0.
+func unopenedOrigin(fsys disk.FS, dir string) uint64 {
 	path := filepath.Join(dir, metafile.CursorFile)
-	page, err := streamdir.Read(disk.OS(), path, streamdir.SmallMax)
+	page, err := streamdir.Read(fsys, path, streamdir.SmallMax)
 	if _, isValid, _ := metafile.DecodeCursors(page); err != nil || !isValid || len(page) < metafile.CursorSize {
-		return false
+		return 0
 	}
-	origin, written := disk.Origin(disk.OS(), path), metafile.DecodeSession(page).Origin
-	return origin != 0 && written != 0 && origin != written
+	origin, written := disk.Origin(fsys, path), metafile.DecodeSession(page).Origin
+	if written == 0 || origin == written {
+		return 0
+	}
+	return origin
 }
 
 // firstPartOf returns dir, or the directory of its partition 0.

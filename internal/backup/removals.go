@@ -54,7 +54,7 @@ func Removing(dir string) (finish func()) {
 		text = ""
 	}
 	if copied := lastCopied(dir); copied.ID != 0 {
-		text += fmt.Sprintf("\n%d %s", copied.ID, copied.Cause)
+		text += fmt.Sprintf("\n%d %s %d", copied.ID, copied.Cause, copied.Origin)
 	}
 	record := func() { _ = disk.Replace(fsys, path, disk.Content([]byte(text))) }
 	record()
@@ -121,7 +121,7 @@ func Removals(root string) (all []Removal) {
 		text, _ := streamdir.Read(disk.OS(), RemovalPath(root, id), streamdir.SmallMax) // the record holds without it
 		name, copied, _ := strings.Cut(string(text), "\n")
 		r.Name = name
-		_, _ = fmt.Sscan(copied, &r.copied.ID, &r.copied.Cause) // that line is optional
+		_, _ = fmt.Sscan(copied, &r.copied.ID, &r.copied.Cause, &r.copied.Origin) // that line is optional
 		all = append(all, r)
 	}
 	return all

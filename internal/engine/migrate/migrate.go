@@ -133,7 +133,7 @@ func runOn(ctx context.Context, fsys disk.FS, dir, dest string, o Options) (Repo
 		return m.report, err
 	}
 	m.origin = metafile.FormatID(m.old.ID)
-	if err := makeDir(fsys, m.dest); err != nil {
+	if err := makeDest(fsys, m.dest); err != nil {
 		return m.report, err
 	}
 	lock, err := disk.LockStream(fsys, m.dest)
@@ -191,6 +191,14 @@ func snapshot(fsys disk.FS, r *stream.Reader, o Options) (*stream.Snapshot, erro
 		return nil, errors.Join(fmt.Errorf("%w: %w", ErrBucket, err), whole.Close())
 	}
 	return whole, nil
+}
+
+// makeDest is makeDir for the directory of a new stream or set.
+func makeDest(fsys disk.FS, dir string) error {
+	if err := backup.CheckNesting(fsys, dir); err != nil {
+		return err
+	}
+	return makeDir(fsys, dir)
 }
 
 // makeDir makes the destination; its parent must be there.

@@ -32,7 +32,7 @@ func newTarget(x *spreading, dir, origin string) (*target, error) {
 		}
 	}
 	m := &migration{ctx: x.ctx, fsys: x.fsys, dir: old.Dir, dest: filepath.Clean(dir), o: x.o, old: old, origin: origin}
-	if err := makeDir(x.fsys, m.dest); err != nil {
+	if err := makeDest(x.fsys, m.dest); err != nil {
 		return nil, err
 	}
 	lock, err := disk.LockStream(x.fsys, m.dest)

@@ -121,6 +121,8 @@ type Source struct {
 
 	// Owned is false if the backup was written by a release in which backups had no owner.
 	Owned bool `json:"owned,omitempty"`
+	// Origin is set if the owner is a copy that no writer had opened. Its first writer begins a Lineage with that Origin.
+	Origin uint64 `json:"origin,string,omitzero"`
 }
 
 // Add returns the drops with one more range. Numbers that were given up before

@@ -18,6 +18,8 @@ type Lineage struct {
 
 	// Cause says why the lineage began in another directory than the one before. It is "" in the same directory.
 	Cause string `json:"cause,omitempty"`
+	// Origin comes with CauseCopy. It is the disk.Origin of the cursors page that the writer has found.
+	Origin uint64 `json:"origin,string,omitzero"`
 }
 
 // The values of Lineage.Cause.

@@ -112,6 +112,9 @@ func (b Backup) check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := backup.CheckOutside(b.Dest); err != nil {
+		return err
+	}
 	live := survey(ctx, b.Dir, names)
 	if _, err := live.order(names, b.First, nil); err != nil || b.Options.StartOver {
 		return err

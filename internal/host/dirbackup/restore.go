@@ -38,6 +38,9 @@ func Restore(ctx context.Context, root, dir string) error {
 	if err := checkVacant(dir); err != nil {
 		return err
 	}
+	if err := backup.CheckOutside(dir); err != nil {
+		return err
+	}
 	fsys, mark := disk.OS(), filepath.Join(dir, backup.Restoring)
 	if err := disk.MakeDirs(fsys, mark); err != nil {
 		return err

@@ -83,7 +83,7 @@ func TestRunningFollowsTheTradingDay(t *testing.T) {
 	appendText(t, "s", `ts,day,kind,sym,px,qty 2026-10-13T03:00:00Z,0,execute,X,25,1
 		2026-10-14T01:00:00Z,20261014,execute,X,7,1`)
 	hasRows(t, candles+"--since 2026-10-13T03:00:00Z", "running_volume", "5", "1")
-	hasRows(t, candles+"--since 2026-10-13T03:00:00Z --every 12h --empty null", "running_volume", "5", "5", "1")
+	hasRows(t, candles+"--since 2026-10-13T03:00:00Z --every 12h --empty null --partial", "running_volume", "5", "5", "1")
 }
 
 func TestMarksFollowTheTradingDay(t *testing.T) {

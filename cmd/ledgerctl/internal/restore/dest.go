@@ -77,6 +77,9 @@ func (d *destination) check(it *item) (done bool, _ error) {
 
 // begin locks the directory, and marks it as unfinished.
 func (d *destination) begin() (io.Closer, error) {
+	if err := backup.CheckOutside(d.dir); err != nil {
+		return nil, err
+	}
 	if err := disk.MakeDirs(d.fsys, filepath.Join(d.dir, backup.Restoring)); err != nil {
 		return nil, err
 	}
