@@ -15,10 +15,10 @@ import (
 )
 
 // vendored are the files of others, as their packages on npm have them:
-// lightweight-charts 5.2.1 (dist/lightweight-charts.standalone.production.mjs) and
+// lightweight-charts 5.4.0 (dist/lightweight-charts.standalone.production.mjs) and
 // uplot 1.6.32 (dist/uPlot.iife.min.js, dist/uPlot.min.css).
 var vendored = map[string]string{
-	"vendor/lightweight-charts.js": "1bb1ee79f9d4dd17261b53d930f7a8995748276f80e7ba0e24412b5068062f5f",
+	"vendor/lightweight-charts.js": "9f4e1436c3cc7b52f3b06c3b76cea81682788be0772068b569463d823da6893f",
 	"vendor/uplot.js":              "19c8d4c6ad88929a79f4ae49d6f7161566dfd0ba3d15cc495e974f787eb78f1f",
 	"vendor/uplot.css":             "df630c6a8d6f8eeaff264b50f73ce5b114f646ffd9a0bb74f049b0a00135fa04",
 }
