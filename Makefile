@@ -107,7 +107,7 @@ REMOVE_OTHER_JARS = for file in java/*/target/ledger-*; do \
 PLATFORMS = darwin/arm64 windows/amd64 linux/386
 
 ##@ Every day
-.PHONY: build install demo check test test-all test-rest test-later vet lint clean
+.PHONY: build install demo check test test-all test-rest test-later vet lint fix clean
 
 build: ## bin/ledgerctl
 	$(BUILD) -o bin/ ./cmd/ledgerctl
@@ -171,8 +171,11 @@ vet: ## vet and gofmt
 	$(GO) vet -tags compat ./cmd/ledgerctl/internal/compat
 	@test -z "$$(gofmt -l $(SOURCES))" || { gofmt -l $(SOURCES); echo "gofmt would change these"; exit 1; }
 
-lint: $(GOLANGCI_LINT) ## golangci-lint on the files added after LINT_BASE, in every module; needs git and python3
+lint: $(GOLANGCI_LINT) ## go fix and golangci-lint on the files added after LINT_BASE, in every module; needs git and python3
 	.ci/lint $(LINT_BASE) $(GOLANGCI_LINT)
+
+fix: ## apply go fix to the same files; needs git and python3
+	LINT_FIX=1 .ci/lint $(LINT_BASE)
 
 $(CURDIR)/bin/lint-$(LINT_VERSION)/golangci-lint:
 	GOBIN=$(@D) $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(LINT_VERSION)

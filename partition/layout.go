@@ -71,15 +71,15 @@ func Name(set string, index int) string { return set + "@" + strconv.Itoa(index)
 // SplitName is the inverse of Name. For any other name it returns name, 0 and false. Each
 // partition has exactly one name, so "fills@03" is not accepted.
 func SplitName(name string) (set string, index int, ok bool) {
-	at := strings.LastIndexByte(name, '@')
-	if at < 1 {
+	set, number, ok := strings.CutLast(name, "@")
+	if !ok || set == "" {
 		return name, 0, false
 	}
-	index, err := strconv.Atoi(name[at+1:])
-	if err != nil || index < 0 || index >= Max || Name(name[:at], index) != name {
+	index, err := strconv.Atoi(number)
+	if err != nil || index < 0 || index >= Max || Name(set, index) != name {
 		return name, 0, false
 	}
-	return name[:at], index, true
+	return set, index, true
 }
 
 // Path returns the directory below root of a stream, a set, or a partition such as "fills@3".

@@ -67,8 +67,8 @@ func (r *runner[In, Out]) otherReplays(ctx context.Context) (names []string, _ e
 func namesakeID(ctx context.Context, s *store.Stream, consumer string) (id [16]byte, found bool) {
 	name := strings.TrimPrefix(consumer, snapshotlog.DefaultConsumer(""))
 	spellings := []string{name}
-	if dash := strings.LastIndex(name, "-"); dash >= 0 {
-		spellings = append(spellings, name[:dash]+"@"+name[dash+1:])
+	if set, index, ok := strings.CutLast(name, "-"); ok {
+		spellings = append(spellings, set+"@"+index)
 	}
 	for _, name := range spellings {
 		if other, err := s.Store().Open(ctx, name, store.OpenOptions{}); err == nil {

@@ -39,7 +39,7 @@ func Resolve(f *source.Settings, paths []string, stdin io.Reader) (Options, erro
 		return o, err
 	}
 	for _, t := range f.Ticks {
-		symbol, step, ok := cutLast(t, "=")
+		symbol, step, ok := strings.CutLast(t, "=")
 		if _, err := schema.ParseDecimal(step, schema.I64, schema.ScaleMax); !ok || symbol == "" || err != nil {
 			return o, fmt.Errorf("--tick: %q: write SYMBOL=STEP, as in BTC-USD=0.01", t)
 		}
@@ -52,12 +52,4 @@ func Resolve(f *source.Settings, paths []string, stdin io.Reader) (Options, erro
 	o.Dedupe = o.Dedupe || o.Preset.IsFIX()
 	o.overrides = source.Overrides{Flags: f.Flags}
 	return o, err
-}
-
-func cutLast(s, sep string) (before, after string, ok bool) {
-	i := strings.LastIndex(s, sep)
-	if i < 0 {
-		return s, "", false
-	}
-	return s[:i], s[i+len(sep):], true
 }

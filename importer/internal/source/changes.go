@@ -36,9 +36,9 @@ type Change struct {
 // ParseChange reads COLUMN=VALUE,VALUE:DIRECTION, which :at=PRICE may follow.
 func ParseChange(text string) (Change, error) {
 	rest, price, hasPrice := strings.Cut(text, ":at=")
-	at := strings.LastIndex(rest, ":")
-	column, list, isPair := strings.Cut(rest[:max(at, 0)], "=")
-	direction := Direction(rest[at+1:])
+	pair, word, _ := strings.CutLast(rest, ":")
+	column, list, isPair := strings.Cut(pair, "=")
+	direction := Direction(word)
 	isKnown := slices.Contains([]Direction{In, Out, Signed, OwnSide, Close}, direction)
 	if !isPair || column == "" || !isKnown {
 		return Change{}, fmt.Errorf("--change: %q: write COLUMN=VALUE:DIRECTION, as in Action=Split:in; the direction "+

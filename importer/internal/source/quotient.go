@@ -53,11 +53,6 @@ func per(quantity string) Conv {
 // roundToScale returns a positive number in units of 10^-scale.
 func roundToScale(v *big.Rat, scale uint8) (steps *big.Int, exact bool) {
 	scaled := new(big.Int).Mul(v.Num(), big.NewInt(powersOfTen[scale]))
-	steps, rest := new(big.Int).QuoRem(scaled, v.Denom(), new(big.Int))
-	half := new(big.Int).Lsh(rest, 1).Cmp(v.Denom())
-	isOddTie := half == 0 && steps.Bit(0) == 1
-	if half > 0 || isOddTie {
-		steps.Add(steps, big.NewInt(1))
-	}
+	steps, rest := new(big.Int).Divide(scaled, v.Denom(), new(big.Int), big.Round)
 	return steps, rest.Sign() == 0
 }

@@ -5,19 +5,9 @@ import "math/big"
 // DigitsMax is how many digits ParseValue takes: 192 bits hold them.
 const DigitsMax = 57
 
-// DivHalfEven returns num/den for den > 0, rounded half to even. It changes num.
+// DivHalfEven returns num/den for den > 0, rounded half to even.
 func DivHalfEven(num, den *big.Int) *big.Int {
-	neg := num.Sign() < 0
-	q, r := new(big.Int).QuoRem(num.Abs(num), den, new(big.Int))
-	switch r.Lsh(r, 1).Cmp(den) {
-	case 1:
-		q.Add(q, big.NewInt(1))
-	case 0:
-		q.Add(q, new(big.Int).SetUint64(uint64(q.Bit(0))))
-	}
-	if neg {
-		q.Neg(q)
-	}
+	q, _ := new(big.Int).Divide(num, den, nil, big.Round)
 	return q
 }
 

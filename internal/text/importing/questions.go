@@ -37,9 +37,8 @@ func (q *Question) OfferValue(label, value string) { q.Offer(label, q.With(value
 
 // With returns the template with a value in place of the placeholder.
 func (q *Question) With(value string) []string {
-	text := q.Template[1]
-	at := strings.LastIndex(text, q.Placeholder)
-	return []string{q.Template[0], text[:at] + value + text[at+len(q.Placeholder):]}
+	before, after, _ := strings.CutLast(q.Template[1], q.Placeholder)
+	return []string{q.Template[0], before + value + after}
 }
 
 // A Table has what a user can choose from.

@@ -336,8 +336,8 @@ func FindColumn(header []string, name string) (int, error) {
 		}
 		return i, nil
 	}
-	if at := strings.LastIndexByte(name, '#'); at >= 0 {
-		if n, _ := strconv.Atoi(name[at+1:]); n > 0 && n <= len(header) && FoldName(header[n-1]) == FoldName(name[:at]) {
+	if base, number, ok := strings.CutLast(name, "#"); ok {
+		if n, _ := strconv.Atoi(number); n > 0 && n <= len(header) && FoldName(header[n-1]) == FoldName(base) {
 			return n - 1, nil
 		}
 	}
