@@ -19,6 +19,12 @@ func SetStallTimeout(t testing.TB, d time.Duration) {
 	t.Cleanup(func() { stallTimeout = old })
 }
 
+// AgeCredentials makes the credentials of an S3 bucket due for renewal, and expire after a time.
+func AgeCredentials(b *S3, left time.Duration) {
+	s := b.sources
+	s.renewAt, s.expires = time.Now().Add(-time.Second), time.Now().Add(left)
+}
+
 type S3 = s3Bucket
 
 var OpenDir = openDir

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"example.com/ledger/tier/bucket"
 )
@@ -47,6 +48,57 @@ func TestProfileAssumesItsRole(t *testing.T) {
 				t.Error(err)
 			}
 		})
+	}
+}
+
+// A pod's web identity applies only if the profile has no credentials.
+func TestProfileOutranksWebIdentity(t *testing.T) {
+	sts := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, `<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
+			<AccessKeyId>OFPOD</AccessKeyId><SecretAccessKey>made-up</SecretAccessKey>
+			<SessionToken>made-up</SessionToken><Expiration>2200-01-01T00:00:00Z</Expiration>
+			</Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>`)
+	}))
+	defer sts.Close()
+	for profile, key := range map[string]string{"archive": "OFPROFILE", "regional": "OFPOD", "": "OFPOD"} {
+		t.Run(profile, func(t *testing.T) {
+			o := signedWith(t, key)
+			_, file := isolate(t)
+			writeFile(t, file, "[archive]\naws_access_key_id = OFPROFILE\naws_secret_access_key = made-up\n")
+			writeFile(t, file+".config", "[profile regional]\nregion = eu-west-1\n")
+			writeFile(t, file+".token", "made-up")
+			t.Setenv("AWS_PROFILE", profile)
+			t.Setenv("AWS_WEB_IDENTITY_TOKEN_FILE", file+".token")
+			t.Setenv("AWS_ROLE_ARN", "arn:aws:iam::111122223333:role/pod")
+			t.Setenv("AWS_ENDPOINT_URL_STS", sts.URL)
+			if err := listError(t.Context(), mustOpen(t, o)); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+func TestFailedRenewalKeepsValidKeys(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("needs sh")
+	}
+	o := signedWith(t, "FROMPROCESS")
+	_, file := isolate(t)
+	writeFile(t, file, "[default]\ncredential_process = cat "+file+".keys\n")
+	writeFile(t, file+".keys", `{"Version": 1, "AccessKeyId": "FROMPROCESS", "SecretAccessKey": "made-up",
+		"Expiration": "2200-01-01T00:00:00Z"}`)
+	b := mustOpen(t, o)
+	if err := listError(t.Context(), b); err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, file+".keys", "broken")
+	bucket.AgeCredentials(b, time.Hour)
+	if err := listError(t.Context(), b); err != nil {
+		t.Errorf("with keys that are valid for another hour: %v", err)
+	}
+	bucket.AgeCredentials(b, -time.Second)
+	if err := listError(t.Context(), b); !errors.Is(err, bucket.ErrCredentials) {
+		t.Errorf("with expired keys: %v", err)
 	}
 }
 
