@@ -27,6 +27,7 @@ type handmade struct {
 	page    []byte
 	rows    int64
 	depth   int
+	before  []byte // earlier pages with their headers
 }
 
 func onePage(physical format.Type, page []byte) handmade {
@@ -38,7 +39,7 @@ func onePage(physical format.Type, page []byte) handmade {
 
 func (h handmade) bytes() []byte {
 	h.header.CompressedPageSize = int32(len(h.page))
-	chunk := append(must(codec.Marshal(new(codec.CompactProtocol), &h.header)), h.page...)
+	chunk := slices.Concat(h.before, must(codec.Marshal(new(codec.CompactProtocol), &h.header)), h.page)
 	group := format.SchemaElement{Name: "g", NumChildren: codec.New(int32(1))}
 	footer := must(codec.Marshal(new(codec.CompactProtocol), &format.FileMetaData{
 		Schema: append(slices.Repeat([]format.SchemaElement{group}, 1+h.depth), h.element),

@@ -3,6 +3,7 @@ package columnar
 import (
 	"bufio"
 	"cmp"
+	"errors"
 	"io"
 
 	"github.com/parquet-go/parquet-go"
@@ -22,6 +23,10 @@ type chunkReader struct {
 	values parquet.ValueReader // of page
 	left   int64               // values of page
 	batch  []parquet.Value
+
+	// nullPages has the number of values of each page that isEmptyOfNulls accepts, by the page's first row in the chunk.
+	nullPages map[int64]int64
+	nextPage  int64 // the first row of the next page
 }
 
 // reserve refuses a chunk by what its page headers declare, because parquet-go allocates any size that they state.
@@ -37,7 +42,8 @@ func (c *chunkReader) reserve(file io.ReaderAt, chunk *format.ColumnChunk, rows 
 	var dictionary, largest int64
 	at := cmp.Or(meta.DictionaryPageOffset, meta.DataPageOffset)
 	end, buffered := at+meta.TotalCompressedSize, bufio.NewReaderSize(nil, headerBytes)
-	for rows > 0 {
+	c.nullPages, c.nextPage = map[int64]int64{}, 0
+	for total := rows; rows > 0; {
 		buffered.Reset(io.NewSectionReader(file, at, max(end-at, 0)))
 		in := new(thrift.CompactProtocol).NewReader(buffered)
 		var h format.PageHeader
@@ -56,6 +62,9 @@ func (c *chunkReader) reserve(file io.ReaderAt, chunk *format.ColumnChunk, rows 
 		} else {
 			largest = max(largest, size)
 		}
+		if isEmptyOfNulls(&h) {
+			c.nullPages[total-rows] = values
+		}
 		rows -= values
 	}
 	more := max(dictionary+largest-c.reserved, 0)
@@ -63,16 +72,41 @@ func (c *chunkReader) reserve(file io.ReaderAt, chunk *format.ColumnChunk, rows 
 	return c.mem.charge(more, 1)
 }
 
+// isEmptyOfNulls reports whether a page of version 2 has only nulls, and no bytes after its levels. Java's writer marks
+// such a page as compressed, and parquet-go then fails to decompress nothing. A codec of our own could accept that, but
+// would lose the library's limit on the decompressed size.
+func isEmptyOfNulls(h *format.PageHeader) bool {
+	page := &h.DataPageHeaderV2.V
+	hasOnlyNulls := page.NumValues > 0 && page.NumNulls == page.NumValues && page.DefinitionLevelsByteLength > 0
+	levels := int64(page.DefinitionLevelsByteLength) + int64(page.RepetitionLevelsByteLength)
+	return h.Type == format.DataPageV2 && hasOnlyNulls && int64(h.CompressedPageSize) == levels
+}
+
 // findValues moves on to a page with unread values.
 func (c *chunkReader) findValues() (err error) {
 	for c.left == 0 {
 		parquet.Release(c.page)
-		if c.page, err = c.pages.ReadPage(); err != nil {
+		c.page, err = c.pages.ReadPage()
+		nulls := c.nullPages[c.nextPage]
+		switch {
+		case err == nil:
+			c.values, c.left = c.page.Values(), c.page.NumValues()
+		case nulls > 0 && !errors.Is(err, parquet.ErrCorrupted): // the library has moved past the page
+			c.page, c.values, c.left = nil, onlyNulls{}, nulls
+		default:
 			return refusedByLibrary(err)
 		}
-		c.values, c.left = c.page.Values(), c.page.NumValues()
+		c.nextPage += c.left
 	}
 	return nil
+}
+
+// onlyNulls is a parquet.ValueReader of any number of nulls.
+type onlyNulls struct{}
+
+func (onlyNulls) ReadValues(values []parquet.Value) (int, error) {
+	clear(values)
+	return len(values), nil
 }
 
 // read decodes the next n rows of the page.

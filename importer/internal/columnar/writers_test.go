@@ -11,6 +11,8 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 	"github.com/klauspost/compress/zstd"
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/encoding/thrift"
 	"github.com/parquet-go/parquet-go/format"
 	"github.com/pierrec/lz4/v4"
 )
@@ -33,6 +35,32 @@ func TestHadoopLZ4InParts(t *testing.T) {
 	h.page = h.page[:len(h.page)-5]
 	if _, err := readRows(h.bytes(), ""); !errors.Is(err, ErrDamaged) {
 		t.Errorf("without its end: %v", err)
+	}
+}
+
+// Java's writer leaves a page of nulls without bytes of values, and says that those are compressed.
+func TestCompressedPageOfOnlyNulls(t *testing.T) {
+	header := func(values, nulls int32, size int) format.PageHeader {
+		return format.PageHeader{Type: format.DataPageV2, CompressedPageSize: 2, UncompressedPageSize: int32(size),
+			DataPageHeaderV2: thrift.New(format.DataPageHeaderV2{NumValues: values, NumNulls: nulls, NumRows: values,
+				DefinitionLevelsByteLength: 2})}
+	}
+	for _, compression := range []format.CompressionCodec{format.Snappy, format.Gzip, format.Zstd, format.Brotli,
+		format.Lz4Raw} {
+		h := onePage(format.Int32, nil)
+		h.element.RepetitionType, h.codec, h.rows = thrift.New(format.Optional), compression, 5
+		// The levels are runs: 2 times 0, and 1 time 1.
+		nulls := append(must(thrift.Marshal(new(thrift.CompactProtocol), new(header(2, 2, 2)))), 4, 0)
+		h.before, h.header = slices.Concat(nulls, nulls), header(1, 0, 6)
+		h.page = append([]byte{2, 1}, must(parquet.LookupCompressionCodec(compression).Encode(nil, []byte{7, 0, 0, 0}))...)
+		rows, err := readRows(h.bytes(), "")
+		if err != nil || len(rows) != 5 || rows[4] != "7" || len(slices.Compact(rows)) != 2 {
+			t.Errorf("%v: %q, %v", compression, rows, err)
+		}
+		h.page = h.page[:2]
+		if _, err := readRows(h.bytes(), ""); !errors.Is(err, ErrDamaged) {
+			t.Errorf("%v: a page that lacks its value: %v", compression, err)
+		}
 	}
 }
 
