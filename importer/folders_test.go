@@ -88,14 +88,21 @@ func TestFoldersOfANewStream(t *testing.T) {
 	s.fails(direct, dataSet(dir), nil)
 }
 
+// withoutPrices is dataSet for a stream whose field px the files lack.
+func withoutPrices(path string) importer.Options {
+	o := dataSet(path)
+	o.Set = []string{"px=0"}
+	return o
+}
+
 func TestEqualFilesOfTwoPartitions(t *testing.T) {
 	everywhere(t, 16, func(s site) {
 		dir := s.TempDir()
-		s.imports(s.first, dataSet(put(dir, "sym=AAA/a.parquet", part(1))), 1, 0)
-		s.imports(s.second, dataSet(put(dir, "sym=BBB/a.parquet", part(1))), 1, 0)
+		s.imports(s.first, withoutPrices(put(dir, "sym=AAA/a.parquet", part(1))), 1, 0)
+		s.imports(s.second, withoutPrices(put(dir, "sym=BBB/a.parquet", part(1))), 1, 0)
 		put(dir, "sym=CCC/a.parquet", part(1))
-		s.imports(s.first, dataSet(dir), 1, 2)
-		s.imports(s.second, dataSet(dir), 0, 3)
+		s.imports(s.first, withoutPrices(dir), 1, 2)
+		s.imports(s.second, withoutPrices(dir), 0, 3)
 		s.has("1,0,'AAA'", "1,0,'BBB'", "1,0,'CCC'")
 	})
 }
@@ -104,11 +111,11 @@ func TestEqualFilesOfTwoPartitions(t *testing.T) {
 func TestFileImportedWithoutItsFolders(t *testing.T) {
 	everywhere(t, 16, func(s site) {
 		dir := s.TempDir()
-		s.imports(s.first, dataSet(put(s.TempDir(), "a.parquet", part(1))), 1, 0)
-		s.imports(s.second, dataSet(put(dir, "sym=AAA/a.parquet", part(1))), 0, 1)
+		s.imports(s.first, withoutPrices(put(s.TempDir(), "a.parquet", part(1))), 1, 0)
+		s.imports(s.second, withoutPrices(put(dir, "sym=AAA/a.parquet", part(1))), 0, 1)
 		put(dir, "sym=BBB/a.parquet", part(1))
-		s.imports(s.first, dataSet(dir), 1, 1)
-		s.imports(s.second, dataSet(dir), 0, 2)
+		s.imports(s.first, withoutPrices(dir), 1, 1)
+		s.imports(s.second, withoutPrices(dir), 0, 2)
 		s.has("1,0,'BBB'", "1,0,0")
 	})
 }

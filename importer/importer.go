@@ -177,6 +177,7 @@ var (
 	// ErrConflict means that Dedupe met a row with a known key but other values. Rejects takes such rows.
 	ErrConflict = engine.ErrConflict
 	// ErrRemoved means that the stream lacks a row, but may have had it before compaction or retention. With Dedupe,
-	// Rejects takes such rows. Again appends them.
+	// Rejects takes such rows. Again appends them, unless they are FIX reports that retention may have dropped: those
+	// need "overlap" in Accept.
 	ErrRemoved = engine.ErrRemoved
 )

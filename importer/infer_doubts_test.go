@@ -221,7 +221,7 @@ func TestRememberedSumOfFees(t *testing.T) {
 			header := sha256.Sum256([]byte("fee\nfeebalance\nnetamount\nprice\nqty\nside\nsymbol\ntime"))
 			entry := fmt.Sprintf("(import) %.8x 9 1 1 map=fee%%3DFee:plus%%3DFee+Balance:8&map=sym%%3DSymbol", header)
 			o := importer.Options{Preset: "csv", TimeColumn: "ts", Map: []string{"import_map=m:text"},
-				Set: []string{"side=none"}}
+				Set: []string{"side=none", "px=0", "qty=0"}}
 			must(s.infer(direct, o, "ts,m\n"+tradedAt+","+entry))
 		}
 		wantDoubt(t, c.row, s.doubts(importer.Options{}, start+c.row), c.doubt)

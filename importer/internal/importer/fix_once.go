@@ -72,8 +72,10 @@ func (j *fixJudge) admit(ctx context.Context, r *inputReader, rec []byte) (bool,
 	if change := r.FIXReport().Change; change != nil && change.IsProvisional() && !r.in.Once {
 		r.in.spooled = false // a second reading gives the final record
 	}
-	if ts := schema.Time(rec); im.o.Rejects != nil && im.removed.compacted.contains(ts) {
-		return false, j.refuse(r, rec, &source.RowError{Err: im.compactedError(ts)})
+	if im.o.Rejects != nil { // otherwise checkRemoved refuses the whole log
+		if err := im.mayBeRemoved(schema.Time(rec)); err != nil {
+			return false, j.refuse(r, rec, &source.RowError{Err: err})
+		}
 	}
 	im.count(r.in, rec)
 	return true, nil

@@ -26,7 +26,6 @@ type input struct {
 	content string // its ID, unless its name makes it another file
 	id      string // under which the destination remembers it
 	twin    bool   // a file of another partition has the same bytes
-	doubted bool   // the user knows that its rows may be removed records
 	plan    plan
 }
 

@@ -104,8 +104,8 @@ func (o *overlap) comparePart(ctx context.Context, hashes []uint64, e extent) er
 
 const acceptAdvice = "--accept " + importing.OverlapDoubt + " appends them unchecked"
 
-// stopsForOverlap reports whether rows that cannot be compared with the stream stop the import. A FIX log never waits.
-func (im *importer) stopsForOverlap() bool { return !im.o.acceptsOverlap && !im.o.Preset.IsFIX() }
+// stopsForOverlap reports whether rows that cannot be compared with the stream stop the import.
+func (im *importer) stopsForOverlap() bool { return !im.o.acceptsOverlap }
 
 // verdict refuses an input whose rows the stream has, or may have. With mayRepeat, known rows are only counted.
 func (o *overlap) verdict(in *input, mayRepeat bool) error {

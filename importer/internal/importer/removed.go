@@ -29,12 +29,16 @@ type removals struct {
 // findRemovals sets im.removed. A pass may run at any time, so only a call after the comparison is conclusive.
 func (im *importer) findRemovals(ctx context.Context) error {
 	im.removed = removals{}
-	if im.dest == nil || im.o.Again {
+	// --again appends all rows of a table. Of a FIX log it appends only those that the stream lacks, which it must know.
+	if im.dest == nil || (im.o.Again && !im.o.Preset.IsFIX()) {
 		return nil
 	}
 	parts, err := im.dest.Parts(ctx)
 	for i := 0; i < len(parts) && err == nil; i++ {
 		err = im.removed.add(ctx, parts[i])
+	}
+	if im.o.Again { // the remedy for a compacted row
+		im.removed.compacted, im.removed.unbounded = span{}, false
 	}
 	if err != nil && !im.o.Dedupe { // the overlap check reports a stream that it cannot read
 		return ctx.Err()
@@ -127,14 +131,12 @@ func (im *importer) checkRemoved(in *input, earliest int64) error {
 	switch {
 	case err != nil && im.o.Dedupe && r.compacted.contains(earliest):
 		err = fmt.Errorf("%w; --rejects FILE sets earlier ones aside, and --again appends them", err)
+	case err != nil && im.o.Preset.IsFIX():
+		err = fmt.Errorf("%w; --rejects FILE sets earlier ones aside, and %s", err, acceptAdvice)
 	case err != nil:
 		err = fmt.Errorf("%w; --dedupe --rejects FILE sets earlier ones aside, and %s", err, acceptAdvice)
 	case isUncertain && im.stopsForOverlap():
 		err = fmt.Errorf("the stream lacks some of its rows, and after compaction, %w; %s", ErrRemoved, acceptAdvice)
-	case im.o.Preset.IsFIX() && (isUncertain || r.dropped.contains(earliest)) && !in.doubted:
-		in.doubted = true
-		im.o.Note("%s: cannot check whether the stream had some of its rows, which are appended: older records were "+
-			"dropped by retention, compacted or lost", in.Name)
 	}
 	if err == nil {
 		return nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
@@ -225,6 +226,22 @@ func (b *binder) check(p Preset) error {
 	if _, ok := s.Index(side); ok && !b.filled[side] && !optional && shapes.Buy == 0 {
 		return errors.New("no column is mapped to side, and 0 means buy: map its column, " +
 			"take it from the sign of qty with --signed-qty, or give --set side=none")
+	}
+	return b.checkAmounts()
+}
+
+// checkAmounts refuses a mapping that would store a price or a quantity of 0 in every record.
+func (b *binder) checkAmounts() error {
+	meanings := b.r.env.meanings()
+	for _, field := range b.r.unfilled {
+		for _, role := range []string{roles.Price, roles.Quantity} {
+			_, optional := b.r.versions.optional(field)
+			if !optional && b.r.versions.Current(field) == meanings.Field(role) {
+				return fmt.Errorf("no column is mapped to %[1]s, so every %[2]s would be 0: name its column with "+
+					"--map %[1]s=COLUMN, or give --set %[1]s=0; the file has %.2000[3]s", field, roles.Word(role),
+					strings.Join(b.columns, ", "))
+			}
+		}
 	}
 	return nil
 }
