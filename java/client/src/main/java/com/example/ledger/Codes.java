@@ -1,10 +1,10 @@
 package com.example.ledger;
 
-import java.lang.System.Logger.Level;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 
 /** The names of sides and kinds, as docs/reference/values.md has them. */
@@ -38,6 +38,14 @@ final class Codes {
 
     private static final Map<String, Map<String, Long>> BY_FIELD = Map.of("side", index(SIDES), "kind", index(KINDS));
     private static final Pattern INNER_SEPARATOR = Pattern.compile("(?<=.)[ _-](?=.)");
+
+    /** The results of {@link #constants} for an enum, by field. */
+    private static final ClassValue<Map<String, Map<Long, Object>>> READ_BACK = new ClassValue<>() {
+        @Override
+        protected Map<String, Map<Long, Object>> computeValue(Class<?> type) {
+            return new ConcurrentHashMap<>();
+        }
+    };
 
     private Codes() {}
 
@@ -89,13 +97,17 @@ final class Codes {
         return constants;
     }
 
-    static void warnOfSynonyms(String field, Class<?> type, Map<Long, Object> constants) {
-        for (Object constant : type.getEnumConstants()) {
-            Object read = constants.get(of(field, ((Enum<?>) constant).name()));
-            if (read != null && !read.equals(constant)) {
-                Nodes.LOG.log(Level.WARNING, "the {0} {1} is stored and read back as {2}: "
-                        + "keep the difference in another component", field, constant, read);
-            }
+    /** Refuses a constant that would be read back as another one, as SELL_SHORT would be as SELL. */
+    static void refuseSynonym(String field, Enum<?> constant) {
+        Long code = applyTo(field) ? of(field, constant.name()) : null;
+        if (code == null) {
+            return;
+        }
+        Class<?> type = constant.getDeclaringClass();
+        Object read = READ_BACK.get(type).computeIfAbsent(field, role -> constants(role, type)).get(code);
+        if (!constant.equals(read)) {
+            throw new IllegalArgumentException(constant.name() + " would be stored and read back as " + read
+                    + ": append " + read + " and keep the difference in another field, or use @Dict in a new stream");
         }
     }
 }

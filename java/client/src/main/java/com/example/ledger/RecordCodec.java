@@ -56,9 +56,7 @@ final class RecordCodec<T> implements Codec<T> {
             if (!Codes.applyTo(role)) {
                 throw new IllegalArgumentException(RecordType.unstatedEnum(type, field.name()));
             }
-            Map<Long, Object> byCode = Codes.constants(role, type);
-            Codes.warnOfSynonyms(role, type, byCode);
-            return byCode;
+            return Codes.constants(role, type);
         }
         Map<String, Object> byName = new HashMap<>();
         for (Object constant : type.getEnumConstants()) {

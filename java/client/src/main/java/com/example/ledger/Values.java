@@ -17,6 +17,9 @@ final class Values {
         boolean isName = value instanceof CharSequence || value instanceof Enum;
         Meanings.Words words = isName ? schema.meanings.words().get(field.name()) : null;
         if (words != null) {
+            if (value instanceof Enum<?> constant) {
+                Codes.refuseSynonym(words.role(), constant);
+            }
             String own = words.valueFor(words.spelled(text(value)));
             if (own == null && text(value).chars().noneMatch(Character::isDigit)) {
                 throw unfit(value, "a number, or one of " + words.listed());
@@ -27,6 +30,9 @@ final class Values {
             return schema.nullOf(field).getAsLong();
         }
         if (isName && field.scale() == 0 && schema.meanings.unstatedRole(field) != null) {
+            if (value instanceof Enum<?> constant) {
+                Codes.refuseSynonym(field.name(), constant);
+            }
             Long code = Codes.of(field.name(), text(value));
             if (code != null) {
                 return code;
@@ -61,7 +67,14 @@ final class Values {
 
     static String string(Schema schema, Field field, Enum<?> constant) {
         Meanings.Words words = schema.meanings.words().get(field.name());
-        return words == null ? constant.name() : words.stringFor(constant.name(), true);
+        if (words == null) {
+            return constant.name();
+        }
+        String stored = words.stringFor(constant.name(), true);
+        if (!stored.equals(constant.name())) {
+            Codes.refuseSynonym(words.role(), constant);
+        }
+        return stored;
     }
 
     static BigDecimal decimal(Object value) {

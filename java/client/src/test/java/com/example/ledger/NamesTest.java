@@ -18,6 +18,8 @@ class NamesTest {
 
     record Lossy(long ts, Sale side) {}
 
+    record Spelled(long ts, @Dict Sale side) {}
+
     record Mistaken(long ts, Event side) {}
 
     @Test
@@ -41,9 +43,22 @@ class NamesTest {
         RecordType<Lossy> type = new RecordType<>(Lossy.class);
         Batch batch = new Batch(type.schema(NANOSECONDS));
         RecordCodec<Lossy> codec = new RecordCodec<>(type, batch.schema());
-        codec.encode(new Lossy(1, Sale.SELL_SHORT), batch);
+        codec.encode(new Lossy(1, Sale.SELL), batch);
         assertEquals(Sale.SELL, codec.decode(batch, 0).side());
+        assertThrows(IllegalArgumentException.class, () -> codec.encode(new Lossy(1, Sale.SELL_SHORT), batch));
+        Field side = batch.schema().field("side");
+        assertThrows(IllegalArgumentException.class, () -> batch.add(1).put(side, Sale.SELL_SHORT));
+        assertEquals(1, batch.size());
         assertThrows(IllegalArgumentException.class, () -> codec.encode(new Lossy(1, Sale.CROSS), batch));
+    }
+
+    @Test
+    void dictKeepsEveryConstant() {
+        RecordType<Spelled> type = new RecordType<>(Spelled.class);
+        Batch batch = new Batch(type.schema(NANOSECONDS));
+        RecordCodec<Spelled> codec = new RecordCodec<>(type, batch.schema());
+        codec.encode(new Spelled(1, Sale.SELL_SHORT), batch);
+        assertEquals(Sale.SELL_SHORT, codec.decode(batch, 0).side());
     }
 
     @Test
