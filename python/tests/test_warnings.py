@@ -44,8 +44,10 @@ class WarningsTest(ServerTest):
     def test_missing_time(self) -> None:
         s = self.create("venue_ts:i64 n:u8")
         s.append([(NOW, NOW, 1), (NOW, None, 1)])
-        self.assertWarnsRegex(LedgerWarning, 'nulls={"venue_ts": 0}', s.read().to_arrow, portable=True)
         with no_warning():
+            for portable in s.read().to_arrow(portable=True), next(s.read().arrow_batches(portable=True)):
+                self.assertEqual(portable["venue_ts"].is_null().to_pylist(), [False, True])
+                self.assertEqual(portable["venue_ts_ns"][1].as_py(), 0)
             self.assertEqual(s.dataset().to_table()["venue_ts"].null_count, 1)
             for table in s.read().to_arrow(), next(s.read().arrow_batches()):
                 self.assertEqual(table["venue_ts"].null_count, 1)

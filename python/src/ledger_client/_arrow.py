@@ -5,7 +5,6 @@ from collections.abc import Mapping, Sequence
 from decimal import Decimal
 from typing import Any
 
-from . import _notes
 from ._dictionary import Dictionary, listed
 from ._meanings import Codes
 from ._schema import Field, Schema
@@ -52,7 +51,8 @@ def records_table(target: Target, stored: Any, dictionary: Dictionary, nulls: di
         array = with_nulls(stored[field.name].chunk(0), nulls.get(field.name))
         if not raw:
             array = with_nulls(array, declared.get(field.name))  # also if the caller has named another
-            warn_of_missing_times(target.name, array, field)
+            if field.is_time and field.name != "ts":
+                array = with_nulls(array, 0)  # which means no time, and would read as 1970
             array = typed(array, field, schema.unit, dictionary.texts.get(field.name))
         fields.append(pa.field(field.name, array.type, nullable=field.name in nulls))
         arrays.append(array)
@@ -74,16 +74,6 @@ def with_nulls(stored: Any, null: int | str | None) -> Any:
     if not pa.compute.any(is_null).as_py():
         return stored
     return pa.compute.if_else(is_null, pa.scalar(None, stored.type), stored)
-
-
-def warn_of_missing_times(stream: str, stored: Any, field: Field) -> None:
-    """A field such as venue_ts stores 0 for no time, and a column of times would show that as a date."""
-    if not field.is_time or field.name == "ts":
-        return
-    compute = load().compute
-    if compute.any(compute.equal(stored, 0)).as_py():
-        advice = f'pass nulls={{"{field.name}": 0}} to get nulls'
-        _notes.warn(stream, f"some records have no {field.name}, which reads as 1970-01-01; {advice}")
 
 
 def typed(stored: Any, field: Field, unit: str, texts: list[str] | None) -> Any:

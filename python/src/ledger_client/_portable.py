@@ -20,15 +20,19 @@ def nanos_name(time: str, taken: Container[str]) -> str:
     return name
 
 
-def portable_table(table: Any) -> Any:
+def portable_table(table: Any, zeros: Container[str] = ()) -> Any:
+    """The times in zeros keep 0 for no time in their nanoseconds: with a null, pandas would round that column."""
     pa = load()
     fields, columns = [], []
     for field, column in zip(table.schema, table.columns, strict=True):
         columns.append(portable_column(field.name, column))
         fields.append(field.with_type(columns[-1].type))
         if field.type == pa.timestamp("ns", "UTC"):
-            columns.append(column.cast(pa.int64()))
-            fields.append(pa.field(nanos_name(field.name, table.column_names), pa.int64(), field.nullable))
+            keeps_zero = field.name in zeros
+            nanos = column.cast(pa.int64())
+            columns.append(nanos.fill_null(0) if keeps_zero else nanos)
+            name = nanos_name(field.name, table.column_names)
+            fields.append(pa.field(name, pa.int64(), field.nullable and not keeps_zero))
     return pa.Table.from_arrays(columns, schema=pa.schema(fields, table.schema.metadata))
 
 

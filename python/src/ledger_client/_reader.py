@@ -148,11 +148,14 @@ class Reader(ToFrames):
             raise ValueError("portable and raw choose different types: leave out one")
 
     def _table(self, target: Target, steps: Iterable[Step], portable: bool) -> pyarrow.Table:
-        stated = target.meanings.declared_nulls() if portable else target.meanings.nulls
-        nulls = self._nulls if self._raw else stated | self._nulls
+        nulls = self._nulls if self._raw else target.meanings.nulls | self._nulls
         stored = stored_table(target, steps)  # which may bring a newer dictionary
         table = _arrow.records_table(target, stored, self._scan.dictionary, nulls, self._raw)
-        return portable_table(table) if portable else table
+        if not portable:
+            return table
+        times = [f.name for f in target.schema.fields if f.is_time]
+        named = target.meanings.declared_nulls() | self._nulls
+        return portable_table(table, zeros=[name for name in times if name not in named])
 
     def _remaining(self) -> Iterator[Step]:
         width = self._schema.record.size
