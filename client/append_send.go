@@ -66,6 +66,7 @@ func (s *wireStream) send() (sent bool) {
 		if a.queue[a.sent].size() > room {
 			a.unbundle()
 		}
+		s.stateNumbers(a.link, a.handle)
 		batches, request := s.sendFrame(room)
 		if batches == nil {
 			break // a grant, another stream's response or the next link continues

@@ -230,8 +230,6 @@ func (l *link) take(h protocol.Header, body []byte) error {
 		return nil
 	case protocol.TypePong:
 		return nil
-	case protocol.TypeNumbers:
-		return l.reportCodes(h, body)
 	case protocol.TypeGoAway:
 		l.mu.Lock()
 		l.leaving = true // the server closes when it has answered everything

@@ -62,7 +62,7 @@ func (p *part) openWriter(ctx context.Context) (err error) {
 	if p.writer != nil {
 		p.writer.release()
 	}
-	o := streamOptions{ID: p.id, Schema: p.d.schema, watch: p.d.watch.Load(), numbers: p.d.root.numbers}
+	o := streamOptions{ID: p.id, Schema: p.d.schema, numbers: p.d.numberFields}
 	p.writer, err = p.d.client.open(ctx, p.name, o, true)
 	if err == nil {
 		// Roles and capacity can change while the handle is open, so the server checks each batch.

@@ -32,9 +32,10 @@ type driver struct {
 	stale   *time.Duration
 	numbers string // of the root: store.OpenOptions.Numbers, as in protocol.Numbers
 	codes   dictionaryCache
-	watch   atomic.Pointer[codeWatch]
 	ctx     context.Context // ends when the driver or the client is closed
 	cancel  context.CancelFunc
+
+	typedNumbers atomic.Pointer[func() string] // see StateNumbers
 
 	mu     sync.Mutex
 	layout partition.Layout

@@ -1,36 +1,36 @@
 package client
 
-import (
-	"strings"
+import "example.com/ledger/internal/remote/protocol"
 
-	"example.com/ledger/internal/remote/protocol"
-)
+// StateNumbers sets the function that lists the fields of protocol.Numbers. store.OpenOptions.Numbers outranks it.
+func (d *driver) StateNumbers(fields func() string) { d.typedNumbers.Store(&fields) }
 
-// A codeWatch asks the server to report the fields in which a handle appends codes: see protocol.Numbers.
-type codeWatch struct {
+// numberFields returns the fields in which the driver's writers append plain numbers, or false if that is not known.
+func (d *driver) numberFields() (fields string, known bool) {
+	if d.root.numbers != "" {
+		return d.root.numbers, true
+	}
+	if list := d.typedNumbers.Load(); list != nil {
+		return (*list)(), true
+	}
+	return "", false
+}
+
+// stateNumbers tells the server of a new list before the next batch. appends.mu must be held.
+func (s *wireStream) stateNumbers(l *link, handle uint32) {
+	if s.numbers == nil {
+		return
+	}
+	fields, known := s.numbers()
+	if now := (statedNumbers{l, handle, fields}); known && now != s.stated {
+		l.out.Put(0, &protocol.Numbers{Handle: handle, Fields: fields})
+		s.stated = now
+	}
+}
+
+// statedNumbers is the last protocol.Numbers that a wireStream has sent.
+type statedNumbers struct {
+	link   *link
+	handle uint32
 	fields string
-	report func(field string)
-}
-
-// WatchCodes applies to the writers and pipelines that are opened from now on.
-func (d *driver) WatchCodes(fields []string, report func(field string)) {
-	if len(fields) > 0 {
-		d.watch.Store(&codeWatch{"?" + strings.Join(fields, ","), report})
-	}
-}
-
-// reportCodes takes a server's protocol.Numbers.
-func (l *link) reportCodes(h protocol.Header, body []byte) error {
-	var m protocol.Numbers
-	if err := protocol.Decode(h, body, &m); err != nil {
-		return err
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for s, handle := range l.handles {
-		if handle == m.Handle && s.watch != nil {
-			go s.watch.report(m.Fields) // the program's OnNote may use this link
-		}
-	}
-	return nil
 }

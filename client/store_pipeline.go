@@ -102,7 +102,7 @@ func (p *part) AppendAhead(ctx context.Context, o stream.AppendOptions) (store.P
 
 func (p *part) openPipeline(ctx context.Context, o streamOptions) (*pipeline, error) {
 	o.StopOnError, o.ID, o.Schema = true, p.id, p.d.schema
-	o.watch, o.numbers = p.d.watch.Load(), p.d.root.numbers
+	o.numbers = p.d.numberFields
 	anonymous := o.Producer == stream.ProducerID{}
 	var s *wireStream
 	err := p.d.whileOpen(ctx, func(ctx context.Context) (err error) {

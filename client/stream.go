@@ -33,11 +33,12 @@ type wireStream struct {
 	declared bool // streamOptions.NewProducer: fresh is set when the server asks for it
 	random   bool // the producer's id was made for this wireStream, and may be replaced
 	ordered  bool
-	numbers  string // the fields of protocol.Numbers
-	watch    *codeWatch
 	shared   bool           // other clients may send batches of the producer too: see protocol.Open
 	sole     bool           // the producer is a store.Producer, whose numbers no other client may use
 	stale    *time.Duration // as in streamOptions, but nil for no bound
+
+	numbers func() (fields string, known bool) // of protocol.Numbers; may be nil
+	stated  statedNumbers                      // guarded by appends.mu
 
 	pipelined bool // it is a store.Pipeline, whose caller does not wait
 
@@ -81,8 +82,7 @@ type streamOptions struct {
 	ID [16]byte
 
 	shared  bool
-	watch   *codeWatch
-	numbers string // the fields of protocol.Numbers, which replace those of watch
+	numbers func() (fields string, known bool) // of protocol.Numbers; may be nil
 }
 
 // open opens a stream as o.Producer, which may be none. A fresh producer ID has never been used, and is
@@ -97,9 +97,6 @@ func (c *Client) open(ctx context.Context, name string, o streamOptions, fresh b
 	}
 	if o.MaxStaleness != nil && *o.MaxStaleness == store.AnyStaleness {
 		s.stale = nil
-	}
-	if s.numbers == "" && o.watch != nil {
-		s.numbers, s.watch = o.watch.fields, o.watch
 	}
 	_, _ = rand.Read(s.instance[:])
 	if s.random = fresh && o.Producer == (stream.ProducerID{}); s.random {
@@ -209,9 +206,6 @@ func (s *wireStream) handle(ctx context.Context, l *link) (uint32, error) {
 	if err := s.guardHandle(ctx, l, opened.Handle, opened.Lineage); err != nil {
 		l.release(opened.Handle)
 		return 0, err
-	}
-	if s.numbers != "" {
-		l.out.Put(0, &protocol.Numbers{Handle: opened.Handle, Fields: s.numbers})
 	}
 	if first {
 		s.opened = opened

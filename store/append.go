@@ -222,7 +222,7 @@ func entriesOf(values []string) []dictionary.Entry {
 func (s *Stream) InternEntries(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
 	codes, err := s.internChecked(ctx, field, entries)
 	if len(codes) > 0 {
-		s.store.askedCodes.Store(s.fieldKey(field), true)
+		s.noteUse(field, askedForCodes)
 	}
 	return codes, err
 }

@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
@@ -29,6 +30,12 @@ func (s *Stream) expectCommit(c Config, has stream.Durability) {
 			"records; run ledgerctl alter %s --durability commit and restart, or set Config.AnyDurability",
 			stream.ErrDurabilityMismatch, stream.Commit, s.name, has, s.store.location(s.name))
 	}
+}
+
+// refuseAppends makes the handle's appends fail, because the stream lacks a meaning of the program's records.
+func (s *Stream) refuseAppends(reason string) {
+	s.unsafeAppends = errors.Join(s.unsafeAppends,
+		fmt.Errorf("%s: %w: %s, and then open the stream again", s.name, stream.ErrSchemaMismatch, reason))
 }
 
 // checkAppend refuses a batch that the stream would store otherwise than the program expects. rows must not be empty.

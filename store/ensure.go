@@ -54,8 +54,8 @@ import (
 //
 // Further options state the [schema.Meanings] of a new stream: role=price, null=0, and words as in
 // "side,buy=BOT,sell=SLD|SHORT". Without such words, the values of an integer or bool side are named by its type's
-// MarshalText or String method. Ensure never alters a stream: it fails if the stream contradicts a tag, and warns of
-// any other difference.
+// MarshalText or String method. Ensure never alters a stream: it fails if the stream contradicts a tag. If the
+// stream does not state a tag that queries need, Ensure warns, and appends fail with stream.ErrSchemaMismatch.
 //
 // An existing stream must have a schema version with the same names, kinds and scales, in any order. Otherwise the
 // error is stream.ErrSchemaMismatch, and names each field and the change that would resolve it. For an invalid struct
@@ -187,16 +187,19 @@ func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool)
 		if fields.Check(location, version, trusted) != nil {
 			continue
 		}
-		warnings, err := fields.CheckMeanings(location, s.Versions(), version)
+		differences, err := fields.CheckMeanings(location, s.Versions(), version)
 		if err != nil {
 			return Typed[T]{}, err
 		}
-		for _, warning := range warnings {
+		for _, warning := range slices.Concat(differences.Warnings, differences.Unstated) {
 			s.warn(warning)
 		}
 		view, err := s.WithSchema(version)
 		if err != nil {
 			return Typed[T]{}, err
+		}
+		for _, text := range differences.Unstated {
+			view.refuseAppends(text)
 		}
 		view.fields, view.times = fields, newNumberTimes(version.Unit(), fields.NumberTimes(version, stamped))
 		newCodec := func(s structs.Stream) *structs.Codec {
@@ -279,7 +282,7 @@ func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c 
 		}
 		err = s.Create(ctx, name, c)
 		if c.Meanings != nil && errors.Is(err, errors.ErrUnsupported) {
-			// Retry without Meanings, which a cluster at a low level refuses. bindByName warns if queries are affected.
+			// Retry without Meanings, which a cluster at a low level refuses. Appends fail if queries need them.
 			c.Meanings = nil
 			err = s.Create(ctx, name, c)
 		}
@@ -308,6 +311,10 @@ func (s *Stream) checkConfig(ctx context.Context, c Config) (stamped bool, _ err
 		return false, fmt.Errorf("%w: %s exists, and is not partitioned by %s", stream.ErrOption, s.name, c.Key)
 	}
 	s.expectCommit(c, s.durability())
+	if flags := structs.Unstated(h, c.Meanings); flags != "" {
+		s.refuseAppends(fmt.Sprintf("the stream does not state what Config.Meanings does, so queries may misread it; "+
+			"if that is right for all its records, run ledgerctl alter %s %s", s.store.location(s.name), flags))
+	}
 	if c == (Config{Schema: c.Schema, AnyDurability: c.AnyDurability}) {
 		return false, nil
 	}

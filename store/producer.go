@@ -89,7 +89,6 @@ func (s *Stream) OpenProducer(ctx context.Context, name string, o ProducerOption
 
 // OpenProducer is like Stream.OpenProducer, but the producer takes values of T.
 func (t Typed[T]) OpenProducer(ctx context.Context, name string, o ProducerOptions) (*Producer[T], error) {
-	t.integers.watch()
 	sender, err := t.Stream().openSender(ctx, name, o)
 	if err != nil {
 		return nil, err
@@ -98,13 +97,15 @@ func (t Typed[T]) OpenProducer(ctx context.Context, name string, o ProducerOptio
 }
 
 func (t *Typed[T]) producerRows(ctx context.Context, buffer *[]byte, values []T) (codeguard.Rows, error) {
-	t.integers.check(ctx, false)
 	if t.codec == nil {
-		return codeguard.Rows{Bytes: t.bytes(values)}, nil
+		return codeguard.Rows{Bytes: t.bytes(values)}, t.integers.check(ctx, t.bytes(values))
 	}
 	rows, err := t.encode(ctx, (*buffer)[:0], values, true)
 	*buffer = rows.Bytes
-	return rows, err
+	if err != nil {
+		return rows, err
+	}
+	return rows, t.integers.check(ctx, rows.Bytes)
 }
 
 // urlNamespace is the UUID 6ba7b811-9dad-11d1-80b4-00c04fd430c8 of RFC 9562.

@@ -49,9 +49,7 @@ import (
 type Store struct {
 	backend Backend
 	senders *sync.Map // its keys are the *sender of each open Producer
-
-	askedCodes     *sync.Map // a set of fieldKey: the fields whose dictionary codes the program has asked for
-	integerWriters *sync.Map // maps a fieldKey to a local *Stream that appends numbers, not strings, to that field
+	uses    *fieldUses
 
 	keepsFlags bool // messages name ledgerctl flags rather than Go fields: see flag_names.go
 }
@@ -60,7 +58,7 @@ type Store struct {
 //
 // Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 func New(b Backend) *Store {
-	return &Store{backend: b, senders: new(sync.Map), askedCodes: new(sync.Map), integerWriters: new(sync.Map)}
+	return &Store{backend: b, senders: new(sync.Map), uses: new(fieldUses)}
 }
 
 // Backend returns the backend that was passed to New. Only Ledger's own packages need it.

@@ -41,7 +41,7 @@ type Stream struct {
 	fields *structs.Struct // the struct type given to Ensure, BindByName or BindPartial, or nil
 	times  numberTimes     // checks the unit of the times that the caller's struct holds as numbers
 
-	unsafeAppends error                  // why appends fail, or nil: see expectCommit
+	unsafeAppends error                  // why appends fail, or nil: see expectCommit and bindByName
 	fence         *atomic.Pointer[fence] // set by Rebuild on a server
 }
 
@@ -205,7 +205,7 @@ func (s *Stream) Dictionary(ctx context.Context) (*dictionary.Dictionary, error)
 	}
 	for field, n := range d.Lens() {
 		if n > 0 {
-			s.store.askedCodes.Store(s.fieldKey(field), true)
+			s.noteUse(field, askedForCodes)
 		}
 	}
 	return d, nil

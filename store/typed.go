@@ -71,6 +71,9 @@ func (*Typed[T]) bytes(values []T) []byte {
 
 // Append appends values as Stream.Append does. Take sequence numbers from the result, not from values. If a value does
 // not fit its field, nothing is appended, and the error names the record and the field.
+//
+// An integer in a field that holds dictionary strings would be read as a code. It is refused with
+// stream.ErrSchemaMismatch, unless Stream.Intern or Stream.Dictionary has given the field's codes to the same Store.
 func (t Typed[T]) Append(ctx context.Context, values []T) ([]Appended, error) {
 	return t.appendPlain(ctx, values, make([]Appended, 0, 1))
 }
@@ -82,18 +85,8 @@ func (t Typed[T]) AppendWith(ctx context.Context, values []T, o stream.AppendOpt
 
 func (t *Typed[T]) appendValues(ctx context.Context, values []T, o *stream.AppendOptions,
 	result []Appended) ([]Appended, error) {
-	t.integers.watch()
-	done, err := t.encodeAndAppend(ctx, values, o, result)
-	if len(done) > 0 {
-		t.integers.check(ctx, o.Number > 0)
-	}
-	return done, err
-}
-
-func (t *Typed[T]) encodeAndAppend(ctx context.Context, values []T, o *stream.AppendOptions,
-	result []Appended) ([]Appended, error) {
 	if t.codec == nil {
-		return t.s.appendRows(ctx, codeguard.Rows{Bytes: t.bytes(values)}, o, result)
+		return t.appendRows(ctx, codeguard.Rows{Bytes: t.bytes(values)}, o, result)
 	}
 	buffer := rowBuffers.Get().(*[]byte)
 	defer rowBuffers.Put(buffer)
@@ -103,11 +96,33 @@ func (t *Typed[T]) encodeAndAppend(ctx context.Context, values []T, o *stream.Ap
 			return nil, err
 		}
 		*buffer = rows.Bytes
-		done, err := t.s.appendRows(ctx, rows, o, result)
+		done, err := t.appendRows(ctx, rows, o, result)
 		if err == nil || !codeguard.MayEncodeAgain(try, err) {
 			return done, err
 		}
 	}
+}
+
+// appendRows appends encoded values, unless one of their integers would be read as a string.
+func (t *Typed[T]) appendRows(ctx context.Context, rows codeguard.Rows, o *stream.AppendOptions,
+	result []Appended) ([]Appended, error) {
+	if err := t.integers.check(ctx, rows.Bytes); err != nil && !t.isStored(ctx, o) {
+		return nil, err
+	}
+	done, err := t.s.appendRows(ctx, rows, o, result)
+	if len(done) > 0 {
+		t.integers.noteAppended()
+	}
+	return done, err
+}
+
+// isStored reports whether an append is the retry of a numbered batch, which must get its first response.
+func (t *Typed[T]) isStored(ctx context.Context, o *stream.AppendOptions) bool {
+	if o.Number == 0 {
+		return false
+	}
+	newest, err := t.s.Producer(ctx, o.Producer)
+	return err == nil && o.Number <= newest
 }
 
 // rowBuffers pools the buffers that hold records during conversion.

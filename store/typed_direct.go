@@ -81,6 +81,11 @@ func (t *Typed[T]) appendPlain(ctx context.Context, values []T, result []Appende
 		if err := t.s.checkAppend(rows); err != nil {
 			return nil, err
 		}
+		if !t.integers.isSafe() {
+			if err := t.integers.check(ctx, rows); err != nil {
+				return nil, err
+			}
+		}
 		first, end, err := streams.Append(d.writer, rows)
 		if err == nil {
 			return append(result, Appended{Range: partition.Range{First: first, End: end}}), nil

@@ -4,109 +4,188 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
+	"sync"
 	"sync/atomic"
 
+	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/engine/codeguard"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
 )
 
-// Once a field has dictionary strings, an integer that a struct appends to it is read as a dictionary code. Such an
-// append causes a warning rather than an error, because it may be intended: a program can get valid codes from copied
-// records, other stores or its configuration.
+// Once a field has dictionary strings, an integer in it is read as a dictionary code: account 2 would become whichever
+// customer has the code 2. So a Typed refuses such an integer, unless its Store has asked for the field's codes.
+//
+// A Typed checks against the dictionary that it last loaded. That is enough in a directory, where only the writer adds
+// strings. On a server, another client can add the first string at any time, so the server checks too.
 
-// A fieldKey identifies a field of a stream or partition set. It uses the name that the field had before any rename.
-type fieldKey struct {
+// A fieldUse is something that a Store has done with a field of a stream or partition set.
+type fieldUse struct {
 	id   [16]byte
-	name string
+	name string // the name that the field had before any rename
+	kind useKind
 }
 
-func (s *Stream) fieldKey(field string) fieldKey {
-	return fieldKey{s.driver.Layout().ID, s.Versions().Original(field)}
+type useKind int
+
+const (
+	askedForCodes  useKind = iota // the program has the field's codes, so its integers are meant as codes
+	appendsStrings                // a struct with the tag dict is about to append
+	addedStrings                  // such a struct has got a code, so the field has strings
+)
+
+// fieldUses is the set of a Store's uses of fields.
+type fieldUses struct {
+	all   sync.Map      // the keys are of type fieldUse
+	count atomic.Uint64 // what was derived from the set is valid while this is unchanged
 }
 
-// A codeWatcher is a remote Driver that calls back when its server sees raw integers appended to a field that holds
-// dictionary strings. The server watches only the writers that are opened after the call of WatchCodes.
-type codeWatcher interface {
-	WatchCodes(fields []string, report func(field string))
+func (s *Stream) fieldUse(field string, kind useKind) fieldUse {
+	return fieldUse{s.driver.Layout().ID, s.Versions().Original(field), kind}
 }
 
-// integerFields tracks a struct's integer fields, to warn if the stream treats their values as dictionary codes.
+func (s *Stream) noteUse(field string, kind useKind) {
+	if _, known := s.store.uses.all.LoadOrStore(s.fieldUse(field, kind), true); !known {
+		s.store.uses.count.Add(1)
+	}
+}
+
+func (s *Stream) hasUse(field string, kinds ...useKind) bool {
+	return slices.ContainsFunc(kinds, func(kind useKind) bool {
+		_, known := s.store.uses.all.Load(s.fieldUse(field, kind))
+		return known
+	})
+}
+
+// A numberStater is a remote Driver, whose server refuses a number that would be read as a dictionary code.
+type numberStater interface {
+	// StateNumbers sets the function that lists the fields with plain numbers, with commas between them. The driver
+	// calls it before each batch.
+	StateNumbers(fields func() string)
+}
+
+// integerFields keeps the integers of a struct from being stored as dictionary codes.
 type integerFields struct {
-	s     *Stream
-	names []string
+	s            *Stream
+	integers     []schema.Member
+	stringFields []string
 
-	remote  bool
-	watched atomic.Bool
-	checked atomic.Bool
+	begun   sync.Once
+	risks   atomic.Pointer[integerRisks]
+	settled atomic.Bool // an append has succeeded
+	stated  atomic.Pointer[statedNumbers]
+}
+
+// integerRisks lists the integer fields that have strings whose codes the program has not asked for.
+type integerRisks struct {
+	uses       uint64 // fieldUses.count
+	fields     []schema.Member
+	dictionary *dictionary.Dictionary
+}
+
+type statedNumbers struct {
+	uses   uint64 // fieldUses.count
+	fields string
 }
 
 func newIntegerFields(s *Stream, stringFields []string) *integerFields {
-	f := &integerFields{s: s}
-	_, f.remote = s.driver.(codeWatcher)
+	f := &integerFields{s: s, stringFields: stringFields}
 	for _, m := range s.Schema().Members() {
 		if !m.Kind.IsID() && m.Scale == 0 && !slices.Contains(stringFields, m.Name) {
-			f.names = append(f.names, m.Name)
+			f.integers = append(f.integers, m)
 		}
 	}
 	return f
 }
 
-// watch arranges a warning in case one of the integer fields later gets dictionary strings. It is called before an
-// append rather than at binding, so that programs that only read get no warning.
-func (f *integerFields) watch() {
-	if f.watched.Load() {
-		return
+// check returns stream.ErrSchemaMismatch if an integer in rows would be read as a string.
+func (f *integerFields) check(ctx context.Context, rows []byte) error {
+	if f.isSafe() {
+		return nil
 	}
-	if server, ok := f.s.driver.(codeWatcher); ok {
-		server.WatchCodes(f.names, f.s.warnOfCodes)
-	} else {
-		for _, name := range f.names {
-			f.s.store.integerWriters.Store(f.s.fieldKey(name), f.s)
+	risks := f.risks.Load()
+	if risks == nil || risks.uses != f.s.store.uses.count.Load() {
+		f.begun.Do(f.begin)
+		risks = f.findRisks(ctx)
+	}
+	for _, m := range risks.fields {
+		if number, found := codeguard.MisreadNumber(risks.dictionary, m, rows, f.s.Schema().Width()); found {
+			return fmt.Errorf("%s: %w: %s holds strings, so the integer %d would be read as the code of a string: "+
+				"append a string with the tag dict, or take the codes from Intern or Dictionary of the same Store",
+				f.s.Name(), stream.ErrSchemaMismatch, m.Name, number)
 		}
 	}
-	f.watched.Store(true)
+	return nil
 }
 
-// check warns, once, if the struct appends integers to a field that already has dictionary strings. For a remote stream
-// it checks only a producer's numbered batches, because the server checks the other appends. For a local stream, the
-// caller must hold the writer's lock, so that no other store can add strings after the check.
-func (f *integerFields) check(ctx context.Context, numbered bool) {
-	serverWatches := f.remote && !numbered
-	if serverWatches || f.checked.Load() {
-		return
+// isSafe reports whether check is known to accept any rows. It is quick enough for the fast path of appends.
+func (f *integerFields) isSafe() bool {
+	risks := f.risks.Load()
+	return risks != nil && len(risks.fields) == 0 && risks.uses == f.s.store.uses.count.Load()
+}
+
+// begin runs before the first append rather than at binding, because a handle that only reads restricts nothing.
+func (f *integerFields) begin() {
+	for _, field := range f.stringFields {
+		f.s.noteUse(field, appendsStrings)
 	}
-	f.checked.Store(true)
+	if server, ok := f.s.driver.(numberStater); ok {
+		server.StateNumbers(f.plainNumbers)
+	}
+}
+
+func (f *integerFields) findRisks(ctx context.Context) *integerRisks {
+	risks := &integerRisks{uses: f.s.store.uses.count.Load()}
 	d, err := f.s.DictionaryOnDemand(ctx)
-	if err != nil { // skip the check, because the client might have permission to append but not to read
+	if err == nil { // otherwise the client may lack the role read, and only the server checks
+		risks.dictionary = d
+		for _, m := range f.integers {
+			if d.Len(m.Name) > 0 && !f.s.hasUse(m.Name, askedForCodes) {
+				risks.fields = append(risks.fields, m)
+			}
+		}
+	}
+	if ctx.Err() == nil {
+		f.risks.Store(risks)
+	}
+	return risks
+}
+
+// noteAppended makes the next check load the dictionary again after the first append to a directory. Until that append
+// took the writer's lock, another process could add strings.
+func (f *integerFields) noteAppended() {
+	if f.settled.Load() || f.settled.Swap(true) {
 		return
 	}
-	for _, name := range f.names {
-		if codeguard.ChangesNumbers(d, name) {
-			f.s.warnOfCodes(name)
-		}
+	if _, isRemote := f.s.driver.(numberStater); !isRemote {
+		f.risks.Store(nil)
 	}
 }
 
-// internForStruct is like Intern, but serves a struct field tagged dict, so the program never sees the codes. If
-// another handle of this store appends raw integers to the same field, internForStruct gives a warning.
+// plainNumbers lists the fields that the server is to check. Handles share their connection's writer, so the list omits
+// every field to which any handle of the Store may append codes.
+func (f *integerFields) plainNumbers() string {
+	uses := f.s.store.uses.count.Load()
+	if stated := f.stated.Load(); stated != nil && stated.uses == uses {
+		return stated.fields
+	}
+	var names []string
+	for _, m := range f.integers {
+		if !f.s.hasUse(m.Name, askedForCodes, appendsStrings, addedStrings) {
+			names = append(names, m.Name)
+		}
+	}
+	stated := &statedNumbers{uses, strings.Join(names, ",")}
+	f.stated.Store(stated)
+	return stated.fields
+}
+
+// internForStruct is like Intern, but serves a struct field tagged dict, so the program never sees the codes.
 func (s *Stream) internForStruct(ctx context.Context, field string, values ...string) ([]uint64, error) {
 	codes, err := s.internChecked(ctx, field, entriesOf(values))
-	if err != nil {
-		return nil, err
+	if slices.ContainsFunc(codes, func(code uint64) bool { return code > 0 }) {
+		s.noteUse(field, addedStrings)
 	}
-	found, _ := s.store.integerWriters.Load(s.fieldKey(field))
-	if writer, ok := found.(*Stream); ok {
-		d, err := s.DictionaryOnDemand(ctx)
-		if err == nil && codeguard.ChangesNumbers(d, field) {
-			s.store.integerWriters.Delete(s.fieldKey(field))
-			writer.warnOfCodes(field)
-		}
-	}
-	return codes, nil
-}
-
-func (s *Stream) warnOfCodes(field string) {
-	if _, asked := s.store.askedCodes.Load(s.fieldKey(field)); !asked {
-		s.warn(fmt.Sprintf("%s holds strings, so the integers that this program appends there are read as their codes: "+
-			"use a string with the tag dict, or take the codes from Intern or Dictionary", field))
-	}
+	return codes, err
 }

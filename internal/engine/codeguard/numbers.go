@@ -16,24 +16,22 @@ import (
 // CheckNumbers returns stream.ErrSchemaMismatch if rows have a number in a field with strings that is, or may become,
 // the code of a string with another meaning.
 func CheckNumbers(d *dictionary.Dictionary, m schema.Member, rows []byte, width int) error {
-	for ; len(rows) >= width; rows = rows[width:] {
-		number := m.Kind.Int(rows[m.Offset:])
-		if number > 0 && !keepsMeaning(d, m.Name, uint64(number)) {
-			return fmt.Errorf("%w: %s holds strings now, so the number %d would be read as a string: "+
-				"open the stream again, and append strings to that field", stream.ErrSchemaMismatch, m.Name, number)
-		}
+	if number, found := MisreadNumber(d, m, rows, width); found {
+		return fmt.Errorf("%w: %s holds strings now, so the number %d would be read as a string: "+
+			"open the stream again, and append strings to that field", stream.ErrSchemaMismatch, m.Name, number)
 	}
 	return nil
 }
 
-// ChangesNumbers reports whether a field has a string whose code meant something else as a number.
-func ChangesNumbers(d *dictionary.Dictionary, field string) bool {
-	for code := uint64(d.Len(field)); code > 0; code-- {
-		if !keepsMeaning(d, field, code) {
-			return true
+// MisreadNumber returns the first number that CheckNumbers refuses.
+func MisreadNumber(d *dictionary.Dictionary, m schema.Member, rows []byte, width int) (number int64, found bool) {
+	for ; len(rows) >= width; rows = rows[width:] {
+		number := m.Kind.Int(rows[m.Offset:])
+		if number > 0 && !keepsMeaning(d, m.Name, uint64(number)) {
+			return number, true
 		}
 	}
-	return false
+	return 0, false
 }
 
 // keepsMeaning holds for a code that is reserved because earlier records have that number, and for a built-in name's.

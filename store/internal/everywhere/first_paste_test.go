@@ -122,17 +122,17 @@ func TestPastedTagsStoreUnsetValues(t *testing.T) {
 	}
 }
 
-func TestTextWithTheRoleTimeIsNeverRefused(t *testing.T) {
+func TestTextWithTheRoleTimeMayBeUnset(t *testing.T) {
 	type fill struct{ Time, Sym string }
 	db, notes := notingStore(t)
 	fills, _ := paste[fill](t, db)
-	sent := []fill{{"2021-05-31 09:16:39", "A"}, {"31 May, 09:16", "B"}, {"", "C"}}
+	sent := []fill{{"20210531-09:16:39", "A"}, {"", "C"}}
 	if got := roundTrip(t, fills, sent...); !slices.Equal(got, sent) {
 		t.Errorf("got %v, want %v", got, sent)
 	}
 	old := report.Args{"select": "count() as n", "where": "ts < '2021-05-31T09:16:40Z'"}
 	n := must(store.Query[struct{ N int }](t.Context(), fills.Stream(), "query", old))[0].N
-	if n != 1 || len(*notes) != 2 || !strings.Contains((*notes)[0], "UTC") || !strings.Contains((*notes)[1], "append") {
+	if n != 1 || len(*notes) != 1 || !strings.Contains((*notes)[0], "append") {
 		t.Errorf("%d records have the old time, with the warnings %q", n, *notes)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,8 +31,11 @@ func TestNumbersDoNotBecomeStrings(t *testing.T) {
 				s.Errorf("account %d: got %v, want %v", account, err, want)
 			}
 		}
-		// A program may mean a code if it has stored no numbers, or has asked for the code.
-		must(s.orders(s.connect(), "orders", store.Config{}).Append(s.ctx, ofAccount(house)))
+		// A program means a code only if it has asked for the code.
+		_, err := s.orders(s.connect(), "orders", store.Config{}).Append(s.ctx, ofAccount(house))
+		if !errors.Is(err, stream.ErrSchemaMismatch) {
+			s.Errorf("a new program: %v", err)
+		}
 		must(must(s.db.Open(s.ctx, "orders", store.OpenOptions{})).Intern(s.ctx, "account", "HOUSE"))
 		must(gateway.Append(s.ctx, ofAccount(house)))
 	}, "server", "cluster")
@@ -83,30 +87,43 @@ func (s *producerSite) appendHouse(name string) {
 	must(orders.Append(s.ctx, []namedOrder{{TS: time.Now().UnixNano(), Account: "HOUSE"}}))
 }
 
-func TestIntegersThatBecomeCodesAreNoted(t *testing.T) {
+func TestIntegersThatWouldBecomeCodesAreRefused(t *testing.T) {
 	order := func(account uint32) []rawOrder { return []rawOrder{{TS: time.Now().UnixNano(), Account: account}} }
-	// A note where none is due shows in the counts of the later cases.
 	cases := []string{"interned", "empty", "looked-up", "reconnected", "decoding", "restarted", "producer",
-		"numbered", "set"}
+		"running-producer", "numbered", "set"}
 	kinds := []string{"directory", "server", "cluster", "three nodes"}
 	producerSites(t, func(s *producerSite) {
-		var want int64
 		for _, name := range cases[:longtest.Short(2, len(cases))] {
 			var c store.Config
 			if name == "set" {
 				c = store.Config{Partitions: 2, Key: "batch"}
 			}
 			gateway := s.orders(s.db, name, c)
-			if name == "reconnected" || name == "decoding" {
-				must(gateway.Append(s.ctx, order(1)))
+			send := func(account uint32) error {
+				_, err := gateway.Append(s.ctx, order(account))
+				return err
+			}
+			if strings.HasSuffix(name, "producer") {
+				p := must(gateway.OpenProducer(s.ctx, "gateway", store.ProducerOptions{}))
+				defer func() { _ = p.Close() }() // a server's refusal has stopped it
+				send = func(account uint32) error {
+					_, err := p.Append(s.ctx, order(account))
+					return err
+				}
+			}
+			if slices.Contains([]string{"interned", "reconnected", "decoding", "running-producer"}, name) {
+				check(s.T, send(0))
+				check(s.T, send(0)) // by now, a directory takes the fast path
 			}
 			s.appendHouse(name)
-			send := func(uint64) { must(gateway.Append(s.ctx, order(2))) }
+			want, stored := stream.ErrSchemaMismatch, len(s.storedOrders(name))
 			switch name {
 			case "interned":
 				must(gateway.Stream().Intern(s.ctx, "account", "DESK"))
+				want, stored = nil, stored+1
 			case "looked-up":
 				must(gateway.Stream().Dictionary(s.ctx))
+				want, stored = nil, stored+1
 			case "reconnected":
 				s.disturb(1)
 				s.breakConnections()
@@ -114,27 +131,15 @@ func TestIntegersThatBecomeCodesAreNoted(t *testing.T) {
 				must(gateway.Stream().DictionaryOnDemand(s.ctx))
 			case "restarted":
 				gateway = s.orders(s.db, name, c)
-			case "producer":
-				p := must(gateway.OpenProducer(s.ctx, "gateway", store.ProducerOptions{}))
-				send = func(uint64) {
-					must(p.Send(s.ctx, order(2)))
-					check(s.T, p.Flush(s.ctx))
-				}
 			case "numbered":
-				send = func(n uint64) {
-					must(gateway.AppendWith(s.ctx, order(2), stream.AppendOptions{Producer: stream.ProducerID{1}, Number: n}))
+				send = func(account uint32) error {
+					o := stream.AppendOptions{Producer: stream.ProducerID{1}, Number: 1}
+					_, err := gateway.AppendWith(s.ctx, order(account), o)
+					return err
 				}
 			}
-			send(1)
-			send(2)
-			if name != "interned" && name != "looked-up" {
-				want++
-			}
-			for s.notes.Load() < want && s.ctx.Err() == nil {
-				time.Sleep(time.Millisecond)
-			}
-			if got := s.notes.Load(); got != want {
-				s.Fatalf("%s: %d notes so far, want %d", name, got, want)
+			if err := send(1); !errors.Is(err, want) || len(s.storedOrders(name)) != stored {
+				s.Errorf("%s: got %v, want %v and %d records", name, err, want, stored)
 			}
 		}
 	}, kinds[:longtest.Short(2, 4)]...)

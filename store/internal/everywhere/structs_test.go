@@ -248,6 +248,7 @@ func TestDecodeNeedsLoadedStrings(t *testing.T) {
 			}
 			must(reader.Decode(records))
 		}
+		must(reader.Stream().Dictionary(ctx)) // so that the store may append codes
 		must(must(store.Ensure[coded](ctx, db, "s", store.Config{})).Append(ctx, []coded{{2, 9}}))
 		for _, err := range reader.Scan(ctx, store.ScanRequest{From: new(stream.Seq(1))}) {
 			wantText(t, err, report.ErrDictionary, "record 1", "code 9")

@@ -287,7 +287,7 @@ func suggestTS(all []suggestion, unexported bool) {
 		x.tag, x.remark = "ts,unit=s,round", "check the unit; rounds to microseconds"
 	case integerKind(f.typ) != 0 && f.converter == nil:
 		x.tag, x.remark = "ts,unit=ms", "check the unit"
-	default: // role=time stores the field and derives ts; unlike the tag ts, it accepts an unset or unparsable time
+	default: // role=time stores the field and derives ts; unlike the tag ts, it accepts an unset time and more forms
 		x.tag, x.remark = x.tag+",role=time", "gives ts, which should be the time of the event"
 	}
 }

@@ -173,7 +173,7 @@ func (c *Codec) encodeValue(column *column, stored []byte, value unsafe.Pointer,
 	case err != nil:
 		return err
 	case column.copiesTime:
-		return c.putTime(column, stored, column.timeOfCopy(text))
+		return c.putTimeCopy(column, stored, text)
 	case text == "" && column.optional:
 		return errEmpty
 	case text == "" && column.hidesNull && !texts.methods:

@@ -51,6 +51,27 @@ func Lacking(h *schema.History, m *schema.Meanings) string {
 	return roles.Spell(h.WithMeanings(differing))
 }
 
+// Unstated returns the ledgerctl alter flags for those of m's roles, words and nulls that queries need, and of which the
+// schema history h says nothing, or "". It leaves out what h states otherwise, because an operator may have changed that.
+func Unstated(h *schema.History, m *schema.Meanings) string {
+	m, _ = roles.State(h.WithMeanings(nil), m) // cannot fail: m was validated earlier
+	m, has := m.Clone(), h.Meanings().Clone()
+	m.Holds = ""
+	deleteKeys(m.Roles, has.Roles)
+	deleteKeys(m.Values, has.Values)
+	deleteKeys(m.Null, has.Null)
+	if !roles.ChangesReading(h, m) {
+		return ""
+	}
+	return roles.Spell(h.WithMeanings(m))
+}
+
+func deleteKeys[V any](m, keys map[string]V) {
+	for key := range keys {
+		delete(m, key)
+	}
+}
+
 // meanings returns the field roles, value words (such as buy for 1) and nulls that the struct implies. The first result
 // comes from the tags. The second holds the side codes that are inferred from how the side field's Go type prints its
 // values. Either may be empty. Struct.Check must have accepted the schema version.
@@ -99,17 +120,23 @@ func (s *Struct) meanings(h *schema.History, version *schema.Schema) (tagged, fo
 	return tagged, found, nil
 }
 
+// Differences describe where a stream does not state what a struct means. Each text names its remedy.
+type Differences struct {
+	Warnings []string
+	Unstated []string // queries would misread the struct's records, so they must not be appended
+}
+
 // CheckMeanings compares the struct's roles, value words and nulls with those of the stream at the given path or URL. A
-// contradiction gives stream.ErrSchemaMismatch. Any other difference that changes query results gives a warning.
-func (s *Struct) CheckMeanings(location string, h *schema.History, version *schema.Schema) (
-	warnings []string, _ error) {
+// contradiction gives stream.ErrSchemaMismatch. The result has the differences that still allow reading.
+func (s *Struct) CheckMeanings(location string, h *schema.History, version *schema.Schema) (Differences, error) {
+	var d Differences
 	tagged, found, err := s.meanings(h, version)
 	if err != nil {
-		return nil, err
+		return d, err
 	}
 	status := slices.IndexFunc(s.fields, func(f field) bool { return roles.Of(f.Name) == roles.Status && f.role == "" })
 	if status >= 0 && roles.Resolve(h, version, nil, nil).OmitsStatus() {
-		warnings = append(warnings, fmt.Sprintf("the stream began without a status, so queries ignore %s; "+
+		d.Warnings = append(d.Warnings, fmt.Sprintf("the stream began without a status, so queries ignore %s; "+
 			"run ledgerctl alter %s --role status=%s", s.fields[status].label, location, s.fields[status].Name))
 	}
 	var errs []error
@@ -127,17 +154,17 @@ func (s *Struct) CheckMeanings(location string, h *schema.History, version *sche
 			errs = append(errs, fmt.Errorf("%w: the tags of %v contradict what the stream states, %s; "+
 				"if the tags are right for all its records, run %s", stream.ErrSchemaMismatch, s.typ, roles.Spell(h), remedy))
 		case want == tagged:
-			warnings = append(warnings, fmt.Sprintf("the stream does not state what the tags of %v do, so queries may "+
+			d.Unstated = append(d.Unstated, fmt.Sprintf("the stream does not state what the tags of %v do, so queries may "+
 				"misread it; if the tags are right for all its records, run %s", s.typ, remedy))
 		case contradicts:
 			errs = append(errs, fmt.Errorf("%w: the side of %v has other codes than the stream states, %s; "+
 				"if the type is right for all its records, run %s", stream.ErrSchemaMismatch, s.typ, roles.Spell(h), remedy))
 		default:
-			warnings = append(warnings, fmt.Sprintf("the side of %v has other codes than the stream, so positions may "+
+			d.Unstated = append(d.Unstated, fmt.Sprintf("the side of %v has other codes than the stream, so positions may "+
 				"be reversed; if the type is right for all its records, run %s", s.typ, remedy))
 		}
 	}
-	return warnings, errors.Join(errs...)
+	return d, errors.Join(errs...)
 }
 
 // difference returns the wanted entries that the existing meanings (has) lack or contradict, and whether any is

@@ -144,7 +144,7 @@ func (s *Struct) checkUnit(name string, version *schema.Schema, columns []column
 
 func (c *Codec) putTime(column *column, stored []byte, t time.Time) error {
 	if column.copiesTime && !c.stamped && (t.IsZero() || t.Equal(time.Unix(0, 0))) {
-		column.warn(" is not set in a record, or is no time in a known form; ts is then the time of the append")
+		column.warn(" is not set in a record; ts is then the time of the append")
 		t = time.Now().Truncate(time.Millisecond) // truncated, so that it fits any stream's unit
 	}
 	v, fits := countOf(t, c.schema.Unit())
@@ -185,25 +185,60 @@ func (c *Codec) putTimeText(column *column, stored []byte, text string) error {
 	return c.putTime(column, stored, t)
 }
 
-// timeOfCopy parses the text of a role=time field to get ts. For an unknown format it returns the zero Time rather than
-// an error, because the text itself is stored too.
-func (c *column) timeOfCopy(text string) time.Time {
+// putTimeCopy stores the ts that the text of a role=time field gives.
+func (c *Codec) putTimeCopy(column *column, stored []byte, text string) error {
+	t, err := parseTimeCopy(text)
+	if err != nil {
+		isUnset := text == "" || text == "0" || text == column.texts.zeroText()
+		if !isUnset && !c.stamped {
+			return err
+		}
+	}
+	return c.putTime(column, stored, t)
+}
+
+// zonedLayouts are the forms of a text with role=time, without their zones. Parsing also accepts a fraction of a second.
+var zonedLayouts = []string{"2006-01-02T15:04:05", "2006-01-02 15:04:05", fixLayout}
+
+// fixLayout is the form of FIX's UTCTimestamp, which is in UTC by definition.
+const fixLayout = "20060102-15:04:05"
+
+// zoneLayouts are the ways to write an offset. Each also accepts Z.
+var zoneLayouts = []string{"Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " Z07"}
+
+// timeCopyLayouts has every accepted form, the most common first.
+var timeCopyLayouts = func() []string {
+	layouts := []string{time.RFC3339, fixLayout}
+	for _, zone := range zoneLayouts {
+		for _, layout := range zonedLayouts {
+			layouts = append(layouts, layout+zone)
+		}
+	}
+	return append(layouts, time.RFC1123Z)
+}()
+
+// parseTimeCopy parses the text of a role=time field. It refuses a text that does not determine one instant.
+func parseTimeCopy(text string) (time.Time, error) {
 	// Infer a Unix time's unit from its length. From 2001 to 2262, seconds have 10 digits, and each finer unit 3 more.
 	whole, _, _ := strings.Cut(text, ".")
 	if slices.Contains([]int{10, 13, 16, 19}, len(whole)) {
 		if nanoseconds, err := values.ParseExact(text, schema.I64, uint8(19-len(whole))); err == nil {
-			return time.Unix(0, nanoseconds)
+			return time.Unix(0, nanoseconds), nil
 		}
 	}
-	text = strings.Replace(text, " ", "T", 1)
-	t, err := time.Parse(time.RFC3339, text)
-	if err == nil {
-		return t
+	for _, layout := range timeCopyLayouts {
+		if t, err := time.Parse(layout, text); err == nil {
+			return t, nil
+		}
 	}
-	if t, err = time.Parse("2006-01-02T15:04:05", text); err == nil {
-		c.warn(" has a time without a zone, which gives ts as if it were in UTC")
+	problem := "is not a time such as 2026-10-12T14:30:00Z"
+	for _, layout := range zonedLayouts {
+		if _, err := time.Parse(layout, text); err == nil {
+			problem = "has no zone, so its time is unknown"
+		}
 	}
-	return t
+	return time.Time{}, fmt.Errorf("%w: %.60q %s; give the text an offset such as Z or -04:00, or remove role=time "+
+		"from its tag and set a field TS", schema.ErrRange, text, problem)
 }
 
 // putCount converts an integer time from the field's unit to the stream's finer unit, and stores the result.
