@@ -39,7 +39,6 @@ type itemFunc func(wirecall.Item) error
 
 // invoke sends a call and passes the items of the response to f.
 func (l *link) invoke(ctx context.Context, request wirecall.Request, f itemFunc) error {
-	request.IDFields = request.Op == wirecall.OpOpen.Name
 	text, err := json.Marshal(request)
 	switch {
 	case err != nil:

@@ -19,9 +19,6 @@ const busyTries = 10
 // Query implements the executor of package store.
 func (s source) Query(ctx context.Context, r report.Request, w report.Writer) error {
 	q := &remoteQuery{request: r, w: w, follows: r.Follows(), seen: map[string]bool{}}
-	for _, name := range []string{"partial", "asof_partial"} {
-		q.acceptsGaps = q.acceptsGaps || r.Args[name] == "true" || r.Args[name] == "1"
-	}
 	return s.d.whileOpen(ctx, func(ctx context.Context) error {
 		busy := 0
 		err := s.retryRead(ctx, q.follows, func(l *link) (bool, error) {
@@ -58,8 +55,6 @@ type remoteQuery struct {
 	delivered int64
 	columns   []report.Column
 	row       report.Row
-
-	acceptsGaps bool
 }
 
 func (q *remoteQuery) receive(item wirecall.Item) error {
@@ -104,9 +99,6 @@ func (q *remoteQuery) write(item wirecall.Item) error {
 		var e report.Event
 		if err := item.JSON(&e); err != nil || q.seen[string(item.Data)] {
 			return err
-		}
-		if e.Gap != nil && !e.Gap.Prefix && !q.acceptsGaps { // a server of release 11 would go on
-			return fmt.Errorf("%w: %w", query.ErrIncomplete, &e.Gap.DroppedError)
 		}
 		if q.follows && e.Resume == nil {
 			q.seen[string(item.Data)] = true

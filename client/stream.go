@@ -185,7 +185,7 @@ func (s *wireStream) handle(ctx context.Context, l *link) (uint32, error) {
 	var opened protocol.Opened
 	open := &protocol.Open{Producer: s.producer, Instance: s.instance,
 		Takeover: s.takeover && s.schema == nil, Fresh: s.fresh && s.appends.untouched(), Name: s.name,
-		Stream: s.id, IDFields: true, Shared: s.shared}
+		Stream: s.id, Shared: s.shared}
 	if s.stale != nil {
 		open.Bounded, open.Stale = true, *s.stale
 	}

@@ -51,7 +51,7 @@ const (
 // A request is a JSON object and a line end, and asks for one thing.
 type request struct {
 	Version int              `json:"v"`
-	Do      string           `json:"do"` // hello, sync, seal, retain, compact, alter, alter-schema or stats
+	Do      string           `json:"do"` // hello, sync, seal, retain, compact, alter or stats
 	Policy  retention.Policy `json:"policy,omitzero"`
 	DryRun  bool             `json:"dry_run,omitempty"`
 	Change  stream.Change    `json:"change,omitzero"`
@@ -68,12 +68,6 @@ type answer struct {
 	Info     *stream.Info        `json:"info,omitempty"`
 	Stats    *stream.Stats       `json:"stats,omitempty"`
 
-	// The ledgerctl of release 11 requires these in the response to hello.
-	Schemas  bool `json:"schemas,omitempty"`
-	Evidence bool `json:"evidence,omitempty"`
-	IDFields bool `json:"id_fields,omitempty"`
-	Meanings bool `json:"meanings,omitempty"`
-
 	Compacted stream.CompactReport `json:"compacted,omitzero"`
 }
 
@@ -82,8 +76,7 @@ func carryOut(s *stream.Stream, r request) (a answer, err error) {
 	switch {
 	case r.Version != version:
 		return a, errors.New("ledger: the writer runs another release: use its ledgerctl")
-	case r.Do == "hello":
-		a.Schemas, a.Evidence, a.IDFields, a.Meanings = true, true, true, true
+	case r.Do == "hello": // only asks whether a writer listens
 	case r.Do == "sync":
 		err = s.Sync()
 	case r.Do == "seal":
@@ -92,7 +85,7 @@ func carryOut(s *stream.Stream, r request) (a answer, err error) {
 		a.Dropped, err = s.Retain(r.Policy, r.DryRun)
 	case r.Do == "compact":
 		a.Compacted, err = s.Compact(context.Background())
-	case r.Do == "alter", r.Do == "alter-schema": // the ledgerctl of release 11 sends the second
+	case r.Do == "alter":
 		var info stream.Info
 		info, err = s.Alter(r.Change)
 		a.Info = &info

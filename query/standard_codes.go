@@ -1,25 +1,10 @@
 package query
 
 import (
-	"fmt"
-
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/format/syntax"
 	"example.com/ledger/shapes"
 )
-
-// CheckStandardCodes returns ErrInvalid if d gives a field of sides or kinds other codes than package
-// shapes. meaning is "side" or "kind". d may be nil. Queries do not need the check: they translate such codes.
-func CheckStandardCodes(d Dictionary, field, meaning string) error {
-	if d == nil {
-		return nil
-	}
-	if text, contradicts := roles.Contradiction(d, field, meaning); contradicts {
-		return fmt.Errorf("%w: the field %s holds strings, such as %.40q, and not the standard codes of a %s",
-			ErrInvalid, field, text, meaning)
-	}
-	return nil
-}
 
 // withBuiltInKinds extends a comparison of kind with strings to their built-in codes. Earlier releases could learn
 // "execute" in a stream whose records held 12 for it, and both mean a fill.

@@ -85,9 +85,6 @@ func (s *Server) identity() map[string]any {
 	if id == "" && s.registry.ReadOnly() {
 		id, _ = cluster.ID(s.registry.root) // most directories are not a node's
 	}
-	if id == "" && s.o.LacksNode {
-		return map[string]any{"lacks_node": true}
-	}
 	if id == "" {
 		return map[string]any{}
 	}

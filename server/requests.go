@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"example.com/ledger/internal/remote/protocol"
-	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
 
@@ -107,26 +106,10 @@ func (c *conn) control(h protocol.Header, body []byte) error {
 			r.cancel(errCanceled)
 		}
 	default:
-		if h.Type.IsRetiredRequest() {
-			return c.refuseRetired(h)
-		}
 		if h.Type < protocol.OptionalTypes {
 			return fmt.Errorf("%w: a client doesn't send %v", wire.ErrProtocol, h.Type)
 		}
 	}
-	return nil
-}
-
-var errRetired = fmt.Errorf("%w: the server no longer has this request: use package store, or upgrade the client",
-	stream.ErrVersion)
-
-// refuseRetired responds to a retired request, and keeps the connection.
-func (c *conn) refuseRetired(h protocol.Header) error {
-	if err := c.begin(h); err != nil {
-		return err
-	}
-	c.answer(h.Request, protocol.NewError(errRetired))
-	c.out.Kick()
 	return nil
 }
 

@@ -29,9 +29,6 @@ type Options struct {
 	TLS    *tls.Config
 	Limits Limits
 	Logger *slog.Logger // nil discards
-	// LacksNode says that the server runs standalone although it has the settings of a cluster's node, as after the
-	// loss of its disk. Only the clients of release 11 need it: later ones assume it of every standalone server.
-	LacksNode bool
 }
 
 // Limits bound what connections take. 0 means the default.

@@ -2,14 +2,16 @@ package server
 
 import (
 	"encoding/json"
+	"fmt"
 
 	"example.com/ledger/internal/remote/protocol"
+	"example.com/ledger/stream"
 )
 
 // stats answers a Stats.
 func (c *conn) stats(m *protocol.Stats) (protocol.Message, error) {
 	if m.Handle != 0 {
-		return nil, errRetired
+		return nil, fmt.Errorf("%w: Stats takes no handle: send the Call describe", stream.ErrVersion)
 	}
 	var what any
 	if string(m.JSON) == protocol.IdentityOnly {

@@ -473,15 +473,10 @@ func TestSlowReader(t *testing.T) {
 	}
 }
 
-// A download of release 11's Go client sends a Read. It would reconnect for ever after a disconnect.
-func TestRetiredRequestsGetAnError(t *testing.T) {
+func TestStatsOfAHandleIsRefused(t *testing.T) {
 	c := startSite(t, newRoot(t, "a"), false).raw("ops")
 	handle := c.open(&protocol.Open{Name: "a"}).Handle
-	const wait, read, tail = 7, 8, 9
-	for _, m := range []protocol.Message{protocol.Bare(wait), protocol.Bare(read), protocol.Bare(tail),
-		&protocol.Stats{Handle: handle}} {
-		wantError(t, m.Type().String(), c.want(c.ask(m), &protocol.End{}), stream.ErrVersion)
-	}
+	wantError(t, "Stats", c.want(c.ask(&protocol.Stats{Handle: handle}), &protocol.End{}), stream.ErrVersion)
 	check(t, c.want(c.ask(&protocol.Stats{}), &protocol.Stats{}))
 }
 

@@ -12,7 +12,7 @@ import (
 	"example.com/ledger/bench/internal/venue"
 )
 
-var baseline = flag.String("baseline", "", "the `path` of release 11's ledgerctl, for BenchmarkStart")
+var baseline = flag.String("baseline", "", "the `path` of the last release's ledgerctl, for BenchmarkStart")
 
 // cpuOf runs a program with its output discarded, and returns its CPU time in milliseconds.
 func cpuOf(b *testing.B, input, program string, args ...string) float64 {
@@ -52,7 +52,7 @@ func compareCPU(b *testing.B, target float64, ours, yardstick func() float64) {
 	b.ReportMetric(target, "target")
 }
 
-// BenchmarkStart compares ledgerctl --version with that of release 11.
+// BenchmarkStart compares ledgerctl --version with that of the last release.
 func BenchmarkStart(b *testing.B) {
 	if *baseline == "" {
 		b.Skip("-baseline is missing")

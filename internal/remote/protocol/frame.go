@@ -91,10 +91,6 @@ var typeNames = [...]string{
 	TypeNumbers: "Numbers",
 }
 
-// IsRetiredRequest reports whether t is that of a request which servers no longer carry out. They respond with an
-// Error, because a download of release 11's Go client sends one, and would reconnect for ever after a disconnect.
-func (t Type) IsRetiredRequest() bool { return t >= 7 && t <= 9 }
-
 // String returns the type's name in docs/spec/wire.md.
 func (t Type) String() string {
 	if int(t) < len(typeNames) && typeNames[t] != "" {

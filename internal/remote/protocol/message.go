@@ -162,7 +162,7 @@ func bitIf(on bool, bit uint32) uint32 {
 //	                      8: it has a stream ID
 //	                      16: it has a tag
 //	                      32: Opened may have the history
-//	                      64: always set, because a server of release 11 refuses ID fields without it
+//	                      64: ignored
 //	                      128: the handle does not hold the producer, so others may use it too
 //	    36   16 stream    with flag 8: the ID that the stream must have
 //	          4 tag       with flag 16: of the handle's schema version; without it, version 1

@@ -24,7 +24,7 @@ type Request struct {
 	MaxStaleness *time.Duration `json:"max_staleness_ns,omitzero"`
 	// SchemaTag selects the version of the schema by its tag with ID. Without it the version is 1.
 	SchemaTag *uint32 `json:"schema_tag,omitzero"`
-	// IDFields is for OpOpen what it is for protocol.Open.
+	// IDFields is ignored. Release 12's clients send it, and a server refuses a member that it does not know.
 	IDFields bool `json:"id_fields,omitzero"`
 
 	Write      bool               `json:"write,omitzero"`

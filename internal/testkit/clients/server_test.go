@@ -11,15 +11,11 @@ import (
 	"log/slog"
 	"net"
 	"os"
-	"path/filepath"
 	"strings"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/backup"
-	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/base/raftfiles"
 	"example.com/ledger/internal/testkit/poll"
-	"example.com/ledger/internal/testkit/restoring"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
 )
@@ -33,8 +29,6 @@ type serverSettings struct {
 	Peer   string // the node's own address in a cluster
 	Member string // the node to join
 	Opened bool   // the node has run before
-
-	LacksNode bool // set by release 11's suite
 }
 
 // runServer serves until the end of its input. It responds to each line with the number of voters if it is a
@@ -42,11 +36,10 @@ type serverSettings struct {
 func runServer(argument string) {
 	var s serverSettings
 	mustSucceed(json.Unmarshal([]byte(argument), &s))
-	restoreCopy(filepath.Join(s.Dir, "orders"))
 	node := s.openNode()
 	patient := stream.OpenOptions{WriteStallTimeout: poll.Patience}
 	registry := must(server.OpenRegistry(s.Dir, server.RegistryOptions{Node: node, Stream: patient}))
-	o := server.Options{Access: must(server.OpenAccess(s.Access)), LacksNode: s.LacksNode}
+	o := server.Options{Access: must(server.OpenAccess(s.Access))}
 	if s.Key != "" {
 		o.TLS = &tls.Config{Certificates: []tls.Certificate{must(tls.LoadX509KeyPair(s.Key, s.Key))}}
 	}
@@ -59,18 +52,6 @@ func runServer(argument string) {
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
 		fmt.Println(votersLed(node))
 	}
-}
-
-// restoreCopy restores a backup in its place. Release 11's suite only copies one there, and no writer opens that.
-func restoreCopy(dir string) {
-	drops, _ := backup.ReadDrops(disk.OS(), dir) // most servers start without the stream
-	if drops.Source == nil || backup.Opened(disk.OS(), dir) {
-		return
-	}
-	backup := filepath.Join(filepath.Dir(dir), ".copy")
-	mustSucceed(os.Rename(dir, backup))
-	must(restoring.Copy(context.Background(), backup, dir))
-	mustSucceed(os.RemoveAll(backup))
 }
 
 func (s serverSettings) openNode() *cluster.Node {

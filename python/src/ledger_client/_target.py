@@ -14,7 +14,7 @@ from ._meanings import Meanings
 from ._schema import Schema, schema_from_json
 from ._session import Nodes
 from ._versions import Default, Version, tag, versions_from_json
-from ._wire import KNOWS_ID_FIELDS, ROWS_MAX, WITH_ID, WITH_TAG, Code, Type
+from ._wire import ROWS_MAX, WITH_ID, WITH_TAG, Code, Type
 
 # The fields that an ordinary fill does not need.
 _OPTIONAL_IN_EXECUTIONS = ("ref", "client", "prior", "account", "session", "flags")
@@ -124,7 +124,7 @@ def open_handle(
     flags: int = 0,
 ) -> Opened:
     """Sends Open, for the stream and version of a target if given. producer is the producer ID and the instance ID."""
-    expected, flags = b"", flags | KNOWS_ID_FIELDS
+    expected = b""
     if of:
         expected, flags = of.id, flags | WITH_ID
     if of and of.version:
@@ -154,7 +154,6 @@ def shared_handle(c: Connection, target: Target, deadline: float) -> int:
 def describe(c: Connection, name: str, of: Target | None, max_staleness: float | None, deadline: float) -> Target:
     """Opens a stream in version 1, or an earlier target again."""
     call = {"op": "open", "name": name, "id": list(of.id if of else bytes(16)), **_call.staleness(max_staleness)}
-    call["id_fields"] = True
     if of and of.version:  # the meanings have the names of one version
         call["schema_tag"] = tag(of.schema, of.id)
     opened = _call.value(c, call, deadline)

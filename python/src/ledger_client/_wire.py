@@ -10,7 +10,7 @@ ANY = 2**64 - 1
 DEAD_SECONDS = 15.0
 
 # Flags of Open.
-TAKEOVER, NEW_PRODUCER, WITH_ID, WITH_TAG, KNOWS_ID_FIELDS = 1, 2, 8, 16, 64
+TAKEOVER, NEW_PRODUCER, WITH_ID, WITH_TAG = 1, 2, 8, 16
 STALENESS_MAX_MS = 2**24 - 1
 
 # Begin of what TestConstants generates.

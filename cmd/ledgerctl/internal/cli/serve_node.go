@@ -150,13 +150,3 @@ func (s *service) closeStreams() error {
 	}
 	return err
 }
-
-// lacksNode reports whether the server starts as a node does after the loss of its disk. One that has streams is
-// a standalone server with stray flags, which its clients must still be able to use.
-func (s *service) lacksNode() bool {
-	if s.node != nil || !s.f.node.anySet() {
-		return false
-	}
-	names, _ := s.registry.Names() // a root that cannot be listed shows no stream
-	return len(names) == 0
-}

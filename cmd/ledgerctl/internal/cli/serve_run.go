@@ -126,8 +126,7 @@ func (s *service) open() (doors []door, err error) {
 			}
 		}
 	}()
-	w := server.New(s.registry, server.Options{Access: s.access, TLS: s.tlsFor(protocol.ALPN), Logger: s.log,
-		LacksNode: s.lacksNode()})
+	w := server.New(s.registry, server.Options{Access: s.access, TLS: s.tlsFor(protocol.ALPN), Logger: s.log})
 	s.wire = w
 	if !off(s.f.wire) {
 		l, err := listen(s.f.wire)

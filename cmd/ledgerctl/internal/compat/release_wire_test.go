@@ -116,14 +116,12 @@ func startCluster(t *testing.T, paths []string, flags string) (nodes []server, u
 		if first == "" {
 			first = address
 			host.run("cluster create data --node " + address)
-			secret, _ = os.ReadFile(secretFile) // release 11 creates none
+			var err error
+			secret, err = os.ReadFile(secretFile)
+			check(t, err)
 		} else {
-			if secret != nil { // each program has a home of its own, so a join finds no copy there
-				err := errors.Join(os.MkdirAll(filepath.Dir(secretFile), 0o700), os.WriteFile(secretFile, secret, 0o600))
-				if err != nil {
-					t.Fatal(err)
-				}
-			}
+			// Each program has a home of its own, so a join finds no copy there.
+			check(t, errors.Join(os.MkdirAll(filepath.Dir(secretFile), 0o700), os.WriteFile(secretFile, secret, 0o600)))
 			host.run("cluster join data --node " + address + " --member " + first)
 		}
 		s := host.serve("data --election-timeout 2s --wire " + ports.Reserve(t) + flags)

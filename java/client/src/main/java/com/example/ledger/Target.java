@@ -56,16 +56,14 @@ final class Target {
 
     /** Opens a name in the newest version. */
     static Target open(Connection c, String name) {
-        Json opened = c.value(Json.object("op", "open", "name", name, "id_fields", true, "max_staleness_ns", 0));
+        Json opened = c.value(Json.object("op", "open", "name", name, "max_staleness_ns", 0));
         List<Version> versions = versionsOf(opened);
         return new Target(name, opened, versions, versions.getLast(), -1);
     }
 
     /** Opens the same stream again, to see the partitions that a set has gained. */
     Target reopen(Connection c) {
-        Map<String, Object> request = read("open", 0);
-        request.put("id_fields", true);
-        Json again = c.value(request);
+        Json again = c.value(read("open", 0));
         return new Target(name, again, versionsOf(again), version, -1);
     }
 
@@ -190,7 +188,7 @@ final class Target {
     }
 
     Handle openHandle(Connection c, byte[] producer, byte[] instance, int flags) {
-        int allFlags = flags | Wire.WITH_ID | Wire.WITH_TAG | Wire.KNOWS_ID_FIELDS;
+        int allFlags = flags | Wire.WITH_ID | Wire.WITH_TAG;
         Bytes body = new Bytes().add(producer).add(instance).addInt(allFlags).add(id).addInt(schema.tag(id)).add(name);
         Bytes response = c.ask(Wire.OPEN, body, Wire.OPENED);
         if (!Arrays.equals(response.copy(8, 16), id) || response.getInt(68) != schema.width) {

@@ -115,7 +115,6 @@ final class Wire {
     static final int NEW_PRODUCER = 2;
     static final int WITH_ID = 8;
     static final int WITH_TAG = 16;
-    static final int KNOWS_ID_FIELDS = 64;
 
     private Wire() {}
 }
