@@ -93,6 +93,8 @@ func (t Typed[T]) OpenProducer(ctx context.Context, name string, o ProducerOptio
 	if err != nil {
 		return nil, err
 	}
+	t.integers.noteWriter()
+	t.integers.currentRisks(ctx)
 	return &Producer[T]{sender, t.producerRows, t.DecodeContext}, nil
 }
 

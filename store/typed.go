@@ -111,7 +111,7 @@ func (t *Typed[T]) appendRows(ctx context.Context, rows codeguard.Rows, o *strea
 	}
 	done, err := t.s.appendRows(ctx, rows, o, result)
 	if len(done) > 0 {
-		t.integers.noteAppended()
+		t.integers.noteWriter()
 	}
 	return done, err
 }

@@ -73,7 +73,7 @@ type integerFields struct {
 
 	begun   sync.Once
 	risks   atomic.Pointer[integerRisks]
-	settled atomic.Bool // an append has succeeded
+	settled atomic.Bool // noteWriter was called
 	stated  atomic.Pointer[statedNumbers]
 }
 
@@ -104,16 +104,24 @@ func (f *integerFields) check(ctx context.Context, rows []byte) error {
 	if f.isSafe() {
 		return nil
 	}
-	risks := f.risks.Load()
-	if risks == nil || risks.uses != f.s.store.uses.count.Load() {
-		f.begun.Do(f.begin)
-		risks = f.findRisks(ctx)
+	refusal := f.currentRisks(ctx).check(f.s, rows)
+	if refusal == nil {
+		return nil
 	}
-	for _, m := range risks.fields {
-		if number, found := codeguard.MisreadNumber(risks.dictionary, m, rows, f.s.Schema().Width()); found {
+	// The dictionary may be outdated, or its lookups may have used a context that has ended.
+	d, err := f.s.DictionaryOnDemand(ctx)
+	if err != nil {
+		return refusal
+	}
+	return f.risksIn(d, f.s.store.uses.count.Load()).check(f.s, rows)
+}
+
+func (r *integerRisks) check(s *Stream, rows []byte) error {
+	for _, m := range r.fields {
+		if number, found := codeguard.MisreadNumber(r.dictionary, m, rows, s.Schema().Width()); found {
 			return fmt.Errorf("%s: %w: %s holds strings, so the integer %d would be read as the code of a string: "+
 				"append a string with the tag dict, or take the codes from Intern or Dictionary of the same Store",
-				f.s.Name(), stream.ErrSchemaMismatch, m.Name, number)
+				s.Name(), stream.ErrSchemaMismatch, m.Name, number)
 		}
 	}
 	return nil
@@ -135,26 +143,44 @@ func (f *integerFields) begin() {
 	}
 }
 
-func (f *integerFields) findRisks(ctx context.Context) *integerRisks {
-	risks := &integerRisks{uses: f.s.store.uses.count.Load()}
-	d, err := f.s.DictionaryOnDemand(ctx)
-	if err == nil { // otherwise the client may lack the role read, and only the server checks
-		risks.dictionary = d
-		for _, m := range f.integers {
-			if d.Len(m.Name) > 0 && !f.s.hasUse(m.Name, askedForCodes) {
-				risks.fields = append(risks.fields, m)
-			}
-		}
+// currentRisks loads the dictionary only at first, and after the Store has added strings to one of the integer fields.
+// So a producer's Send does not wait for a server.
+func (f *integerFields) currentRisks(ctx context.Context) *integerRisks {
+	f.begun.Do(f.begin)
+	last, uses := f.risks.Load(), f.s.store.uses.count.Load()
+	if last != nil && last.uses == uses {
+		return last
 	}
+	gainedStrings := func(m schema.Member) bool {
+		return f.s.hasUse(m.Name, addedStrings) && !slices.Contains(last.fields, m)
+	}
+	var d *dictionary.Dictionary
+	if last != nil && !slices.ContainsFunc(f.integers, gainedStrings) {
+		d = last.dictionary
+	} else {
+		d, _ = f.s.DictionaryOnDemand(ctx) // a client may lack the role read, and then only the server checks
+	}
+	risks := f.risksIn(d, uses)
 	if ctx.Err() == nil {
 		f.risks.Store(risks)
 	}
 	return risks
 }
 
-// noteAppended makes the next check load the dictionary again after the first append to a directory. Until that append
-// took the writer's lock, another process could add strings.
-func (f *integerFields) noteAppended() {
+// risksIn takes nil for a dictionary that cannot be read.
+func (f *integerFields) risksIn(d *dictionary.Dictionary, uses uint64) *integerRisks {
+	risks := &integerRisks{uses: uses, dictionary: d}
+	for _, m := range f.integers {
+		if d != nil && d.Len(m.Name) > 0 && !f.s.hasUse(m.Name, askedForCodes) {
+			risks.fields = append(risks.fields, m)
+		}
+	}
+	return risks
+}
+
+// noteWriter makes the next check load the dictionary again once the Store has first taken a directory's lock. Until
+// then, another process could add strings.
+func (f *integerFields) noteWriter() {
 	if f.settled.Load() || f.settled.Swap(true) {
 		return
 	}
