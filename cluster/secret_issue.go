@@ -2,8 +2,8 @@ package cluster
 
 // A cluster that an earlier release has created may have neither TLS nor a secret. Its leader then issues one:
 //
-//  1. The leader offers a secret to every member, which saves it as secret.offered. An earlier release refuses the
-//     offer, so the leader tries again until all members are upgraded and running.
+//  1. The leader offers a secret to every member, which saves it as secret.offered. The leader tries again until
+//     all members are upgraded and running.
 //  2. The leader renames its own file to secret, and ends all connections. From then on it demands the secret.
 //  3. A member does the same when another node proves that it demands the offered secret.
 //
@@ -95,6 +95,9 @@ func (s *nodeSecret) issue(ctx context.Context) error {
 	for _, m := range members {
 		if m.ID == n.id.Node {
 			continue
+		}
+		if m.Knows() <= state.LevelParties {
+			return fmt.Errorf("node %d runs an earlier release", m.ID)
 		}
 		if err := n.call(ctx, m.ID, question{Op: opSecret, Secret: &offer}, io.Discard); err != nil {
 			return fmt.Errorf("node %d: %w", m.ID, err)

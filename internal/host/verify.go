@@ -42,7 +42,7 @@ func VerifyDir(ctx context.Context, dir string, progress func(done, total int64)
 		r.OK = false
 		r.Problems = append(r.Problems, verify.Problem{File: metafile.DictionaryFile, Kind: verify.KindMetadata,
 			Offset: -1, Detail: lack + ", so it is an older copy; ledgerctl repair --from a newer backup restores " +
-				"the strings, and repair --apply without a backup gives them up"})
+				"the strings, and ledgerctl repair --apply without a backup gives them up"})
 	}
 	return r, nil
 }

@@ -154,7 +154,9 @@ class DatasetTest(ServerTest):
         oldest = next(s.read())["seq"]
         self.assertRaises(lc.GapError, pinned.count_rows)
         self.assertEqual(pinned.count_rows(filter=field("seq") >= oldest), 3000 - oldest)
-        self.assertEqual(live.count_rows(filter=field("seq") >= 5), 3000 - oldest)
+        self.assertEqual(live.count_rows(), 3000 - oldest)
+        self.assertRaises(lc.GapError, live.count_rows, filter=field("seq") >= 5)
+        self.assertRaises(lc.GapError, live.count_rows, filter=field("seq") < 2000)
 
     def test_a_lost_segment(self) -> None:
         s, server = self.filled(6000), self.servers[0]

@@ -75,7 +75,7 @@ func TestFrozenLevel10Continues(t *testing.T) {
 	s.stop()
 	p.run("tier restore file://$PWD/bucket restored")
 	for _, name := range frozenClusterStreams {
-		p.expectRecords("--to 1000 restored/"+name, 250, extended)
+		p.expectRecords("--from 250 --to 1000 restored/"+name, 250, extended)
 		p.expectReport("restored/"+name, name, 0, `"verified": "751"`)
 	}
 }

@@ -51,7 +51,7 @@ func (p program) expectOrderIDs(dir string, from, to int) {
 	p.t.Helper()
 	want := lines("seq,sym,client_order_id", from, to,
 		func(i int) string { return fmt.Sprintf("%d,SYM%d,ORDER-%d", i, fillAt(i).Sym, i) })
-	p.expect(fmt.Sprintf("dump %s --to %d --columns seq,sym,client_order_id", dir, to), want)
+	p.expect(fmt.Sprintf("dump %s --from %d --to %d --columns seq,sym,client_order_id", dir, from, to), want)
 }
 
 func TestFrozenCompressedBucket(t *testing.T) {

@@ -36,7 +36,7 @@ func TestFrozenTimesOfDroppedRecords(t *testing.T) {
 	if notes, err := p.sendOrder(25*time.Hour, 251); !errors.Is(err, store.ErrKeysGone) && notes == "" {
 		t.Errorf("a window that has dropped records: %v, and no note", err)
 	}
-	p.expect("dump data/orders --to 251 --columns seq,id,account", lines("seq,id,account", 100, 251,
+	p.expect("dump data/orders --from 100 --to 251 --columns seq,id,account", lines("seq,id,account", 100, 251,
 		func(i int) string { return fmt.Sprintf("%d,ORDER-%[1]d,A%d", i, i%3) }))
 	p.run("verify data/orders")
 
