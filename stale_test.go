@@ -23,7 +23,7 @@ func TestStaleEntry(t *testing.T) {
 	}
 	sch := shapes.FillSchema()
 	s, err := partition.Create(t.TempDir(), partition.Options{Partitions: 1, Key: "sym",
-		Options: stream.Options{Schema: sch, Capacity: 8}})
+		Schema: sch, Capacity: 8})
 	ok(err)
 	_, err = s.Append(make([]byte, 3*sch.Width()))
 	ok(err)

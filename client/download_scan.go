@@ -21,8 +21,8 @@ func (s source) fetch(ctx context.Context, r store.ScanRequest, emit stepFunc) e
 
 // scanHere runs a scan that the server cannot, by filtering records as they arrive.
 func (s source) scanHere(ctx context.Context, r store.ScanRequest, emit stepFunc) error {
-	f := &localFilter{source: s, Condition: report.Condition{
-		Where: r.Where, Since: r.Since, Until: r.Until, AllowUnknown: r.Follow}}
+	f := &localFilter{source: s,
+		Where: r.Where, Since: r.Since, Until: r.Until, AllowUnknown: r.Follow}
 	if r.AllowUnknown && !r.Follow {
 		f.onUnknown = r.OnEvent
 	}

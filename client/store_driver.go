@@ -58,7 +58,7 @@ func (d *driver) addParts(o wirecall.Opened) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for i := len(d.parts); i < len(o.BatchMax); i++ {
-		p := &part{source: source{d: d, name: d.name, id: [16]byte(o.IDs[16*i:])}, busy: semaphore.NewWeighted(1)}
+		p := &part{d: d, name: d.name, id: [16]byte(o.IDs[16*i:]), busy: semaphore.NewWeighted(1)}
 		if o.Layout.Partitions > 0 {
 			p.name = partition.Name(d.name, i)
 		}

@@ -15,13 +15,13 @@ func (b *bench) group(n *Node, number uint64, batches int) (Result, int) {
 		counts[i] = 1
 	}
 	batch := Batch{Records: records(int(number)-1, batches),
-		AppendOptions: AppendOptions{Producer: sessionProducer, Number: number}}
+		Producer: sessionProducer, Number: number}
 	return n.AppendGroup(b.ctx, "orders", batch, counts, 0)
 }
 
 func (b *bench) single(n *Node, number uint64) Result {
 	batch := Batch{Records: records(int(number)-1, 1),
-		AppendOptions: AppendOptions{Producer: sessionProducer, Number: number}}
+		Producer: sessionProducer, Number: number}
 	return n.AppendAll(b.ctx, "orders", []Batch{batch}, 0)[0]
 }
 

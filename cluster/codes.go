@@ -164,7 +164,7 @@ func (e *engine) summarize(st *state.Stream, d state.Dropped) {
 	if d.Tier == 0 {
 		return
 	}
-	leaving := []retention.Dropped{{Segment: retention.Segment{First: d.From, End: d.To}}}
+	leaving := []retention.Dropped{{First: d.From, End: d.To}}
 	if err := codes.Summarize(e.ctx, e.store.Dir(st.Name), leaving, nil); err != nil {
 		e.n.o.Logger.Warn(codes.Unsummarized, "stream", st.Name, "err", err)
 	}

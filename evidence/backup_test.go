@@ -209,7 +209,7 @@ func TestBackupsDuringAlterations(t *testing.T) {
 // signedSet returns a closed set of two partitions. Partition 0 has one record, whose sym is the number 1.
 func signedSet(t *testing.T) (set string, c Checkpoint) {
 	set = filepath.Join(t.TempDir(), "fills")
-	s := must(partition.Create(set, partition.Options{Partitions: 2, Key: "px", Options: stream.Options{Schema: fills}}))
+	s := must(partition.Create(set, partition.Options{Partitions: 2, Key: "px", Schema: fills}))
 	check(s.Close())
 	for i := 1; i >= 0; i-- {
 		part := must(stream.Open(partition.Dir(set, i), stream.OpenOptions{}))

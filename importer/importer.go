@@ -150,8 +150,8 @@ func (o Options) settings(f importing.Flags) source.Settings {
 		Flags: f,
 	}
 	s.Values = values.Options{Zone: o.Zone, TimeFormat: o.TimeFormat, Date: o.Date, Fold: o.Fold,
-		Numbers: values.Numbers{Decimal: o.Decimal, Thousands: o.Thousands, Currency: o.Currency},
-		Round:   o.Round, SignedQty: o.SignedQty}
+		Decimal: o.Decimal, Thousands: o.Thousands, Currency: o.Currency,
+		Round: o.Round, SignedQty: o.SignedQty}
 	if o.Delimiter != "" {
 		s.Delimiter = &o.Delimiter
 	}

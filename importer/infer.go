@@ -123,8 +123,8 @@ func (o Options) check(s source.Settings) error {
 			return err
 		}
 		s = source.Settings{Preset: "csv", TimeColumn: "ts", Values: s.Values, Ticks: s.Ticks,
-			Flags: importing.Flags{Only: s.Only, Skip: s.Skip, Change: s.Change, Empty: s.Empty,
-				Delimiter: s.Delimiter, Shape: s.Shape}}
+			Only: s.Only, Skip: s.Skip, Change: s.Change, Empty: s.Empty,
+			Delimiter: s.Delimiter, Shape: s.Shape}
 	}
 	_, err := o.resolve(s)
 	return err

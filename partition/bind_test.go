@@ -21,7 +21,7 @@ type trade struct {
 // replacePrice returns a closed set in which price:i64:4 has replaced px:i64:2, and its first version.
 func replacePrice(t *testing.T, more ...schema.NewField) (dir string, first *schema.Schema) {
 	dir, first = filepath.Join(t.TempDir(), "trades"), evolved.Schema(t, "sym:i64", "px:i64:2")
-	s, err := partition.Create(dir, partition.Options{Partitions: 1, Key: "sym", Options: stream.Options{Schema: first}})
+	s, err := partition.Create(dir, partition.Options{Partitions: 1, Key: "sym", Schema: first})
 	evolved.Must(t, err)
 	_, err = s.Append([]byte{31: 0})
 	evolved.Must(t, err)
@@ -71,7 +71,7 @@ func TestStructCannotOverrideNamedVersion(t *testing.T) {
 func TestStructCannotFallBackToAReplacedField(t *testing.T) {
 	dir, _ := replacePrice(t, schema.NewField{Field: schema.Field{Name: "fee", Kind: schema.I64}})
 	newest := evolved.Schema(t, "sym:i64", "price:i64:4", "fee:i64")
-	set, err := partition.Open(dir, partition.OpenOptions{OpenOptions: stream.OpenOptions{Schema: newest}})
+	set, err := partition.Open(dir, partition.OpenOptions{Schema: newest})
 	evolved.Must(t, err)
 	defer func() { evolved.Must(t, set.Close()) }()
 	if _, err := stream.Bind[trade](set.Partition(0)); !errors.Is(err, stream.ErrSchemaMismatch) {
@@ -84,7 +84,7 @@ func TestConsumeInNamedVersion(t *testing.T) {
 	set, err := partition.Open(dir, partition.OpenOptions{})
 	evolved.Must(t, err)
 	defer func() { evolved.Must(t, set.Close()) }()
-	o := partition.ConsumeOptions{ConsumeOptions: stream.ConsumeOptions{Read: stream.ReadOptions{Schema: first}}}
+	o := partition.ConsumeOptions{Read: stream.ReadOptions{Schema: first}}
 	for e, err := range set.Consume(t.Context(), "c", o) {
 		if err != nil || len(e.Record) != first.Width() {
 			t.Errorf("got %d bytes, want %d: %v", len(e.Record), first.Width(), err)

@@ -20,11 +20,11 @@ func TestGrowKeepsEverySetting(t *testing.T) {
 	fill, _ := shapes.ByName("fill")
 	for tiered := range 2 {
 		dir := t.TempDir()
-		s := must[*Stream](t)(Create(dir, Options{Partitions: 2, Key: "sym", Options: stream.Options{
+		s := must[*Stream](t)(Create(dir, Options{Partitions: 2, Key: "sym",
 			Schema: fill, Capacity: 10, Durability: stream.Os, Layout: segment.Packed, SyncEvery: time.Hour,
 			Retention: retention.Policy{KeepRecords: 5}, Journals: 6, AppendTime: true,
 			Backlog:  stream.Backlog{Records: 9, Wait: time.Second},
-			Meanings: &schema.Meanings{Null: map[string]int64{"px": 0}}}}))
+			Meanings: &schema.Meanings{Null: map[string]int64{"px": 0}}}))
 		want := must[stream.Info](t)(s.Partition(tiered).Alter(stream.Change{Tier: new(tier)}))
 		must[uint64](t)(must[*dictionary.Dictionary](t)(dictionary.Of(s.Partition(0))).Learn(Dir(dir, 0), "sym", "A"))
 		c := must[*stream.Consumer](t)(stream.OpenConsumer(Dir(dir, 0), "risk"))

@@ -40,7 +40,7 @@ func createQuotes(t *testing.T) (*partition.Stream, string) {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "quotes")
 	s, err := partition.Create(dir, partition.Options{Partitions: 3, Key: "sym",
-		Options: stream.Options{Schema: evolved.Schema(t, "size:i16", "sym:i16"), Capacity: 16}})
+		Schema: evolved.Schema(t, "size:i16", "sym:i16"), Capacity: 16})
 	evolved.Must(t, err)
 	return s, dir
 }

@@ -269,8 +269,8 @@ func refersToMemory(t reflect.Type) bool {
 	case reflect.Array:
 		return refersToMemory(t.Elem())
 	case reflect.Struct:
-		for i := range t.NumField() {
-			if refersToMemory(t.Field(i).Type) {
+		for field := range t.Fields() {
+			if refersToMemory(field.Type) {
 				return true
 			}
 		}

@@ -44,7 +44,7 @@ type version struct {
 
 // NewHistory returns the history of a stream whose schema has never changed.
 func NewHistory(first *Schema) *History {
-	v := version{Version: Version{Schema: first, Stored: first}}
+	v := version{Schema: first, Stored: first}
 	for _, m := range first.members {
 		v.slots = append(v.slots, slotState{Field: m.Field})
 	}
@@ -248,7 +248,7 @@ func (h *History) extend(slots []slotState, from uint64) (*History, error) {
 			visible = append(visible, s.Field)
 		}
 	}
-	v := version{Version: Version{From: from, Stored: newest.Stored}, slots: slots}
+	v := version{From: from, Stored: newest.Stored, slots: slots}
 	var err error
 	if !slices.Equal(stored, declare(newest.Stored.fields)) {
 		if v.Stored, err = New(newest.Stored.unit, stored...); err != nil {

@@ -31,8 +31,8 @@ func (nodeWriter) Acknowledge(end stream.Seq) (stream.Seq, error) { return end, 
 func (nodeWriter) Sync() error { return nil }
 
 func (w nodeWriter) batch(rows []byte, o stream.AppendOptions) cluster.Batch {
-	return cluster.Batch{Records: rows, AppendOptions: cluster.AppendOptions{Producer: o.Producer, Number: o.Number,
-		At: o.At, NewProducer: o.NewProducer, Stream: w.h.entry.id, Schema: w.h.Schema()}}
+	return cluster.Batch{Records: rows, Producer: o.Producer, Number: o.Number,
+		At: o.At, NewProducer: o.NewProducer, Stream: w.h.entry.id, Schema: w.h.Schema()}
 }
 
 func appendedOf(x cluster.Result) (a store.Appended) {

@@ -266,7 +266,7 @@ func TestPruneOnAFullDisk(t *testing.T) {
 	must[BackupReport](t)(backupOn(t.Context(), d.FS(), "/s", "/copy", BackupOptions{}))
 	room(t, d, 0)
 	_, err := backup.Prune(d.FS(), "/copy", false, func() ([]retention.Dropped, error) {
-		return []retention.Dropped{{Segment: retention.Segment{End: 64}, Reason: "before"}}, nil
+		return []retention.Dropped{{End: 64, Reason: "before"}}, nil
 	})
 	noError(t, err)
 	want := recordsIn(t, d.FS(), "/s")[64*stampSchema.Width():]

@@ -54,7 +54,7 @@ type readerTail struct {
 // tail yields records, starting at the given position. If known is false, only the position's Seq is set, so the
 // position is not checked for a rollback.
 func (r *Reader) tail(ctx context.Context, at Position, known bool, yield func(Batch, error) bool) {
-	t := &readerTail{tailState: tailState{ctx: ctx, yield: yield, at: at}, r: r, spin: beginSpin(r.o.Spin || r.spin),
+	t := &readerTail{ctx: ctx, yield: yield, at: at, r: r, spin: beginSpin(r.o.Spin || r.spin),
 		probe: pageProbe{ctx: ctx, id: r.gone.id, recheck: r.recheck}, pause: pollMin, progress: time.Now()}
 	if t.spin {
 		defer endSpin()

@@ -295,7 +295,7 @@ func TestEvidenceOfAReplicaIsUploaded(t *testing.T) {
 	snap, err := x.Snapshot()
 	noError(t, err)
 	defer func() { noError(t, snap.Close()) }()
-	files, err := x.tr.filesAt(tierapi.Cut{Target: tierapi.Target{Settings: x.Info().Tier}})
+	files, err := x.tr.filesAt(tierapi.Cut{Settings: x.Info().Tier})
 	noError(t, err)
 	noError(t, x.tr.fsys.Mkdir(filepath.Join(x.tr.dir, metafile.Tier)))
 	noError(t, x.tr.upload(t.Context(), &source{snap: snap, durable: 16, files: files}, new(UploadReport)))

@@ -26,7 +26,7 @@ type listed struct {
 
 // collapse returns the newest content among the versions of one key.
 func collapse(versions []bucket.Version) listed {
-	l := listed{Object: bucket.Object{Key: versions[0].Key}, empty: true}
+	l := listed{Key: versions[0].Key, empty: true}
 	for _, v := range versions {
 		if !v.Marker && v.Latest {
 			return listed{Object: v.Object}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"example.com/ledger/internal/base/disk"
@@ -44,10 +45,10 @@ type snapshotter = interface {
 func (w *Worker) Observe(v snapshotter) error {
 	owner, _ := readState(disk.OS(), w.dir, metafile.FormatID(w.info.ID)) // an upload reports a damaged file
 	owner.End = 0
-	stamp := ""
+	var stamp strings.Builder
 	for _, name := range []string{metafile.StreamFile, filepath.Join("..", metafile.PartitionsFile)} {
 		if info, err := os.Stat(filepath.Join(w.dir, name)); err == nil {
-			stamp += fmt.Sprintln(info.Size(), info.ModTime().UnixNano())
+			stamp.WriteString(fmt.Sprintln(info.Size(), info.ModTime().UnixNano()))
 		}
 	}
 	w.stampFiles()
@@ -55,8 +56,8 @@ func (w *Worker) Observe(v snapshotter) error {
 	if owner != w.local.owner && w.stopped() { // it has adopted the bucket
 		w.uploads.next = time.Time{}
 	}
-	w.changed = w.changed || stamp != w.local.stamp
-	w.local.owner, w.local.stamp = owner, stamp
+	w.changed = w.changed || stamp.String() != w.local.stamp
+	w.local.owner, w.local.stamp = owner, stamp.String()
 	w.mu.Unlock()
 	return w.observeRecords(v)
 }

@@ -331,7 +331,7 @@ func TestForgedIndexIsFound(t *testing.T) {
 	snap, err := r.Snapshot()
 	noError(t, err)
 	defer snap.Close()
-	b := index.Builder{Place: index.Place{FS: disk.OS(), Dir: l.dir, Stream: r.Info().ID}, Cache: new(index.Cache),
+	b := index.Builder{FS: disk.OS(), Dir: l.dir, Stream: r.Info().ID, Cache: new(index.Cache),
 		Fields: 3, Capacity: 4, Pause: t.Context().Err}
 	noError(t, b.Begin(func(_, _ uint64) bool { return true }, false))
 	for p, err := range snap.Parts(0, 4) {

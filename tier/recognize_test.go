@@ -196,7 +196,7 @@ func TestFirstUploadNeedsTheShareOfOthers(t *testing.T) {
 	noError(t, errorOf(stream.Backup(ctx, dir, backup)))
 	info, err := stream.ReadInfo(dir)
 	noError(t, err, errorOf(Restore(ctx, m.open(), metafile.FormatID(info.ID), restored, Options{})))
-	p, err := partition.Create(set, partition.Options{Partitions: 2, Key: "qty", Options: stream.Options{Schema: fills}})
+	p, err := partition.Create(set, partition.Options{Partitions: 2, Key: "qty", Schema: fills})
 	noError(t, err, p.Close())
 	m.attach(partition.Dir(set, 1))
 	m.unmount()
@@ -319,7 +319,7 @@ func TestBucketWithoutStoredChecksums(t *testing.T) {
 	if err != nil || !mentions(r.Problems, "[48, 56)") {
 		t.Errorf("verify: %+v, %v", r, err)
 	}
-	chosen := []retention.Dropped{{Segment: retention.Segment{First: 48, End: 56}}}
+	chosen := []retention.Dropped{{First: 48, End: 56}}
 	if sure, err := a.fresh().Confirm(t.Context(), chosen); len(sure) > 0 {
 		t.Errorf("a damaged object is confirmed: %v", err)
 	}

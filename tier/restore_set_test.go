@@ -37,7 +37,7 @@ func TestRestoreSetAfterCrash(t *testing.T) {
 	}
 	dir := filepath.Join(t.TempDir(), "fills")
 	set, err := partition.Create(dir,
-		partition.Options{Options: stream.Options{Schema: fills, Capacity: 8}, Partitions: 2, Key: "qty"})
+		partition.Options{Schema: fills, Capacity: 8, Partitions: 2, Key: "qty"})
 	check(nil, err)
 	b, err := bucket.Open("file://"+filepath.ToSlash(t.TempDir()), bucket.Options{})
 	check(nil, err)

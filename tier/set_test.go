@@ -13,7 +13,7 @@ import (
 func TestHostRecordsSet(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "fills")
 	set, err := partition.Create(dir,
-		partition.Options{Options: stream.Options{Schema: fills, Capacity: 8}, Partitions: 2, Key: "qty"})
+		partition.Options{Schema: fills, Capacity: 8, Partitions: 2, Key: "qty"})
 	if err != nil {
 		t.Fatal(err)
 	}

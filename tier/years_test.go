@@ -281,7 +281,7 @@ func TestCompressedObjectsDescribeThemselves(t *testing.T) {
 
 	newest := h.keys(".segz")[19]
 	h.m.Set(newest, []byte("another object"))
-	chosen := []retention.Dropped{{Segment: retention.Segment{First: 38, End: 40}}}
+	chosen := []retention.Dropped{{First: 38, End: 40}}
 	if sure, err := h.tier().Confirm(t.Context(), chosen); err != nil || len(sure) > 0 {
 		t.Errorf("confirmed %v, %v", sure, err)
 	}

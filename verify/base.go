@@ -171,7 +171,7 @@ func (r *planner) takeBase(b *baseFile) error {
 	}
 	r.made[h.Name()] = true
 	r.do.metadata = append(r.do.metadata, rewrite{at: -1, data: data,
-		Action: Action{Op: OpRebuild, File: h.Name(), FromSeq: h.From, ToSeq: h.Horizon, Detail: "from " + b.path}})
+		Op: OpRebuild, File: h.Name(), FromSeq: h.From, ToSeq: h.Horizon, Detail: "from " + b.path})
 	return nil
 }
 

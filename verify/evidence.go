@@ -48,7 +48,7 @@ func scanEvidence(ctx context.Context, fsys disk.FS, dir string) (s evidenceStat
 		}
 		generation, _, ok := evidencelog.ParseName(e.Name)
 		if ok && s.log(generation).Generation == 0 {
-			l := scannedLog{Log: evidencelog.Log{FS: fsys, Dir: dir, Generation: generation}}
+			l := scannedLog{FS: fsys, Dir: dir, Generation: generation}
 			l.end, l.err = l.Scan(0, func(int64, []byte) error { return ctx.Err() })
 			s.logs = append(s.logs, l)
 		}
@@ -163,7 +163,7 @@ func (r *planner) patchLog(from scannedLog) (files []rewrite, err error) {
 		}
 		if !bytes.HasPrefix(old, content) {
 			files = append(files, rewrite{at: -1, data: append(content, old[min(len(old), len(content)):]...),
-				Action: Action{Op: OpRebuild, File: name, Detail: "from " + from.Path(first)}})
+				Op: OpRebuild, File: name, Detail: "from " + from.Path(first)})
 		}
 	}
 	return files, nil

@@ -60,7 +60,7 @@ func (r *planner) replaceLostDictionary() error {
 	}
 	r.made[name] = true
 	r.do.metadata = append(r.do.metadata,
-		rewrite{at: -1, data: b, Action: Action{Op: OpRebuild, File: name, Detail: detail}})
+		rewrite{at: -1, data: b, Op: OpRebuild, File: name, Detail: detail})
 	return nil
 }
 

@@ -74,7 +74,7 @@ func (a *audit) recoverSidecar(path string, other []byte) (added bool) {
 		if a.recovered == nil {
 			a.recovered = map[string]rewrite{}
 		}
-		a.recovered[name] = rewrite{at: -1, data: merged, Action: Action{Op: OpRebuild, File: name, Detail: "from " + path}}
+		a.recovered[name] = rewrite{at: -1, data: merged, Op: OpRebuild, File: name, Detail: "from " + path}
 	}
 	return merged != nil
 }

@@ -203,6 +203,6 @@ func (r *planner) schemasFile() error {
 	b, err := metafile.Schemas{ID: r.stream.ID, Schemas: r.history}.Encode()
 	r.made[metafile.SchemasFile] = true
 	r.do.metadata = append(r.do.metadata, rewrite{at: -1, data: b,
-		Action: Action{Op: OpRebuild, File: metafile.SchemasFile, Detail: "from " + metafile.StreamFile}})
+		Op: OpRebuild, File: metafile.SchemasFile, Detail: "from " + metafile.StreamFile})
 	return err
 }

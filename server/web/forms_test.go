@@ -52,7 +52,7 @@ func twins(t *testing.T) *site {
 	root := t.TempDir()
 	newStream(t, root, 6000)
 	s, err := partition.Create(filepath.Join(root, "set"), partition.Options{Partitions: 3, Key: "sym",
-		Options: stream.Options{Schema: shapes.FillSchema(), Capacity: capacity, Durability: stream.Os}})
+		Schema: shapes.FillSchema(), Capacity: capacity, Durability: stream.Os})
 	must(t, err)
 	_, err = s.Append(fills(t, 0, 6000))
 	must(t, err, s.Close())

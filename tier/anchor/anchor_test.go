@@ -37,7 +37,7 @@ func (l *listing) VersionsAfter(_ context.Context, _, after string) iter.Seq2[bu
 	i, _ := slices.BinarySearch(l.keys, after+"\x00")
 	return func(yield func(bucket.Version, error) bool) {
 		for _, key := range l.keys[i:] {
-			if !yield(bucket.Version{Object: bucket.Object{Key: key}}, nil) {
+			if !yield(bucket.Version{Key: key}, nil) {
 				return
 			}
 		}

@@ -25,8 +25,8 @@ func TestSetPowerCuts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	body, err := json.Marshal(state.NewSet{Partitions: 2, Key: "n", Definition: state.Definition{
-		Name: "fills", ID: fmt.Sprintf("%032x", 1), Schema: sch, Capacity: 8, Layout: "columns"}})
+	body, err := json.Marshal(state.NewSet{Partitions: 2, Key: "n",
+		Name: "fills", ID: fmt.Sprintf("%032x", 1), Schema: sch, Capacity: 8, Layout: "columns"})
 	if err != nil {
 		t.Fatal(err)
 	}

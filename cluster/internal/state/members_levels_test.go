@@ -19,8 +19,8 @@ func jsonMembers(t reflect.Type, found map[string]bool) {
 	if t.Kind() != reflect.Struct || !strings.HasPrefix(t.PkgPath(), "example.com/ledger") {
 		return
 	}
-	for i := range t.NumField() {
-		f := t.Field(i)
+	for f := range t.Fields() {
+		f := f
 		name := t.String() + "." + f.Name
 		if found[name] || !f.IsExported() && !f.Anonymous || f.Tag.Get("json") == "-" {
 			continue

@@ -134,9 +134,9 @@ func (s *schemaReader) typeOf(kind int64, t flatTable) (arrowField, error) {
 	text := Column{Type: String, wide: true}
 	switch kind {
 	case arrowNull:
-		return arrowField{Column: Column{Type: Null}}, nil
+		return arrowField{Type: Null}, nil
 	case arrowBool:
-		return arrowField{Column: Column{Type: Bool}, layout: layoutBits, buffers: 2}, nil
+		return arrowField{Type: Bool, layout: layoutBits, buffers: 2}, nil
 	case arrowInt, arrowDuration, arrowFloat, arrowDecimal, arrowDate, arrowTime, arrowTimestamp, arrowFixedBinary:
 		return scalarField(kind, t), nil
 	case arrowBinary, arrowUtf8:

@@ -35,8 +35,8 @@ func idOf(f *schema.Member, rec []byte) []byte {
 	if f.Kind == schema.UUID {
 		return f.AppendID(nil, id)
 	}
-	if end := bytes.IndexByte(id, 0); end >= 0 {
-		return id[:end]
+	if before, _, ok := bytes.Cut(id, []byte{0}); ok {
+		return before
 	}
 	return id
 }

@@ -41,7 +41,7 @@ type closings struct {
 }
 
 func (c *closings) moveOf(rec []byte) move {
-	m := move{place: place{ts: schema.Time(rec)}, side: shapes.Side(c.codes.In(rec))}
+	m := move{ts: schema.Time(rec), side: shapes.Side(c.codes.In(rec))}
 	for _, role := range []string{roles.Account, roles.Symbol} {
 		if field, ok := c.schema.Member(c.roles.Field(role)); ok {
 			m.position += string(rec[field.Offset:][:field.Kind.Size()])

@@ -270,11 +270,11 @@ func TestColumnsIntoExistingStream(t *testing.T) {
 		t.Errorf("integers mapped to a field of strings: %s", got)
 	}
 	prices := file("px", arrow.PrimitiveTypes.Float64, `[1.5]`)
-	dir, _, err = importContent(t, "", source.Settings{Flags: flags{PxScale: new(uint8(2))}}, prices)
+	dir, _, err = importContent(t, "", source.Settings{PxScale: new(uint8(2))}, prices)
 	if got := outcome(t, dir, source.Settings{}, "px", file("px", arrow.BinaryTypes.String, `["2.5"]`)); got != "1.50 2.50" {
 		t.Errorf("a price stored as a string: %s, %v", got, err)
 	}
-	got = outcome(t, dir, source.Settings{Flags: flags{PxScale: new(uint8(3))}}, "px", prices)
+	got = outcome(t, dir, source.Settings{PxScale: new(uint8(3))}, "px", prices)
 	if !strings.Contains(got, "already exists") {
 		t.Errorf("another scale: %s", got)
 	}

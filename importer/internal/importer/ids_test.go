@@ -110,7 +110,7 @@ func textIDCases() []idCase {
 			`ns id:char8 ["0001" "" "0" "12345678" "=1" "é"]`},
 		{"id:char8", source.Settings{}, idFile("0001"), `ns id:char8 ["0001"]`},
 		{"id:char8", mapping("id=ID:text"), idFile("0001"), `ns id:char8 ["0001"]`},
-		{"id:char8", source.Settings{Flags: flags{Empty: []string{"id=none"}}}, idFile("", "a"), `ns id:char8 ["none" "a"]`},
+		{"id:char8", source.Settings{Empty: []string{"id=none"}}, idFile("", "a"), `ns id:char8 ["none" "a"]`},
 		{"id:char8", source.Settings{Sets: []string{"id=007"}}, idFile("a"), `ns id:char8 ["007"]`},
 		{"id:char8 sym:char8", source.Settings{Symbol: "123456789"}, idFile("a"), "error: sym: \"123456789\" has 9 bytes"},
 		{"id:char8", source.Settings{Preset: "jsonl"}, text(`{"ts":1700000000,"id":1.50}`, `{"ts":1700000001,"id":null}`),
@@ -135,7 +135,7 @@ func textIDCases() []idCase {
 		{"", mapping("id=ID:uuid:inline"), idFile(strings.ToUpper(someUUID)), oneUUID},
 		{"id:uuid", mapping("id=ID:uuid"), idFile(someUUID), oneUUID},
 		{"id:uuid", mapping("id=ID:uuid:inline"), idFile(someUUID), oneUUID},
-		{"id:uuid", source.Settings{Maps: []string{"id=ID:uuid"}, Flags: flags{Unit: &unit}}, idFile(someUUID), oneUUID},
+		{"id:uuid", source.Settings{Maps: []string{"id=ID:uuid"}, Unit: &unit}, idFile(someUUID), oneUUID},
 		{"id:uuid", source.Settings{}, idFile(someUUID[1:]), "error: line 2, column id: bad ID: id: \"23e4"},
 		{"id:char40", mapping("id=ID:uuid"), idFile("A-17"), "error: is not a UUID"},
 	}
@@ -147,7 +147,7 @@ func arrowIDCases() []idCase {
 	uuids, texts := string(arrowFile(batchOf("id", uuidArray()))), arrow.BinaryTypes.String
 	arrows := source.Settings{Preset: "arrow"}
 	return []idCase{
-		{"", source.Settings{Preset: "arrow", Flags: flags{Empty: []string{"id=none"}}}, uuids, "ns id:u32 n:i8 []"},
+		{"", source.Settings{Preset: "arrow", Empty: []string{"id=none"}}, uuids, "ns id:u32 n:i8 []"},
 		{"", source.Settings{Preset: "arrow", Maps: []string{"id=id:uuid:inline"}}, uuids, uuidAndNone},
 		{"id:uuid", arrows, uuids, uuidAndNone},
 		{"", arrows, string(arrowFile(batchOf("id.1of1", arrayOf(arrow.PrimitiveTypes.Uint64, `[7]`)))),

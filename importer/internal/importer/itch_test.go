@@ -152,9 +152,9 @@ func itchState(t *testing.T, dir string) map[string]uint64 {
 // Each stream gets two days, whose order and match numbers repeat.
 func TestITCHAgainstModel(t *testing.T) {
 	messages := longtest.Short(1000, 4000)
-	for seed, c := range []itchImport{{}, {name: "-"}, {name: "day.gz"}, {Settings: source.Settings{Symbol: "S1,S3"}},
-		{Settings: source.Settings{Flags: importing.Flags{Only: []string{"sym=S3,S1"}}}},
-		{Settings: source.Settings{Dedupe: true, Flags: importing.Flags{Skip: []string{"sym=S2"}}}}} {
+	for seed, c := range []itchImport{{}, {name: "-"}, {name: "day.gz"}, {Symbol: "S1,S3"},
+		{Only: []string{"sym=S3,S1"}},
+		{Dedupe: true, Skip: []string{"sym=S2"}}} {
 		selected := func(locate uint16) bool { return seed < 3 || locate != 2 }
 		want := map[string]uint64{}
 		var d itchfile.Day
@@ -216,7 +216,7 @@ func TestITCHSample(t *testing.T) {
 
 func TestITCHTimes(t *testing.T) {
 	on := func(date, zone string) itchImport {
-		return itchImport{Settings: source.Settings{Values: values.Options{Date: date, Zone: zone}}}
+		return itchImport{Values: values.Options{Date: date, Zone: zone}}
 	}
 	for want, c := range map[string]itchImport{
 		"2019-01-30T14:30:00.000000007Z": on("2019-01-30", ""),
@@ -235,7 +235,7 @@ func TestITCHTimes(t *testing.T) {
 
 func TestITCHInARepeatedHour(t *testing.T) {
 	for fold, want := range map[string]string{"earlier": "05:30", "later": "06:30"} {
-		c := itchImport{Settings: source.Settings{Values: values.Options{Date: "2019-11-03", Fold: fold}}}
+		c := itchImport{Values: values.Options{Date: "2019-11-03", Fold: fold}}
 		r, err := c.run(t, itchAdd(5400e9))
 		if got := time.Unix(0, r.MaxTime).UTC().Format("15:04"); got != want || err != nil {
 			t.Errorf("--fold %s: got %s, want %s: %v", fold, got, want, err)
@@ -244,8 +244,8 @@ func TestITCHInARepeatedHour(t *testing.T) {
 }
 
 func TestITCHOtherSchemas(t *testing.T) {
-	c := itchImport{Settings: source.Settings{Values: values.Options{Round: true},
-		Flags: importing.Flags{Unit: new(schema.Microsecond), PxScale: new(uint8(2)), QtyScale: new(uint8(1))}}}
+	c := itchImport{Values: values.Options{Round: true},
+		Unit: new(schema.Microsecond), PxScale: new(uint8(2)), QtyScale: new(uint8(1))}
 	r, err := c.run(t, itchAdd(1700))
 	itchCheck(t, err)
 	want := "86400000002 px=1.23 qty=100.0 order=1 venue_ts=86400000002 kind=1 side=1"
@@ -255,7 +255,7 @@ func TestITCHOtherSchemas(t *testing.T) {
 }
 
 func TestITCHRefusals(t *testing.T) {
-	flags := func(f importing.Flags) itchImport { return itchImport{Settings: source.Settings{Flags: f}} }
+	flags := func(f importing.Flags) itchImport { return itchImport{Flags: f} }
 	for want, c := range map[string]itchImport{
 		"give the day with --date": {name: "undated"},
 		`no symbol "B,C"`:          {Settings: source.Settings{Symbol: "B,C"}},

@@ -11,7 +11,7 @@ import (
 
 func TestJSONLeavesAbsentFieldsZero(t *testing.T) {
 	s := source.Settings{Preset: "jsonl", TimeColumn: "T", Maps: []string{"px=p", "sym=s:text"},
-		Flags: flags{Shape: "trade", Skip: []string{"op=ping"}}}
+		Shape: "trade", Skip: []string{"op=ping"}}
 	row := func(more string) string { return `{"T":1700000000,"p":1,"s":"A","side":"buy"` + more + "}" }
 	good := text(`{"op":"ping","trade":1}`, row(`,"qty":1`), row(`,"qty":2`))
 	dir, report, err := importContent(t, "", s, []byte(good))
@@ -36,7 +36,7 @@ func TestJSONLeavesAbsentFieldsZero(t *testing.T) {
 }
 
 func TestJSONWithoutAnyField(t *testing.T) {
-	s := source.Settings{Preset: "jsonl", TimeColumn: "T", Flags: flags{Shape: "trade"}}
+	s := source.Settings{Preset: "jsonl", TimeColumn: "T", Shape: "trade"}
 	_, err := importPiped(t, s, text(`{"T":1700000000,"price":1}`))
 	if err == nil || !strings.Contains(err.Error(), "no key has the name of a field") {
 		t.Error(err)

@@ -31,7 +31,7 @@ func TestWorkbookEqualsCSV(t *testing.T) {
 	csv := text("Trade Time;Price;Symbol;Fee", `2024-03-04 10:00:00.123;0,3;"A,""B""";`,
 		"2024-03-04 10:00:00.123;1.000,5;C;1,125")
 	s := source.Settings{Preset: "csv", TimeColumn: "Trade Time", Maps: []string{"px=Price:2", "sym=Symbol:text", "fee=Fee:3"},
-		Flags:  flags{Empty: []string{"fee=0"}},
+		Empty:  []string{"fee=0"},
 		Values: spelling{Zone: "America/New_York", Numbers: source.Numbers{Decimal: ",", Thousands: "."}}}
 	want := dump(t, must(importPiped(t, s, csv)))
 	s.Values.TimeFormat = "%d/%m/%Y %H:%M" // as the cells might be displayed
@@ -111,7 +111,7 @@ func TestKeptSheetsChangeNothing(t *testing.T) {
 	counted := source.Settings{Preset: "csv", TimeColumn: "time", Maps: []string{"qty=qty"}}
 	withID := source.Settings{Preset: "csv", TimeColumn: "time", Maps: []string{"id=id:char24"}}
 	point := source.Settings{Preset: "csv", TimeColumn: "Trade Time", Maps: []string{"fee=Fee:3"},
-		Flags: flags{Empty: []string{"fee=0"}}, Values: spelling{Zone: "UTC"}}
+		Empty: []string{"fee=0"}, Values: spelling{Zone: "UTC"}}
 	comma := point
 	comma.Values.Decimal = ","
 	sheets := new(source.Sheets)

@@ -214,14 +214,15 @@ func (in *inference) freeFees() []*column {
 
 // sumOf returns the charges as --map spells them, such as Commission:neg:minus=Tax.
 func sumOf(charges []charge) string {
-	spec := charges[0].name
+	var spec strings.Builder
+	spec.WriteString(charges[0].name)
 	if charges[0].sign < 0 {
-		spec += ":neg"
+		spec.WriteString(":neg")
 	}
 	for _, c := range charges[1:] {
-		spec += map[float64]string{1: ":plus=", -1: ":minus="}[c.sign] + c.name
+		spec.WriteString(map[float64]string{1: ":plus=", -1: ":minus="}[c.sign] + c.name)
 	}
-	return spec
+	return spec.String()
 }
 
 func (in *inference) mapCharges(charges []charge) {

@@ -135,7 +135,7 @@ func (in *inference) selectSection() {
 	belongs := func(r *row) bool { return r.cell(first) == first.name }
 	if first.title != "" && belongs(in.rows[0]) && !in.isSelectedBy(first) {
 		in.Settings.Only = append(in.Settings.Only, first.name+"="+first.name)
-		section := &statedFilter{Filter: source.Filter{Values: []string{first.name}}, column: first}
+		section := &statedFilter{Values: []string{first.name}, column: first}
 		for _, r := range where(in.rows, func(r *row) bool { return !belongs(r) }) {
 			r.filter, in.excluded = section, append(in.excluded, r)
 		}

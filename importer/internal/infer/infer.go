@@ -115,7 +115,7 @@ func Infer(ctx context.Context, given source.Settings, paths []string, dest Dest
 		return Plan{}, err
 	}
 	given.Sheets.Use(files)
-	in := &inference{Plan: Plan{Settings: given}, paths: paths, dest: dest, given: given}
+	in := &inference{Settings: given, paths: paths, dest: dest, given: given}
 	preset, t, err := recognize(files, given)
 	if err != nil {
 		return Plan{}, err

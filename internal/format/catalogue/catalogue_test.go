@@ -64,7 +64,7 @@ func TestDigestDependsOnHeaders(t *testing.T) {
 
 func FuzzDecode(f *testing.F) {
 	group, _ := encodeGroup(testID, testEntries()[1:2])
-	archive := (&Archive{Manifest{End: 9}, []Summary{{Totals: Totals{First: 1, End: 9}}}}).encode()
+	archive := (&Archive{Manifest{End: 9}, []Summary{{First: 1, End: 9}}}).encode()
 	f.Add(group[:len(group)-crcSize])
 	f.Add(archive[:len(archive)-crcSize])
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -59,7 +59,7 @@ type run struct {
 
 // appendRun appends a run of the entries to b, which starts at offset base of the file.
 func appendRun(b []byte, base int64, entries []Entry) ([]byte, *run) {
-	r := &run{runInfo: runInfo{At: base + int64(len(b)), Count: len(entries), Seed: seedMin + rand.Uint32N(3e9)}}
+	r := &run{At: base + int64(len(b)), Count: len(entries), Seed: seedMin + rand.Uint32N(3e9)}
 	size := r.dataAt()
 	for _, e := range entries {
 		size += int64(3 + len(e.Text) + len(e.Tick))

@@ -16,7 +16,7 @@ func ParamFields(condition string, s *schema.Schema) [][]schema.Member {
 		var fields []schema.Member
 		for _, t := range comparison {
 			if t.IsWord("ts") {
-				fields = append(fields, schema.Member{Field: schema.Field{Name: "ts", Kind: schema.I64}})
+				fields = append(fields, schema.Member{Name: "ts", Kind: schema.I64})
 			} else if m, ok := s.Member(t.Text); ok && t.Kind == Word {
 				fields = append(fields, m)
 			}

@@ -47,7 +47,7 @@ type drillSink struct {
 func newSink(c *cell, skips bool) program {
 	c.create(c.name, "--field kafka_offset:u64")
 	c.unaided = true
-	p := &drillSink{drillConnector: drillConnector{cell: c}, skips: skips}
+	p := &drillSink{cell: c, skips: skips}
 	p.set("topics=orders", "consumer.override.isolation.level=read_committed",
 		"ledger.kafka.bootstrap.servers=127.0.0.1:1") // the simulation takes their place
 	return p
@@ -91,7 +91,7 @@ type drillSource struct {
 func newSource(c *cell) program {
 	c.create(c.name, "")
 	c.reads = true
-	p := &drillSource{drillConnector: drillConnector{cell: c}, source: c.name}
+	p := &drillSource{cell: c, source: c.name}
 	p.set("ledger.topic=out", "task.index=0", "task.count=1")
 	return p
 }

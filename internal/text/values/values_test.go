@@ -38,7 +38,7 @@ func check(t *testing.T, input, got string, err error, want string) {
 
 func TestNumbers(t *testing.T) {
 	numbers := func(decimal, thousands string) values.Options {
-		return values.Options{Numbers: values.Numbers{Decimal: decimal, Thousands: thousands, Currency: true}}
+		return values.Options{Decimal: decimal, Thousands: thousands, Currency: true}
 	}
 	for _, c := range []struct {
 		field string

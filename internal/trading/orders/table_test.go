@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/schema"
@@ -70,7 +69,7 @@ func (d *desk) rows(onlyOpen bool) (rows []string) {
 
 func execution(kind shapes.Kind, qty, total, leaves int64) orders.Event {
 	return orders.Event{Kind: kind, Px: 10, Qty: qty,
-		Totals: fixrecord.Totals{CumQty: total, Leaves: leaves, HasLeaves: true}}
+		CumQty: total, Leaves: leaves, HasLeaves: true}
 }
 
 func state(status uint8, filled int64) orders.Event {

@@ -35,8 +35,8 @@ const FieldsMax = len(head) + schema.MaxFields
 
 // head has the members that every record begins with.
 var head = [...]schema.Member{
-	{Field: schema.Field{Name: "seq", Kind: schema.U64}, Offset: 0},
-	{Field: schema.Field{Name: "ts", Kind: schema.I64}, Offset: 8},
+	{Name: "seq", Kind: schema.U64, Offset: 0},
+	{Name: "ts", Kind: schema.I64, Offset: 8},
 }
 
 // schema returns the schema whose records have this layout, and the names of the fields that hold symbols.

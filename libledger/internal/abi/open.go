@@ -29,7 +29,7 @@ func (s *openStore) close() error { return s.db.Close() }
 
 // Open implements ledger_open.
 func Open(location string, list []string) (Handle, error) {
-	s := &openStore{node: node{timeout: timeoutDefault, notes: new(notes)}, remote: connect.IsRemote(location)}
+	s := &openStore{timeout: timeoutDefault, notes: new(notes), remote: connect.IsRemote(location)}
 	o := connect.Options{OnNote: s.notes.add, OnRecovery: s.noteRecovery}
 	o.Stream.OnEvent, o.Stream.Logger = s.noteDrop, host.FailureLog(s.noteFailure)
 	var files address.TLSFiles

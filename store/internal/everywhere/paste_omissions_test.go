@@ -52,7 +52,7 @@ func TestUnlistedFieldsLoseNoValue(t *testing.T) {
 		orders := must(store.Ensure[order](t.Context(), db, "s", store.Config{}))
 		listed := order{At: time.Now(), Raw: []byte("left out")}
 		must(orders.Append(t.Context(), []order{listed}))
-		unlisted := order{At: time.Now(), terms: terms{Stop: 950}}
+		unlisted := order{At: time.Now(), Stop: 950}
 		wantText(t, failure(orders.Append(t.Context(), []order{listed, unlisted})), schema.ErrRange, "record 1: order.terms.Stop")
 	}
 }

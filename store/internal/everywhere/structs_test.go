@@ -63,8 +63,8 @@ var confusing = []string{"", "0", "1", "007", "(code 0)", "(string 0)", "A,B", "
 func randomBrokerFill(rng *rand.Rand, n int) brokerFill {
 	f := brokerFill{Px: cents{rng.Int64N(1e9) - 1e8}, Qty: rng.Int64N(1e12), ClOrdID: fmt.Sprint(n),
 		Account: confusing[rng.IntN(len(confusing))], Sym: fmt.Sprint("S", rng.IntN(n+1)),
-		Side: shapes.Side(rng.IntN(2)), Lots: rng.IntN(65536) - 32768, Maker: rng.IntN(2) == 0}
-	f.TS = time.Unix(int64(n), rng.Int64N(1e9)).UTC()
+		Side: shapes.Side(rng.IntN(2)), Lots: rng.IntN(65536) - 32768, Maker: rng.IntN(2) == 0,
+		TS: time.Unix(int64(n), rng.Int64N(1e9)).UTC()}
 	if rng.IntN(2) == 0 {
 		f.ExecID[rng.IntN(16)] = 7
 		f.Parent = f.ExecID.String()
@@ -137,7 +137,7 @@ func TestValuesThatDoNotFitAppendNothing(t *testing.T) {
 	atEachLocation(t, func(t *testing.T, db *store.Store) {
 		ctx := t.Context()
 		fills := must(store.Ensure[brokerFill](ctx, db, "fills", store.Config{}))
-		good := brokerFill{arrival: arrival{TS: time.Now()}, Sym: "NEW"}
+		good := brokerFill{TS: time.Now(), Sym: "NEW"}
 		for _, c := range []struct {
 			spoil func(*brokerFill)
 			kind  error

@@ -243,7 +243,7 @@ func optionsOf(tag string) string {
 
 // bare returns the field without its tag, and with any pointer or sql.Null wrapper removed from its type.
 func (x suggestion) bare() field {
-	return field{Field: schema.Field{Name: x.Name}, typ: x.typ, converter: x.converter}.unwrapped()
+	return field{Name: x.Name, typ: x.typ, converter: x.converter}.unwrapped()
 }
 
 func timeName(name string) string { return strings.TrimSuffix(name, "_ts") + "_ts" }

@@ -22,8 +22,8 @@ func embedsAppender(t reflect.Type) bool {
 		return false
 	}
 	appender := reflect.TypeFor[encoding.TextAppender]()
-	for i := range t.NumField() {
-		f := t.Field(i)
+	for f := range t.Fields() {
+		f := f
 		if f.Anonymous && (f.Type.Implements(appender) || reflect.PointerTo(f.Type).Implements(appender)) {
 			return true
 		}

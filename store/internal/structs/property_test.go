@@ -254,7 +254,7 @@ func TestFloatsAreStoredAsTheyPrint(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	for range longtest.Pick(50_000, 500_000, 20_000_000) {
 		scale := uint8(rng.IntN(schema.ScaleMax + 1))
-		c := column{field: field{Field: schema.Field{Kind: schema.I64, Scale: scale}, typ: reflect.TypeFor[float64]()},
+		c := column{Kind: schema.I64, Scale: scale, typ: reflect.TypeFor[float64](),
 			decimals: scale, factor: powerOfTen(scale)}
 		f, _ := strconv.ParseFloat(schema.FormatDecimal(rng.Int64()>>rng.IntN(oneOf(16, 63)(rng)), scale), 64)
 		f = oneOf(f, -f, math.Nextafter(f, 0))(rng)

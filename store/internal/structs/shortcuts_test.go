@@ -78,8 +78,8 @@ func TestCodeTableAgreesWithAMap(t *testing.T) {
 func TestDecodedIDsAgreeWithAppendID(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
 	for range 20_000 {
-		c := column{usual: usualID}
-		c.Kind = schema.Char8 + schema.Kind(rng.IntN(8))
+		c := column{usual: usualID,
+			Kind: schema.Char8 + schema.Kind(rng.IntN(8))}
 		c.size = c.Kind.Size()
 		n, stride := 1+rng.IntN(80), c.size+wordSize*rng.IntN(2) // as columns, or within rows
 		memory := bytes.Repeat([]byte{0xff}, n*stride)

@@ -42,7 +42,7 @@ func TestLateRecordsAreNamed(t *testing.T) {
 func TestOldBustOfAnIdlePartitionIsNotLate(t *testing.T) {
 	longtest.Slow(t)
 	add := newExecutions(t, "--partitions 2 --key account")
-	for _, a := range strings.Fields("A B C D E F") {
+	for a := range strings.FieldsSeq("A B C D E F") {
 		add(on(1, "E"+a+",,0,O,"+a+",X,buy,5,10,0"), on(1, "B"+a+",E"+a+",512,O,"+a+",X,buy,5,10,0"))
 	}
 	add(on(12, "E1,,0,O1,A,X,buy,10,5,0"), on(13, "E2,,0,O2,A,X,buy,10,5,0"))

@@ -44,8 +44,8 @@ func TestTierSetKeepsTheProtectionsOfABucket(t *testing.T) {
 	if code, _, errs := command(t, "create", dir, "--shape", "fill", "--capacity", "16"); code != 0 {
 		t.Fatal(errs)
 	}
-	old := tier.Settings{URL: "s3://archive/venue", Options: bucket.Options{Endpoint: "http://127.0.0.1:1",
-		Region: "here", PathStyle: true, SSE: "AES256", LockMode: "compliance", LockDays: 9, LegalHold: true}}
+	old := tier.Settings{URL: "s3://archive/venue", Endpoint: "http://127.0.0.1:1",
+		Region: "here", PathStyle: true, SSE: "AES256", LockMode: "compliance", LockDays: 9, LegalHold: true}
 	if _, err := stream.Alter(dir, stream.Change{Tier: new(old.String())}, stream.OpenOptions{}); err != nil {
 		t.Fatal(err)
 	}

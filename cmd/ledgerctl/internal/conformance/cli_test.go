@@ -70,7 +70,7 @@ func (c *cell) skipsGaps(read string) bool {
 
 func (c *cell) spawn(stdin, line string) *process {
 	var args []string
-	for _, word := range strings.Fields(line) {
+	for word := range strings.FieldsSeq(line) {
 		if word = c.expand(word); word != "" {
 			args = append(args, word)
 		}

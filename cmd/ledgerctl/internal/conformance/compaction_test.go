@@ -151,7 +151,7 @@ func (p program) expireTombstones(name string) {
 	first, cursor, err := p.page(s, nil, 3)
 	p.ok(err)
 	rest, _, err := p.page(s, cursor, 0) // in the same base
-	p.replays(result{table: table{rows: append(first, rest...)}, err: err}, updates)
+	p.replays(result{rows: append(first, rest...), err: err}, updates)
 
 	_, err = s.Alter(p.ctx, stream.Change{Schema: &schema.Change{Retire: []string{"qty"}}})
 	p.refused(result{err: err}, "compaction")
@@ -181,7 +181,7 @@ func (p program) expireTombstones(name string) {
 			viewed = append(viewed, row{"order": fmt.Sprint(rows.Bits(0)[i]), "qty": fmt.Sprint(rows.Bits(1)[i])})
 		}
 	}
-	p.replays(result{table: table{rows: viewed}}, 2*updates)
+	p.replays(result{rows: viewed}, 2*updates)
 }
 
 func (p program) compactTwice(s *store.Stream) {

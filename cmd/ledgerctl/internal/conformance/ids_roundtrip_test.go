@@ -63,7 +63,7 @@ func (c *cell) storedIDs(name string) result {
 // TestIDRoundTrips writes awkward IDs in every format, and reads each file back at every entrance.
 func TestIDRoundTrips(t *testing.T) {
 	longtest.Slow(t)
-	c := &cell{t, &fixture{site: site{location: served}, base: t.TempDir()}}
+	c := &cell{t, &fixture{location: served, base: t.TempDir()}}
 	defer c.close(t)
 	path := filepath.Join(c.base, "token")
 	c.ok(server.SaveToken(path, token))

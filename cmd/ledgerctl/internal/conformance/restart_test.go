@@ -43,7 +43,7 @@ func (c *cell) restartConsumers(name string, consume consumeOpen) result {
 	c.expire(name)
 	for consumer, how := range map[string]progress{"uncommitted": uncommitted, "partly": partly} {
 		before := start("resumed-"+consumer, how)
-		c.replays(result{table: table{rows: slices.Concat(before, start("resumed-"+consumer, toTheEnd))}}, updates)
+		c.replays(result{rows: slices.Concat(before, start("resumed-"+consumer, toTheEnd))}, updates)
 		start(consumer, how)
 	}
 	c.must("consumers $ROOT/" + name + " --name timed --position 1970-01-01T00:00:00.000000002Z")

@@ -146,7 +146,7 @@ func TestRoundTrips(t *testing.T) {
 	for seed := range longtest.Short[uint64](1, 2) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()
-			c := &cell{t, &fixture{site: site{location: served}, base: t.TempDir()}}
+			c := &cell{t, &fixture{location: served, base: t.TempDir()}}
 			defer c.close(t)
 			c.root = filepath.Dir(c.dir())
 			want, local := c.seedTrip(rand.New(rand.NewPCG(seed, 33))), c.root

@@ -492,7 +492,7 @@ func (v *versioned) consumer() {
 
 // TestStateAcrossChange continues positions and books from files that were saved before a change.
 func TestStateAcrossChange(t *testing.T) {
-	c := &cell{t, &fixture{site: site{location: directory}, data: plain, base: t.TempDir()}}
+	c := &cell{t, &fixture{location: directory, data: plain, base: t.TempDir()}}
 	c.start()
 	queries := map[string]string{"positions": "positions $S --taker account --where kind==1",
 		"book": "book $S --records events"}

@@ -111,7 +111,7 @@ func TestPowerCutInARestore(t *testing.T) {
 // partitions a restore has.
 func fillForPowerCut(s *scene) int {
 	set, both := filepath.Join(s.root, "set"), filepath.Join(s.root, "both")
-	o := partition.Options{Options: stream.Options{Schema: timeOnly, Capacity: 4}, Partitions: 2,
+	o := partition.Options{Schema: timeOnly, Capacity: 4, Partitions: 2,
 		KeyFunc: func([]byte) uint64 { return 0 }}
 	check(must(partition.Create(set, o)).Close())
 	s.appendTo(partition.Dir(set, 0), 2)

@@ -42,7 +42,7 @@ func filesIn(dir string) map[string]string {
 
 func (s *scene) createSet(name string) {
 	keyed := must(schema.New(schema.Nanosecond, schema.Field{Name: "key", Kind: schema.U64}))
-	o := partition.Options{Options: stream.Options{Schema: keyed, Capacity: 4}, Partitions: 2, Key: "key"}
+	o := partition.Options{Schema: keyed, Capacity: 4, Partitions: 2, Key: "key"}
 	check(must(partition.Create(filepath.Join(s.root, name), o)).Close())
 }
 

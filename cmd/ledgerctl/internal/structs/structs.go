@@ -58,8 +58,8 @@ func (l Language) NameFor(stream string) string {
 // Print returns a source file.
 func (l Language) Print(s Struct) string {
 	fields := append([]schema.Member{
-		{Field: schema.Field{Name: "seq", Kind: schema.U64}, Offset: 0},
-		{Field: schema.Field{Name: "ts", Kind: schema.I64}, Offset: 8},
+		{Name: "seq", Kind: schema.U64, Offset: 0},
+		{Name: "ts", Kind: schema.I64, Offset: 8},
 	}, s.Schema.Members()...)
 	taken := map[string]bool{}
 	for _, f := range fields {
