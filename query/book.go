@@ -11,9 +11,11 @@ import (
 
 	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/base/idtable"
+	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/trading/book"
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -52,7 +54,8 @@ type BookOptions struct {
 	// From is where Books begins, for a query of the same stream with the same condition
 	// and options: the records before its Seq are not read. nil is the first record.
 	// Only upper bounds on seq and ts may differ, and they must not exclude a record of
-	// the checkpoint. Anything else, and a rewound stream, is ErrCheckpoint.
+	// the checkpoint. Without OnEnd, a condition on the symbol and the venue may also select among the books of
+	// a checkpoint that has no condition. Anything else, and a rewound stream, is ErrCheckpoint.
 	From *BookCheckpoint
 	// OnCheckpoint, if not nil, is given the books that Books passes, one each 65,536
 	// records or so, and fewer of large books.
@@ -80,24 +83,30 @@ type BookLevel struct {
 // change. The levels of a Book and of a BestQuote are then the sums over the venues.
 type Book struct {
 	Instrument uint64
-	Stream     int         // of several snapshots, the one that Seq is of
-	Seq        stream.Seq  // of the last record of the instrument
-	Time       int64       // of the same, in the stream's unit
-	Bids, Asks []BookLevel // the best price first
-	// Unknown counts records about orders that the journal doesn't have: those that
-	// rested before it began.
+	// InstrumentText replaces Instrument if the symbol is a text or a UUID.
+	InstrumentText string
+	Stream         int         // of several snapshots, the one that Seq is of
+	Seq            stream.Seq  // of the last record of the instrument
+	Time           int64       // of the same, in the stream's unit
+	Bids, Asks     []BookLevel // the best price first
+	// Unknown counts the Events about orders that do not rest, such as those that
+	// rested before the journal began.
 	Unknown int64
+	// Unclear counts the records that leave the levels in doubt: one with an unknown kind, an entry with the ID of a
+	// resting order, and among Requests the rejection of an order that has been matched.
+	Unclear int64
 	// Venues is the number of venues whose books were added up; at least 1.
 	Venues int
 }
 
 // A BestQuote is the best bid and offer of an instrument after a record.
 type BestQuote struct {
-	Instrument uint64
-	Stream     int // of several snapshots, the one that Seq is of
-	Seq        stream.Seq
-	Time       int64 // in the stream's unit
-	Bid, Ask   BookLevel
+	Instrument     uint64
+	InstrumentText string // as in a Book
+	Stream         int    // of several snapshots, the one that Seq is of
+	Seq            stream.Seq
+	Time           int64 // in the stream's unit
+	Bid, Ask       BookLevel
 }
 
 // Books returns the book of each instrument after the query's last record, by
@@ -107,7 +116,8 @@ type BestQuote struct {
 // A book needs all records from the first one on: if any was dropped that the
 // condition on seq allows, the error is ErrIncomplete. With OnMissing such ranges are
 // named to it instead, and the book begins empty. Halts don't stop the matching of
-// Requests. A price or a quantity of 2^63 and more is ErrInvalid.
+// Requests, and the matching prevents no self-trade: BookSum has an engine's own book. A price or a
+// quantity of 2^63 and more is ErrInvalid.
 func (q *Query) Books(ctx context.Context, o BookOptions) ([]Book, error) {
 	if o.Depth < 0 {
 		return nil, fmt.Errorf("%w: books of %d levels", ErrInvalid, o.Depth)
@@ -130,13 +140,17 @@ func (q *Query) Books(ctx context.Context, o BookOptions) ([]Book, error) {
 		}
 		next += out[i].Venues
 	}
+	if r.texts[ofSymbol] != nil {
+		slices.SortFunc(out, compareBooks)
+	}
 	r.finish()
 	return out, nil
 }
 
 // Quotes yields the best bid and offer of an instrument after each record that
 // changed one of them: its price, its quantity or its number of orders. The records
-// are those of Books. An error comes last, with a zero BestQuote.
+// are those of Books. An error comes last, with a zero BestQuote. A record that
+// Book.Unclear would count is ErrIncomplete, unless the query has OnMissing.
 func (q *Query) Quotes(ctx context.Context, o BookOptions) iter.Seq2[BestQuote, error] {
 	return func(yield func(BestQuote, error) bool) {
 		r, err := q.bookReplay(&o, yield)
@@ -155,19 +169,23 @@ var errQuotesEnded = errors.New("query: the loop over quotes has ended")
 
 // A bookReplay makes the books of a query's records.
 type bookReplay struct {
+	eventReader
+	levelScales
 	unpriced []bool // scratch: the rows whose price is null
 
-	q          *Query
-	o          *BookOptions
-	fields     []string
-	instrument int // columns of the rows; -1 is none
-	venue      int
-	prior      int
-	flags      int
-	kind, side codeColumn
-	rules      book.Rules
-	px, qty    uint8                       // decimals
-	yield      func(BestQuote, error) bool // of Quotes
+	q            *Query
+	o            *BookOptions
+	order, prior nameColumn
+	ids          *textIDs   // nil if the IDs are numbers
+	numbers      [2][]int64 // scratch, for those of ids
+	rules        book.Rules
+	yield        func(BestQuote, error) bool // of Quotes
+
+	mayLackSymbols bool // see book_symbols.go
+	isWidened      bool // the scan has the records without a symbol, although the condition excludes them
+	statesPrices   bool // 0 is a price, so a replacement with it does not leave the price as it is
+	namesRequests  bool // a rejection may name the request that it refuses, by the ID of a client
+
 	books      []*bookState
 	index      idtable.Table[*bookState] // one book of each instrument
 	recent     [1024]*bookState          // a cache of index
@@ -210,7 +228,7 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 	if o.OnEnd != nil && (q.limit > 0 || q.last > 0 || q.reverse) {
 		return nil, fmt.Errorf("%w: OnEnd cannot be combined with Limit, Last or Reverse", ErrInvalid)
 	}
-	r := &bookReplay{q: q.oneBudget().withHistory(), o: o, yield: yield, flags: -1, latest: math.MinInt64,
+	r := &bookReplay{q: q.oneBudget().withHistory(), o: o, yield: yield, latest: math.MinInt64,
 		next: make([]stream.Seq, len(q.snapshots()))}
 	if q.missing != nil {
 		r.q.missing = func(d *stream.DroppedError) {
@@ -218,52 +236,69 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 			q.missing(d)
 		}
 	}
-	r.fields = []string{
-		defaultTo(o.Price, q.field(roles.Price)), defaultTo(o.Quantity, q.field(roles.Quantity)),
-		defaultTo(o.Order, q.field(roles.Order)), defaultTo(o.Kind, q.field(roles.Kind)),
-		defaultTo(o.Side, q.field(roles.Side)), "ts",
+	err := r.bindFields()
+	if err == nil {
+		err = r.index.Reserve(r.q.budget)
 	}
-	px, err := lookup(q.s, r.fields[0], 0)
-	if err != nil {
-		return nil, err
+	if err == nil && o.From != nil {
+		err = r.resume(o.From)
 	}
-	qty, err := lookup(q.s, r.fields[1], 0)
-	if err != nil {
-		return nil, err
-	}
-	r.px, r.qty = px.scale, qty.scale
-	r.instrument = q.optional(&r.fields, o.Instrument, "sym")
+	return r, err
+}
+
+// bindFields chooses the fields and the rules.
+func (r *bookReplay) bindFields() error {
+	q, o := r.q, r.o
 	has := func(role string) bool { // these fields change the rules, which a caller that names its fields relies on
 		isNamed := o.Price != "" || o.Quantity != "" || o.Order != ""
 		return q.hasRole(role) && (!isNamed || !q.resolver().IsGuessed(role))
 	}
-	r.prior = -1
+	areRequests := o.Records == RecordsBySchema && has(roles.Client) && !has(roles.Trade)
+	r.rules = book.Rules{Left: o.Left, Quotes: r.yield != nil, IsFeed: has(roles.Trade),
+		Match: o.Records == Requests || areRequests}
+	r.namesRequests, r.statesPrices = has(roles.Client) && !r.rules.Match, hasField(q.s, "venue_seq")
+	names := []string{defaultTo(o.Price, q.field(roles.Price)), defaultTo(o.Quantity, q.field(roles.Quantity)),
+		defaultTo(o.Order, q.field(roles.Order)), defaultTo(o.Kind, q.field(roles.Kind)),
+		defaultTo(o.Side, q.field(roles.Side)), "ts"}
+	var order, prior schema.Member
+	targets := []*schema.Member{&r.members[ofPrice], &r.members[ofQuantity], &order, &r.members[ofKind],
+		&r.members[ofSide], nil}
+	if q.optional(&names, o.Instrument, roles.Symbol) >= 0 {
+		targets = append(targets, &r.members[ofSymbol])
+	}
 	if has(roles.Prior) {
-		r.prior = q.optional(&r.fields, "", roles.Prior)
+		names, targets = append(names, q.field(roles.Prior)), append(targets, &prior)
 	}
-	if r.priorCodes, err = mergeCodes(r.q.budget, o.Dictionary, q.field(roles.Prior), r.fields[2]); err != nil {
-		return nil, err
+	r.describe(names)
+	if q.applies(o.Amendments) {
+		names, targets = append(names, "flags"), append(targets, &r.members[ofFlags])
 	}
-	asked, traded := has(roles.Client), has(roles.Trade)
-	r.rules = book.Rules{Left: o.Left, Quotes: yield != nil,
-		Match: o.Records == Requests || o.Records == RecordsBySchema && asked && !traded}
-	if r.describe(); q.applies(o.Amendments) {
-		r.flags = q.optional(&r.fields, "", "flags")
+	if !r.rules.Match && !o.IgnoreVenue && q.optional(&names, "", "venue") >= 0 {
+		targets = append(targets, &r.members[ofSource])
 	}
-	if r.venue = -1; !r.rules.Match && !o.IgnoreVenue {
-		r.venue = q.optional(&r.fields, "", "venue")
+	for i, target := range targets {
+		if m, found := q.s.Member(names[i]); found && target != nil {
+			*target = m
+		} else if target != nil {
+			return noField(q.s, names[i], 0)
+		}
 	}
-	if err := q.refuseIDsBeside(r.fields, 3, 4); err != nil {
-		return nil, err
+	return r.bindReader(order, prior)
+}
+
+func (r *bookReplay) bindReader(order, prior schema.Member) error {
+	for _, key := range []int{ofSymbol, ofSource} {
+		if m := r.members[key]; m.Kind.IsID() {
+			r.texts[key] = &textColumn{field: m, table: keytable.New(wordCount(m.Kind), nil, r.q.budget)}
+		}
 	}
-	r.kind, r.side = q.codeColumn(roles.Kind, &r.fields, 3), q.codeColumn(roles.Side, &r.fields, 4)
-	if err := cmp.Or(checkCodes(r.side.Codes), checkCodes(r.kind.Codes)); err != nil {
-		return nil, err
+	symbol := r.members[ofSymbol]
+	r.mayLackSymbols = symbol.Kind.IsID() || (symbol.Name != "" && hasStrings(r.q.env.Names, symbol.Name))
+	r.levelScales = levelScales{r.members[ofPrice].Scale, r.members[ofQuantity].Scale}
+	if err := r.bind(r.q); err != nil {
+		return err
 	}
-	if err = r.index.Reserve(r.q.budget); err == nil && o.From != nil {
-		err = r.resume(o.From)
-	}
-	return r, err
+	return cmp.Or(checkCodes(r.side.Codes), checkCodes(r.kind.Codes), r.bindTimeInForce(r.q), r.bindIDs(order, prior))
 }
 
 // run applies the records.
@@ -272,6 +307,9 @@ func (r *bookReplay) run(ctx context.Context) error {
 		if err := r.assignVenues(ctx, *r.unresumed); err != nil {
 			return err
 		}
+	}
+	if err := r.includeSymbolless(ctx); err != nil {
+		return err
 	}
 	for rows, err := range r.q.storedRows(ctx, r.fields...) {
 		if err == nil {
@@ -308,36 +346,47 @@ func (r *bookReplay) optionalBits(rows *Rows, column int) []int64 {
 
 // add passes rows to their books.
 func (r *bookReplay) add(rows *Rows) error {
-	r.unpriced = rows.appendNulls(r.unpriced[:0], 0)
-	rows.zeroNullsBeside(r.kind.at, r.side.at)
-	px, qty, id, ts := rows.Bits(0), rows.Bits(1), rows.Bits(2), rows.Bits(5)
-	kind, side := r.kind.read(rows), r.side.read(rows)
-	prior, flags := r.optionalBits(rows, r.prior), r.optionalBits(rows, r.flags)
-	venues := r.optionalBits(rows, r.venue)
-	for i, instrument := range r.optionalBits(rows, r.instrument) {
-		if qty[i] < 0 || px[i] < 0 && !rows.Columns[0].Kind.Signed() {
+	r.unpriced = rows.appendNulls(r.unpriced[:0], r.places[ofPrice])
+	v, err := r.readColumns(rows)
+	if err != nil {
+		return err
+	}
+	id, prior, err := r.readIDs(rows, v[ofKind])
+	if err != nil {
+		return err
+	}
+	px, qty, isSigned := v[ofPrice], v[ofQuantity], r.members[ofPrice].Kind.Signed()
+	for i, ts := range rows.Bits(0) {
+		if qty[i] < 0 || (px[i] < 0 && !isSigned) {
 			return fmt.Errorf("%w: record %d: price %v, quantity %v", ErrInvalid, rows.Seq(i),
-				rows.At(i, 0), rows.At(i, 1))
+				rows.At(i, r.places[ofPrice]), rows.At(i, r.places[ofQuantity]))
 		}
-		venue := uint64(venues[i])
-		s := *r.cached(uint64(instrument), venue)
-		if s == nil || s.instrument != uint64(instrument) || s.venue != venue || s.IsFull() {
-			var err error
-			if s, err = r.book(uint64(instrument), venue); err != nil {
+		kind, priorID := r.kindOf(v[ofKind][i], v[ofFlags][i]), r.priorCodes.of(uint64(prior[i]))
+		instrument, venue := uint64(v[ofSymbol][i]), uint64(v[ofSource][i])
+		if instrument == 0 && r.mayLackSymbols && changesOrder(kind) {
+			if instrument, err = r.bookWith(cmp.Or(priorID, uint64(id[i])), venue); err != nil {
+				return err
+			}
+		}
+		if instrument == 0 && r.isWidened {
+			continue
+		}
+		s := *r.cached(instrument, venue)
+		if s == nil || s.instrument != instrument || s.venue != venue || s.IsFull() {
+			if s, err = r.book(instrument, venue); err != nil {
 				return err
 			}
 		}
 		rec := s.Next()
-		rec.ID, rec.Prior, rec.Px, rec.Qty = uint64(id[i]), r.priorCodes.of(uint64(prior[i])), px[i], qty[i]
-		rec.Kind, rec.Side = shapes.Kind(kind[i]), shapes.Side(min(uint64(side[i]), uint64(shapes.NoSide)))
-		if uint64(kind[i]) > math.MaxUint8 || flags[i]&amendmentBits != 0 && rec.Kind == shapes.Execute {
-			rec.Kind = 0
+		rec.ID, rec.Prior, rec.Px, rec.Qty = uint64(id[i]), priorID, px[i], qty[i]
+		rec.Kind, rec.Side = kind, r.sideOf(v[ofSide][i])
+		rec.Unpriced = px[i] == 0 && !r.statesPrices
+		if len(r.unpriced) > 0 {
+			if rec.Unpriced = r.unpriced[i]; rec.Unpriced {
+				rec.TakeAnyPrice()
+			}
 		}
-		rec.Unpriced = len(r.unpriced) > 0 && r.unpriced[i]
-		if rec.Unpriced {
-			rec.TakeAnyPrice()
-		}
-		s.stream, s.seq, s.time, r.latest = rows.Stream(i), rows.Seq(i), ts[i], max(r.latest, ts[i])
+		s.stream, s.seq, s.time, r.latest = rows.Stream(i), rows.Seq(i), ts, max(r.latest, ts)
 		if r.rules.Quotes {
 			if err := r.quote(s); err != nil {
 				return err
@@ -347,11 +396,27 @@ func (r *bookReplay) add(rows *Rows) error {
 	return nil
 }
 
+// kindOf returns the kind that an event has for a book. A kind of the application changes no order.
+func (r *bookReplay) kindOf(kind, flags int64) shapes.Kind {
+	switch {
+	case kind == 0 && (!r.kind.IsStandard || r.tif.Field.Name != ""), kind == int64(shapes.Reject) && r.namesRequests:
+		return book.KindUnclear
+	case uint64(kind) >= uint64(book.KindUnclear), flags&amendmentBits != 0 && kind == int64(shapes.Execute):
+		return shapes.Memo
+	}
+	return shapes.Kind(kind)
+}
+
 // quote applies a book's pending record, and yields the best levels if they changed.
 func (r *bookReplay) quote(s *bookState) error {
 	best, changed, err := s.requoteVenues()
+	if s.Unclear > 0 && r.q.missing == nil {
+		return fmt.Errorf("%w: the book is in doubt at record %d, after an unknown kind, an ID that was in use, or "+
+			"a rejection; orders shows the cause", ErrIncomplete, s.seq)
+	}
 	if changed && !r.yield(BestQuote{
-		Instrument: s.instrument, Stream: s.stream, Seq: s.seq, Time: s.time,
+		Instrument: s.instrument, InstrumentText: string(r.texts[ofSymbol].appendText(nil, int64(s.instrument))),
+		Stream: s.stream, Seq: s.seq, Time: s.time,
 		Bid: r.level(best[shapes.Buy]), Ask: r.level(best[shapes.Sell]),
 	}, nil) {
 		return errQuotesEnded
@@ -392,7 +457,10 @@ func (r *bookReplay) addBook(s *bookState) error {
 	return cmp.Or(r.index.Reserve(r.q.budget), budget.Append(r.q.budget, &r.books, s))
 }
 
-func (r *bookReplay) level(t book.Level) BookLevel {
+// levelScales are the decimals of a book's prices and quantities.
+type levelScales struct{ px, qty uint8 }
+
+func (r levelScales) level(t book.Level) BookLevel {
 	if t.Orders == 0 {
 		return BookLevel{Price: Value{scale: r.px, digits: r.px}, Quantity: intValue(exact.Int{}, r.qty)}
 	}

@@ -55,6 +55,12 @@ func TestBookOfRequests(t *testing.T) {
 			Side: shapes.Side(r.next() % 16 % 3), Px: 100 + int32(r.next()%20), Qty: int32(r.next() % 12),
 			Order: uint32(r.next() % 3000),
 		}
+		if o.Kind == shapes.Limit { // the engine takes no ID twice
+			o.Order = uint32(seq)
+		}
+		if o.Kind == shapes.Cancel || o.Kind == shapes.Reduce { // and it refuses these without a side
+			o.Side %= 2
+		}
 		engine.Apply(&o, nil)
 		recs = append(recs, orderRow(t, s, o.TS, map[string]int64{
 			"sym": int64(o.Sym), "kind": int64(o.Kind), "side": int64(o.Side),

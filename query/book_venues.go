@@ -45,30 +45,38 @@ func (r *bookReplay) consolidate(first *bookState) (Book, error) {
 		books = append(books, &s.Book)
 		sum.Venues++
 		sum.Unknown += s.Unknown
+		sum.Unclear += s.Unclear
 		if s.stream == last.stream && s.seq > last.seq || s.stream != last.stream && s.time > last.time {
 			last = s
 		}
 	}
-	sides, err := book.Depth(books, r.o.Depth, r.q.budget)
 	sum.Stream, sum.Seq, sum.Time = last.stream, last.seq, last.time
-	if err == nil {
-		sum.Bids, err = r.levels(sides[shapes.Buy])
-	}
-	if err == nil {
-		sum.Asks, err = r.levels(sides[shapes.Sell])
-	}
+	sum.InstrumentText = string(r.texts[ofSymbol].appendText(nil, int64(sum.Instrument)))
+	err := r.addLevels(&sum, books, r.o.Depth, r.q.budget)
 	return sum, err
 }
 
+// addLevels gives sum the best levels of some books together.
+func (r levelScales) addLevels(sum *Book, books []*book.Book, depth int, mem *Budget) error {
+	sides, err := book.Depth(books, depth, mem)
+	if err == nil {
+		sum.Bids, err = r.levels(sides[shapes.Buy], mem)
+	}
+	if err == nil {
+		sum.Asks, err = r.levels(sides[shapes.Sell], mem)
+	}
+	return err
+}
+
 // levels converts the levels of one side, and releases them.
-func (r *bookReplay) levels(side []book.Level) (levels []BookLevel, err error) {
-	if levels, err = budget.Grow(r.q.budget, levels, len(side)); err != nil {
+func (r levelScales) levels(side []book.Level, mem *Budget) (levels []BookLevel, err error) {
+	if levels, err = budget.Grow(mem, levels, len(side)); err != nil {
 		return nil, err
 	}
 	for _, l := range side {
 		levels = append(levels, r.level(l))
 	}
-	r.q.budget.Release(int64(cap(side)) * budget.Footprint[book.Level]())
+	mem.Release(int64(cap(side)) * budget.Footprint[book.Level]())
 	return levels, nil
 }
 

@@ -35,7 +35,8 @@ type BookCheckpoint struct {
 	latest int64                 // the largest ts of its records
 	gaps   []stream.DroppedError // that were skipped
 	books  []*bookState
-	merged bool // an earlier release saved it, with one book for all venues of an instrument
+	texts  *savedTexts // nil if all IDs are numbers
+	merged bool        // an earlier release saved it, with one book for all venues of an instrument
 }
 
 // Seq returns the number of the first record that the books don't have, in the first snapshot.
@@ -52,7 +53,9 @@ func (c *BookCheckpoint) MatchesRequests() bool {
 }
 
 // Size returns about how many bytes of memory the checkpoint takes.
-func (c *BookCheckpoint) Size() int { return int(min(bytesOfBooks(c.books), math.MaxInt)) }
+func (c *BookCheckpoint) Size() int {
+	return int(min(bytesOfBooks(c.books)+c.texts.bytes(), math.MaxInt))
+}
 
 // bytesOfBooks returns the size of what cloneBooks copies.
 func bytesOfBooks(books []*bookState) (n int64) {
@@ -76,7 +79,8 @@ func cloneBooks(books []*bookState) []*bookState {
 
 // checkpoint returns a checkpoint of books at the replay's position.
 func (r *bookReplay) checkpoint(books []*bookState) *BookCheckpoint {
-	c := &BookCheckpoint{scope: r.scope, latest: r.latest, books: books, gaps: slices.Clone(r.gaps)}
+	c := &BookCheckpoint{scope: r.scope, latest: r.latest, books: books, gaps: slices.Clone(r.gaps),
+		texts: r.saveTexts()}
 	for i, v := range r.q.snapshots() {
 		c.next, c.last = append(c.next, v.Position(r.next[i])), append(c.last, 0)
 	}
@@ -136,10 +140,19 @@ func (r *bookReplay) resume(c *BookCheckpoint) error {
 	if err := r.q.budget.Reserve(bytesOfBooks(c.books)); err != nil {
 		return err
 	}
-	if c.merged && r.venue >= 0 {
+	if c.merged && r.members[ofSource].Name != "" {
 		r.unresumed = new(*r.q)
 	}
+	if err := r.restoreTexts(c.texts); err != nil {
+		return err
+	}
 	for _, s := range cloneBooks(c.books) {
+		if !r.texts[ofSymbol].has(s.instrument) || !r.texts[ofSource].has(s.venue) {
+			return badCheckpoint("it lacks the name of a symbol or a venue")
+		}
+		if c.scope.Where != r.scope.Where && !r.selectsBook(s) {
+			continue
+		}
 		if r.unresumed != nil {
 			s.venue = unknownVenue
 		}
@@ -178,7 +191,7 @@ func (r *bookReplay) accepts(c *BookCheckpoint) error {
 	case was.Fields != is.Fields:
 		return badCheckpoint("the schema has changed: it was created with the field changes %.200q, not %q",
 			was.Fields, is.Fields)
-	case was.Where != is.Where:
+	case was.Where != is.Where && (was.Where != "" || c.merged || !r.selectsWholeBooks()):
 		return badCheckpoint("it was created with another condition: %.200q, not %.200q", was.Where, is.Where)
 	case was.From != is.From && is.From != c.Seq():
 		return badCheckpoint("it starts at record %d, and the query at %d", was.From, is.From)

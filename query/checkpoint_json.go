@@ -16,8 +16,10 @@ import (
 )
 
 const (
-	checkpointFormat  = "ledger-book"
-	checkpointVersion = 2 // has venues; written only if one is not 0, so that earlier releases read the rest
+	checkpointFormat = "ledger-book"
+	// A file has the lowest version that can hold its books, so that earlier releases read it.
+	versionWithVenues = 2
+	checkpointVersion = 3 // has texts, or unclear records
 )
 
 // checkpointFile is the JSON form of a BookCheckpoint.
@@ -26,11 +28,13 @@ type checkpointFile struct {
 	Version int             `json:"version"`
 	Streams []savedPosition `json:"streams"`
 	bookScope
-	Latest   int64      `json:"latest"`
-	Gaps     []savedGap `json:"gaps,omitempty"`
-	ByVenue  bool       `json:"by_venue,omitempty"` // venues were kept apart
-	Books    []byte     `json:"books"`              // see bookState.encode; in version 2 each follows its venue
-	Checksum uint32     `json:"checksum"`
+	Latest   int64       `json:"latest"`
+	Gaps     []savedGap  `json:"gaps,omitempty"`
+	ByVenue  bool        `json:"by_venue,omitempty"` // venues were kept apart
+	Books    []byte      `json:"books"`              // see bookState.encode; from version 2 on each follows its venue
+	Texts    *savedTexts `json:"texts,omitempty"`
+	Unclear  []int64     `json:"unclear,omitempty"` // of each book
+	Checksum uint32      `json:"checksum"`
 }
 
 type savedPosition struct {
@@ -58,6 +62,10 @@ func (f *checkpointFile) checksum() uint32 {
 	if f.Version > 1 {
 		head = appendUvarints(head, uint64(f.Version))
 	}
+	if f.Version > versionWithVenues {
+		more, _ := json.Marshal([]any{f.Texts, f.Unclear}) // they have only bytes and integers
+		head = append(head, more...)
+	}
 	return crc32.Update(crc32.ChecksumIEEE(head), crc32.IEEETable, f.Books)
 }
 
@@ -65,7 +73,11 @@ func (f *checkpointFile) checksum() uint32 {
 func (c BookCheckpoint) MarshalJSON() ([]byte, error) {
 	f := checkpointFile{Format: checkpointFormat, Version: 1, bookScope: c.scope, Latest: c.latest, ByVenue: !c.merged}
 	if slices.ContainsFunc(c.books, func(s *bookState) bool { return s.venue != 0 }) {
-		f.Version = checkpointVersion
+		f.Version = versionWithVenues
+	}
+	hasUnclear := slices.ContainsFunc(c.books, func(s *bookState) bool { return s.Unclear > 0 })
+	if hasUnclear || c.texts != nil {
+		f.Version, f.Texts = checkpointVersion, c.texts
 	}
 	for i, p := range c.next {
 		f.Streams = append(f.Streams, savedPosition{hex.EncodeToString(p.Stream[:]), p.Lineage, p.Seq, c.last[i]})
@@ -76,6 +88,9 @@ func (c BookCheckpoint) MarshalJSON() ([]byte, error) {
 	for _, s := range slices.SortedFunc(slices.Values(c.books), compareInstruments) {
 		if f.Version > 1 {
 			f.Books = appendUvarints(f.Books, s.venue)
+		}
+		if hasUnclear {
+			f.Unclear = append(f.Unclear, s.Unclear)
 		}
 		f.Books = s.encode(f.Books)
 	}
@@ -106,7 +121,7 @@ func ParseBookCheckpoint(data []byte, mem *Budget) (*BookCheckpoint, error) {
 	case f.Checksum != f.checksum():
 		return nil, badCheckpoint("its checksum does not match")
 	}
-	c := &BookCheckpoint{scope: f.bookScope, latest: f.Latest, merged: f.Version == 1 && !f.ByVenue}
+	c := &BookCheckpoint{scope: f.bookScope, latest: f.Latest, texts: f.Texts, merged: f.Version == 1 && !f.ByVenue}
 	for _, p := range f.Streams {
 		id, err := hex.DecodeString(p.ID)
 		if err != nil || len(id) != 16 {
@@ -126,6 +141,9 @@ func ParseBookCheckpoint(data []byte, mem *Budget) (*BookCheckpoint, error) {
 		}
 		s := d.book(c.next)
 		s.venue = venue
+		if len(c.books) < len(f.Unclear) {
+			s.Unclear = f.Unclear[len(c.books)]
+		}
 		d.require(len(c.books) == 0 || compareInstruments(c.books[len(c.books)-1], s) < 0, "instruments out of order")
 		if d.err != nil {
 			return nil, d.err
@@ -142,7 +160,7 @@ func appendUvarints(b []byte, values ...uint64) []byte {
 	return b
 }
 
-// encode appends a book as varints: a header, the used ids in rising order, and the orders in the
+// encode appends a book as varints: a header, the ids that may have traded in rising order, and the orders in the
 // order of their arrival. Ids and prices are differences from the previous one. Prices and
 // quantities are divided by their greatest common divisor, which the header has.
 func (s *bookState) encode(b []byte) []byte {
@@ -152,7 +170,7 @@ func (s *bookState) encode(b []byte) []byte {
 		tick, lot = commonDivisor(uint64(max(r.Px, -r.Px)), tick), commonDivisor(uint64(r.Qty), lot)
 	}
 	tick, lot = max(tick, 1), max(lot, 1)
-	used := s.UsedIDs()
+	used := s.TradedIDs()
 	b = appendUvarints(b, s.instrument, uint64(s.stream), uint64(s.seq), uint64(s.time), uint64(s.Unknown),
 		tick, lot, uint64(len(used)), uint64(len(orders)))
 	previous := uint64(0)
@@ -218,7 +236,6 @@ func (d *bookDecoder) book(next []stream.Position) *bookState {
 		d.require(i == 0 || ids[i] > highest, "used ids out of order")
 		highest = ids[i]
 	}
-	s.RestoreUsedIDs(ids)
 	id, px := uint64(0), int64(0)
 	for n := uint64(0); n < orders && d.err == nil; n++ {
 		id, px = id+uint64(d.signed()), px+d.signed()
@@ -228,6 +245,9 @@ func (d *bookDecoder) book(next []stream.Position) *bookState {
 		d.err = cmp.Or(d.err, err)
 		d.require(isNew, "an order twice")
 		d.require(sized/2 > 0 && sized/2 <= math.MaxInt64/lot, "an invalid quantity")
+	}
+	if d.err == nil {
+		s.RestoreTradedIDs(ids)
 	}
 	return s
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -20,14 +21,17 @@ type bookScope struct {
 	Fields  string     `json:"fields,omitempty"` // see FieldChanges
 }
 
-// describe sets scope and end.
-func (r *bookReplay) describe() {
+// describe sets scope and end. fields are those that make the orders.
+func (r *bookReplay) describe(fields []string) {
 	r.scope.Through, r.end = math.MaxInt64, math.MaxUint64
 	r.scope.Fields = strings.TrimSpace(FieldChanges(r.q.snapshots()[0]) + " " + r.q.resolver().Rules())
-	r.scope.Options = fmt.Sprintf("fields=%s requests=%t left=%d amendments=%t", strings.Join(r.fields, ","),
+	r.scope.Options = fmt.Sprintf("fields=%s requests=%t left=%d amendments=%t", strings.Join(fields, ","),
 		r.rules.Match, r.rules.Left, r.q.applies(r.o.Amendments))
 	if r.o.IgnoreVenue {
 		r.scope.Options += " ignore_venue=true"
+	}
+	if r.q.hasRole(roles.TimeInForce) {
+		r.scope.Options += " tif=" + r.q.field(roles.TimeInForce)
 	}
 	terms := r.terms(r.q.pred.node())
 	if s := r.q.session; s != nil {
@@ -105,4 +109,39 @@ func canonicalText(s *schema.Schema, t *tree) (text string, ok bool) {
 		return "(" + strings.Join(items, " "+opNames[t.op]+" ") + ")", true
 	}
 	return "", false
+}
+
+// selectsWholeBooks reports whether the replay may take some books from a checkpoint of all. Its condition must test
+// only the symbol and the venue, beside the bounds. And it must leave no checkpoint that could replace the whole one.
+func (r *bookReplay) selectsWholeBooks() bool {
+	p, err := r.q.recordPlan()
+	if err != nil || r.q.session != nil || r.o.OnEnd != nil {
+		return false
+	}
+	where := p.where
+	if first, _ := where.times(); first != math.MinInt64 {
+		return false
+	}
+	for _, bounded := range []int{colSeq, colTime} {
+		if ranges, isBound := where.conjunct(bounded); isBound && len(ranges) == 1 {
+			where = where.without(bounded)
+		}
+	}
+	keys := slices.Concat(r.q.columnsOf(r.members[ofSymbol]), r.q.columnsOf(r.members[ofSource]))
+	return !slices.ContainsFunc(where.columns(nil), func(id int) bool { return !slices.Contains(keys, id) })
+}
+
+// selectsBook reports whether such a condition holds for the records of a book.
+func (r *bookReplay) selectsBook(s *bookState) bool {
+	rec := make([]byte, r.q.s.Width())
+	for column, key := range map[int]uint64{ofSymbol: s.instrument, ofSource: s.venue} {
+		switch m := r.members[column]; {
+		case r.texts[column] != nil:
+			r.texts[column].put(m.Bytes(rec), int64(key))
+		case m.Name != "":
+			_ = r.q.s.PutBits(rec, m.Index, int64(key)) // the key came from that field
+		}
+	}
+	where, err := r.q.filter(r.q.pred)
+	return err == nil && where.MayHold(rec, r.members[ofSymbol].Name, r.members[ofSource].Name)
 }

@@ -57,6 +57,9 @@ type Event struct {
 	// Report is set if each record is the state of an order with its last fill: new, fill, bust, replace, pending,
 	// cancel, reject, expire, or status if nothing has changed. Without a fill, Price and Quantity are the order's.
 	Report string
+	// Kind is set if the record is a decision of the engine, which is in the stream of fills and is no fill. It is also
+	// set for a limit order whose time in force gives it another kind. It is a word such as reject, ioc or unknown.
+	Kind string
 
 	// Amendment is set if the event is a bust or correction, with LifecycleOptions.History.
 	Amendment *Amendment
@@ -149,7 +152,7 @@ func findEvents(ctx context.Context, orders, fills *Query, order uint64, o Lifec
 
 // partyFields returns the fields in which a fill names its orders.
 func (q *Query) partyFields() ([]string, error) {
-	fields := q.resolver().OrderFields()
+	fields := roles.Read(q.resolver()).NamingFields()
 	for _, name := range []string{"taker", "maker", roles.TakerOrder, roles.MakerOrder} {
 		if slices.Contains(fields, q.role(name).Name) {
 			continue
@@ -179,12 +182,15 @@ func executesResting(s *schema.Schema, kind int64) bool {
 func mergeEvents(orders *Query, asked, done []Event) []Event {
 	kinds := orders.codes(roles.Kind)
 	out := slices.Grow([]Event(nil), len(asked)+len(done))
-	filled, hasFills := intValue(exact.Int{}, 0), len(done) > 0
+	isFill := func(e Event) bool { return e.Fill && e.Kind == "" }
+	filled, hasFills := intValue(exact.Int{}, 0), slices.ContainsFunc(done, isFill)
 	var reported string // the field of a state that has it
 	if m := orders.role(roles.Filled); orders.resolver().HoldsStates() && m.Scale == orders.role(roles.Quantity).Scale {
 		reported = m.Name
 	}
-	counts := func(e Event) bool { return e.Fill || (!hasFills && isExecution(orders.s, &kinds, e.Record)) }
+	counts := func(e Event) bool {
+		return isFill(e) || (!hasFills && !e.Fill && isExecution(orders.s, &kinds, e.Record))
+	}
 	for _, list := range [][]Event{asked, done} {
 		if i := slices.IndexFunc(list, counts); i >= 0 {
 			filled = intValue(exact.Int{}, list[i].Quantity.scale)

@@ -234,6 +234,7 @@ func (s *requestSearch) events(ctx context.Context) ([]Event, error) {
 	if err != nil {
 		return nil, fmt.Errorf("orders: %w", err)
 	}
+	nameTimesInForce(s.orders, asked)
 	if s.fills == nil {
 		return mergeEvents(s.orders, asked, nil), nil
 	}
@@ -245,6 +246,9 @@ func (s *requestSearch) events(ctx context.Context) ([]Event, error) {
 	var done []Event
 	if err == nil {
 		done, err = events(ctx, s.fills.trades(), ofFills, s.o, true)
+	}
+	if err == nil {
+		done, err = s.nameDecisions(done)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("fills: %w", err)

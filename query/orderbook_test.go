@@ -21,7 +21,6 @@ import (
 type listBook struct {
 	match   bool
 	orders  []shapes.OrderEvent
-	used    map[uint64]bool
 	unknown int64
 }
 
@@ -41,10 +40,10 @@ func (b *listBook) apply(o shapes.OrderEvent) {
 	id := cmp.Or(o.Prior, o.Order)
 	switch i := slices.IndexFunc(b.orders, func(x shapes.OrderEvent) bool { return x.Order == id }); {
 	case o.Kind == shapes.Clear:
-		b.orders, b.used = nil, map[uint64]bool{}
+		b.orders = nil
 	case o.Kind != shapes.Cancel && o.Kind != shapes.Execute && o.Kind != shapes.Replace:
 		b.enter(o)
-	case i < 0 && !b.used[id] && (o.Qty > 0 || o.Kind != shapes.Execute):
+	case i < 0 && !b.match && (o.Qty > 0 || o.Kind != shapes.Execute):
 		b.unknown++
 	case i < 0:
 	case o.Kind == shapes.Execute:
@@ -52,14 +51,15 @@ func (b *listBook) apply(o shapes.OrderEvent) {
 	case o.Kind == shapes.Cancel:
 		b.orders[i].Qty = 0
 	default:
-		b.orders[i].Qty, b.used[id], o.Kind = 0, false, shapes.Limit
+		b.orders[i].Qty, o.Side, o.Kind = 0, b.orders[i].Side, shapes.Limit
 		b.enter(o)
 	}
 }
 
 func (b *listBook) enter(o shapes.OrderEvent) {
 	rests := o.Kind == shapes.Limit || o.Kind == shapes.PostOnly
-	if o.Qty == 0 || rests && b.used[o.Order] {
+	isInUse := slices.ContainsFunc(b.orders, func(x shapes.OrderEvent) bool { return x.Order == o.Order && x.Qty > 0 })
+	if o.Qty == 0 || (rests && b.match && isInUse) {
 		return
 	}
 	var meets []*shapes.OrderEvent
@@ -77,7 +77,6 @@ func (b *listBook) enter(o shapes.OrderEvent) {
 	}
 	if rests {
 		b.orders = append(slices.DeleteFunc(b.orders, func(x shapes.OrderEvent) bool { return x.Order == o.Order }), o)
-		b.used[o.Order] = b.match
 	}
 }
 
@@ -127,7 +126,7 @@ func TestSavedBooksAgainstList(t *testing.T) {
 	events := randomOrderEvents(7, 2000)
 	v := typedSnapshot(t, shapes.OrderEventSchema(), events)
 	for _, o := range []BookOptions{{Records: Requests}, {Records: Events}} {
-		model := listBook{match: o.Records == Requests, used: map[uint64]bool{}}
+		model := listBook{match: o.Records == Requests}
 		bids, asks, seq := model.levels(shapes.Buy), model.levels(shapes.Sell), stream.Seq(0)
 		for _, end := range []stream.Seq{0, 3, 300, 401, 1500, 1500, 1700, 2000} {
 			var got, want []BestQuote
@@ -138,7 +137,7 @@ func TestSavedBooksAgainstList(t *testing.T) {
 					want = append(want, BestQuote{Seq: seq, Time: events[seq].TS, Bid: bids[0], Ask: asks[0]})
 				}
 			}
-			q := From(v).Seqs(0, end)
+			q := From(v).Seqs(0, end).OnMissing(func(*stream.DroppedError) {}) // some requests have an ID that is in use
 			for quote, err := range q.Quotes(t.Context(), o) {
 				if got = append(got, quote); err != nil {
 					t.Fatal(err)
@@ -176,7 +175,7 @@ func TestCheckpointMustFit(t *testing.T) {
 		o BookOptions
 	}{
 		"another stream":    {From(other), BookOptions{From: c}},
-		"another condition": {From(v).Where(Eq("sym", 0)), BookOptions{From: c}},
+		"another condition": {From(v).Where(Eq("flags", 0)), BookOptions{From: c}},
 		"other options":     {From(v), BookOptions{From: c, Records: Requests}},
 		"ends at 49":        {From(v).Seqs(0, 49), BookOptions{From: c}},
 		"query at 5":        {From(v).Seqs(5, 99), BookOptions{From: c}},

@@ -87,6 +87,9 @@ type OrderList struct {
 // Orders returns the state of each order after its replacements, busts and corrections. fills may be nil, and must be
 // nil if orders holds execution reports. Dropped records cause ErrIncomplete, unless OnMissing is set.
 //
+// If fills has kinds, only execute and print are fills. Its other records are what a matching engine has decided by
+// itself, such as a rejection. A time in force in orders overrules the kind limit.
+//
 // The filter of the orders query selects whole orders, not single events. Conditions on the account, symbol, side,
 // price and quantity test the resulting Order. The other conditions must match at least one of the order's records.
 func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderList, error) {
@@ -289,7 +292,9 @@ func (r *orderRun) mark(e *orders.Event) (m orders.Marks) {
 		isMatch = isMatch && m.Tags != nil
 	}
 	if r.opening != nil {
-		m.Opening, m.HasGap = r.opening.sideOf(e.Origin)
+		var use recordUse
+		m.Opening, use = r.opening.sideOf(e.Origin)
+		m.HasGap, m.HasStray = use == ofUnsure, use == ofContradicted
 	}
 	m.IsExcluded = !isMatch
 	return m
@@ -338,7 +343,12 @@ func (e *Event) origin() orders.Origin {
 }
 
 func (r *orderRun) hasRecord(ctx context.Context, p Pred) (bool, error) {
-	for _, err := range From(r.q.snapshots()...).Where(p).Limit(1).storedRows(ctx, "seq") {
+	return hasRecordIn(ctx, r.q, p)
+}
+
+// hasRecordIn searches all records of q's snapshots.
+func hasRecordIn(ctx context.Context, q *Query, p Pred) (bool, error) {
+	for _, err := range From(q.snapshots()...).Where(p).Limit(1).storedRows(ctx, "seq") {
 		return err == nil, err
 	}
 	return false, nil

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/hex"
@@ -54,9 +55,10 @@ type savedPart struct {
 type recordUse = byte
 
 const (
-	asContext recordUse = 'c' // it shows something about the stream, or is a fill whose order may still come
-	ofOpen    recordUse = 'o'
-	ofUnsure  recordUse = 'u' // its order may have lost records
+	asContext      recordUse = 'c' // it shows something about the stream, or is a fill whose order may still come
+	ofOpen         recordUse = 'o'
+	ofUnsure       recordUse = 'u' // its order may have lost records
+	ofContradicted recordUse = 'x' // a fill contradicts its order
 )
 
 // MarshalJSON returns the form that ParseOrderCheckpoint reads.
@@ -70,6 +72,11 @@ func (s savedOrders) checksum() uint32 {
 	s.Checksum = 0
 	text, _ := json.Marshal(s) // it has only strings, bytes and integers
 	return crc32.ChecksumIEEE(text)
+}
+
+// IsOrderCheckpoint reports whether a text begins as the result of OrderCheckpoint.MarshalJSON does.
+func IsOrderCheckpoint(text []byte) bool {
+	return bytes.Contains(text[:min(len(text), 64)], []byte(`"orders_version"`))
 }
 
 // ParseOrderCheckpoint decodes the result of OrderCheckpoint.MarshalJSON. The error is ErrCheckpoint.
@@ -196,6 +203,9 @@ func (r *orderRun) usesOfOpen(saved *savedOrders) map[orders.Origin]recordUse {
 		use := ofOpen
 		if order.HasGap {
 			use = ofUnsure
+		}
+		if order.HasStray {
+			use = ofContradicted
 		}
 		saved.LacksStarts = saved.LacksStarts || !order.HasStart
 		for _, at := range order.Places {

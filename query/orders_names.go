@@ -21,14 +21,14 @@ type nameColumn struct {
 	table     int      // the field's ID table: OrderIDs or ClientIDs
 	at, words int      // the index of the ID's first 64-bit word in orderSource.fields, and the word count
 	ids       []uint32 // for each row of the current batch, the index of its ID in the table (orders.ID - 1)
-	isOfMaker bool     // the field is a fill's, and names the order that has rested
+	party     party    // if the field is a fill's
 	isEmpty   bool     // the field is empty in all rows of the current batch
 	hasShort  bool     // a row of the current batch may have a placeholder ID, such as NONE
 }
 
 // findScope returns the columns that must match, besides the ID, for two records to belong to one order. For execution
-// reports that is the session. Otherwise it is the venue and symbol and, for order states, the account. If the IDs are
-// text, a column that is empty in any record is left out.
+// reports that is the session. Otherwise it is the venue and symbol and, for order states, the account. If 0 cannot be
+// one of its values, a column that is empty in any record is left out, because a request need only name its order.
 func (r *orderRun) findScope(ctx context.Context, order schema.Member) (scope []int, err error) {
 	if r.IsReports {
 		return []int{ofSource}, nil
@@ -40,8 +40,10 @@ func (r *orderRun) findScope(ctx context.Context, order schema.Member) (scope []
 	for _, column := range columns {
 		name := r.own.members[column].Name
 		isOmitted := name == "" || (!r.BySeq && cmp.Or(r.fills, r.own).members[column].Name == "")
-		if !isOmitted && (order.Kind.IsID() || hasStrings(r.o.OrderDictionary, order.Name)) {
-			if isOmitted, err = r.hasRecord(ctx, isEmpty(r.own.members[column])); err != nil {
+		hasTextIDs := order.Kind.IsID() || hasStrings(r.o.OrderDictionary, order.Name)
+		hasTexts := r.own.members[column].Kind.IsID() || hasStrings(r.o.OrderDictionary, name)
+		if !isOmitted && (hasTextIDs || (hasTexts && !r.HoldsStates)) {
+			if isOmitted, err = r.isEverEmpty(ctx, column); err != nil {
 				return nil, err
 			}
 		}
@@ -50,6 +52,15 @@ func (r *orderRun) findScope(ctx context.Context, order schema.Member) (scope []
 		}
 	}
 	return scope, nil
+}
+
+// isEverEmpty reports whether a record of the orders, or a decision of the engine, has 0 in a column.
+func (r *orderRun) isEverEmpty(ctx context.Context, column int) (bool, error) {
+	found, err := hasRecordIn(ctx, r.q, isEmpty(r.own.members[column]))
+	if found || err != nil || !r.HasDecisions || r.fills.members[column].Name == "" {
+		return found, err
+	}
+	return hasRecordIn(ctx, r.fills.q, isEmpty(r.fills.members[column]))
 }
 
 func (r *orderRun) bindNames(ctx context.Context) error {
@@ -87,7 +98,9 @@ func (s *orderSource) addName(m schema.Member, table int) error {
 		t.Words = max(t.Words, n.words)
 	}
 	n.table, n.ids = table, make([]uint32, rowsWindow)
-	n.isOfMaker = s == s.run.fills && s.q.resolver().IsOfMaker(m.Name)
+	if s == s.run.fills {
+		n.party = partyOf(roles.Read(s.q.resolver()), m.Name, s.run.o.FillFields)
+	}
 	s.names = append(s.names, n)
 	return nil
 }

@@ -150,15 +150,15 @@ func endOfGaps(v *stream.Snapshot, before stream.Seq) stream.Seq {
 	return end
 }
 
-// sideOf returns where a record is, and whether its order may have lost records.
-func (o *orderOpening) sideOf(at orders.Origin) (_ orders.OpeningSides, hasGap bool) {
+// sideOf returns where a record is, and why it was saved.
+func (o *orderOpening) sideOf(at orders.Origin) (orders.OpeningSides, recordUse) {
 	p := o.part(at)
 	if p == nil || stream.Seq(at.Seq) >= p.End {
-		return orders.AfterOpening, false
+		return orders.AfterOpening, 0
 	}
 	i, isSaved := slices.BinarySearch(p.Seqs, stream.Seq(p.original(at.Seq)))
 	if !isSaved || p.Uses[i] == asContext {
-		return orders.BeforeOpening, false
+		return orders.BeforeOpening, 0
 	}
-	return orders.BeforeOpening | orders.InOpening, p.Uses[i] == ofUnsure
+	return orders.BeforeOpening | orders.InOpening, p.Uses[i]
 }

@@ -95,7 +95,7 @@ func (r *orderRun) replay(ctx context.Context) error {
 	if err := takeFills(math.MaxInt64); err != nil {
 		return err
 	}
-	return r.table.RetryStrays()
+	return r.table.EndFills()
 }
 
 // takeAll applies all events of source. Before each event it calls takeFills, if not nil, to apply the earlier fills.

@@ -12,7 +12,6 @@ import (
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/trading/orders"
-	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -25,38 +24,20 @@ type dayExec struct {
 	exec string
 }
 
-// The indexes of the numeric columns that an orderSource reads. The first five are in the same order as rowRoles.
-const (
-	ofAccount = iota
-	ofSymbol
-	ofSide
-	ofPrice
-	ofQuantity
-	ofKind
-	ofFlags
-	ofDay
-	ofSource
-	orderNumbers
-)
-
 // An orderSource reads a stream of orders or a stream of fills, and turns its records into orderEvents.
 type orderSource struct {
+	eventReader
 	run        *orderRun
 	q          *Query
 	strings    Dictionary
-	fields     []string
-	members    [orderNumbers]schema.Member // the field of each column; Name is empty if the stream lacks it
-	names      []nameColumn                // the order, client and prior ID fields; for fills, the FillFields
-	ref        nameColumn                  // the field "ref", in which the FIX import packs CumQty and LeavesQty
-	places     [orderNumbers]int           // the index of each member in fields
-	side, kind codeColumn
+	names      []nameColumn // the order, client and prior ID fields; for fills, the FillFields
+	ref        nameColumn   // the field "ref", in which the FIX import packs CumQty and LeavesQty
 	states     *stateSource // nil unless the records hold order states
 	qtyFactor  int64        // the multiplier that converts a quantity to the result's decimal scale
 	amends     bool
 	amended    map[orders.Place]*orders.NetFill
 	amendedIDs []string                    // the stored OrderID of each bust in executions
 	byExec     map[dayExec]*orders.NetFill // amended fills by day and ExecID, so that a re-sent fill is amended too
-	texts      [orderNumbers]*textColumn   // the code tables of account, symbol and source, if stored as text or UUIDs
 
 	onMissing func(*stream.DroppedError)
 	hasGap    bool                  // records were dropped since the last event
@@ -70,9 +51,6 @@ func (s *orderSource) fork(r *orderRun) *orderSource {
 	return &f
 }
 
-// noValues is a column of zeros, used in place of a field that the stream lacks.
-var noValues [rowsWindow]int64
-
 func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
 	r.qtyScale = quantityScale(r.q, fills)
 	if r.own, err = r.newSource(r.q, Pred{}, r.o.OrderDictionary); err != nil {
@@ -80,6 +58,7 @@ func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
 	}
 	amendments := r.o.Amendments
 	if fills != nil {
+		r.HasDecisions = roles.Read(fills.resolver()).HasDecisions()
 		if r.fills, err = r.newSource(fills, fills.trades().pred, r.o.FillDictionary); err != nil {
 			return fmt.Errorf("fills: %w", err)
 		}
@@ -87,6 +66,7 @@ func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
 	if err := r.bindNames(ctx); err != nil {
 		return err
 	}
+	r.SidesAgree = r.SidesAgree || (fills != nil && r.fills.namesBySide())
 	if r.HasKinds && !r.IsReports {
 		r.TradesInOrders, err = r.hasRecord(ctx, r.isTradeRecord())
 	}
@@ -137,41 +117,56 @@ func (r *orderRun) upToEnd(q *Query) *Query {
 }
 
 func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, error) {
-	s := &orderSource{run: r, q: r.upToEnd(q).Where(holds), strings: d, fields: []string{"ts"},
-		onMissing: r.o.OnMissing}
+	s := &orderSource{run: r, q: r.upToEnd(q).Where(holds), strings: d, onMissing: r.o.OnMissing}
 	more := []string{"kind", "flags", "", "venue"}
 	if r.IsReports {
 		more = []string{"kind", "flags", "day", "session"}
 	}
-	var texts []int
 	for i, role := range slices.Concat(rowRoles, more) {
 		s.members[i] = q.role(role)
 		if q == r.q {
 			s.members[i] = q.role(q.resolver().OfOrder(role))
 		}
-		switch isKey := i == ofAccount || i == ofSymbol || i == ofSource; {
-		case isKey && s.isText(i):
-			texts = append(texts, i)
+		switch {
+		case isKeyColumn(i) && s.isText(i):
+			s.addText(i)
+		case isKeyColumn(i) && q == r.q:
+			s.keyNulls[i] = q.nulls[s.members[i].Name]
 		case s.members[i].Name != "":
-			s.places[i], s.fields = len(s.fields), append(s.fields, s.members[i].Name)
 		case q == r.q && r.HoldsStates: // a stream of order states needs no price or quantity field
 		case (i == ofPrice || i == ofQuantity) && !r.isSearch:
 			return nil, noField(q.s, role, 0)
 		}
 	}
 	s.qtyFactor, _ = exact.PowersOfTen[r.qtyScale-s.members[ofQuantity].Scale].Int64()
-	if err := q.refuseIDsBeside(s.fields, s.places[ofSide], s.places[ofKind]); err != nil {
+	if err := s.bind(q); err != nil {
 		return nil, err
 	}
-	s.side = q.codeColumn(roles.Side, &s.fields, s.places[ofSide]) // the index is 0 (ts) if the stream has no side
-	s.kind = q.codeColumn(roles.Kind, &s.fields, s.places[ofKind])
-	for _, column := range texts {
-		s.addText(column)
+	if err := s.bindKinds(q); err != nil {
+		return nil, err
 	}
 	if q == r.q && q.resolver().ReportsStates() {
 		return s, s.bindStates(q)
 	}
 	return s, nil
+}
+
+// bindKinds decides where the kind of each event comes from.
+func (s *orderSource) bindKinds(q *Query) error {
+	r := s.run
+	switch {
+	case q != r.q && r.HasDecisions:
+		return checkCodes(s.kind.Codes)
+	case q != r.q:
+		s.defaultKind = shapes.Execute
+		return nil
+	case !r.HasKinds:
+		s.defaultKind = shapes.Limit
+	}
+	if r.IsReports || r.HoldsStates || r.isCheck { // such records say by themselves when an order has ended
+		return nil
+	}
+	return s.bindTimeInForce(q)
 }
 
 // findAmendments finds the busts and corrections, and stores each amended fill's final price and quantity in s.amended.
@@ -246,15 +241,15 @@ func (s *orderSource) read(events []orders.Event, rows *Rows) ([]orders.Event, e
 		e.TS, e.Px, e.Qty = ts, v[ofPrice][i], v[ofQuantity][i]
 		e.Account, e.Sym, e.Source = v[ofAccount][i], v[ofSymbol][i], v[ofSource][i]
 		e.Day, e.Flags = uint32(v[ofDay][i]), uint32(v[ofFlags][i])
-		e.Kind, e.Side = shapes.Kind(min(uint64(v[ofKind][i]), math.MaxUint8)), shapes.Side(v[ofSide][i])
+		e.Kind, e.Side = shapes.Kind(min(uint64(v[ofKind][i]), math.MaxUint8)), s.sideOf(v[ofSide][i])
 		if !s.side.IsStandard {
-			e.Side, e.SidePlace = shapes.Side(s.side.Of(v[ofSide][i])), s.side.Place(v[ofSide][i])
+			e.SidePlace = s.side.Place(v[ofSide][i])
 		}
 		e.Place, e.IsFill = placeIn(rows, i), isFill
-		if isFill {
-			e.Kind = shapes.Execute
-		} else if !s.run.HasKinds {
-			e.Kind = shapes.Limit
+		if isFill && e.Kind != shapes.Execute {
+			if e.Kind, err = s.outputKind(e); err != nil {
+				return nil, err
+			}
 		}
 		if s.amends && e.Flags&amendmentBits != 0 && (e.IsTrade() || e.IsCopy()) {
 			events = events[:len(events)-1]
@@ -307,32 +302,8 @@ func (s *orderSource) scaleQuantity(e *orders.Event) error {
 
 // readNumbers returns the values of each column in s.members, and assigns numbers to the IDs in rows.
 func (s *orderSource) readNumbers(rows *Rows) (v [orderNumbers][]int64, err error) {
-	kept := append(s.states.columns(), s.side.at, s.kind.at)
-	for _, key := range []int{ofAccount, ofSymbol, ofSource} {
-		if null := s.q.nulls[s.members[key].Name]; null != 0 && s == s.run.own {
-			kept = append(kept, s.places[key])
-			values := rows.Bits(s.places[key])
-			for i, v := range values {
-				values[i] = exchanged(v, null)
-			}
-		}
-	}
-	rows.zeroNullsBeside(kept...)
-	for i, m := range s.members {
-		switch {
-		case m.Name == "":
-			v[i] = noValues[:]
-		case s.texts[i] != nil:
-			if v[i], err = s.texts[i].read(rows); err != nil {
-				return v, err
-			}
-		case i == ofKind:
-			v[i] = s.kind.read(rows)
-		case i == ofSide:
-			v[i] = s.side.keys(rows)
-		default:
-			v[i] = rows.Bits(s.places[i])
-		}
+	if v, err = s.readColumns(rows, s.states.columns()...); err != nil {
+		return v, err
 	}
 	if s == s.run.fills {
 		s.recodeKeys(rows, &v)
@@ -352,30 +323,4 @@ func (s *orderSource) readRef(ref *[idSizeMax]byte, rows *Rows, i int) {
 	for w, column := range rows.vals[s.ref.at:][:s.ref.words] {
 		binary.LittleEndian.PutUint64(ref[wordSize*w:], uint64(column[i]))
 	}
-}
-
-// appendParties appends one copy of the fill e for each order that it refers to, such as the maker and the taker. Each
-// has the side that its order should have.
-func (s *orderSource) appendParties(events []orders.Event, e orders.Event, rows *Rows, i int) []orders.Event {
-	ofTaker := e.Side
-	for k := range s.names {
-		n := &s.names[k]
-		previous := e.Order
-		e.Order, e.EntrySeq = n.id(rows, i), uint64(rows.vals[n.at][i])
-		// A sequence number of 0 usually means no order. But a visible trade always has a maker, so a maker of 0
-		// refers to record 0.
-		isFirstOrder := n.isOfMaker && e.Flags&shapes.FlagHidden == 0
-		isNamed := e.Order != 0 && e.Order != previous
-		if s.run.BySeq {
-			isNamed = e.EntrySeq != 0 || isFirstOrder
-		}
-		e.Side = ofTaker
-		if n.isOfMaker && ofTaker <= shapes.Sell {
-			e.Side = ofTaker.Opposite()
-		}
-		if isNamed {
-			events = append(events, e)
-		}
-	}
-	return events
 }

@@ -31,14 +31,11 @@ func (s *orderSource) isText(column int) bool {
 
 func (s *orderSource) addText(number int) {
 	m := s.members[number]
-	c := &textColumn{field: m, at: len(s.fields)}
+	c := &textColumn{field: m}
 	if own := s.run.own; own != nil {
 		c.table = own.texts[number].table
 	} else {
 		c.table = keytable.New(wordCount(m.Kind), nil, s.run.mem)
-	}
-	for _, word := range (column{id: m.Index, kind: m.Kind}).words(s.q.s) {
-		s.fields = append(s.fields, word.name)
 	}
 	s.texts[number] = c
 }

@@ -7,28 +7,34 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
 
 var bookQuery = Definition{
 	Name:    "book",
 	takes:   orderEvents,
-	Usage:   "DIR [flags]",
+	Usage:   "ORDERS [FILLS] [flags]",
 	Summary: "Print the order book, or its best bid and offer over time",
-	Help: `Rebuild the order book from a stream of orders and print it, best prices first.
---to and --until give the book at an earlier point.
+	Help: `Print the sum of the open orders at each price, best prices first. --to and
+--until give the book at an earlier point. --where selects as in orders.
 
---quotes prints the best bid and offer after each change, starting at --from or
---since.
+With FILLS, the output of a matching engine, the book is that engine's own: it
+adds up what orders --open lists.
 
-The stream holds either requests, which are matched by price and time (shape
-order), or a venue's events, which report their own trades (shape mbo, as
-written by import). Use --records if the schema is ambiguous.
+One stream holds either a venue's events, which report their own trades (shape
+mbo, as written by import), or requests (shape order). Without FILLS, requests
+are matched by price and time, and no self-trade is prevented. Use --records if
+the schema is ambiguous.
+
+--quotes prints the best bid and offer after each change of one stream, starting
+at --from or --since.
 
 Events with a field venue make one book for each symbol and venue. Levels and
 quotes are their sum; --where venue==N selects one venue. If the records
@@ -40,13 +46,17 @@ incomplete, and ends with an empty row whose note says so.
 
 --save writes all resting orders to a file, and --opening continues from that
 file with the newer records, even if the older ones have been dropped. Both runs
-need the same stream, --where, --records and --ignore-venue.`,
+need the same streams, --where, --records and --ignore-venue, but --where may
+select symbols and venues from a file of all. --opening also takes the file of
+orders --save, with any --where.`,
 	Example: `  ledgerctl book data/aapl --levels 5
   ledgerctl book data/aapl --until 2012-06-21T14:00:00Z
+  ledgerctl book data/orders data/fills --where account==7
   ledgerctl book data/orders --to 5000 --where sym==3
   ledgerctl book data/orders --opening noon.json --save evening.json
   ledgerctl book data/aapl --quotes --since 2012-06-21T14:00:00Z --format csv`,
 	Params: slices.Concat([]Param{
+		fillsParam, fillFieldParam,
 		{Name: "levels", Type: Integer, Default: "10", check: between(0, math.MaxInt32),
 			Help: "print `n` levels of each side (0: all)"},
 		{Name: "quotes", Type: Bool, Help: "print the best bid and offer at each change"},
@@ -59,6 +69,10 @@ need the same stream, --where, --records and --ignore-venue.`,
 	}, RangeParams(), []Param{amendmentsParam, partialParam, rawParam}),
 	check: func(a Args) error {
 		switch starts := a.has("from") || a.has("since"); {
+		case a.has("fills") && (a.flag("quotes") || a.has("records") || a.flag("ignore_venue")):
+			return invalid("--quotes, --records and --ignore-venue are for one stream: leave them out, or FILLS")
+		case a.has("fill_field") && !a.has("fills"):
+			return invalid("--fill-field needs a stream of fills")
 		case starts && !a.flag("quotes"):
 			return invalid("a book needs all records before it: --from and --since are for --quotes")
 		case starts && a.has("opening"):
@@ -74,96 +88,167 @@ need the same stream, --where, --records and --ignore-venue.`,
 
 var recordKinds = map[string]query.Records{"requests": query.Requests, "events": query.Events}
 
-func book(ctx context.Context, x *execution) (err error) {
+// A bookRun is a run of the query book.
+type bookRun struct {
+	*execution
+	options query.BookOptions
+}
+
+func book(ctx context.Context, x *execution) error {
 	x.named = roleNamesOf(x.roles(), true)
-	o := query.BookOptions{Depth: int(x.args.number("levels")), Records: recordKinds[x.args["records"]],
-		IgnoreVenue: x.args.flag("ignore_venue")}
-	if o.Records != query.Requests && x.hasField("venue_seq") {
-		o.Left = shapes.KindLeft
-	}
-	if _, err := x.selection(ctx); err != nil {
+	b := &bookRun{execution: x, options: query.BookOptions{Depth: int(x.args.number("levels")),
+		Records: recordKinds[x.args["records"]], IgnoreVenue: x.args.flag("ignore_venue"),
+		Amendments: amendmentModes[x.args["amendments"]]}}
+	if err := x.requireRoles(x.view.Snapshots[0], roles.Side); err != nil {
 		return err
 	}
-	if err := x.checkOrderCodes(ctx); err != nil {
+	isReplayAsked := x.args.flag("quotes") || b.options.Records == query.Requests || b.options.IgnoreVenue
+	hasSavedOrders := query.IsOrderCheckpoint([]byte(x.args["opening"]))
+	if hasSavedOrders && isReplayAsked {
+		return invalid("--opening has saved orders, which --quotes, --records requests and --ignore-venue cannot use")
+	}
+	reportsStates := x.roles().ReportsStates() && !x.holdsExecutions() && !isReplayAsked && !x.args.has("opening")
+	if x.args.has("fills") || hasSavedOrders || reportsStates {
+		return b.sumOpenOrders(ctx, false)
+	}
+	if err := b.prepareReplay(ctx); err != nil {
+		return explainCheckpoint(err)
+	}
+	filtersOrders, err := b.filtersOrders()
+	switch {
+	case err != nil:
 		return err
+	case filtersOrders && b.options.From != nil:
+	case filtersOrders && b.canSum():
+		return b.sumOpenOrders(ctx, true)
+	case filtersOrders:
+		return invalid("--where selects orders by their account, side, price or quantity, and matching, --quotes and " +
+			"--ignore-venue need all orders of a symbol; select only symbols and venues, or name the stream of fills too")
 	}
-	err = x.requireRoles(x.view.Snapshots[0], roles.Price, roles.Quantity, roles.Order, roles.Side)
-	if err = cmp.Or(err, x.askRoles(roles.Symbol, roles.Prior, roles.Client, roles.Trade)); err != nil {
-		return err
+	if x.args.flag("quotes") {
+		return explainCheckpoint(quotes(ctx, x, b.options))
 	}
-	o.Amendments = amendmentModes[x.args["amendments"]]
-	if x.hasField(x.roles().Field(roles.Prior)) {
-		o.Dictionary, err = x.idStrings(ctx, x.source)
-	}
-	if err == nil && x.args.has("opening") {
-		o.From, err = query.ParseBookCheckpoint([]byte(x.args["opening"]), x.memory)
-	}
-	if err == nil {
-		err = x.checkEntries(ctx, o)
-	}
-	if err == nil {
-		err = x.settleRecords(ctx, &o)
-	}
-	if err == nil && x.args.flag("quotes") {
-		err = quotes(ctx, x, o)
-	} else if err == nil {
-		err = bookLevels(ctx, x, o)
+	err = b.replayLevels(ctx)
+	if filtersOrders && errors.Is(err, query.ErrCheckpoint) {
+		err = fmt.Errorf("%w; the file of orders --save takes any --where", err)
 	}
 	return explainCheckpoint(err)
 }
 
-func bookLevels(ctx context.Context, x *execution, o query.BookOptions) error {
-	columns, keys, err := printing.BookColumns(x.schema, x.sym, x.px, x.qty)
-	if err != nil {
-		return asInvalid(err)
+// prepareReplay checks what the one stream means, and completes the options.
+func (b *bookRun) prepareReplay(ctx context.Context) error {
+	o := &b.options
+	if o.Records != query.Requests && b.hasField("venue_seq") {
+		o.Left = shapes.KindLeft
 	}
-	q, err := x.history(ctx)
+	if _, err := b.selection(ctx); err != nil {
+		return err
+	}
+	if err := b.checkOrderCodes(ctx); err != nil {
+		return err
+	}
+	err := b.requireRoles(b.view.Snapshots[0], roles.Price, roles.Quantity, roles.Order)
+	if err = cmp.Or(err, b.askRoles(roles.Symbol, roles.Prior, roles.Client, roles.Trade)); err != nil {
+		return err
+	}
+	err = checkTimesInForce(ctx, b.execution)
+	if err == nil && b.roles().Has(roles.Prior) {
+		o.Dictionary, err = b.idStrings(ctx, b.source)
+	}
+	if err == nil && b.args.has("opening") {
+		o.From, err = query.ParseBookCheckpoint([]byte(b.args["opening"]), b.memory)
+	}
+	if err == nil {
+		err = b.checkEntries(ctx)
+	}
+	if err == nil {
+		err = b.settleRecords(ctx)
+	}
+	return err
+}
+
+// canSum reports whether the list of orders can stand in for the replay.
+func (b *bookRun) canSum() bool {
+	needsReplay := b.args.flag("quotes") || b.args.has("opening") || b.options.IgnoreVenue
+	return b.holdsVenueEvents() && !needsReplay && !b.holdsExecutions()
+}
+
+// replayLevels prints the levels of query.Books.
+func (b *bookRun) replayLevels(ctx context.Context) error {
+	q, err := b.history(ctx)
 	if err != nil {
 		return err
 	}
-	useCheckpoints(x, &o)
+	o, gaps, events := b.options, len(b.gaps), len(b.events)
+	useCheckpoints(b.execution, &o)
 	var final *query.BookCheckpoint
-	if x.args.flag("save") {
+	if b.args.flag("save") {
 		o.OnEnd = func(c *query.BookCheckpoint) { final = c }
 	}
 	books, err := q.Books(ctx, o)
-	if errors.Is(err, query.ErrCheckpoint) && !x.args.has("opening") { // the cached one does not fit
+	if errors.Is(err, query.ErrCheckpoint) && !b.args.has("opening") { // the cached one does not fit
 		o.From = nil
 		books, err = q.Books(ctx, o)
 	}
+	if err == nil && b.canSum() && b.mayHaveMisread(ctx, books) {
+		b.gaps, b.events = b.gaps[:gaps], b.events[:events] // the list of orders finds the gaps again
+		return b.sumOpenOrders(ctx, true)
+	}
 	if final != nil {
-		err = saveBook(x, final)
+		err = saveBook(b.execution, final)
 	}
 	if err != nil {
 		return err
 	}
-	x.newAmendmentLog().noteUnapplied(ctx, x.view.Snapshots[0], q)
-	venues := 0
-	for _, b := range books {
-		venues = max(venues, b.Venues)
+	b.newAmendmentLog().noteUnapplied(ctx, b.view.Snapshots[0], q)
+	if !b.holdsVenueEvents() { // a saved book may have counted the requests that came too late
+		for i := range books {
+			books[i].Unknown = 0
+		}
+	}
+	return b.writeLevels(books, 0, func(n int64) doubt {
+		return doubtf("the book is in doubt: %s with an unknown kind, an ID that was in use, or a rejection; name the "+
+			"stream of fills too, or see orders", units.Plural(uint64(n), "record"))
+	})
+}
+
+// writeLevels prints books whose quantities have at least some decimals. unclear describes query.Book.Unclear.
+func (b *bookRun) writeLevels(books []query.Book, decimals uint8, unclear func(n int64) doubt) error {
+	r := b.roles()
+	columns, keys, err := printing.BookColumns(b.schema, b.sym, r.Field(r.OfOrder(roles.Price)), b.quantityField())
+	if err != nil {
+		return asInvalid(err)
+	}
+	for i, c := range columns {
+		if strings.HasSuffix(c.Name, "_qty") && c.Scale < decimals {
+			columns[i].Scale, columns[i].Kind = decimals, schema.I64
+		}
+	}
+	venues, hasNotes := 0, false
+	for _, book := range books {
+		venues, hasNotes = max(venues, book.Venues), hasNotes || book.Unknown > 0 || book.Unclear > 0
 	}
 	if venues > 1 {
-		x.note("the levels add up the books of up to %d venues; --where venue==N shows one", venues)
+		b.note("the levels add up the books of up to %d venues; --where venue==N shows one", venues)
 	}
-	isPartial := func(b query.Book) bool { return b.Unknown > 0 && x.holdsVenueEvents(o) }
-	if !slices.ContainsFunc(books, isPartial) {
-		p, err := x.begin(columns, keys)
+	if !hasNotes {
+		p, err := b.begin(columns, keys)
 		if err != nil {
 			return err
 		}
-		return p.Books(books, len(keys) > 0, x.w.Write)
+		return p.Books(books, len(keys) > 0, b.w.Write)
 	}
-	p, err := x.begin(append(columns, noteColumn()), keys)
+	p, err := b.begin(append(columns, noteColumn()), keys)
 	if err != nil {
 		return err
 	}
-	for _, b := range books {
-		err := p.Books([]query.Book{b}, len(keys) > 0, func(row *Row) error {
+	for _, book := range books {
+		err := p.Books([]query.Book{book}, len(keys) > 0, func(row *Row) error {
 			row.Empty()
-			return x.w.Write(row)
+			return b.w.Write(row)
 		})
-		if err == nil && isPartial(b) {
-			err = x.writeUnknownOrders(p, b, len(columns), len(keys) > 0)
+		if doubts := doubtsOfBook(book, unclear); err == nil && doubts != nil {
+			err = b.writeDoubts(p, book, len(columns), len(keys) > 0, doubts)
 		}
 		if err != nil {
 			return err
@@ -172,28 +257,42 @@ func bookLevels(ctx context.Context, x *execution, o query.BookOptions) error {
 	return nil
 }
 
-// holdsVenueEvents is false for requests, among which a cancel of an order that has just traded is ordinary.
-func (x *execution) holdsVenueEvents(o query.BookOptions) bool {
-	has := func(role string) bool { return x.hasField(x.roles().Field(role)) }
-	areRequests := has(roles.Client) && !has(roles.Trade)
-	return o.Records == query.Events || (o.Records == query.RecordsBySchema && !areRequests)
+// quantityField returns the field whose decimals the levels have. A state may have only the rest of its order.
+func (b *bookRun) quantityField() string {
+	r := b.roles()
+	if field := r.Field(r.OfOrder(roles.Quantity)); b.hasField(field) || !r.Has(roles.Leaves) {
+		return field
+	}
+	return r.Field(roles.Leaves)
 }
 
-// writeUnknownOrders adds an empty row to a book, which stands for the orders that the stream lacks.
-func (x *execution) writeUnknownOrders(p *printing.Results, b query.Book, columns int, hasSymbol bool) error {
+func doubtsOfBook(book query.Book, unclear func(n int64) doubt) (doubts []doubt) {
+	if book.Unknown > 0 {
+		d := doubtf("the book lacks orders: %s about orders that the stream has not added",
+			units.Plural(uint64(book.Unknown), "record"))
+		if book.Venues > 1 {
+			d += "; if the records of one order have different venues, use --ignore-venue"
+		}
+		doubts = append(doubts, d)
+	}
+	if book.Unclear > 0 {
+		doubts = append(doubts, unclear(book.Unclear))
+	}
+	return doubts
+}
+
+// writeDoubts adds an empty row to a book, which stands for the orders that its levels may lack.
+func (b *bookRun) writeDoubts(p *printing.Results, book query.Book, columns int, hasSymbol bool,
+	doubts []doubt) error {
 	if hasSymbol {
-		p.Cell(p.Code(0, b.Instrument))
+		p.Row.Buf = append(p.Row.Buf, book.InstrumentText...)
+		p.Cell(p.Instrument(0, book.Instrument))
 	}
 	for p.Row.Len() < columns {
 		p.Row.Empty()
 	}
-	d := doubtf("the book lacks orders: %s about orders that the stream has not added",
-		units.Plural(uint64(b.Unknown), "record"))
-	if b.Venues > 1 {
-		d += "; if the records of one order have different venues, use --ignore-venue"
-	}
-	p.Row.Text(x.doubts.cell(d))
-	return p.End(x.w.Write)
+	p.Row.Text(b.doubts.cell(doubts...))
+	return p.End(b.w.Write)
 }
 
 func saveBook(x *execution, c *query.BookCheckpoint) error {

@@ -9,30 +9,41 @@ import (
 	"example.com/ledger/stream"
 )
 
-// settleRecords examines a stream whose fields suggest a venue's events, if no record reports a trade. Its orders may
-// be requests, whose trades only matching finds.
-func (x *execution) settleRecords(ctx context.Context, o *query.BookOptions) error {
-	if o.Records != query.RecordsBySchema || !x.holdsVenueEvents(*o) || x.hasField("venue_seq") {
+// holdsVenueEvents is false for requests, among which a cancel of an order that has just traded is ordinary.
+func (b *bookRun) holdsVenueEvents() bool {
+	areRequests := b.roles().Has(roles.Client) && !b.roles().Has(roles.Trade)
+	return b.options.Records == query.Events || (b.options.Records == query.RecordsBySchema && !areRequests)
+}
+
+// settleRecords decides by the records whether they are to be matched. They are not if one reports a trade. Otherwise
+// a stream whose fields suggest a venue's events may hold requests, whose trades only matching finds.
+func (b *bookRun) settleRecords(ctx context.Context) error {
+	o := &b.options
+	if o.Records != query.RecordsBySchema || b.hasField("venue_seq") || b.holdsExecutions() {
 		return nil
 	}
-	if o.From != nil && o.From.MatchesRequests() { // the records that showed it may have been dropped
+	switch {
+	case o.From != nil && o.From.MatchesRequests(): // the records that showed it may have been dropped
+		o.Records = query.Requests
+		return nil
+	case !b.holdsVenueEvents():
+		if o.From != nil || b.hasKind(ctx, shapes.Execute) {
+			o.Records = query.Events
+		}
+		return nil
+	case b.hasKind(ctx, shapes.Execute, shapes.Print):
+		return nil
+	case b.hasImmediateOrders(ctx): // no venue shows an order that never rests
 		o.Records = query.Requests
 		return nil
 	}
-	if x.hasKind(ctx, shapes.Execute, shapes.Print) {
+	if !o.IgnoreVenue && b.mixes(ctx, "venue", nil) { // the sum of several books may be crossed
 		return nil
 	}
-	if x.hasKind(ctx, shapes.IOC, shapes.FOK, shapes.Market) { // no venue shows an order that never rests
-		o.Records = query.Requests
-		return nil
-	}
-	if !o.IgnoreVenue && x.mixes(ctx, "venue", nil) { // the sum of several books may be crossed
-		return nil
-	}
-	memory := x.memory.Step()
+	memory := b.memory.Step()
 	defer memory.Reset()
-	_, to := x.bounds()
-	q := x.from(x.view).Within(memory).Seqs(0, to).Where(x.holds).OnMissing(func(*stream.DroppedError) {})
+	_, to := b.bounds()
+	q := b.from(b.view).Within(memory).Seqs(0, to).Where(b.holds).OnMissing(func(*stream.DroppedError) {})
 	for quote, err := range q.Quotes(ctx, *o) {
 		if err != nil { // the query reports it
 			return nil
@@ -47,19 +58,34 @@ func (x *execution) settleRecords(ctx context.Context, o *query.BookOptions) err
 
 // checkEntries refuses a stream that enters its orders as new. That kind does not say whether an order rests, so the
 // book would stay empty. Beside limit orders, such a record is only an acknowledgement.
-func (x *execution) checkEntries(ctx context.Context, o query.BookOptions) error {
-	if o.From != nil || x.holdsExecutions() { // executions have a refusal of their own
+func (b *bookRun) checkEntries(ctx context.Context) error {
+	if b.options.From != nil || b.holdsExecutions() { // executions have a refusal of their own
 		return nil
 	}
-	if !x.hasKind(ctx, shapes.New) || x.hasKind(ctx, shapes.Limit, shapes.PostOnly) {
+	if !b.hasKind(ctx, shapes.New) || b.hasKind(ctx, shapes.Limit, shapes.PostOnly) {
 		return nil
 	}
 	return invalid("the orders have the kind new, which does not say whether they rest in the book; if they are limit " +
 		"orders, state limit in place of new with ledgerctl alter DIR --values")
 }
 
-func (x *execution) hasKind(ctx context.Context, kinds ...shapes.Kind) bool {
-	_, _, found := x.findAnywhere(ctx, hasCode(x.roles(), roles.Kind, kinds...), "ts")
+func (b *bookRun) hasKind(ctx context.Context, kinds ...shapes.Kind) bool {
+	_, _, found := b.findAnywhere(ctx, hasCode(b.roles(), roles.Kind, kinds...), "ts")
+	return found
+}
+
+// hasImmediateOrders reports whether some order never rests, by its kind or by its time in force.
+func (b *bookRun) hasImmediateOrders(ctx context.Context) bool {
+	if b.hasKind(ctx, shapes.IOC, shapes.FOK, shapes.Market) {
+		return true
+	}
+	tif := b.roles().Codes(roles.TimeInForce)
+	if tif.Field.Name == "" {
+		return false
+	}
+	ioc, _ := tif.Lookup(shapes.IOC.String())
+	fok, _ := tif.Lookup(shapes.FOK.String())
+	_, _, found := b.findAnywhere(ctx, withCode(tif, ioc, fok), "ts")
 	return found
 }
 

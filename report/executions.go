@@ -54,7 +54,7 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 		return err
 	}
 	if x.args.flag("state") {
-		return x.listOrders(ctx, nil, o, amendments, append([]query.Event{}, events...))
+		return new(orderQuery{x, nil, o, amendments}).print(ctx, append([]query.Event{}, events...))
 	}
 	x.noteOrders(slices.DeleteFunc(slices.Clone(events), func(e query.Event) bool { return e.Amendment != nil }))
 	snap, split := x.view.Snapshots[0], len(x.view.Snapshots) > 1
@@ -72,7 +72,7 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 			columns = append(columns, textColumn(name))
 		}
 	}
-	doubts := x.withholdEvents(events, amendments.takeDoubts())
+	doubts := withholdEvents(x, events, amendments.takeDoubts())
 	if doubts != nil {
 		columns = append(columns, noteColumn())
 	}

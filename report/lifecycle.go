@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -27,7 +28,8 @@ var lifecycleQuery = Definition{
 	Help: `Print all records about one order, by time: those of the stream ORDERS whose
 field order is the id ORDER, and those of the stream FILLS that name it as
 taker or maker. filled is the quantity of its fills up to there. If FILLS has
-none, it counts the executions in ORDERS, hidden ones included.
+none, it counts the executions in ORDERS, hidden ones included. If FILLS has
+kinds, an engine's own decisions are listed by theirs, such as reject.
 
 In the shape execution, ORDER is the venue's id or any client id of the order,
 and the order is followed through its replacements. There is no FILLS. With
@@ -81,8 +83,8 @@ venues use the same id.
 var usualFillFields = []string{"taker", "maker", "taker_order", "maker_order"}
 
 // fillFields returns the fields in which a stream of fills names its orders, also under a new name.
-func (x *execution) fillFields(fills *stream.Snapshot) []string {
-	fields := x.rolesOf(fills).OrderFields()
+func fillFields(x *execution, fills *stream.Snapshot) []string {
+	fields := roles.Read(x.rolesOf(fills)).NamingFields()
 	for _, usual := range []string{"taker", "maker"} {
 		if name := roleName(fills, usual); name != "" && name != usual && !slices.Contains(fields, name) {
 			fields = append(fields, name)
@@ -92,7 +94,7 @@ func (x *execution) fillFields(fills *stream.Snapshot) []string {
 }
 
 // setIDFields sets the fields that hold the order's id. fills may be nil.
-func (x *execution) setIDFields(o *query.LifecycleOptions, fills *stream.Snapshot) error {
+func setIDFields(x *execution, o *query.LifecycleOptions, fills *stream.Snapshot) error {
 	o.OrderFields, o.FillFields = x.args.fieldNames("order_field"), x.args.fieldNames("fill_field")
 	if o.OrderFields == nil {
 		if err := x.roles().Check(roles.Order); err != nil {
@@ -111,11 +113,10 @@ func (x *execution) setIDFields(o *query.LifecycleOptions, fills *stream.Snapsho
 			return invalid("--fill-field: there is no stream of fills with a field %.70q", name)
 		}
 	}
-	if fills != nil && o.FillFields == nil && x.rolesOf(fills).OrderFields() == nil {
+	if fills != nil && o.FillFields == nil && roles.Read(x.rolesOf(fills)).NamingFields() == nil {
 		ours, _ := x.schema.Member(o.OrderFields[0])
 		theirs, found := fills.Schema().Member(x.rolesOf(fills).Field(roles.Order))
-		// With a kind, not all records are fills.
-		if found && theirs.Kind == ours.Kind && !inFills(x.rolesOf(fills).Field(roles.Kind)) {
+		if found && theirs.Kind == ours.Kind && !holdsExecutions(fills) {
 			o.FillFields = []string{theirs.Name}
 			return nil
 		}
@@ -127,18 +128,18 @@ func (x *execution) setIDFields(o *query.LifecycleOptions, fills *stream.Snapsho
 
 // orderName returns the argument order if it is an ID, or a string in one of the dictionaries. Otherwise
 // it must be a number. With the argument raw, a number is always the stored value.
-func (x *execution) orderName(o query.LifecycleOptions, fills *stream.Snapshot) (string, error) {
+func orderName(x *execution, o query.LifecycleOptions, fills *stream.Snapshot) (string, error) {
 	id, order := x.args["order"], o.OrderFields[0]
 	if field, _ := x.schema.Member(order); field.Kind.IsID() {
 		return composer{}.Composed(id), nil
 	}
 	numeric := checkSequence(id) == nil
 	_, known := o.OrderDictionary.Number(order, id)
-	fillFields := o.FillFields
+	fields := o.FillFields
 	if fills != nil {
-		fillFields = append(x.fillFields(fills), fillFields...)
+		fields = append(fillFields(x, fills), fields...)
 	}
-	for _, field := range fillFields {
+	for _, field := range fields {
 		if !known && o.FillDictionary != nil {
 			_, known = o.FillDictionary.Number(field, id)
 		}
@@ -158,7 +159,7 @@ func (x *execution) orderName(o query.LifecycleOptions, fills *stream.Snapshot) 
 }
 
 // noteNamesakes tells that the events are those of several orders, as with one ID at several venues.
-func (x *execution) noteNamesakes(events []query.Event) {
+func noteNamesakes(x *execution, events []query.Event) {
 	orders := 0
 	for _, e := range events {
 		orders = max(orders, e.Order+1)
@@ -193,7 +194,7 @@ func lifecycle(ctx context.Context, x *execution) error {
 }
 
 // openFills returns the stream of the argument fills or nil, and sets the fields and strings that name orders.
-func (x *execution) openFills(ctx context.Context, o *query.LifecycleOptions) (fills *View, err error) {
+func openFills(ctx context.Context, x *execution, o *query.LifecycleOptions) (fills *View, err error) {
 	var snap *stream.Snapshot
 	if x.args.has("fills") {
 		source, v, err := x.openOther(ctx, "fills", x.args["fills"])
@@ -205,21 +206,32 @@ func (x *execution) openFills(ctx context.Context, o *query.LifecycleOptions) (f
 		}
 		x.surround(source, v)
 		fills, snap = v, v.Snapshots[0]
-		if err := cmp.Or(x.checkStated(snap.Schema()), x.requireRoles(snap, roles.Price, roles.Quantity)); err != nil {
+		err = cmp.Or(x.checkStated(snap.Schema()), x.requireRoles(snap, roles.Price, roles.Quantity),
+			checkSecondStream(roles.Read(x.rolesOf(snap)), x.args.fieldNames("fill_field")))
+		if err != nil {
 			return nil, invalid("fills: %v", err)
 		}
 	}
-	if err := x.setIDFields(o, snap); err != nil {
+	if err := setIDFields(x, o, snap); err != nil {
 		return nil, err
 	}
 	o.OrderDictionary, err = x.idStrings(ctx, x.source)
 	return fills, err
 }
 
+// checkSecondStream refuses a stream of fills of which it is not known that each record is a fill, or has a kind.
+func checkSecondStream(g roles.Reading, namingFields []string) error {
+	if g.Form == roles.States && !g.Has(roles.Kind) && len(g.Statuses) > 0 {
+		return fmt.Errorf("the field %s may tell fills from other records; state that with ledgerctl alter FILLS "+
+			"--role kind=%[1]s, or that each record is a fill with ledgerctl alter FILLS --holds fills", g.Statuses[0])
+	}
+	return g.Ask([]string{roles.Kind}, namingFields)
+}
+
 // orderLifecycle prints an order's records from a stream of orders, and perhaps one of fills.
 func orderLifecycle(ctx context.Context, x *execution, columns []printing.ResultColumn,
 	o query.LifecycleOptions, amendments *amendmentLog) error {
-	v, err := x.openFills(ctx, &o)
+	v, err := openFills(ctx, x, &o)
 	if err != nil {
 		return err
 	}
@@ -231,7 +243,7 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 		fillSnapshot = v.Snapshots[0]
 		amendments.readsOther(v)
 	}
-	if o.Name, err = x.orderName(o, fillSnapshot); err != nil {
+	if o.Name, err = orderName(x, o, fillSnapshot); err != nil {
 		return err
 	}
 	orders, err := x.selection(ctx)
@@ -243,7 +255,7 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 		return err
 	}
 	if x.args.flag("state") {
-		return x.listOrders(ctx, v, o, amendments, append([]query.Event{}, events...))
+		return new(orderQuery{x, v, o, amendments}).print(ctx, append([]query.Event{}, events...))
 	}
 	kinds := x.roles().Codes(roles.Kind)
 	isUnlisted := func(e query.Event) bool { return !e.Fill && !kinds.IsStandard && kinds.In(e.Record) == 0 }
@@ -252,12 +264,12 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 			return err
 		}
 	}
-	x.noteNamesakes(events)
+	noteNamesakes(x, events)
 	warned := amendments.noteUnapplied(ctx, x.view.Snapshots[0], x.from(x.view))
 	if fills != nil && !warned {
 		amendments.noteUnapplied(ctx, fillSnapshot, fills)
 	}
-	doubts := x.withholdEvents(events, amendments.takeDoubts())
+	doubts := withholdEvents(x, events, amendments.takeDoubts())
 	if doubts != nil {
 		columns = append(columns, noteColumn())
 	}

@@ -10,12 +10,15 @@ import (
 
 // withholdEvents empties the values of a lifecycle that the records do not decide. It returns the doubts of each
 // event, or nil if no event has one.
-func (x *execution) withholdEvents(events []query.Event, amended []tradeDoubt) (doubts [][]doubt) {
+func withholdEvents(x *execution, events []query.Event, amended []tradeDoubt) (doubts [][]doubt) {
 	kinds := x.roles().Codes(roles.Kind)
 	isFill := func(e query.Event) bool {
+		if e.Kind != "" {
+			return false
+		}
 		return e.Fill || e.Amendment != nil || kinds.Field.Name == "" || kinds.In(e.Record) == int64(shapes.Execute)
 	}
-	inLegs := x.ordersInLegs(events)
+	inLegs := ordersInLegs(x, events)
 	earlier := map[int][]doubt{} // by order: those of its fills so far, on which filled depends
 	for i := range events {
 		e := &events[i]
@@ -43,7 +46,7 @@ func (x *execution) withholdEvents(events []query.Event, amended []tradeDoubt) (
 }
 
 // ordersInLegs returns the FIX orders whose fills have several symbols, so that their sum is no quantity of the order.
-func (x *execution) ordersInLegs(events []query.Event) map[int]bool {
+func ordersInLegs(x *execution, events []query.Event) map[int]bool {
 	sym, hasSymbol := x.schema.Member(x.sym)
 	if !hasSymbol || !x.holdsExecutions() {
 		return nil

@@ -11,7 +11,7 @@ import (
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
-	"example.com/ledger/stream"
+	"example.com/ledger/shapes"
 )
 
 var ordersQuery = Definition{
@@ -22,6 +22,10 @@ var ordersQuery = Definition{
 	Help: `Print one row for each order, after its replacements, busts and corrections.
 status is pending, open, partial, filled, cancelled, rejected, expired or
 unknown. What the records do not tell is empty, and note says why.
+
+If FILLS has kinds, its records reject, cancel, expire, reduce and replace are
+what a matching engine has decided by itself. A time in force, the role tif,
+overrules the kind limit.
 
 --until and --to give the state at that point. The other filters select whole
 orders. In --where, account, sym, side, px, qty, status, filled and open are
@@ -47,145 +51,193 @@ then lacks the orders that were closed by then.`,
 	check: checkOrderArgs,
 }
 
+// An orderQuery finds the states of orders, for orders, book and lifecycle.
+type orderQuery struct {
+	*execution
+	fills      *View                  // may be nil
+	names      query.LifecycleOptions // has the fields and strings that name orders
+	amendments *amendmentLog
+}
+
+// foundOrders are the result of an orderQuery.
+type foundOrders struct {
+	*query.OrderList
+	doubts orderDoubts
+}
+
 func orders(ctx context.Context, x *execution) error {
+	x.named = roleNamesOf(x.roles(), true)
+	q, err := openOrderQuery(ctx, x)
+	if err != nil {
+		return err
+	}
+	return q.print(ctx, nil)
+}
+
+// openOrderQuery checks what the streams mean, and opens that of the fills.
+func openOrderQuery(ctx context.Context, x *execution) (*orderQuery, error) {
 	r := x.roles()
-	x.named = roleNamesOf(r, true)
 	needed := []string{roles.Order, r.OfOrder(roles.Price), r.OfOrder(roles.Quantity)}
 	if r.HoldsStates() && r.Check(needed...) == nil { // a state may have only the rest of its order
 		needed = needed[:1]
 	}
 	err := x.requireRoles(x.view.Snapshots[0], needed...)
 	if err = cmp.Or(err, x.askRoles(roles.Symbol, roles.Side, roles.Account, roles.Client, roles.Prior)); err != nil {
-		return err
+		return nil, err
 	}
 	if x.args.has("from") || x.args.has("to") {
 		if err := x.view.CheckSequenceRange(); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	if err := x.checkOrderMeanings(ctx); err != nil {
-		return err
+	q := &orderQuery{execution: x, amendments: x.newAmendmentLog()}
+	if err := q.checkOrderMeanings(ctx); err != nil {
+		return nil, err
 	}
-	amendments := x.newAmendmentLog()
-	o := query.LifecycleOptions{Amendments: &amendments.AmendmentOptions}
-	fills, err := x.openFills(ctx, &o)
-	if err != nil {
-		return err
-	}
-	return x.listOrders(ctx, fills, o, amendments, nil)
+	q.names.Amendments = &q.amendments.AmendmentOptions
+	q.fills, err = openFills(ctx, x, &q.names)
+	return q, err
 }
 
-// orderOptions returns the options for the arguments. of has the fields and strings that name orders.
-func (x *execution) orderOptions(fills *View, of query.LifecycleOptions) (query.OrderOptions, error) {
-	c, err := x.args.Condition(x.schema.Unit())
-	o := query.OrderOptions{FillFields: of.FillFields, OrderDictionary: of.OrderDictionary, Amendments: of.Amendments,
-		FillDictionary: of.FillDictionary, Since: c.Since, Until: c.Until, Open: x.args.flag("open")}
-	if _, to := x.bounds(); x.args.has("to") {
+// options returns those for the arguments.
+func (q *orderQuery) options() (query.OrderOptions, error) {
+	c, err := q.args.Condition(q.schema.Unit())
+	o := query.OrderOptions{FillFields: q.names.FillFields, OrderDictionary: q.names.OrderDictionary,
+		Amendments: q.names.Amendments, FillDictionary: q.names.FillDictionary, Since: c.Since, Until: c.Until,
+		InParts: true}
+	if _, to := q.bounds(); q.args.has("to") {
 		o.To = &to
 	}
-	if x.args.flag("partial") {
-		o.OnMissing = x.missing
+	if q.args.flag("partial") {
+		o.OnMissing = q.missing
 	}
-	if fills != nil && of.FillFields == nil {
-		o.FillFields = x.fillFields(fills.Snapshots[0])
+	if q.fills != nil && o.FillFields == nil {
+		o.FillFields = fillFields(q.execution, q.fills.Snapshots[0])
 	}
 	return o, err
 }
 
-// orderCondition returns the condition of the argument where, and adds its terms on the state of an order to o.
-func (x *execution) orderCondition(ctx context.Context, fills *query.Query, o *query.OrderOptions) (query.Pred, error) {
+// condition returns the condition of the argument where, and adds its terms on the state of an order to o.
+func (q *orderQuery) condition(ctx context.Context, fills *query.Query, o *query.OrderOptions) (query.Pred, error) {
 	if o.Events != nil { // the filter has selected the records of a lifecycle
-		return x.parseWhere(ctx)
+		return q.parseWhere(ctx)
 	}
-	scope, codes := x.scope(ctx)
-	holds, err := query.ParseOrderCondition(scope, x.args["where"], x.from(x.view), fills, o)
+	scope, codes := q.scope(ctx)
+	holds, err := query.ParseOrderCondition(scope, q.args["where"], q.from(q.view), fills, o)
 	if err = codes.failure("where", err); err != nil {
 		return holds, err
 	}
-	x.holds = Condition{Since: o.Since, Until: o.Until}.inTimes(holds)
-	return holds, x.checkOrderCodes(ctx)
+	q.holds = Condition{Since: o.Since, Until: o.Until}.inTimes(holds)
+	if err := q.checkOrderCodes(ctx); err != nil {
+		return holds, err
+	}
+	return holds, checkTimesInForce(ctx, q.execution)
 }
 
-// listOrders prints all selected orders, or those of a lifecycle if events is not nil. fills may be nil.
-func (x *execution) listOrders(ctx context.Context, fills *View, of query.LifecycleOptions, amendments *amendmentLog,
-	events []query.Event) error {
-	o, err := x.orderOptions(fills, of)
-	if err != nil {
+// checkTimesInForce refuses a limit order whose time in force has no word.
+func checkTimesInForce(ctx context.Context, x *execution) error {
+	r := x.roles()
+	if err := x.askRoles(roles.TimeInForce); err != nil || !r.Has(roles.TimeInForce) {
 		return err
+	}
+	if r.HoldsStates() || x.holdsExecutions() { // such records say by themselves when an order has ended
+		return nil
+	}
+	limits := x.known(r.Field(roles.TimeInForce), query.And())
+	if r.Has(roles.Kind) {
+		limits = query.And(limits, hasCode(r, roles.Kind, shapes.Limit))
+	}
+	return x.checkCodes(ctx, limits, roles.TimeInForce)
+}
+
+// traded returns the stream with the fills.
+func (q *orderQuery) traded() *View { return cmp.Or(q.fills, q.view) }
+
+// list returns the selected orders, or those of a lifecycle if events is not nil. It writes the argument save.
+func (q *orderQuery) list(ctx context.Context, onlyOpen bool, events []query.Event) (found foundOrders, _ error) {
+	o, err := q.options()
+	if err != nil {
+		return found, err
 	}
 	var ofFills *query.Query
-	if fills != nil {
-		ofFills = x.from(fills)
+	if q.fills != nil {
+		ofFills = q.from(q.fills)
 	}
-	o.Events, o.InParts = events, true
-	holds, err := x.orderCondition(ctx, ofFills, &o)
+	o.Open, o.Events = onlyOpen, events
+	holds, err := q.condition(ctx, ofFills, &o)
 	if err != nil {
-		return err
+		return found, err
 	}
-	selected := x.from(x.view).Where(holds).Where(query.Ge("seq", x.args.number("from")))
-	saved, err := x.bindSavedOrders(&o, amendments)
+	selected := q.from(q.view).Where(holds).Where(query.Ge("seq", q.args.number("from")))
+	saved, err := q.bindSavedOrders(&o)
 	if err != nil {
-		return err
+		return found, err
 	}
-	if fills != nil {
-		amendments.readsOther(fills)
+	if q.fills != nil {
+		q.amendments.readsOther(q.fills)
 	}
-	stored, err := x.storedOrderDoubts(ctx, o.Until)
+	stored, err := q.storedOrderDoubts(ctx, o.Until)
 	if err != nil {
-		return err
+		return found, err
 	}
-	var amended orderDoubts
 	if events == nil {
 		o.Doubts = func() func(*query.Order) bool {
-			amended = amendments.ofSelectedOrders(ctx, holds).doubtsOfOrders(stored)
-			return amended.selection(o.Open)
+			found.doubts = q.amendments.ofSelectedOrders(ctx, holds).doubtsOfOrders(stored)
+			return found.doubts.selection(o.Open)
 		}
 	}
-	list, err := query.Orders(ctx, selected, ofFills, o)
-	if err != nil {
-		return x.explainOrders(err)
+	if found.OrderList, err = query.Orders(ctx, selected, ofFills, o); err != nil {
+		return found, q.explainOrders(err)
 	}
-	traded := cmp.Or(fills, x.view)
-	columns := x.orderColumns(traded.Snapshots[0])
-	amendments.noteUnapplied(ctx, traded.Snapshots[0], x.from(traded))
+	q.amendments.noteUnapplied(ctx, q.traded().Snapshots[0], q.from(q.traded()))
 	if events == nil {
-		x.noteOrderList(ctx, list)
+		q.noteOrderList(ctx, found.OrderList)
 	} else {
-		if err := amendments.findBeside(ctx, events, traded); err != nil {
-			return err
+		if err := q.amendments.findBeside(ctx, events, q.traded()); err != nil {
+			return found, err
 		}
-		amended, columns = amendments.doubtsOfOrders(stored), append(columns, textColumn("events"))
+		found.doubts = q.amendments.doubtsOfOrders(stored)
 	}
-	if err := saved.write(x, amended); err != nil {
+	return found, saved.write(q.execution, found.doubts)
+}
+
+// print prints all selected orders, or those of a lifecycle if events is not nil.
+func (q *orderQuery) print(ctx context.Context, events []query.Event) error {
+	found, err := q.list(ctx, q.args.flag("open"), events)
+	if err != nil {
 		return err
 	}
-	return x.writeOrders(list, columns, amended, events != nil)
+	columns := q.orderColumns()
+	if events != nil {
+		columns = append(columns, textColumn("events"))
+	}
+	return q.writeOrders(found.OrderList, columns, found.doubts, events != nil)
 }
 
 // writeOrders prints a list. withEvents adds the column events.
-func (x *execution) writeOrders(list *query.OrderList, columns []printing.ResultColumn, amended orderDoubts,
+func (q *orderQuery) writeOrders(list *query.OrderList, columns []printing.ResultColumn, amended orderDoubts,
 	withEvents bool) error {
-	x.nulls = map[string]int64{x.roles().Field(roles.Account): 0, x.sym: 0}
-	_, keys := x.symbolColumn()
-	begin := x.begin
+	q.nulls = map[string]int64{q.roles().Field(roles.Account): 0, q.sym: 0}
+	_, keys := q.symbolColumn()
+	begin := q.begin
 	if list.Next != nil {
-		begin = x.beginWithView
+		begin = q.beginWithView
 	}
 	p, err := begin(columns, keys)
 	if err != nil {
 		return err
 	}
-	left := x.args.number("limit")
-	for order, err := range x.ordersOf(list) {
+	left := q.args.number("limit")
+	for order, err := range q.ordersOf(list) {
 		if err != nil {
 			return err
 		}
 		amended.withhold(order)
-		x.printOrder(p, order)
+		q.printOrder(p, order)
 		if withEvents {
 			p.Row.Text(strings.Trim(fmt.Sprint(order.Events), "[]"))
 		}
-		if err := cmp.Or(p.End(x.w.Write), x.request.Err()); err != nil {
+		if err := cmp.Or(p.End(q.w.Write), q.request.Err()); err != nil {
 			return err
 		}
 		left--
@@ -197,7 +249,7 @@ func (x *execution) writeOrders(list *query.OrderList, columns []printing.Result
 }
 
 // ordersOf yields the orders of a list and of its further parts. It takes a scan slot for each of those.
-func (x *execution) ordersOf(list *query.OrderList) iter.Seq2[*query.Order, error] {
+func (q *orderQuery) ordersOf(list *query.OrderList) iter.Seq2[*query.Order, error] {
 	return func(yield func(*query.Order, error) bool) {
 		for {
 			for order := range list.All {
@@ -208,14 +260,14 @@ func (x *execution) ordersOf(list *query.OrderList) iter.Seq2[*query.Order, erro
 			if list.Next == nil {
 				return
 			}
-			err := x.admit()
+			err := q.admit()
 			if err == nil {
-				list, err = list.Next(x.scan)
-				err = x.failure(err)
+				list, err = list.Next(q.scan)
+				err = q.failure(err)
 			}
-			x.yieldSlot()
+			q.yieldSlot()
 			if err == nil {
-				err = x.writeEvents()
+				err = q.writeEvents()
 			}
 			if err != nil {
 				yield(nil, err)
@@ -227,12 +279,12 @@ func (x *execution) ordersOf(list *query.OrderList) iter.Seq2[*query.Order, erro
 
 // checkOrderMeanings refuses a stream in which nothing is known to tell what has become of an order. A role that is
 // stated to have no field ends the refusal.
-func (x *execution) checkOrderMeanings(ctx context.Context) error {
-	r := x.roles()
-	lacks := func(role string) bool { return !x.hasField(r.Field(role)) && r.Field(role) != "" }
+func (q *orderQuery) checkOrderMeanings(ctx context.Context) error {
+	r := q.roles()
+	lacks := func(role string) bool { return !q.hasField(r.Field(role)) && r.Field(role) != "" }
 	if !r.HoldsStates() {
 		if lacks(roles.Kind) && r.HasUnknownStatuses() {
-			return invalid("the statuses are not understood; %s", x.remedy(ctx, r.Codes(roles.Status)))
+			return invalid("the statuses are not understood; %s", q.remedy(ctx, r.Codes(roles.Status)))
 		}
 		if lacks(roles.Kind) {
 			return invalid("no field is known to tell an order from its cancellation; state it: ledgerctl alter DIR " +
@@ -243,7 +295,7 @@ func (x *execution) checkOrderMeanings(ctx context.Context) error {
 	if err := r.Check(roles.Status, roles.Filled, roles.Leaves); err != nil {
 		return asInvalid(err)
 	}
-	if lacks(roles.Filled) && lacks(roles.Leaves) && !x.args.has("fills") {
+	if lacks(roles.Filled) && lacks(roles.Leaves) && !q.args.has("fills") {
 		return invalid("no field is known to have the filled or the remaining quantity, so a partly filled order " +
 			"would count as untouched; state it: ledgerctl alter DIR --role filled=FIELD or --role leaves=FIELD, " +
 			"or --role filled= if there is none")
@@ -252,29 +304,29 @@ func (x *execution) checkOrderMeanings(ctx context.Context) error {
 }
 
 // noteOrderList tells what would fill the empty cells of a list.
-func (x *execution) noteOrderList(ctx context.Context, list *query.OrderList) {
+func (q *orderQuery) noteOrderList(ctx context.Context, list *query.OrderList) {
 	if list.Notes["fills missing"] > 0 {
-		x.note("the stream has no fills; if another stream has them, name that too")
+		q.note("the stream has no fills; if another stream has them, name that too")
 	}
 	if list.Strays > 0 {
-		x.note("fills of orders that the stream lacks: %d", list.Strays)
+		q.note("fills of orders that the stream lacks: %d", list.Strays)
 	}
-	r := x.roles()
+	r := q.roles()
 	if !r.HoldsStates() {
 		return
 	}
 	quantity := r.Field(r.OfOrder(roles.Quantity))
-	if quantity != "" && !x.hasField(quantity) && !x.hasField(r.Field(roles.Leaves)) {
-		x.note("no field is known to have the order's quantity, so qty and open are empty; state it: " +
+	if quantity != "" && !q.hasField(quantity) && !q.hasField(r.Field(roles.Leaves)) {
+		q.note("no field is known to have the order's quantity, so qty and open are empty; state it: " +
 			"ledgerctl alter DIR --role order_quantity=FIELD")
 	}
 	statuses := r.Codes(roles.Status)
 	if statuses.Field.Name == "" || list.Notes["unclear event"]+list.Notes["later report overruled"] == 0 {
 		return
 	}
-	if seq, value, found := x.findUnlisted(ctx, statuses, query.Pred{}); found {
-		x.note("record %d has the status %.40q, which leaves its order in doubt; %s", seq, value,
-			x.remedy(ctx, statuses))
+	if seq, value, found := q.findUnlisted(ctx, statuses, query.Pred{}); found {
+		q.note("record %d has the status %.40q, which leaves its order in doubt; %s", seq, value,
+			q.remedy(ctx, statuses))
 	}
 }
 
@@ -282,14 +334,27 @@ func textColumn(name string) printing.ResultColumn {
 	return printing.ResultColumn{Column: query.Column{Name: name}, Text: true}
 }
 
-// orderColumns returns the columns of printOrder. traded is the stream with the fills.
-func (x *execution) orderColumns(traded *stream.Snapshot) (columns []printing.ResultColumn) {
+// quantityDecimals returns the most that the fills and the states of the orders have.
+func (q *orderQuery) quantityDecimals() uint8 {
+	traded := q.traded().Snapshots[0]
+	qty, _ := traded.Schema().Member(q.rolesOf(traded).Field(roles.Quantity))
+	if r := q.roles(); r.ReportsStates() {
+		for _, role := range []string{roles.Quantity, roles.Filled, roles.Leaves} {
+			m, _ := r.Schema.Member(r.Field(role))
+			qty.Scale = max(qty.Scale, m.Scale)
+		}
+	}
+	return qty.Scale
+}
+
+// orderColumns returns the columns of printOrder.
+func (q *orderQuery) orderColumns() (columns []printing.ResultColumn) {
 	field := func(name string) printing.ResultColumn {
-		if name == roles.Side && !x.roles().Codes(roles.Side).IsStandard { // the query has translated it
+		if name == roles.Side && !q.roles().Codes(roles.Side).IsStandard { // the query has translated it
 			return printing.ResultColumn{Column: query.Column{Name: name, Kind: schema.U8}}
 		}
-		if own := roleName(x.view.Snapshots[0], x.roles().Field(x.roles().OfOrder(name))); own != "" {
-			found, _ := x.columns([]string{name, own})
+		if own := roleName(q.view.Snapshots[0], q.roles().Field(q.roles().OfOrder(name))); own != "" {
+			found, _ := q.columns([]string{name, own})
 			return found[0]
 		}
 		return textColumn(name)
@@ -297,17 +362,11 @@ func (x *execution) orderColumns(traded *stream.Snapshot) (columns []printing.Re
 	for _, name := range []string{"order", "client", "account", "sym", "side", "px"} {
 		columns = append(columns, field(name))
 	}
-	px, _ := traded.Schema().Member(x.rolesOf(traded).Field(roles.Price))
-	qty, _ := traded.Schema().Member(x.rolesOf(traded).Field(roles.Quantity))
-	if r := x.roles(); r.ReportsStates() {
-		for _, role := range []string{roles.Quantity, roles.Filled, roles.Leaves} {
-			m, _ := r.Schema.Member(r.Field(role))
-			qty.Scale = max(qty.Scale, m.Scale)
-		}
-	}
+	traded := q.traded().Snapshots[0]
+	px, _ := traded.Schema().Member(q.rolesOf(traded).Field(roles.Price))
 	for _, name := range []string{"qty", "filled", "open"} {
 		c := field("qty")
-		c.Column = query.Column{Name: name, Kind: schema.I64, Scale: max(c.Scale, qty.Scale)}
+		c.Column = query.Column{Name: name, Kind: schema.I64, Scale: max(c.Scale, q.quantityDecimals())}
 		columns = append(columns, c)
 	}
 	average := query.Column{Name: "avg_px", Scale: px.Scale + printing.AverageDigits}
@@ -315,13 +374,13 @@ func (x *execution) orderColumns(traded *stream.Snapshot) (columns []printing.Re
 	for _, name := range []string{"entry_ts", "first_fill_ts", "last_ts"} {
 		columns = append(columns, printing.ResultColumn{Column: query.Column{Name: name, Kind: schema.I64, Time: true}})
 	}
-	if x.holdsExecutions() {
+	if q.holdsExecutions() {
 		return append(columns, field("session"), textColumn("note"))
 	}
 	return append(columns, field("venue"), textColumn("note"))
 }
 
-func (x *execution) printOrder(p *printing.Results, o *query.Order) {
+func (q *orderQuery) printOrder(p *printing.Results, o *query.Order) {
 	p.Begin(func(int) query.Value { return o.Symbol })
 	p.Row.Buf = append(p.Row.Buf, o.IDText...) // of the text and the value, one is empty
 	p.Cell(o.ID)
@@ -337,7 +396,7 @@ func (x *execution) printOrder(p *printing.Results, o *query.Order) {
 	p.Cell(o.Source)
 	note := strings.Join(o.Notes, "; ")
 	if o.IsUndecided {
-		note = x.doubts.cell(doubt(cmp.Or(note, "no report has the order's quantity or how it ended")))
+		note = q.doubts.cell(doubt(cmp.Or(note, "no report has the order's quantity or how it ended")))
 	}
 	p.Row.Text(note)
 }

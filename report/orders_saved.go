@@ -20,20 +20,20 @@ func checkOrderArgs(a Args) error {
 }
 
 // bindSavedOrders sets the options for the arguments opening and save. The result gets the orders to be saved.
-func (x *execution) bindSavedOrders(o *query.OrderOptions, amendments *amendmentLog) (*savedOrders, error) {
+func (q *orderQuery) bindSavedOrders(o *query.OrderOptions) (*savedOrders, error) {
 	saved := &savedOrders{}
-	if x.args.flag("save") {
+	if q.args.flag("save") {
 		o.OnEnd = func(c *query.OrderCheckpoint) { saved.checkpoint = c }
 	}
-	if !x.args.has("opening") {
+	if !q.args.has("opening") {
 		return saved, nil
 	}
-	if err := x.memory.Reserve(decodedSize * int64(len(x.args["opening"]))); err != nil {
+	if err := q.memory.Reserve(decodedSize * int64(len(q.args["opening"]))); err != nil {
 		return nil, err
 	}
-	amendments.hasDropped = true // the opening lacks the fills of closed orders
+	q.amendments.hasDropped = true // the opening lacks the fills of closed orders
 	var err error
-	o.From, err = query.ParseOrderCheckpoint([]byte(x.args["opening"]))
+	o.From, err = query.ParseOrderCheckpoint([]byte(q.args["opening"]))
 	return saved, explainCheckpoint(err)
 }
 
@@ -62,9 +62,9 @@ func explainCheckpoint(err error) error {
 }
 
 // explainOrders adds the remedy for dropped records.
-func (x *execution) explainOrders(err error) error {
-	_, canOpen := x.args["opening"]
-	if canOpen && !x.args.has("opening") && errors.Is(err, stream.ErrDropped) {
+func (q *orderQuery) explainOrders(err error) error {
+	_, canOpen := q.args["opening"]
+	if canOpen && !q.args.has("opening") && errors.Is(err, stream.ErrDropped) {
 		return fmt.Errorf("%w; --opening continues from a file that --save has written before the drop", err)
 	}
 	return explainCheckpoint(err)

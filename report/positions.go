@@ -205,7 +205,7 @@ func positions(ctx context.Context, x *execution) error {
 		return err
 	}
 	r.fixMemory = x.readFIXMemory(names.Dictionary)
-	if r.instruments, err = x.readInstruments(names, r.fixMemory); err != nil {
+	if r.instruments, err = readInstruments(x, names, r.fixMemory); err != nil {
 		return err
 	}
 	r.describeRules()

@@ -43,7 +43,7 @@ var instrumentColumns = []inputColumn{
 }
 
 // readInstruments returns nil if every symbol is worth its price, or if the query prints stored values.
-func (x *execution) readInstruments(names accountNames, m *fixMemory) (instruments, error) {
+func readInstruments(x *execution, names accountNames, m *fixMemory) (instruments, error) {
 	if x.args.flag("raw") {
 		return nil, nil
 	}
@@ -63,13 +63,13 @@ func (x *execution) readInstruments(names accountNames, m *fixMemory) (instrumen
 	}
 	t.noteRest()
 	if x.args.has("fees") && x.holdsExecutions() {
-		x.findPence(all, names)
+		findPence(x, all, names)
 	}
 	return m.addInstruments(all, names), nil
 }
 
 // findPence sets inPence, by the Currency (15) that FIX imports have remembered for each symbol.
-func (x *execution) findPence(all instruments, names accountNames) {
+func findPence(x *execution, all instruments, names accountNames) {
 	for code := range uint64(names.Len("session")) {
 		entry, _ := names.Text("session", code+1)
 		match := currencyEntry.FindStringSubmatch(entry)

@@ -94,7 +94,7 @@ func (w *quoteWriter) flush() error {
 		return err
 	}
 	for _, quote := range w.pending {
-		sym := w.p.Code(w.symbolAt, quote.Instrument)
+		sym := w.p.Instrument(w.symbolAt, quote.Instrument)
 		w.p.Begin(func(int) query.Value { return sym })
 		if w.partitions {
 			w.p.Row.Int(int64(quote.Stream))
@@ -102,6 +102,7 @@ func (w *quoteWriter) flush() error {
 		w.p.Row.Uint(uint64(quote.Seq))
 		w.p.Time(quote.Time)
 		if w.symbols {
+			w.p.Row.Buf = append(w.p.Row.Buf, quote.InstrumentText...)
 			w.p.Cell(sym)
 		}
 		w.p.Cells(quote.Bid.Quantity, quote.Bid.Price, quote.Ask.Price, quote.Ask.Quantity)

@@ -40,6 +40,14 @@ func (r *Results) Code(column int, bits uint64) query.Value {
 	return negative
 }
 
+// Instrument is Code for the symbol of a book. It is null if the column has texts or UUIDs.
+func (r *Results) Instrument(column int, bits uint64) query.Value {
+	if r.columns[column].Kind.IsID() {
+		return query.Value{}
+	}
+	return r.Code(column, bits)
+}
+
 // Candle begins a row with the cells of CandleColumns.
 func (r *Results) Candle(c *query.Candle) {
 	r.Begin(func(key int) query.Value { return c.Keys[key] })
@@ -62,7 +70,7 @@ func (r *Results) EndCandle(c *query.Candle, write func(*listing.Row) error) err
 
 // symbolColumn returns the column of the symbol, if records have one.
 func symbolColumn(s *schema.Schema, sym string) [][]string {
-	if _, ok := s.Index(sym); ok {
+	if _, ok := s.Member(sym); ok {
 		return [][]string{{"sym", sym}}
 	}
 	return nil
@@ -95,10 +103,11 @@ func BookColumns(s *schema.Schema, sym, px, qty string) (columns []ResultColumn,
 // columns begin with the symbol.
 func (r *Results) Books(books []query.Book, symbols bool, write func(*listing.Row) error) error {
 	for _, b := range books {
-		sym := r.Code(0, b.Instrument)
+		sym := r.Instrument(0, b.Instrument)
 		for i := range max(len(b.Bids), len(b.Asks)) {
 			r.Begin(func(int) query.Value { return sym })
 			if symbols {
+				r.Row.Buf = append(r.Row.Buf, b.InstrumentText...)
 				r.Cell(sym)
 			}
 			r.Row.Int(int64(i + 1))
@@ -144,6 +153,8 @@ func (r *Results) Events(kinds *roles.Codes, events []query.Event, write func(*l
 		switch {
 		case e.Amendment != nil:
 			r.Row.Text(AmendmentName(e))
+		case e.Kind != "":
+			r.Row.Text(e.Kind)
 		case e.Fill:
 			r.Row.Text("fill")
 		case e.Report != "":

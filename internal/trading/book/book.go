@@ -13,6 +13,7 @@ import (
 // Rules say how records change a book.
 type Rules struct {
 	Match  bool        // records are requests: orders trade here
+	IsFeed bool        // records are a venue's market data, which may send an order again
 	Quotes bool        // the best levels are needed after every record
 	Left   shapes.Kind // a kind whose quantity is what is left; 0 is none
 }
@@ -27,10 +28,14 @@ type Book struct {
 	room     int                         // records that can be applied before reserve must be called
 	orders   idtable.Table[restingOrder] // with their quantities
 	arrivals uint64
-	Unknown  int64 // records about orders that the book has never had
+	Unknown  int64 // events about orders that do not rest
+	Unclear  int64 // records after which the levels may not be those of the open orders
+
+	// With match, taker is the last order that has traded on entry, unless a later request has named it.
+	taker    uint64
+	hasTaker bool
 
 	queues  [2]orderQueue // by shapes.Side; with match or quotes
-	used    idSet         // with match: an engine takes no id twice
 	levels  [2]levelTable // with quotes
 	indexed bool          // queues and levels agree with orders
 	moved   [2]bool       // with quotes: best may be out of date
@@ -40,8 +45,14 @@ type Book struct {
 
 type restingOrder struct {
 	px    int64
-	stamp uint64 // twice the number of its arrival, plus its side
+	stamp uint64 // twice the number of its arrival, plus its side and perhaps tradedBit
 }
+
+// tradedBit marks an order of which a part has traded.
+const tradedBit = 1 << 63
+
+// priority returns the stamp that the order has in its queue.
+func (r restingOrder) priority() uint64 { return r.stamp &^ tradedBit }
 
 func (r restingOrder) side() shapes.Side { return shapes.Side(r.stamp & 1) }
 
@@ -53,6 +64,9 @@ type Record struct {
 	ID, Prior uint64
 	Px, Qty   int64
 }
+
+// KindUnclear is the kind of a record whose meaning is not known.
+const KindUnclear shapes.Kind = math.MaxUint8
 
 // Use gives the book its rules and its budget. Call it before all else, also for the result of Clone.
 func (b *Book) Use(rules Rules, mem *budget.Budget) { b.Rules, b.mem = rules, mem }
@@ -107,13 +121,7 @@ func (b *Book) reserve() (err error) {
 	if err := b.orders.Reserve(b.mem); err != nil {
 		return err
 	}
-	if b.room = b.orders.Room(); b.Match {
-		b.used.rising, err = budget.Grow(b.mem, b.used.rising, 1)
-		if err = cmp.Or(err, b.used.flipped.Reserve(b.mem)); err != nil {
-			return err
-		}
-		b.room = min(b.room, cap(b.used.rising)-len(b.used.rising))
-	}
+	b.room = b.orders.Room()
 	if !b.Match && !b.Quotes {
 		return nil
 	}
@@ -143,7 +151,7 @@ func (b *Book) index() (err error) {
 		if b.queues[side], err = budget.Grow(b.mem, b.queues[side], 1); err != nil {
 			return err
 		}
-		b.queues[side].push(queuedOrder{priceRank(side, r.Value.px), r.Value.stamp, r.ID})
+		b.queues[side].push(queuedOrder{priceRank(side, r.Value.px), r.Value.priority(), r.ID})
 	}
 	if b.Quotes && !b.indexed {
 		if err := b.sumLevels(&b.levels, 0); err != nil {
@@ -157,20 +165,17 @@ func (b *Book) index() (err error) {
 }
 
 func (b *Book) clear() {
-	b.mem.Release(b.orders.Bytes() + b.used.flipped.Bytes() + b.levels[0].Bytes() + b.levels[1].Bytes())
-	b.orders, b.levels, b.used = idtable.Table[restingOrder]{}, [2]levelTable{}, idSet{rising: b.used.rising[:0]}
+	b.mem.Release(b.orders.Bytes() + b.levels[0].Bytes() + b.levels[1].Bytes())
+	b.orders, b.levels, b.Unclear = idtable.Table[restingOrder]{}, [2]levelTable{}, 0
 	b.queues = [2]orderQueue{b.queues[0][:0], b.queues[1][:0]}
 	b.room, b.moved = 0, [2]bool{true, true}
 }
 
-// apply carries out a record.
+// apply carries out a record. Except for the matching, its rules are those of package orders.
 func (b *Book) apply(o *Record) {
-	if b.Match && o.Side > shapes.Sell && o.Kind != shapes.Clear {
-		return // an engine refuses it
-	}
 	if side := o.ID - shapes.TopBid; side <= 1 && !b.Match && (o.Kind == shapes.Limit || o.Kind == shapes.Cancel) {
 		b.clearSide(shapes.Side(side))
-		b.enter(o, false) // a Cancel does not rest
+		b.enter(o, 0) // a Cancel does not rest
 		return
 	}
 	if b.Left != 0 && o.Kind == b.Left {
@@ -181,21 +186,9 @@ func (b *Book) apply(o *Record) {
 	}
 	switch o.Kind {
 	case shapes.Limit, shapes.PostOnly, shapes.IOC, shapes.FOK, shapes.Market:
-		b.enter(o, false)
+		b.enter(o, 0)
 	case shapes.Replace:
-		id := cmp.Or(o.Prior, o.ID)
-		if i := b.find(id); i >= 0 {
-			if o.Unpriced {
-				o.Px = b.orders.Slots[i].Value.px
-			}
-			b.reduce(i, math.MaxInt64)
-			keepsID := id == o.ID && o.Qty > 0
-			if b.Match && !keepsID {
-				b.flipUsed(id)
-			}
-			o.Kind = shapes.Limit
-			b.enter(o, keepsID)
-		}
+		b.replace(o)
 	case shapes.Cancel, shapes.Expire:
 		if i := b.find(o.ID); i >= 0 {
 			b.reduce(i, math.MaxInt64)
@@ -205,10 +198,48 @@ func (b *Book) apply(o *Record) {
 			return
 		}
 		if i := b.find(o.ID); i >= 0 {
+			if o.Kind == shapes.Execute {
+				b.orders.Slots[i].Value.stamp |= tradedBit
+			}
 			b.reduce(i, o.Qty)
 		}
+	case shapes.Reject:
+		b.reject(o)
 	case shapes.Clear:
 		b.clear()
+	case KindUnclear:
+		b.Unclear++
+	}
+}
+
+// replace gives an order a new quantity and the lowest priority. The order keeps its side.
+func (b *Book) replace(o *Record) {
+	i := b.find(cmp.Or(o.Prior, o.ID))
+	if i < 0 {
+		return
+	}
+	old := b.orders.Slots[i].Value
+	if o.Unpriced {
+		o.Px = old.px
+	}
+	b.reduce(i, math.MaxInt64)
+	o.Kind, o.Side = shapes.Limit, old.side()
+	b.enter(o, old.stamp&tradedBit)
+}
+
+// reject removes an order that has not traded. After a trade, a rejection is that of another request. But a trade that
+// only the matching here has found may be one that the rejection has prevented.
+func (b *Book) reject(o *Record) {
+	if o.Prior != 0 {
+		return
+	}
+	r, i := b.orders.Find(o.ID)
+	hasTraded := r.Value.stamp&tradedBit != 0 || (b.hasTaker && b.taker == o.ID)
+	switch {
+	case hasTraded && b.Match:
+		b.Unclear++
+	case r.Amount != 0 && !hasTraded:
+		b.reduce(i, math.MaxInt64)
 	}
 }
 
@@ -221,26 +252,30 @@ func (b *Book) clearSide(side shapes.Side) {
 	}
 }
 
-func (b *Book) flipUsed(id uint64) {
-	if b.used.flip(id); b.used.flipped.Room() < 2 {
-		b.room = 0
-	}
-}
-
-// find returns the slot of a resting order; -1 if it doesn't rest.
+// find returns the slot of the resting order that a record changes; -1 if it doesn't rest. A request may come too late.
 func (b *Book) find(id uint64) int {
+	b.hasTaker = b.hasTaker && b.taker != id
 	if r, i := b.orders.Find(id); r.Amount != 0 {
 		return i
 	}
-	if !b.used.has(id) {
+	if !b.Match {
 		b.Unknown++
 	}
 	return -1
 }
 
+// Rests reports whether an order is in the book. No record may be pending.
+func (b *Book) Rests(id uint64) bool {
+	if b.orders.Len == 0 {
+		return false
+	}
+	r, _ := b.orders.Find(id)
+	return r.Amount != 0
+}
+
 // enter takes a new order: it trades if orders trade here, and what is left rests
-// if it is of a kind that does.
-func (b *Book) enter(o *Record, keepsID bool) {
+// if it is of a kind that does. traded is tradedBit or 0.
+func (b *Book) enter(o *Record, traded uint64) {
 	rests := o.Kind == shapes.Limit || o.Kind == shapes.PostOnly
 	if o.Side > shapes.Sell || o.Qty < 1 {
 		return
@@ -248,26 +283,29 @@ func (b *Book) enter(o *Record, keepsID bool) {
 	b.room--
 	qty := o.Qty
 	if b.Match {
-		if rests && !keepsID {
-			if b.used.has(o.ID) {
-				return // the id was used before: an engine refuses it
-			}
-			b.flipUsed(o.ID)
+		if rests && b.Rests(o.ID) { // the engine may have refused the order, or have two with that ID
+			b.Unclear++
+			return
 		}
-		qty = b.trade(o)
+		if qty = b.trade(o); qty < o.Qty {
+			b.taker, b.hasTaker, traded = o.ID, true, tradedBit
+		}
 	}
 	if !rests || qty == 0 {
 		return
 	}
 	r, i := b.orders.Find(o.ID)
-	if r.Amount != 0 && b.Quotes { // the venue sends it again
+	if r.Amount != 0 && !b.IsFeed {
+		b.Unclear++
+	}
+	if r.Amount != 0 && b.Quotes {
 		b.changeLevel(r.Value, -r.Amount, -1)
 	}
 	b.arrivals++
-	r.Value = restingOrder{o.Px, 2*b.arrivals + uint64(o.Side)}
+	r.Value = restingOrder{o.Px, 2*b.arrivals + uint64(o.Side) + traded}
 	b.orders.Set(i, o.ID, qty)
 	if b.Match || b.Quotes {
-		b.queues[o.Side].push(queuedOrder{priceRank(o.Side, o.Px), r.Value.stamp, o.ID})
+		b.queues[o.Side].push(queuedOrder{priceRank(o.Side, o.Px), r.Value.priority(), o.ID})
 	}
 	if b.Quotes {
 		b.changeLevel(r.Value, qty, 1)
@@ -294,6 +332,7 @@ func (b *Book) trade(o *Record) (left int64) {
 		if b.orders.Slots[i].Amount <= left {
 			b.queues[other].pop()
 		}
+		b.orders.Slots[i].Value.stamp |= tradedBit
 		left -= b.reduce(i, left)
 	}
 	return left
@@ -302,7 +341,7 @@ func (b *Book) trade(o *Record) (left int64) {
 // first returns the slot of the order with the highest priority up to a rank, or -1.
 func (b *Book) first(side shapes.Side, limit uint64) int {
 	for q := &b.queues[side]; len(*q) > 0 && (*q)[0].rank <= limit; q.pop() {
-		if r, i := b.orders.Find((*q)[0].id); r.Value.stamp == (*q)[0].stamp {
+		if r, i := b.orders.Find((*q)[0].id); r.Value.priority() == (*q)[0].stamp {
 			return i
 		}
 	}
@@ -314,7 +353,7 @@ func (b *Book) shortfall(q orderQueue, i int, limit uint64, qty int64) int64 {
 	if i >= len(q) || q[i].rank > limit {
 		return qty
 	}
-	if r, _ := b.orders.Find(q[i].id); r.Value.stamp == q[i].stamp {
+	if r, _ := b.orders.Find(q[i].id); r.Value.priority() == q[i].stamp {
 		qty -= r.Amount
 	}
 	for c := 1; c <= queueFanout && qty > 0; c++ {

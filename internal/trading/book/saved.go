@@ -17,14 +17,12 @@ type Order struct {
 }
 
 // Bytes returns the size of what Clone copies.
-func (b *Book) Bytes() int64 {
-	return b.orders.Bytes() + b.used.flipped.Bytes() + 8*int64(len(b.used.rising))
-}
+func (b *Book) Bytes() int64 { return b.orders.Bytes() }
 
 // Clone copies the book without what the next record can rebuild. No record may be pending.
 func (b *Book) Clone() Book {
-	return Book{orders: b.orders.Clone(), arrivals: b.arrivals, Unknown: b.Unknown,
-		used: idSet{slices.Clip(slices.Clone(b.used.rising)), b.used.highest, b.used.flipped.Clone()}}
+	return Book{orders: b.orders.Clone(), arrivals: b.arrivals, Unknown: b.Unknown, Unclear: b.Unclear,
+		taker: b.taker, hasTaker: b.hasTaker}
 }
 
 // Shrink drops all that Clone would not copy.
@@ -35,7 +33,7 @@ func (b *Book) Shrink() {
 // Orders returns the resting orders in the order of their arrival.
 func (b *Book) Orders() []Order {
 	slots := slices.SortedFunc(b.orders.All, func(x, y *idtable.Slot[restingOrder]) int {
-		return cmp.Compare(x.Value.stamp, y.Value.stamp)
+		return cmp.Compare(x.Value.priority(), y.Value.priority())
 	})
 	list := make([]Order, len(slots))
 	for i, r := range slots {
@@ -44,14 +42,36 @@ func (b *Book) Orders() []Order {
 	return list
 }
 
-// UsedIDs returns the IDs that a book of requests will not take again, in ascending order.
-func (b *Book) UsedIDs() []uint64 { return b.used.sorted() }
+// KnownIDs yields the IDs that a later record may name: those of the resting orders, and of the last taker.
+func (b *Book) KnownIDs(yield func(uint64) bool) {
+	if b.hasTaker && !yield(b.taker) {
+		return
+	}
+	for r := range b.orders.All {
+		if !yield(r.ID) {
+			return
+		}
+	}
+}
 
-// RestoreUsedIDs gives a new book the result of UsedIDs, which it keeps.
-func (b *Book) RestoreUsedIDs(ids []uint64) {
-	b.used.rising = ids
-	if len(ids) > 0 {
-		b.used.highest = ids[len(ids)-1]
+// TradedIDs returns the resting orders of which a part has traded, in ascending order.
+func (b *Book) TradedIDs() (ids []uint64) {
+	for r := range b.orders.All {
+		if r.Value.stamp&tradedBit != 0 {
+			ids = append(ids, r.ID)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// RestoreTradedIDs gives a book the result of TradedIDs, after its orders. It ignores an ID that does not rest.
+func (b *Book) RestoreTradedIDs(ids []uint64) {
+	for _, id := range ids {
+		if b.Rests(id) {
+			r, _ := b.orders.Find(id)
+			r.Value.stamp |= tradedBit
+		}
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"math"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/shapes"
 )
 
 // Marks are what a caller says about an order through one of its events. The order collects those of all its events.
@@ -15,6 +14,7 @@ type Marks struct {
 	Tags       []int  // see Row.Tags
 	Opening    OpeningSides
 	HasGap     bool // the order may have lost records
+	HasStray   bool // a fill that contradicts the order has named it before the opening
 }
 
 // OpeningSides say on which sides of an opening an order has records. An opening is a list of all orders that were open
@@ -33,7 +33,7 @@ type fillCounts struct {
 	matched, strays int // how many fills found their order, and how many did not and will not be retried
 }
 
-// Apply gives an event to its order, which may be a new one. A fill that finds no order waits for RetryStrays. The
+// Apply gives an event to its order, which may be a new one. A fill that finds no order waits for EndFills. The
 // error may be a RecordError, ErrUnordered, or that of the budget.
 func (t *Table) Apply(e *Event) error {
 	if e.FollowsGap {
@@ -52,7 +52,9 @@ func (t *Table) Apply(e *Event) error {
 		t.keepRecord(s, e)
 	}
 	if e.IsFill {
-		t.fillCounts.matched++
+		if e.IsTrade() {
+			t.fillCounts.matched++
+		}
 		t.compareFill(s, e)
 	} else if f := t.forgetting; f != nil && f.candidates != nil {
 		t.markCandidate(s, e, f.candidates)
@@ -70,6 +72,9 @@ func (t *Table) Apply(e *Event) error {
 func (t *Table) takeMarks(s *orderState, e *Event, m Marks) (belongs bool) {
 	if m.Opening != 0 {
 		more := t.rare(s)
+		if e.isDecision() && m.Opening == BeforeOpening { // it can only answer a request that was stored later
+			return more.opening&AfterOpening != 0
+		}
 		if e.IsFill && m.Opening != AfterOpening {
 			return more.opening&BeforeOpening != 0 || s.entry <= e.TS
 		}
@@ -81,6 +86,9 @@ func (t *Table) takeMarks(s *orderState, e *Event, m Marks) (belongs bool) {
 	}
 	if m.HasGap {
 		s.notes |= noteGap
+	}
+	if m.HasStray {
+		s.contradict()
 	}
 	s.isSelected = s.isSelected || !m.IsExcluded
 	return true
@@ -103,29 +111,6 @@ func (t *Table) keepRecord(s *orderState, e *Event) {
 		more.records = append(more.records, Origin{net.Place, e.IsFill})
 	}
 	t.uncharged += int64(cap(more.records)-before) * budget.Footprint[Origin]()
-}
-
-// compareFill leaves an order undecided if a fill that names it has another symbol or side.
-func (t *Table) compareFill(s *orderState, e *Event) {
-	if !s.hasStart || e.Flags&shapes.FlagHidden != 0 {
-		return
-	}
-	hasOtherSymbol := t.BySeq && t.FillsHaveSymbols && e.Sym != s.sym
-	if hasOtherSymbol || (t.SidesAgree && e.isOppositeTo(s)) {
-		s.unsure |= unsureStatus | unsureFilled | unsureByFill
-	}
-}
-
-// RetryStrays retries the fills that matched no order. A fill can precede its order if the fills' clock runs behind.
-func (t *Table) RetryStrays() error {
-	early := t.strays
-	t.strays = t.strays[:0] // filter in place: Apply adds each fill again that still has no order
-	for _, e := range early {
-		if err := t.Apply(&e); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // Settle computes the final state of each order after the last event, and adds a note to orders that share an ID.

@@ -49,7 +49,7 @@ func (c *Candidates) addNames(t *Table, isWanted func(*orderState) bool) bool {
 // most orders may be open, because scanning for their IDs would cost more than keeping all orders in memory.
 func CandidatesOf(firsts []*Table) (c *Candidates, _ error) {
 	counts, excess := firsts[0].fillCounts, 0
-	counts.strays += len(firsts[0].strays)
+	counts.strays += firsts[0].strayFills()
 	for _, f := range firsts {
 		if err := f.forget(func(s *orderState) bool { return !f.isClosed(s) }); err != nil {
 			return nil, err

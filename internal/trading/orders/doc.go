@@ -2,8 +2,8 @@
 //
 // A caller numbers the IDs of its records in the Names of a Table, passes each record to Table.Apply as an Event, calls
 // Table.Settle, and reads a Row for each order from Table.All. Rules say what the records are: requests or a venue's
-// events (state.go), whole states (reported.go), or FIX execution reports (executions.go). A new status or note
-// belongs in this package alone.
+// events (state.go), an engine's own decisions (decisions.go), whole states (reported.go), or FIX execution reports
+// (executions.go). A new status or note belongs in this package alone.
 //
 // These invariants hold:
 //

@@ -77,7 +77,7 @@ func (t *Table) MakeRoom(waiting []Event) error {
 		}
 		f.onFirst = nil
 	}
-	if err := t.RetryStrays(); err != nil {
+	if err := t.retryStrays(); err != nil {
 		return err
 	}
 	f.waiting = waiting
@@ -108,7 +108,8 @@ func (t *Table) hasManyOpen() bool {
 // forgetClosed evicts the closed orders that have had no event since MarkIdle ran.
 func (t *Table) forgetClosed() error {
 	f, idle := t.forgetting, uint32(0)
-	t.fillCounts.strays += len(t.strays)
+	t.contradictNamesakes()
+	t.fillCounts.strays += t.strayFills()
 	t.strays = t.strays[:0]
 	isKept := func(*orderState) bool { return false }
 	if f.kept != nil {

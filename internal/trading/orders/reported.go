@@ -180,6 +180,9 @@ func (r Report) statusWithoutLeaves(qty int64, hasStatus bool) uint8 {
 const statusEnded = roles.StatusExpired + 1
 
 func (t *Table) applyState(s *orderState, e *Event) {
+	if e.isDecision() { // a later state shows its result
+		return
+	}
 	if e.IsFill {
 		t.applyTrade(s, e)
 		return

@@ -50,7 +50,7 @@ type Counts struct {
 // Select narrows down the settled orders that All yields: to those that may be open, and to those that pass a test,
 // which may be nil.
 func (t *Table) Select(onlyOpen bool, test func(*Row) bool) Counts {
-	counts := Counts{Notes: map[string]int{}, Strays: t.fillCounts.strays + len(t.strays),
+	counts := Counts{Notes: map[string]int{}, Strays: t.fillCounts.strays + t.strayFills(),
 		Matched: t.fillCounts.matched}
 	var row Row
 	for s := range t.all {
@@ -91,12 +91,16 @@ type OrderRecords struct {
 	Source   int64
 	HasStart bool
 	HasGap   bool
+	HasStray bool // a fill contradicts the order
 }
 
 // OpenRecords yields the records of each selected order, if the table has kept them.
 func (t *Table) OpenRecords(yield func(OrderRecords) bool) {
 	for s := range t.all {
-		if s.isSelected && !yield(OrderRecords{s.more.records, s.source, s.hasStart, s.notes&noteGap != 0}) {
+		if !s.isSelected {
+			continue
+		}
+		if !yield(OrderRecords{s.more.records, s.source, s.hasStart, s.notes&noteGap != 0, s.unsure&unsureByFill != 0}) {
 			return
 		}
 	}

@@ -105,6 +105,9 @@ type orderState struct {
 	hasStart, isAccepted bool
 	isSelected           bool
 	unsure               unsureCells
+
+	request, earlierRequest request // the last two, if the engine's decisions are stored
+	hasLostID               bool    // the order is unclear only because a later entry has its ID
 }
 
 // unsureCells are the parts of an order's row in which two readings of its records differ.
@@ -131,6 +134,7 @@ type rareOrderState struct {
 	report           Report          // the order's merged state, if the records have state fields
 	sinceReport      int64           // the quantity filled in the stream of fills since the last state record
 	records          []Origin        // see Rules.KeepsRecords
+	beforeChange     formerTerms     // see changeRequest
 	opening          OpeningSides
 	matched          uint64 // see Row.Matched
 }
@@ -166,6 +170,9 @@ func (t *Table) apply(s *orderState, e *Event) error {
 		t.applyReport(s, e)
 	case t.HoldsStates:
 		t.applyState(s, e)
+	case e.isDecision():
+		t.applyDecision(s, e)
+	case t.HasDecisions && !e.IsFill && !t.takeRequest(s, e):
 	default:
 		t.applyRequest(s, e)
 		t.takeReport(s, e)
@@ -207,6 +214,9 @@ func (t *Table) applyRequest(s *orderState, e *Event) {
 		s.reduce(e.Qty)
 	case e.Kind != shapes.Memo:
 		s.applyAnswer(e)
+		if e.Kind == shapes.Reject && s.ending == shapes.Reject {
+			t.returnID(s, e)
+		}
 	}
 }
 
@@ -220,6 +230,9 @@ func (t *Table) applyTerms(s *orderState, e *Event) {
 		return
 	}
 	s.accept(e)
+	if t.HasImportKinds && !t.HasNullPrices { // such a feed states each price, and that of a spread may be 0
+		s.px = e.Px
+	}
 	s.hasStart = s.hasStart || e.Enters()
 	if s.hasStart && e.Qty > 0 {
 		s.qty, s.left = s.qty-s.left+e.Qty, e.Qty
@@ -229,7 +242,7 @@ func (t *Table) applyTerms(s *orderState, e *Event) {
 		s.ending = shapes.Reject
 	case e.isImmediate(), e.Qty == 0:
 		s.ending = shapes.Cancel
-	case e.Kind == shapes.PostOnly && !t.IsFeed:
+	case e.Kind == shapes.PostOnly && !t.IsFeed && !t.HasDecisions && !t.TradesInOrders:
 		s.notes |= notePostOnly
 	}
 }
@@ -403,6 +416,8 @@ func (s *orderState) status() (status string, open int64) {
 		doubts &^= noteNoStart | noteNoFills
 	}
 	switch {
+	case s.unsure&unsureByFill != 0 && s.ending != 0: // it has ended, whatever it has filled
+		return "unknown", 0
 	case s.unsure&unsureStatus != 0:
 		return "unknown", openUnknown
 	case isUsedUp && s.filled >= s.qty, s.ending == shapes.Execute:

@@ -63,6 +63,7 @@ type Rules struct {
 	IsFeed           bool // the stream is a venue's market data feed, which reports every fill
 	TradesInOrders   bool // the stream of orders has trade records, which reduce the open quantities
 	FillsApart       bool // the fills are in a separate stream
+	HasDecisions     bool // that stream has kinds, and so the engine's own decisions too: see decisions.go
 	HasLastFills     bool // each state record also holds the fill that caused it
 	BySeq            bool // the stream of fills refers to orders by sequence number, not by ID
 	SidesAgree       bool // as a rule, a fill has the side of its taker, so one that contradicts an order is odd
@@ -105,7 +106,7 @@ type Table struct {
 	beforeGap    uint32                   // orders numbered up to this value may have lost records to retention
 	entries      []orderMark              // maps a record's sequence number to its order; used only with BySeq
 	clears       map[[2]int64][]orderMark // the Clear records of each book, which is a symbol and a venue
-	strays       []Event                  // fills that have matched no order yet; see RetryStrays
+	strays       []Event                  // fills that have matched no order yet; see EndFills
 	fillCounts   fillCounts
 	preview      struct {
 		state orderState
@@ -397,14 +398,14 @@ func (t *Table) orderOfRequest(e *Event) *orderState {
 	}
 	claim := t.claim(t.ids, id, e)
 	s, isLive := claim.order, false
-	if e.Enters() && !claim.agrees { // with another account or symbol, a new order is separate despite the same ID
-		s = nil
-	}
 	if s != nil {
 		t.applyClears(s)
 		isLive = s.left > 0 && s.ending == 0
 	}
 	switch {
+	case s != nil && e.Enters() && !claim.agrees: // with another account or symbol, it is separate despite the same ID
+		t.takeID(id, s, isLive)
+		s = t.add(e)
 	case e.Kind == shapes.Print && (s == nil || t.ids.WordsOf(id)[0] == 0):
 		return nil
 	case s == nil:
@@ -420,8 +421,10 @@ func (t *Table) orderOfRequest(e *Event) *orderState {
 	case isLive && t.IsFeed: // the feed repeats the record that added the order
 	default: // a new order reuses the ID
 		if isLive {
+			s.hasLostID = s.notes&noteUnclear == 0
 			s.notes |= noteUnclear
 		}
+		t.takeID(id, s, isLive)
 		s = t.add(e)
 	}
 	if e.Kind == shapes.New {

@@ -1,0 +1,53 @@
+package query
+
+import (
+	"context"
+	"slices"
+
+	"example.com/ledger/shapes"
+)
+
+// A request to cancel or to amend need only name its order. If the symbols are strings, an empty one is no symbol, so
+// such a record goes to the book in which its order rests.
+
+// givesID reports whether an order can begin to rest, or to trade, under the ID of a record with a kind.
+func givesID(kind int64) bool {
+	return slices.Contains([]shapes.Kind{shapes.Limit, shapes.PostOnly, shapes.IOC, shapes.FOK, shapes.Market,
+		shapes.Replace}, shapes.Kind(kind))
+}
+
+// changesOrder reports whether a record with a kind is about an order that has entered before.
+func changesOrder(kind shapes.Kind) bool {
+	return slices.Contains([]shapes.Kind{shapes.Cancel, shapes.Expire, shapes.Reject, shapes.Replace, shapes.Reduce,
+		shapes.Execute}, kind)
+}
+
+// includeSymbolless widens a condition on the symbol to the records without one, if there are any.
+func (r *bookReplay) includeSymbolless(ctx context.Context) error {
+	p, err := r.q.recordPlan()
+	if err != nil || !r.mayLackSymbols {
+		return err
+	}
+	symbol := r.members[ofSymbol]
+	isOfSymbol := func(id int) bool { return slices.Contains(r.q.columnsOf(symbol), id) }
+	if !slices.ContainsFunc(p.where.columns(nil), isOfSymbol) {
+		return nil
+	}
+	if r.isWidened, err = hasRecordIn(ctx, r.q, isEmpty(symbol)); r.isWidened {
+		r.q.pred = And(p.where.on([]int{colSeq, colTime}).pred(), Or(r.q.pred, isEmpty(symbol)))
+	}
+	return err
+}
+
+// bookWith returns the instrument of the book in which an order rests, or 0.
+func (r *bookReplay) bookWith(id, venue uint64) (instrument uint64, _ error) {
+	for _, s := range r.books {
+		if err := s.Flush(); err != nil {
+			return 0, err
+		}
+		if s.venue == venue && s.Rests(id) {
+			return s.instrument, nil
+		}
+	}
+	return 0, nil
+}
