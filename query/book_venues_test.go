@@ -23,9 +23,6 @@ func TestBooksOfVenues(t *testing.T) {
 	}
 	v := typedSnapshot(t, shapes.OrderEventSchema(), events)
 	models, sum := [3]listBook{}, listBook{}
-	for i := range models {
-		models[i].used = map[uint64]bool{}
-	}
 	o, seq := BookOptions{Depth: 2}, stream.Seq(0)
 	for _, end := range []stream.Seq{1, 40, 333, 334, 600} {
 		var got, want []BestQuote

@@ -101,7 +101,7 @@ func auditDay(ctx context.Context, x *exchange) (*audit, error) {
 	if err := read(ctx, x.orders, 0, a.order); err != nil {
 		return nil, err
 	}
-	if err := read(ctx, x.fills, 0, a.fill); err != nil {
+	if err := x.readOutputs(ctx, a.output); err != nil {
 		return nil, err
 	}
 	a.finish(&x.engine)
@@ -157,6 +157,19 @@ func (a *audited) change(o *shapes.Order) {
 	case shapes.Reduce:
 		a.less += int64(o.Qty)
 	}
+}
+
+// output takes in a fill or a decision. The audit works out by itself which orders the engine rejects.
+func (a *audit) output(o *output) error {
+	switch {
+	case o.Kind == shapes.Execute:
+		return a.fill(o.fill())
+	case o.Kind == shapes.Cancel && int(o.Maker) < len(a.orders):
+		a.orders[o.Maker].ended = true
+	case o.Kind != shapes.Reject:
+		a.fail(checkNamed, "output %d: a %v of order %d", o.Seq, o.Kind, o.Maker)
+	}
+	return nil
 }
 
 // fill takes in the next record of the fills' journal.
@@ -242,6 +255,9 @@ func (a *audit) finish(engine *book.Engine) {
 		return cmp.Or(cmp.Compare(x.Sym, y.Sym), cmp.Compare(x.Side, y.Side), px, cmp.Compare(x.Seq, y.Seq))
 	})
 	memory := slices.Collect(engine.All())
+	for i := range memory { // a snapshot of an earlier version has no accounts
+		memory[i].Account = 0
+	}
 	a.resting = len(memory)
 	if !slices.Equal(rebuilt, memory) {
 		a.fail(checkRebuilt, "%d resting orders rebuilt, %d in memory, or others", len(rebuilt), len(memory))
@@ -250,6 +266,6 @@ func (a *audit) finish(engine *book.Engine) {
 		a.fail(checkRebuilt, "%d fills in the journal, %d made in memory", n, engine.Fills())
 	}
 	for _, r := range memory {
-		fmt.Fprintln(a.sum, r)
+		fmt.Fprintf(a.sum, "{%v %v %v %v %v %v}\n", r.Sym, r.Side, r.Px, r.Seq, r.ID, r.Qty)
 	}
 }

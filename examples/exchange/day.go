@@ -28,7 +28,7 @@ func day(ctx context.Context, s *settings, out io.Writer) (err error) {
 	}
 	// The generator's ids rise, so its books need not remember each one.
 	x := &exchange{gateway: g, engine: book.Engine{RisingIDs: g.generator != nil}}
-	if x.journals, err = openJournals(ctx, s.dir, scale); err != nil {
+	if x.journals, err = openJournals(ctx, s.dir, scale, s.preventsSelfTrades); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, x.db.Close()) }()
@@ -85,7 +85,7 @@ func tradeAndReport(ctx context.Context, s *settings, x *exchange, r *report, sc
 	if lobster {
 		r.reproduction(a)
 	}
-	bySym, all, err := volumes(ctx, x.fills.Stream())
+	bySym, all, err := volumes(ctx, x.fillStream())
 	if err != nil {
 		return err
 	}

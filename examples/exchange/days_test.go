@@ -72,7 +72,7 @@ func runSession(description string) error {
 	}
 	g.source = &untilClose{Source: g.source, left: func() int { return day*ordersPerDay - int(g.next) }}
 	x := &exchange{gateway: g, engine: book.Engine{RisingIDs: true}}
-	if x.journals, err = openJournals(context.Background(), dir, scale); err != nil {
+	if x.journals, err = openJournals(context.Background(), dir, scale, false); err != nil {
 		return err
 	}
 	if x.acks, err = openAcks(filepath.Join(dir, "acks")); err != nil {
@@ -219,7 +219,7 @@ func TestFiveDaysWithRetentionAndKills(t *testing.T) {
 // closeDay opens the journals, and adds the fills from a number on to the stream of trades.
 func closeDay(t *testing.T, dir string, own *ownBooks, from stream.Seq) (*journals, *store.Stream) {
 	t.Helper()
-	j, err := openJournals(t.Context(), dir, flow.GeneratorScale)
+	j, err := openJournals(t.Context(), dir, flow.GeneratorScale, false)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -38,10 +38,15 @@ type exchange struct {
 
 // Apply matches one order.
 func (x *exchange) Apply(o *shapes.Order, fills []shapes.Fill) []shapes.Fill {
+	fills, _ = x.match(o, fills)
+	return fills
+}
+
+func (x *exchange) match(o *shapes.Order, fills []shapes.Fill) ([]shapes.Fill, book.Outcome) {
 	fills, outcome := x.engine.Apply(o, fills)
 	x.outcomes[outcome]++
 	x.matched = append(x.matched, *o)
-	return fills
+	return fills, outcome
 }
 
 // saved is the content of a snapshot.
@@ -96,10 +101,16 @@ func (x *exchange) trade(ctx context.Context, r *report) error {
 		}
 		return nil
 	}
-	err := replay.Run(matching, x.orders, x.fills, x, replay.Options{
+	options := replay.Options{
 		Dir: x.snapshotsDir(), Every: snapshotEvery, Follow: true, Consumer: matcherName, OnStep: onStep,
 		Snapshots: x.books,
-	})
+	}
+	var err error
+	if x.hasDecisions {
+		err = replay.Run(matching, x.orders, x.outputs, &decidingExchange{exchange: x}, options)
+	} else {
+		err = replay.Run(matching, x.orders, x.fills, x, options)
+	}
 	if errors.Is(err, matching.Err()) { // the gateway has ended, and tells why
 		return <-ended
 	}

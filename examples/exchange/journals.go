@@ -36,10 +36,13 @@ type journals struct {
 	books  *store.Stream             // has the snapshots; nil if they are in a folder
 	// over means that the day has been audited and retention has begun: the books can't be made again.
 	over bool
+
+	hasDecisions bool // the second journal is outputs, and not fills
+	outputs      store.Typed[output]
 }
 
 // openJournals opens the day in dir, or begins it. Prices have scale decimal digits.
-func openJournals(ctx context.Context, dir string, scale uint8) (*journals, error) {
+func openJournals(ctx context.Context, dir string, scale uint8, hasDecisions bool) (*journals, error) {
 	if err := refuseOthersFiles(dir); err != nil {
 		return nil, err
 	}
@@ -47,7 +50,7 @@ func openJournals(ctx context.Context, dir string, scale uint8) (*journals, erro
 	if err != nil {
 		return nil, err
 	}
-	j := &journals{dir: dir, db: db}
+	j := &journals{dir: dir, db: db, hasDecisions: hasDecisions}
 	if err := j.open(ctx, scale); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
@@ -87,7 +90,11 @@ func (j *journals) open(ctx context.Context, scale uint8) (err error) {
 			return err
 		}
 	}
-	j.fills, err = openOrCreate[shapes.Fill](ctx, j.db, "fill", scale, fillsCapacity, stream.Sealed)
+	if j.hasDecisions {
+		j.outputs, err = openOutputs(ctx, j.db)
+	} else {
+		j.fills, err = openOrCreate[shapes.Fill](ctx, j.db, "fill", scale, fillsCapacity, stream.Sealed)
+	}
 	if err != nil {
 		return err
 	}
@@ -99,7 +106,7 @@ func (j *journals) open(ctx context.Context, scale uint8) (err error) {
 		}
 		for _, gap := range v.Snapshots[0].Dropped() {
 			j.over = j.over || strings.HasPrefix(gap.Reason, "retention")
-			hole = hole || s == j.fills.Stream() && strings.HasPrefix(gap.Reason, "loss")
+			hole = hole || s == j.fillStream() && strings.HasPrefix(gap.Reason, "loss")
 		}
 		v.Close()
 	}
@@ -107,7 +114,7 @@ func (j *journals) open(ctx context.Context, scale uint8) (err error) {
 		return nil
 	}
 	// A power loss has taken fills from the middle, where nothing can be appended. Make them all again.
-	if err := errors.Join(j.orders.Stream().Close(), j.fills.Stream().Close()); err != nil {
+	if err := errors.Join(j.orders.Stream().Close(), j.fillStream().Close()); err != nil {
 		return err
 	}
 	if err := j.db.Remove(ctx, "fills"); err != nil {
@@ -121,7 +128,7 @@ func (j *journals) fillsDir() string     { return filepath.Join(j.dir, "fills") 
 func (j *journals) snapshotsDir() string { return filepath.Join(j.dir, "snapshots") }
 
 func (j *journals) both() []*store.Stream {
-	return []*store.Stream{j.orders.Stream(), j.fills.Stream()}
+	return []*store.Stream{j.orders.Stream(), j.fillStream()}
 }
 
 // openOrCreate opens the stream that is named after a shape, in the plural.

@@ -16,12 +16,12 @@ const feedDelay = int64(time.Microsecond)
 
 // writeQuotes appends every change of a symbol's best bid and ask to the stream "quotes".
 func (x *exchange) writeQuotes(ctx context.Context, orders []audited, names symbolNames, scale uint8) error {
-	return writeDerived(ctx, x.db, "quote", names, scale, quotesOf(orders, x.engine.RisingIDs))
+	return writeDerived(ctx, x.db, "quote", names, scale, quotesOf(orders, x.engine.RisingIDs, x.hasDecisions))
 }
 
 // quotesOf matches the day's orders again, and yields a quote after each one that changes the top of its book.
 // A symbol's quotes begin when its book has both sides. VenueSeq counts the quotes, so ledgerctl gaps finds no gap.
-func quotesOf(orders []audited, risingIDs bool) iter.Seq2[shapes.Quote, error] {
+func quotesOf(orders []audited, risingIDs, preventsSelfTrades bool) iter.Seq2[shapes.Quote, error] {
 	return func(yield func(shapes.Quote, error) bool) {
 		engine := book.Engine{RisingIDs: risingIDs}
 		last := make(map[uint16]shapes.Quote)
@@ -29,6 +29,9 @@ func quotesOf(orders []audited, risingIDs bool) iter.Seq2[shapes.Quote, error] {
 		var sent uint64
 		for i := range orders {
 			o := &orders[i].Order
+			if preventsSelfTrades {
+				engine.CancelOwn(o, nil)
+			}
 			fills, _ = engine.Apply(o, fills[:0])
 			bid, ask := engine.Book(o.Sym).Top(shapes.Buy), engine.Book(o.Sym).Top(shapes.Sell)
 			q := shapes.Quote{

@@ -37,7 +37,7 @@ func rewriteFills(t *testing.T, dir string, change func([]shapes.Fill) []shapes.
 	if err := os.RemoveAll(filepath.Join(dir, "fills")); err != nil {
 		t.Fatal(err)
 	}
-	j, err := openJournals(t.Context(), dir, flow.GeneratorScale)
+	j, err := openJournals(t.Context(), dir, flow.GeneratorScale, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -192,7 +192,7 @@ func TestContradictions(t *testing.T) {
 // TestLockedOut: a second exchange in the same directory is refused.
 func TestLockedOut(t *testing.T) {
 	dir, _ := kept(t)
-	j, err := openJournals(t.Context(), dir, flow.GeneratorScale)
+	j, err := openJournals(t.Context(), dir, flow.GeneratorScale, false)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -34,6 +34,8 @@ type settings struct {
 
 	day         time.Time // noon of date in tz, because daylight saving can skip midnight
 	booksStream bool
+
+	preventsSelfTrades bool
 }
 
 // The generator's day, unless --date says another.
@@ -66,6 +68,8 @@ func (s *settings) flags(cmd *cobra.Command) {
 		"retention at the end of the day: full segments to keep of each journal; 0 drops none")
 	f.BoolVar(&s.trades, "trades", false, "also write the stream trades: the fills with their accounts")
 	f.BoolVar(&s.quotes, "quotes", false, "also write the stream quotes: each change of the best bid and ask")
+	f.BoolVar(&s.preventsSelfTrades, "prevent-self-trades", false,
+		"generator: cancel a resting order that would trade with its own account")
 	f.BoolVar(&s.booksStream, "snapshot-stream", false, "keep the snapshots in the stream books, not in a folder")
 	f.BoolVarP(&s.quiet, "quiet", "q", false, "print only the end state, and what is wrong")
 	cmd.MarkFlagRequired("dir")
@@ -86,6 +90,9 @@ func (s *settings) check(given func(flag string) bool) error {
 	}
 	if s.input != "" && (given("symbols") || given("seed") || given("flow")) {
 		bad("--symbols, --seed and --flow are the generator's, and --input replaces it")
+	}
+	if s.input != "" && s.preventsSelfTrades {
+		bad("--prevent-self-trades: a LOBSTER file has no accounts")
 	}
 	if given("flow") && s.flow != marketFlow && s.flow != steadyFlow {
 		bad("--flow %q: want %s or %s", s.flow, marketFlow, steadyFlow)

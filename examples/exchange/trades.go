@@ -2,24 +2,24 @@ package main
 
 import (
 	"context"
+	"errors"
 
 	"example.com/ledger/shapes"
-	"example.com/ledger/store"
 )
+
+var errStopped = errors.New("the reader of the trades has stopped")
 
 // writeTrades appends every fill, with the accounts of its two orders, to the stream "trades".
 func (j *journals) writeTrades(ctx context.Context, orders []audited, names symbolNames, scale uint8) error {
 	return writeDerived(ctx, j.db, "trade", names, scale, func(yield func(shapes.Trade, error) bool) {
-		for fills, err := range j.fills.Scan(ctx, store.ScanRequest{}) {
-			if err != nil {
-				yield(shapes.Trade{}, err)
-				return
+		err := j.readOutputs(ctx, func(o *output) error {
+			if o.Kind == shapes.Execute && !yield(tradeOf(o.fill(), orders), nil) {
+				return errStopped
 			}
-			for i := range fills {
-				if !yield(tradeOf(&fills[i], orders), nil) {
-					return
-				}
-			}
+			return nil
+		})
+		if err != nil && !errors.Is(err, errStopped) {
+			yield(shapes.Trade{}, err)
 		}
 	})
 }

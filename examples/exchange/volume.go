@@ -33,7 +33,11 @@ func volumes(ctx context.Context, fills *store.Stream) (bySym []volume, all volu
 		return nil, all, err
 	}
 	defer v.Close()
-	everything := func() *query.Query { return query.From(v.Snapshots[0]) }
+	traded := query.And()
+	if _, hasDecisions := fills.Schema().Member("kind"); hasDecisions {
+		traded = query.Eq("kind", int(shapes.Execute))
+	}
+	everything := func() *query.Query { return query.From(v.Snapshots[0]).Where(traded) }
 	visible := func() *query.Query { return everything().Where(query.Ne("flags", shapes.FlagHidden)) }
 
 	matched := make(map[int64]turnover)

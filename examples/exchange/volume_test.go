@@ -15,7 +15,7 @@ import (
 // TestVolumes holds the queries against sums made one by one.
 func TestVolumes(t *testing.T) {
 	dir, _ := kept(t)
-	j, err := openJournals(t.Context(), dir, flow.GeneratorScale)
+	j, err := openJournals(t.Context(), dir, flow.GeneratorScale, false)
 	if err != nil {
 		t.Fatal(err)
 	}

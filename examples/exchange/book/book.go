@@ -24,6 +24,7 @@ type Book struct {
 type resting struct {
 	seq        uint32 // of the order record
 	id         uint32
+	account    uint32
 	qty        int32 // what is left of it, > 0
 	level      *level
 	prev, next *resting
@@ -111,7 +112,7 @@ func (b *Book) rest(o *shapes.Order, qty int32) {
 		b.free = r.next
 	}
 	own, _ := b.sides(o.Side)
-	*r = resting{seq: uint32(o.Seq), id: o.Order, qty: qty}
+	*r = resting{seq: uint32(o.Seq), id: o.Order, account: o.Account, qty: qty}
 	own.at(o.Px).push(r)
 	b.orders[o.Order] = r
 }
@@ -158,6 +159,8 @@ type Resting struct {
 	Seq  uint32 // of the order record
 	ID   uint32
 	Qty  int32 // what is left of it
+
+	Account uint32
 }
 
 // all yields the orders of a side, best price first, oldest first.
@@ -166,7 +169,7 @@ func (s *side) all(sym uint16) iter.Seq[Resting] {
 		for i := len(s.levels) - 1; i >= 0; i-- {
 			l := s.levels[i]
 			for r := l.head; r != nil; r = r.next {
-				if !yield(Resting{sym, s.code, l.px, r.seq, r.id, r.qty}) {
+				if !yield(Resting{sym, s.code, l.px, r.seq, r.id, r.qty, r.account}) {
 					return
 				}
 			}

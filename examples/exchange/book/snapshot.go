@@ -54,7 +54,8 @@ func (e *Engine) UnmarshalBinary(data []byte) error {
 		}
 	}
 	for _, r := range s.Resting {
-		e.Book(r.Sym).rest(&shapes.Order{Seq: uint64(r.Seq), Order: r.ID, Side: r.Side, Px: r.Px}, r.Qty)
+		e.Book(r.Sym).rest(&shapes.Order{Seq: uint64(r.Seq), Order: r.ID, Side: r.Side, Px: r.Px,
+			Account: r.Account}, r.Qty)
 	}
 	return nil
 }
