@@ -1,9 +1,6 @@
 package query
 
-import (
-	"slices"
-	"strconv"
-)
+import "strconv"
 
 // An Agg is one number that a query makes of many records. The zero Agg counts.
 type Agg struct {
@@ -149,31 +146,4 @@ func (a Agg) Factors() []string {
 		return []string{a.a}
 	}
 	return nil
-}
-
-// Summarized returns the fields of which aggregates give a typical or an extreme value, and the weights of the VWAPs.
-// numbers are the fields that they and having calculate with or put in order, in groups with these keys.
-func Summarized(aggs []Agg, having GroupFilter, keys []string) (fields, weights, numbers []string) {
-	var visit func(*expr)
-	visit = func(e *expr) {
-		switch {
-		case e == nil:
-		case e.op != xAggregate:
-			visit(e.a)
-			visit(e.b)
-		case e.agg.fn == fnFormula:
-			visit(e.agg.x)
-		case e.agg.fn == fnVWAP:
-			fields, weights = append(fields, e.agg.a), append(weights, e.agg.b)
-		case !slices.Contains([]fn{fnCount, fnSum, fnNotional, fnDistinct}, e.agg.fn):
-			fields = append(fields, e.agg.a)
-		}
-	}
-	search := numberSearch{keys: keys}
-	search.inCondition(having.n)
-	for i := range aggs {
-		visit(&expr{op: xAggregate, agg: &aggs[i]})
-		search.inAggregate(&aggs[i], false)
-	}
-	return fields, weights, search.found
 }

@@ -30,7 +30,7 @@ func (q *Query) netsReports(m AmendmentMode) bool {
 
 // holdsLastFills reports whether each record is the state of an order, with the fill that caused it.
 func (q *Query) holdsLastFills() bool {
-	return q.resolver().Holds().HasLastFill && !q.role(roles.Quantity).Kind.IsID()
+	return roles.Read(q.resolver()).Form == roles.Reports && !q.role(roles.Quantity).Kind.IsID()
 }
 
 // amendReports records the edits for a stream of a program's reports.

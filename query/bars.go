@@ -37,9 +37,15 @@ type Bar struct {
 //
 // The sequence can be used repeatedly, also after the snapshots are closed.
 func (q *Query) Bars(ctx context.Context, o BarOptions) (iter.Seq[Bar], error) {
+	return guarded(ctx, q, o.Amendments, []string{roles.Kind}, []string{o.Price, o.Quantity},
+		func(q *Query, amendments *AmendmentOptions) (iter.Seq[Bar], error) {
+			o.Amendments = amendments
+			return q.bars(ctx, o)
+		})
+}
+
+func (q *Query) bars(ctx context.Context, o BarOptions) (iter.Seq[Bar], error) {
 	switch {
-	case q.err != nil:
-		return nil, q.err
 	case o.Ticks < 0 || o.Volume < 0 || (o.Ticks > 0) == (o.Volume > 0):
 		return nil, fmt.Errorf("%w: bars need either a number of ticks or a volume above 0", ErrInvalid)
 	case q.cuts() || q.top > 0:

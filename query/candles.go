@@ -67,7 +67,7 @@ type Candle struct {
 // out: those whose price is null (see Null), and, as in shape quote, those of a price
 // such as bid_px whose bid_qty is 0. Prices are exact; VWAP is rounded when it is printed, once, half
 // to even, to four decimals more than the price has.
-// Busts and corrections apply: see AmendmentOptions.
+// Busts and corrections apply: see AmendmentOptions. Fills that are in doubt are ErrIncomplete, as in Positions.
 func (q *Query) Candles(ctx context.Context, o CandleOptions) ([]Candle, error) {
 	q = q.oneBudget()
 	list, err := q.CandlesSeq(ctx, o)
@@ -80,9 +80,14 @@ func (q *Query) Candles(ctx context.Context, o CandleOptions) ([]Candle, error) 
 // CandlesSeq is Candles with less memory: it creates each Candle when the loop reaches it.
 // The sequence can be used repeatedly, also after the snapshots are closed.
 func (q *Query) CandlesSeq(ctx context.Context, o CandleOptions) (iter.Seq[Candle], error) {
-	if q.err != nil {
-		return nil, q.err
-	}
+	return guarded(ctx, q, o.Amendments, []string{roles.Kind}, []string{o.Price, o.Other, o.Quantity},
+		func(q *Query, amendments *AmendmentOptions) (iter.Seq[Candle], error) {
+			o.Amendments = amendments
+			return q.candles(ctx, o)
+		})
+}
+
+func (q *Query) candles(ctx context.Context, o CandleOptions) (iter.Seq[Candle], error) {
 	if !q.cuts() {
 		return nil, fmt.Errorf("%w: candles need intervals: call Every", ErrInvalid)
 	}

@@ -97,7 +97,11 @@ func (c *comparand) replaceWords() (negate bool, _ error) {
 	}
 	var right []*expr
 	for _, e := range c.right {
-		isWord := e.unresolved() && standsForValues(&codes, e.tok)
+		isText := e.tok.Kind == syntax.String && codes.AreStrings && codes.AreLiteral
+		if _, isKnown := codes.Lookup(e.tok.Text); isKnown && mayBeWord(e) && !isText {
+			c.words = append(c.words, Word{c.left.source(), e.tok.Text, e.tok.Kind == syntax.String})
+		}
+		isWord := e.unresolved() && !isText && standsForValues(&codes, e.tok)
 		awaitWord(f, &codes, e.tok, isWord)
 		if !isWord {
 			right = append(right, e)

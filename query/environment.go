@@ -25,8 +25,9 @@ type Environment struct {
 	// OnLostFee gets each memo whose fee Positions can give to no fill.
 	OnLostFee func(stream.Seq)
 
-	pins    []stream.Seq // see Query.Pin
-	reports *reportEdits // see Query.NetReports
+	isUnguarded bool         // see internalAPI.SkipGuards
+	pins        []stream.Seq // see Query.Pin
+	reports     *reportEdits // see Query.NetReports
 }
 
 // Environment returns the query's own, which the caller may change until the query runs.

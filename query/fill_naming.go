@@ -180,7 +180,7 @@ func (p *namingProof) inOrders(t orderTraits) orderTraits {
 // bare returns a query of all records of some snapshots, with the meanings that q has.
 func (q *Query) bare(snapshots ...*stream.Snapshot) *Query {
 	all := From(snapshots...).withNames(q.env.Names)
-	all.env.Roles = q.env.Roles
+	all.env.Roles, all.env.Holds = q.env.Roles, q.env.Holds
 	return all
 }
 

@@ -58,7 +58,7 @@ func (q *Query) newCheck(ctx context.Context) (*orderRun, *tree, error) {
 		return nil, nil, err
 	}
 	all := From(q.snapshots()...).Workers(q.workers).Within(q.budget)
-	all.env = Environment{Names: q.env.Names, Roles: q.env.Roles, Others: q.env.Others}
+	all.env = Environment{Names: q.env.Names, Roles: q.env.Roles, Holds: q.env.Holds, Others: q.env.Others}
 	if !all.holdsExecutions() && !all.resolver().HoldsStates() { // the totals are enough, whatever the statuses mean
 		all.env.Roles = roles.Stated{}
 		maps.Copy(all.env.Roles, q.env.Roles)

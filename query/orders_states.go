@@ -40,7 +40,7 @@ func (s *orderSource) bindStates(q *Query) error {
 		return err
 	}
 	px, qty := q.role(roles.Price), q.role(roles.Quantity)
-	if s.run.HoldsStates && q.resolver().Holds().HasLastFill && !qty.Kind.IsID() {
+	if s.run.HoldsStates && roles.Read(q.resolver()).Form == roles.Reports && !qty.Kind.IsID() {
 		s.states.lastQty, s.run.HasLastFills = s.addAmount(qty), true
 		if strings.HasPrefix(roles.Fold(px.Name), "last") && !px.Kind.IsID() {
 			s.states.lastPx, s.states.lastPxAt = px, len(s.fields)

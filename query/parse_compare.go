@@ -56,6 +56,9 @@ func (p *parser) comparison() (*node, error) {
 	if negate != isOpposite {
 		n = &node{op: opNot, kids: []*node{n}}
 	}
+	if err == nil {
+		n.words = c.words
+	}
 	return n, err
 }
 
@@ -67,7 +70,8 @@ type comparand struct {
 	op    op
 	right []*expr // literals by themselves have no value yet: their meaning depends on left
 
-	takesAnyWord bool // as a literal
+	takesAnyWord bool   // as a literal
+	words        []Word // see replaceWords
 }
 
 func (e *expr) unresolved() bool { return e.op == xNumber && !e.value.set }

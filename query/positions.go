@@ -97,6 +97,9 @@ type Position struct {
 //
 // Busts and corrections apply: see AmendmentOptions. One that changes a trade before
 // the Opening is ErrOpeningAmended.
+//
+// Where the command positions would leave a cell empty, as for a fill that only its order's total shows, the error is
+// ErrIncomplete. Where it would ask which field is the account, the symbol or the kind, the error is ErrInvalid.
 func (q *Query) Positions(ctx context.Context, o PositionOptions) ([]Position, error) {
 	q = q.oneBudget()
 	list, err := q.PositionsSeq(ctx, o)
@@ -117,7 +120,19 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if err != nil {
 		return nil, err
 	}
-	list, err := q.allPositions(ctx, o)
+	needed := []string{roles.Kind}
+	if o.Taker == "" && o.Maker == "" {
+		needed = append(needed, roles.Account)
+	}
+	if o.Instrument == "" {
+		needed = append(needed, roles.Symbol)
+	}
+	used := []string{o.Price, o.Quantity, o.Side, o.Instrument, o.Taker, o.Maker, o.Fee}
+	list, err := guarded(ctx, q, o.Amendments, needed, used,
+		func(q *Query, amendments *AmendmentOptions) (iter.Seq[Position], error) {
+			o.Amendments = amendments
+			return q.allPositions(ctx, o)
+		})
 	return ofAccounts(list, o.Accounts), err
 }
 

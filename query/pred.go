@@ -56,7 +56,8 @@ type node struct {
 	vals  []literal // of a comparison: 1; between: 2; in: any number
 	pos   int
 
-	from, to int // of its text, with its brackets and the spaces after it
+	words    []Word // that a parsed comparison had in place of its values
+	from, to int    // of its text, with its brackets and the spaces after it
 
 	left, right *expr            // of a comparison, instead of field and vals
 	ofState     *stateComparison // instead of everything else, and only for Orders

@@ -57,9 +57,14 @@ func (q *Query) VolumeAtPrice(ctx context.Context, o LevelOptions) ([]Level, err
 // VolumeAtPriceSeq is VolumeAtPrice with less memory: it creates each Level when the loop reaches it.
 // The sequence can be used repeatedly, also after the snapshots are closed.
 func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[Level], error) {
-	if q.err != nil {
-		return nil, q.err
-	}
+	return guarded(ctx, q, o.Amendments, []string{roles.Kind}, []string{o.Price, o.Quantity, o.Side},
+		func(q *Query, amendments *AmendmentOptions) (iter.Seq[Level], error) {
+			o.Amendments = amendments
+			return q.levels(ctx, o)
+		})
+}
+
+func (q *Query) levels(ctx context.Context, o LevelOptions) (iter.Seq[Level], error) {
 	px, qty := defaultTo(o.Price, q.field(roles.Price)), defaultTo(o.Quantity, q.field(roles.Quantity))
 	if o.Tick < 0 {
 		return nil, fmt.Errorf("%w: steps of %d", ErrInvalid, o.Tick)

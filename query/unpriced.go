@@ -10,7 +10,7 @@ import (
 func Unpriced(s *schema.Schema) (_ Pred, ok bool) { return unpriced(roles.Resolve(nil, s, nil, nil)) }
 
 func unpriced(r roles.Resolver) (_ Pred, ok bool) {
-	where := r.Unpriced()
+	where := r.UnpricedCondition()
 	p, err := ParseWhere(r.Schema, where)
 	return p, where != "" && err == nil
 }

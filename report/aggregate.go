@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
-	"strings"
 
-	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/internal/text/values"
@@ -86,9 +86,7 @@ func parseAggregates(ctx context.Context, x *execution) (_ []query.Agg, having q
 	if x.args.has("every") {
 		names = append(names, "ts")
 	}
-	for _, name := range x.args.list("by") {
-		names = append(names, strings.TrimSpace(name))
-	}
+	names = append(names, x.by...)
 	aggs, err := scope.ParseSelectBy(x.args["select"], names, parsed(x.args["tz"], units.ParseZone))
 	if err = codes.failure("select", err); err != nil {
 		return nil, having, err
@@ -100,33 +98,11 @@ func parseAggregates(ctx context.Context, x *execution) (_ []query.Agg, having q
 	return aggs, having, cmp.Or(checkDistinct(names), codes.failure("having", err))
 }
 
-// settleAggregates completes the arguments where the records would otherwise give a price that means nothing.
-func (x *execution) settleAggregates(ctx context.Context) error {
-	aggs, having, err := parseAggregates(ctx, x)
-	if err != nil {
-		return err
-	}
-	if x.addsUpReports() {
-		if err := x.readFills(ctx); err != nil {
-			return err
-		}
-	}
-	if _, err := x.selection(ctx); err != nil {
-		return err
-	}
-	fields, _, numbers := query.Summarized(aggs, having, x.args.fieldNames("by"))
-	if err := x.checkNumbers(numbers...); err != nil {
-		return err
-	}
-	if slices.ContainsFunc(fields, func(name string) bool { return name == x.px || roles.Of(name) == roles.Price }) {
-		x.separateSymbols(ctx)
-	}
-	return x.nullAbsentPrices(ctx)
-}
-
-// addsUpReports reports whether the aggregates take the fills in a program's reports.
-func (x *execution) addsUpReports() bool {
-	return x.netsReports() && mentions(x.args["select"]+" "+x.args["having"], x.px, x.qty)
+// An aggregateRun is an execution of aggregates, which are parsed.
+type aggregateRun struct {
+	*execution
+	*fills.Summing
+	amendments *fills.Log
 }
 
 func aggregate(ctx context.Context, x *execution) error {
@@ -134,42 +110,19 @@ func aggregate(ctx context.Context, x *execution) error {
 	if err := x.bindAsOf(ctx); err != nil {
 		return err
 	}
-	if err := x.settleAggregates(ctx); err != nil {
+	r, err := bindAggregates(ctx, x)
+	if err != nil {
 		return err
 	}
 	keys, err := x.keys()
 	if err != nil {
 		return err
 	}
-	q, err := x.grouped(ctx, keys)
+	q, err := r.newQuery(ctx, keys)
 	if err != nil {
 		return err
 	}
-	x.omitCutIntervals(ctx, q)
-	if x.countsOrderEvents(ctx) {
-		x.holds = query.And(x.holds, x.isFill())
-		q.Where(x.isFill())
-	}
-	aggs, having, err := x.withAbsoluteWeights(ctx)
-	if err != nil {
-		return err
-	}
-	if x.joined != nil {
-		q.AsOf(x.joined.Join)
-	}
-	amendments := x.amendRecords(ctx, q)
-	if x.addsUpReports() {
-		q.Amend(amendments.AmendmentOptions)
-	} else if err := x.checkSummedOrders(ctx); err != nil {
-		return err
-	}
-	if q, err = x.oncePerTrade(ctx, q); err != nil {
-		return err
-	}
-	if x.args.has("top") || x.args.has("having") { // most groups do not become rows
-		q.MaxGroups(math.MaxInt32)
-	}
-	result, err := q.Having(having).Top(int(x.args.number("top")), 0).Run(ctx, aggs...)
+	result, err := q.Having(r.Having).Top(int(x.args.number("top")), 0).Run(ctx, r.List...)
 	switch {
 	case err != nil:
 		return err
@@ -178,42 +131,119 @@ func aggregate(ctx context.Context, x *execution) error {
 	case result.Stats.Unmatched > 0:
 		x.noteUnmatched(result.Stats.Unmatched)
 	}
-	return x.writeAggregates(ctx, keys, aggs, result, amendments)
+	return r.write(ctx, keys, result)
 }
 
-func (x *execution) writeAggregates(ctx context.Context, keys []printing.Column, aggs []query.Agg, result *query.Result,
-	amendments *amendmentLog) error {
-	columns, err := aggregateColumns(x, keys, aggs, result)
+// bindAggregates parses the request, chooses its records, and adds the symbol to its keys where a price needs that.
+func bindAggregates(ctx context.Context, x *execution) (*aggregateRun, error) {
+	aggs, having, err := parseAggregates(ctx, x)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	doubts := amendments.takeDoubts()
-	if x.addsUpFills() {
-		ofFills, err := x.tradeDoubts(ctx, amendments)
-		if err != nil {
-			return err
+	where, err := x.parseWhere(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := x.keys(); err != nil {
+		return nil, err
+	}
+	sum, err := x.own.Sum(ctx, x.selected(where), fills.Aggregates{List: aggs, Having: having, Keys: x.by})
+	if err != nil {
+		return nil, err
+	}
+	x.net = &sum.Net
+	if _, err := x.selection(ctx); err != nil {
+		return nil, err
+	}
+	if err := x.own.CheckWords(ctx, sum.Outline.Words, x.selected(where).Records, fills.AllRecords); err != nil {
+		return nil, err
+	}
+	if err = x.checkNumbers(sum.Outline.Numbers...); err == nil && sum.ReadsPrices() {
+		err = x.separateSymbols(ctx)
+		sum.Keys = x.by
+	}
+	return &aggregateRun{execution: x, Summing: sum, amendments: x.own.NewLog()}, err
+}
+
+// newQuery returns the query of the records that the aggregates take.
+func (r *aggregateRun) newQuery(ctx context.Context, keys []printing.Column) (*query.Query, error) {
+	q, err := r.grouped(ctx, keys)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.nullAbsentPrices(ctx, q); err != nil {
+		return nil, err
+	}
+	r.omitCutIntervals(ctx, q)
+	if err := r.WeighAbsolutely(ctx, r.testable()); err != nil {
+		return nil, err
+	}
+	if j := r.joined; j != nil {
+		q.AsOf(j.Join)
+		r.amendments.ReadsOther(r.own)
+		r.amendments.AmendAsAsked(q, j.Right, j.stream)
+		if err := r.amendments.AmendByDefault(ctx, j.Right, j.stream); err != nil {
+			return nil, err
 		}
-		doubts = append(doubts, ofFills...)
+	} else {
+		r.amendments.AmendAsAsked(q, nil, nil)
 	}
-	layout := rowLayout{keys: result.Keys, time: -1}
-	if x.args.has("every") {
-		layout.time = 0
+	if err := r.TakeNet(ctx, q, r.amendments); err != nil {
+		return nil, err
 	}
-	end := x.withhold(doubts, columns, layout)
-	p, err := x.begin(columns, keys)
+	if q, err = r.OncePerTrade(ctx, q, r.joined != nil); err != nil {
+		return nil, err
+	}
+	if r.args.has("top") || r.args.has("having") { // most groups do not become rows
+		q.MaxGroups(math.MaxInt32)
+	}
+	return q, nil
+}
+
+// nullAbsentPrices makes q skip the prices that the aggregates use and that some record lacks.
+func (r *aggregateRun) nullAbsentPrices(ctx context.Context, q *query.Query) error {
+	use := fills.PriceUse{Computed: r.Outline.Fields, Filtered: r.where.pred.Fields(),
+		Nulls: slices.Collect(maps.Keys(r.nulls))}
+	absent, err := r.own.AbsentPrices(ctx, r.own.Query().Seqs(r.bounds()).Where(r.testable()), use)
+	if j := r.joined; j != nil && err == nil {
+		var ofJoined []string
+		use.Prefix = j.Name + "."
+		ofJoined, err = j.stream.AbsentPrices(ctx, j.Right, use)
+		absent = append(absent, ofJoined...)
+	}
+	for _, field := range absent {
+		q.Null(field, 0)
+		r.nulls[field] = 0
+	}
+	return err
+}
+
+func (r *aggregateRun) write(ctx context.Context, keys []printing.Column, result *query.Result) error {
+	columns, err := aggregateColumns(r.execution, keys, r.List, result)
 	if err != nil {
 		return err
 	}
-	if err := p.Query(result, len(keys), x.printers(), x.w); err != nil {
+	doubts, err := r.Summing.Doubts(ctx, r.testable(), r.amendments)
+	if err != nil {
 		return err
 	}
-	return end()
-}
-
-// addsUpFills reports whether the result depends on each fill of an order, and not only on the stored records.
-func (x *execution) addsUpFills() bool {
-	usesAmounts := mentions(x.args["select"]+" "+x.args["having"], x.px, x.qty)
-	return usesAmounts && !mentions(x.args["by"], "seq", "flags", x.roles().Field(roles.Kind), x.roles().Field(roles.Exec))
+	w := r.withhold(doubts, columns, result.Keys)
+	for row := 0; w != nil && row < result.Len(); row++ {
+		first, last := int64(math.MinInt64), int64(math.MaxInt64)
+		if r.args.has("every") {
+			start, _ := result.At(row, 0).Int64()
+			first, last, _ = r.args.interval().Bounds(start, r.schema.Unit()) // the query has checked the interval
+		}
+		w.expect(func(column int) query.Value { return result.At(row, column) }, first, last)
+	}
+	p, err := r.begin(columns, keys)
+	if err != nil {
+		return err
+	}
+	if err := p.Query(result, len(keys), r.printers(), r.w); err != nil {
+		return err
+	}
+	return w.end()
 }
 
 func aggregateColumns(x *execution, keys []printing.Column, aggs []query.Agg,

@@ -11,13 +11,13 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/base/lazyregexp"
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
-	"example.com/ledger/stream"
 )
 
 const asOfHelp = `--asof q=STREAM pairs each record with the last record of that stream at or
@@ -78,7 +78,7 @@ func checkAsOf(a Args) error {
 // A joined is the right side of an as-of join.
 type joined struct {
 	query.Join
-	snapshot   *stream.Snapshot // the first
+	stream     *fills.Stream
 	schema     *schema.Schema
 	dictionary *dictionary.Dictionary
 	trimmed    bool // its oldest records were dropped
@@ -108,7 +108,7 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 	if err = cmp.Or(errLeft, err); err != nil {
 		return fmt.Errorf("%w: %w", ErrDictionary, err)
 	}
-	j := &joined{snapshot: view.Snapshots[0], schema: view.Snapshots[0].Schema(), dictionary: right}
+	j := &joined{stream: x.streams[view], schema: view.Snapshots[0].Schema(), dictionary: right}
 	codes := x.codes(ctx, view, nil)
 	codes.d = right
 	holds, err := query.ParseWhereTexts(j.schema, x.args["asof_where"], joinedTexts{right, codes})
@@ -116,10 +116,12 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 		return inParam("asof-where", err)
 	}
 	x.surround(source, view)
-	x.joinBySymbol(j.snapshot)
-	holds = query.And(holds, x.joinedFills(j.snapshot))
+	on := x.joinKeys(j.stream, holds)
+	if j.stream.KnowsFillKinds() && !slices.Contains(holds.Fields(), j.stream.Field(roles.Kind)) {
+		holds = query.And(holds, j.stream.HasFillKind())
+	}
 	j.Join = query.Join{Name: strings.TrimSuffix(prefix, "="), Right: x.from(view).Where(holds),
-		On: x.args.list("on"), Texts: left, RightTexts: joinedTexts{right, codes},
+		On: on, Texts: left, RightTexts: joinedTexts{right, codes},
 		Offset: parsed(x.args["asof_offset"], parseShift)}
 	if err := x.checkTimes(ctx, holds, view); err != nil {
 		return err
@@ -131,11 +133,11 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 		return err
 	}
 	var ourKeys, theirKeys []string
-	for _, pair := range x.args.fieldPairs("on") {
+	for _, pair := range fieldPairs(on) {
 		other := strings.TrimPrefix(cmp.Or(pair.Right, pair.Left), j.Name+".")
 		ourKeys, theirKeys = append(ourKeys, pair.Left), append(theirKeys, other)
 	}
-	if err := x.checkMatchedSides(ctx, source, j.snapshot, ourKeys, theirKeys); err != nil {
+	if err := x.own.CheckMatchedSides(ctx, j.stream, ourKeys, theirKeys); err != nil {
 		return err
 	}
 	for i := range view.Snapshots {
@@ -145,24 +147,14 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 	return nil
 }
 
-// joinBySymbol makes the symbol the key of a join that names none, unless asof_where chooses the other symbol.
-func (x *execution) joinBySymbol(other *stream.Snapshot) {
-	theirs := x.rolesOf(other).Field(roles.Symbol)
-	_, hasTheirs := other.Schema().Member(theirs)
-	isChosen := x.args.has("on") || mentions(x.args["asof_where"], theirs)
-	if hasTheirs && x.hasField(x.sym) && !isChosen {
-		x.args["on"] = strings.Join(slices.Compact([]string{x.sym, theirs}), "=")
+// joinKeys returns the argument on. Without it, the key is the symbol, unless the other stream's filter chooses that.
+func (x *execution) joinKeys(other *fills.Stream, where query.Pred) []string {
+	theirs := other.Field(roles.Symbol)
+	isChosen := x.args.has("on") || slices.Contains(where.Fields(), theirs)
+	if isChosen || !other.Has(roles.Symbol) || !x.hasField(x.sym) {
+		return x.args.list("on")
 	}
-}
-
-// joinedFills returns the condition for the fills of a joined stream that also has order events, unless asof_where
-// chooses the kinds.
-func (x *execution) joinedFills(other *stream.Snapshot) query.Pred {
-	r := x.rolesOf(other)
-	if r.Holds().FillKinds == nil || mentions(x.args["asof_where"], r.Field(roles.Kind)) {
-		return query.And()
-	}
-	return hasCode(r, roles.Kind, r.Holds().FillKinds...)
+	return []string{strings.Join(slices.Compact([]string{x.sym, theirs}), "=")}
 }
 
 // checkJoinedGaps refuses a joined stream that has lost its first records. The join itself finds the later gaps.
@@ -219,7 +211,7 @@ func (x *execution) openOther(ctx context.Context, param, name string) (Source, 
 	v, err := source.View(ctx)
 	if err == nil {
 		x.cleanup = append(x.cleanup, v.Close)
-		x.useNames(source, v)
+		x.read(source, v)
 		err = x.checkConfirmed(v, math.MaxUint64)
 	}
 	return source, v, err

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/format/roles"
-	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/query"
 )
@@ -63,9 +62,10 @@ func (c *candleRun) barOptions() (o query.BarOptions, err error) {
 }
 
 func bars(ctx context.Context, x *execution) error {
-	if x.args.has("ticks") && !x.args.has("quantity") && x.qty != roles.Quantity && x.stated[roles.Quantity] == "" {
+	isGuessed := x.hasField(x.qty) && x.qty != roles.Quantity && x.stated[roles.Quantity] == ""
+	if x.args.has("ticks") && !x.args.has("quantity") && isGuessed {
 		_, _, isSigned := x.findLast(ctx, query.Lt(x.qty, 0), x.qty)
-		if isSigned && !x.roles().Holds().HasLastFill { // bars would refuse a negative quantity that is no bust
+		if isSigned && x.own.Form != roles.Reports { // bars would refuse a negative quantity that is no bust
 			x.note("there is no volume, because %s has negative values", x.qty)
 			x.qty = ""
 		}
@@ -85,7 +85,7 @@ func bars(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	if err := x.checkVolume(ctx, o.Quantity); err != nil {
+	if err := c.checkVolume(ctx); err != nil {
 		return err
 	}
 	list, err := q.Bars(ctx, o)
@@ -95,16 +95,17 @@ func bars(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	endTime := slices.IndexFunc(c.columns, func(column printing.ResultColumn) bool { return column.Name == "end_ts" })
-	end, err := c.withholdDoubts(ctx, q, endTime)
+	doubts, err := c.findDoubts(ctx, q)
 	if err != nil {
 		return err
 	}
+	w := c.withholdCandles(doubts)
 	p, err := x.begin(c.columns, c.keys)
 	if err != nil {
 		return err
 	}
 	for bar := range list {
+		w.expect(candleKeys(&bar.Candle), math.MinInt64, bar.End) // a bar begins where the one before it ends
 		p.Candle(&bar.Candle)
 		p.Time(bar.End)
 		if bar.Complete {
@@ -116,7 +117,7 @@ func bars(ctx context.Context, x *execution) error {
 			return err
 		}
 	}
-	return end()
+	return w.end()
 }
 
 // checkBarOrder refuses bars that end before they start.

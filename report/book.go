@@ -98,8 +98,15 @@ func book(ctx context.Context, x *execution) error {
 	x.named = roleNamesOf(x.roles(), true)
 	b := &bookRun{execution: x, options: query.BookOptions{Depth: int(x.args.number("levels")),
 		Records: recordKinds[x.args["records"]], IgnoreVenue: x.args.flag("ignore_venue"),
-		Amendments: amendmentModes[x.args["amendments"]]}}
+		Amendments: x.mode()}}
 	if err := x.requireRoles(x.view.Snapshots[0], roles.Side); err != nil {
+		return err
+	}
+	needed := []string{roles.Symbol, roles.TimeInForce}
+	if b.options.Records == query.Events {
+		needed = needed[:1]
+	}
+	if err := x.ask(needed...); err != nil {
 		return err
 	}
 	isReplayAsked := x.args.flag("quotes") || b.options.Records == query.Requests || b.options.IgnoreVenue
@@ -200,7 +207,7 @@ func (b *bookRun) replayLevels(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	b.newAmendmentLog().noteUnapplied(ctx, b.view.Snapshots[0], q)
+	b.refuse(b.own.CheckUnapplied(ctx, q))
 	if !b.holdsVenueEvents() { // a saved book may have counted the requests that came too late
 		for i := range books {
 			books[i].Unknown = 0
@@ -312,7 +319,7 @@ func useCheckpoints(x *execution, o *query.BookOptions) {
 		return
 	}
 	rules := fmt.Sprint(x.holds, o.Records, o.Amendments, o.IgnoreVenue, snap.Dropped(), snap.Horizon(), x.schema,
-		x.stated, x.roles().Revision())
+		x.stated, x.args["holds"], x.roles().Revision())
 	key := trackKey{x.view.ID, rules, x.args.flag("partial")}
 	_, to := x.bounds()
 	if saved := cache.before(key, snap, min(to, snap.End())); saved != nil {

@@ -3,6 +3,7 @@ package report
 import (
 	"context"
 
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/shapes"
@@ -37,16 +38,18 @@ func (b *bookRun) settleRecords(ctx context.Context) error {
 		o.Records = query.Requests
 		return nil
 	}
-	if !o.IgnoreVenue && b.mixes(ctx, "venue", nil) { // the sum of several books may be crossed
-		return nil
+	if !o.IgnoreVenue { // the sum of several books may be crossed
+		if isMixed, err := b.own.Mixes(ctx, b.holds, "venue", nil); isMixed || err != nil {
+			return err
+		}
 	}
 	memory := b.memory.Step()
 	defer memory.Reset()
 	_, to := b.bounds()
 	q := b.from(b.view).Within(memory).Seqs(0, to).Where(b.holds).OnMissing(func(*stream.DroppedError) {})
 	for quote, err := range q.Quotes(ctx, *o) {
-		if err != nil { // the query reports it
-			return nil
+		if err != nil {
+			return err
 		}
 		if isCrossed(quote) {
 			return invalid("record %d crosses the book, and no record reports a trade; give --records requests if the "+
@@ -70,7 +73,13 @@ func (b *bookRun) checkEntries(ctx context.Context) error {
 }
 
 func (b *bookRun) hasKind(ctx context.Context, kinds ...shapes.Kind) bool {
-	_, _, found := b.findAnywhere(ctx, hasCode(b.roles(), roles.Kind, kinds...), "ts")
+	return hasAny(ctx, b, roles.Kind, kinds...)
+}
+
+// hasAny reports whether some record has one of the codes of a role. A failure refuses the query.
+func hasAny[Code ~uint8](ctx context.Context, b *bookRun, role string, codes ...Code) bool {
+	found, err := b.own.ExistsAnywhere(ctx, fills.HasCode(b.roles(), role, codes...))
+	b.refuse(err)
 	return found
 }
 
@@ -85,8 +94,7 @@ func (b *bookRun) hasImmediateOrders(ctx context.Context) bool {
 	}
 	ioc, _ := tif.Lookup(shapes.IOC.String())
 	fok, _ := tif.Lookup(shapes.FOK.String())
-	_, _, found := b.findAnywhere(ctx, withCode(tif, ioc, fok), "ts")
-	return found
+	return hasAny(ctx, b, roles.TimeInForce, ioc, fok)
 }
 
 func isCrossed(q query.BestQuote) bool {

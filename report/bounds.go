@@ -1,9 +1,13 @@
 package report
 
 import (
+	"cmp"
 	"context"
-	"strings"
+	"errors"
+	"fmt"
+	"slices"
 
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
@@ -35,29 +39,28 @@ func (p Param) isCondition() bool { return p.Type == Expression && p.Name != "se
 // CheckScan refuses a scan whose condition cannot mean what it says, and returns the notes about its range. from and
 // to may be nil.
 func (c Condition) CheckScan(ctx context.Context, from, to *stream.Seq, source Source, v *View,
-	load loader) (notes []string, _ error) {
-	const examined = 1 << 22 // of the last records, because a scan may want only a few
-	x := &execution{source: source, args: Args{"where": c.Where}, request: ctx, view: v, schema: v.Snapshots[0].Schema(),
-		strings: map[[16]byte]query.Dictionary{streamOf(v): newLazyNames(ctx, load)}}
-	err := x.checkSelection(ctx, c, from, to, load)
-	if err == nil {
-		err = x.checkWords(ctx, examined)
+	load loader) (notes []string, err error) {
+	const examined = 1 << 22                           // of the last records, because a scan may want only a few
+	if c.Where != "" && len(c.Where) < longCondition { // a longer one was not typed
+		first := v.Snapshots[0]
+		s := fills.Open(v.Snapshots, roles.Resolve(first.Versions(), first.Schema(), newLazyNames(ctx, load), nil),
+			fills.Request{IsImported: func() bool { return isImported(ctx, source) },
+				OnNote: func(text string) { notes = append(notes, text) }})
+		where := parseLeniently(ctx, c.Where, v, load)
+		if notes, err = query.CheckTimes(ctx, where, v.Snapshots); err == nil {
+			err = s.CheckWords(ctx, where.Words(), where, examined)
+		}
 	}
-	if misread := x.checkTimes(ctx, c.inTimes(query.And()), v); misread != nil { // a program may mean a small number
-		notes = append(notes, misread.Error())
+	if errors.Is(err, query.ErrInvalid) {
+		err = invalid("%s", bare(err))
 	}
-	for _, e := range x.events {
-		notes = append(notes, e.Note)
+	p := period{since: c.Since, until: c.Until, hasFrom: from != nil, hasTo: to != nil}
+	p.from, p.to = *cmp.Or(from, new(stream.Seq)), *cmp.Or(to, new(stream.Seq))
+	dates, misread := query.CheckTimes(ctx, p.inTimes(query.And()), v.Snapshots)
+	if misread != nil { // a program may mean a small number
+		dates = append(dates, bare(misread))
 	}
-	return notes, err
-}
-
-// timesIn parses a condition if it may name a time. The read itself reports a mistake.
-func timesIn(ctx context.Context, text string, v *View, load loader) query.Pred {
-	if !strings.Contains(text, "ts") {
-		return query.Pred{}
-	}
-	return parseLeniently(ctx, text, v, load)
+	return slices.Concat(notes, p.explainEmpty(v), dates), err
 }
 
 // parseLeniently parses a condition whose strings may be unknown. One with a mistake selects all records.
@@ -71,48 +74,39 @@ func parseLeniently(ctx context.Context, text string, v *View, load loader) quer
 	return where
 }
 
-// checkRange is checkSelection for a query. Call it before the query changes its arguments.
-func (x *execution) checkRange(ctx context.Context) error {
-	c, err := x.args.Condition(x.schema.Unit())
-	if err != nil {
+// checkPeriod checks the times of the request's period, and tells why it is empty.
+func (x *execution) checkPeriod(ctx context.Context) error {
+	if err := x.checkTimes(ctx, x.period.inTimes(query.And()), x.view); err != nil {
 		return err
 	}
-	var from, to *stream.Seq
-	if x.args.has("from") {
-		from = new(stream.Seq(x.args.number("from")))
-	}
-	if x.args.has("to") {
-		to = new(stream.Seq(x.args.number("to")))
-	}
-	if err := x.checkTimes(ctx, c.inTimes(query.And()), x.view); err != nil {
-		return err
-	}
-	return x.checkSelection(ctx, c, from, to, x.source.Dictionary)
-}
-
-// checkSelection checks the times of a condition, and tells why a range is empty.
-func (x *execution) checkSelection(ctx context.Context, c Condition, from, to *stream.Seq, load loader) error {
-	if len(c.Where) < longCondition { // a longer one was not typed
-		if err := x.checkTimes(ctx, timesIn(ctx, c.Where, x.view, load), x.view); err != nil {
-			return err
-		}
-	}
-	switch {
-	case c.Since == nil || c.Until == nil:
-	case *c.Since == *c.Until:
-		x.note("the range is empty, because it ends before --until; for a whole day, give the next date there")
-	case *c.Since > *c.Until:
-		x.note("the range is empty, because --since is later than --until; exchange them")
-	}
-	const far = 1000 // a reader may be ahead of a follower by some records
-	switch end := x.view.Snapshots[0].End(); {
-	case from == nil:
-	case *from > end && *from-end > max(far, end/10):
-		x.note("--from is a sequence number, and the stream ends at %d; for a time, give --since", end)
-	case to != nil && *from > *to:
-		x.note("the range is empty, because --from is above --to; both are sequence numbers")
+	asked := x.period
+	asked.to = stream.Seq(x.args.number("to")) // which may be below from
+	for _, note := range asked.explainEmpty(x.view) {
+		x.note("%s", note)
 	}
 	return nil
+}
+
+// explainEmpty returns the reasons for which a period selects nothing.
+func (p period) explainEmpty(v *View) (notes []string) {
+	switch {
+	case p.since == nil || p.until == nil:
+	case *p.since == *p.until:
+		notes = append(notes,
+			"the range is empty, because it ends before --until; for a whole day, give the next date there")
+	case *p.since > *p.until:
+		notes = append(notes, "the range is empty, because --since is later than --until; exchange them")
+	}
+	const far = 1000 // a reader may be ahead of a follower by some records
+	switch end := v.Snapshots[0].End(); {
+	case !p.hasFrom:
+	case p.from > end && p.from-end > max(far, end/10):
+		notes = append(notes,
+			fmt.Sprintf("--from is a sequence number, and the stream ends at %d; for a time, give --since", end))
+	case p.hasTo && p.from > p.to:
+		notes = append(notes, "the range is empty, because --from is above --to; both are sequence numbers")
+	}
+	return notes
 }
 
 // checkTimes refuses a condition on the records of v that has a number in place of a date, and explains its dates.

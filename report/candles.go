@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"iter"
+	"math"
 	"slices"
+	"strings"
 
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/values"
@@ -94,7 +97,7 @@ from open to close, the wick from low to high, the volume below.
 type candleRun struct {
 	*execution
 	options    query.CandleOptions
-	amendments *amendmentLog
+	amendments *fills.Log
 	keys       []printing.Column
 	columns    []printing.ResultColumn
 	watched    []stream.Seq // when following: amendments from here on are reported even if they are too late
@@ -102,9 +105,9 @@ type candleRun struct {
 
 // bindCandles also binds bars, which have more columns.
 func bindCandles(x *execution, isBar bool) (*candleRun, error) {
-	prices := x.args.list("price")
-	c := &candleRun{execution: x, amendments: x.newAmendmentLog(), options: query.CandleOptions{
-		Price: prices[0], Quantity: x.args["quantity"],
+	prices := strings.Split(x.price, ",")
+	c := &candleRun{execution: x, amendments: x.own.NewLog(), options: query.CandleOptions{
+		Price: prices[0], Quantity: x.quantity,
 		Empty: query.Empty(max(0, slices.Index(emptyNames, x.args["empty"]))),
 	}}
 	c.options.Amendments = &c.amendments.AmendmentOptions
@@ -167,7 +170,7 @@ func checkDistinctColumns(columns []printing.ResultColumn) error {
 func (c *candleRun) compute(ctx context.Context) (*query.Query, iter.Seq[query.Candle], error) {
 	q, err := c.grouped(ctx, c.keys)
 	if err == nil {
-		err = c.checkVolume(ctx, c.options.Quantity)
+		err = c.checkVolume(ctx)
 	}
 	switch {
 	case err != nil:
@@ -183,32 +186,42 @@ func (c *candleRun) compute(ctx context.Context) (*query.Query, iter.Seq[query.C
 	}
 	isUnordered := !c.args.has("order") && slices.ContainsFunc(c.view.Snapshots, unsorted)
 	c.options.ByTime = c.args["order"] == "time" || isUnordered
-	c.options.Absolute = c.mixesSigns(ctx, c.options.Quantity)
+	if c.options.Absolute, err = c.own.HasSigns(ctx, c.holds, c.options.Quantity); err != nil {
+		return nil, nil, err
+	}
 	list, err := q.CandlesSeq(ctx, c.options)
 	return q, list, err
 }
 
-// withholdDoubts is withhold for the candles or bars of q, which has run. time is as in a rowLayout.
-func (c *candleRun) withholdDoubts(ctx context.Context, q *query.Query, time int) (end func() error, _ error) {
-	doubts, err := c.findDoubts(ctx, q)
-	if err != nil {
-		return nil, err
+// checkVolume is fills.Stream.CheckVolume, unless a null explains the negative quantities. Call it after grouped.
+func (c *candleRun) checkVolume(ctx context.Context) error {
+	if null, hasNull := c.nulls[c.options.Quantity]; hasNull && null < 0 {
+		return nil
 	}
-	return c.withhold(doubts, c.columns, c.layout(time)), nil
+	return c.own.CheckVolume(ctx, c.holds, c.options.Quantity)
 }
 
-func (c *candleRun) findDoubts(ctx context.Context, q *query.Query) ([]tradeDoubt, error) {
-	c.amendments.noteUnapplied(ctx, c.view.Snapshots[0], q)
-	doubts, err := c.tradeDoubts(ctx, c.amendments)
-	if err != nil {
-		return nil, err
-	}
-	unpriced, err := c.unpricedDoubts(ctx, c.options.Price)
-	return append(doubts, unpriced...), err
+// findDoubts returns the doubts about the candles or bars of q, which has run.
+func (c *candleRun) findDoubts(ctx context.Context, q *query.Query) ([]fills.Doubt, error) {
+	return c.net.Doubts(ctx, q, c.holds, c.amendments, c.options.Price)
 }
 
-func (c *candleRun) layout(time int) rowLayout {
-	return rowLayout{keys: 1 + len(c.keys), time: time, cumulative: c.args.flag("running") || !c.args.has("every")}
+func (c *candleRun) withholdCandles(doubts []fills.Doubt) *withholder {
+	return c.withhold(doubts, c.columns, 1+len(c.keys))
+}
+
+// candleKeys returns the keys of a candle by column. The first column is its time.
+func candleKeys(candle *query.Candle) func(column int) query.Value {
+	return func(column int) query.Value { return candle.Keys[column-1] }
+}
+
+// timesOf returns the first and the last time of the trades that a candle's row depends on.
+func (c *candleRun) timesOf(candle *query.Candle) (first, last int64) {
+	first, last, _ = c.args.interval().Bounds(candle.Start, c.schema.Unit()) // the query has checked the interval
+	if c.args.flag("running") {
+		first = math.MinInt64
+	}
+	return first, last
 }
 
 func candles(ctx context.Context, x *execution) error {
@@ -226,10 +239,11 @@ func candles(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	end, err := c.withholdDoubts(ctx, q, 0)
+	doubts, err := c.findDoubts(ctx, q)
 	if err != nil {
 		return err
 	}
+	w := c.withholdCandles(doubts)
 	running, err := c.beginRunning(ctx)
 	if err != nil {
 		return err
@@ -238,8 +252,8 @@ func candles(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	if err := c.write(p, list, running); err != nil {
+	if err := c.write(p, w, list, running); err != nil {
 		return err
 	}
-	return end()
+	return w.end()
 }

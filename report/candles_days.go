@@ -45,7 +45,7 @@ func (c *candleRun) followsStoredDays(ctx context.Context) bool {
 // no later day. ok is false if no such record has a day.
 func (c *candleRun) firstStoredDay(ctx context.Context, dropped int64) (day int64, ok bool) {
 	later := c.from(c.view).Where(query.And(c.hasDay(), query.Gt("ts", dropped)))
-	return onlyValue(ctx, later, query.Min(c.dayField()))
+	return c.onlyValue(ctx, later, query.Min(c.dayField()))
 }
 
 // endOfStoredDay is endOfCutDay for trading days. The first one that remains may have begun on any earlier evening.
@@ -55,13 +55,14 @@ func (c *candleRun) endOfStoredDay(ctx context.Context, dropped int64) int64 {
 		return dropped
 	}
 	ofDay := c.from(c.view).Where(query.And(c.hasDay(), query.Le(c.dayField(), day)))
-	last, _ := onlyValue(ctx, ofDay, query.Max("ts"))
+	last, _ := c.onlyValue(ctx, ofDay, query.Max("ts"))
 	return max(dropped, last)
 }
 
-// onlyValue returns an aggregate over the stored records of q. The query itself reports an error.
-func onlyValue(ctx context.Context, q *query.Query, agg query.Agg) (value int64, ok bool) {
+// onlyValue returns an aggregate over the stored records of q. A failure refuses the query.
+func (c *candleRun) onlyValue(ctx context.Context, q *query.Query, agg query.Agg) (value int64, ok bool) {
 	r, err := q.OnMissing(func(*stream.DroppedError) {}).Run(ctx, agg)
+	c.refuse(err)
 	if err != nil || r.Len() == 0 {
 		return 0, false
 	}
@@ -77,7 +78,7 @@ func (c *candleRun) beginStoredDays(ctx context.Context) (_ *dayTotals, err erro
 	if t.dayKey < 0 {
 		t.dayKey, more = t.keys, []string{c.dayField()}
 	}
-	if t.parts, err = c.otherCandles(ctx, nil, query.And(), more...); err != nil {
+	if t.parts, err = c.otherCandles(ctx, c.args.interval(), query.And(), more...); err != nil {
 		return nil, err
 	}
 	first := cut{Day: lastDay, calendar: calendar{Zone: c.args["tz"]}}
@@ -85,9 +86,9 @@ func (c *candleRun) beginStoredDays(ctx context.Context) (_ *dayTotals, err erro
 		of := t.placeOf(&t.parts[i])
 		t.last[of], first.Day = t.parts[i].Start, min(first.Day, of.day)
 	}
-	since, err := c.args.time("since", t.unit)
+	since := c.period.since
 	if since == nil || len(t.parts) == 0 {
-		return t, err
+		return t, nil
 	}
 	const longestBreak = 10 // days: the evening session before a holiday belongs to the day after it
 	earliest := first
@@ -98,30 +99,36 @@ func (c *candleRun) beginStoredDays(ctx context.Context) (_ *dayTotals, err erro
 			start = dropped + 1
 		}
 	}
-	period := Args{"since": absolute(start, t.unit), "until": absolute(*since, t.unit), "every": "1d"}
 	isDated := query.Between(c.dayField(), first.Day, lastDay)
 	isUndated := query.And(query.Not(c.hasDay()), query.Ge("ts", c.midnight(first, 0)))
-	earlier, err := c.otherCandles(ctx, period, query.Or(isDated, isUndated), more...)
+	earlier, err := c.earlierDays(ctx, start, query.Or(isDated, isUndated), more...)
 	for i := range earlier {
 		t.addPart(&earlier[i])
 	}
 	return t, err
 }
 
-// otherCandles returns the candles for some other arguments, a further condition and further keys.
-func (c *candleRun) otherCandles(ctx context.Context, changed Args, where query.Pred,
+// earlierDays is otherCandles for the days from a time to the start of the period.
+func (c *candleRun) earlierDays(ctx context.Context, start int64, where query.Pred,
 	keys ...string) ([]query.Candle, error) {
-	args, holds := c.args, c.holds
-	defer func() { c.args, c.holds = args, holds }()
-	c.args = maps.Clone(args)
-	maps.Copy(c.args, changed)
+	own, days := c.period, c.args.interval()
+	defer func() { c.period = own }()
+	c.period.since, c.period.until, days.Length = &start, own.since, dayLength
+	return c.otherCandles(ctx, days, where, keys...)
+}
+
+// otherCandles returns the candles for another interval, a further condition and further keys.
+func (c *candleRun) otherCandles(ctx context.Context, interval query.Interval, where query.Pred,
+	keys ...string) ([]query.Candle, error) {
+	holds := c.holds
+	defer func() { c.holds = holds }()
 	q, err := c.grouped(ctx, c.keys)
 	if err != nil {
 		return nil, err
 	}
 	o := c.options
 	o.Amendments, o.Empty = &query.AmendmentOptions{Mode: c.amendments.Mode}, query.SkipEmpty
-	return q.Where(where).By(keys...).Candles(ctx, o)
+	return q.EveryInterval(interval).Where(where).By(keys...).Candles(ctx, o)
 }
 
 func (t *dayTotals) groupOf(c *query.Candle) string {

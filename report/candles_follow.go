@@ -15,6 +15,7 @@ import (
 
 	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/engine/follow"
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -44,29 +45,30 @@ func parsePrinted(text string) (before int64, ends []stream.Seq, _ error) {
 // changes them. For a set it waits one more round, so that other partitions can deliver their records of the interval.
 type candleFollower struct {
 	*candleRun
-	since   string       // the request's argument, which each round replaces
-	printed int64        // the candles before this time are written
-	newest  int64        // the start of the newest interval seen
-	changed int64        // the earliest time of a trade that the round's new amendments change
-	ends    []stream.Seq // of the previous round; nil in the first, unless the query is resumed
-	open    candleBatch  // the previous round's candles that were not complete
-	rescued candleBatch  // those of them whose records retention has dropped since, and that this round writes first
-	begun   bool
+	since    *int64        // that the request has asked for; each round reads from a later time
+	withheld []fills.Doubt // those with which candles are written
+	printed  int64         // the candles before this time are written
+	newest   int64         // the start of the newest interval seen
+	changed  int64         // the earliest time of a trade that the round's new amendments change
+	ends     []stream.Seq  // of the previous round; nil in the first, unless the query is resumed
+	open     candleBatch   // the previous round's candles that were not complete
+	rescued  candleBatch   // those of them whose records retention has dropped since, and that this round writes first
+	found    []fills.Doubt // by the last computation
+	begun    bool
 }
 
 // A candleBatch has candles with all that it takes to write them without their records.
 type candleBatch struct {
 	candles []query.Candle
-	doubts  []tradeDoubt
+	doubts  []fills.Doubt
 	running runningAdder // has the candles before them; may be nil
 }
 
 func (c *candleRun) follow(ctx context.Context) error {
-	f := &candleFollower{candleRun: c, since: c.args["since"], printed: math.MinInt64, newest: math.MinInt64}
+	f := &candleFollower{candleRun: c, since: c.period.since, printed: math.MinInt64, newest: math.MinInt64}
 	if c.args.has(printedParam.Name) {
 		f.printed, f.ends, _ = parsePrinted(c.args[printedParam.Name]) // Definition has checked it
 	}
-	c.amendments.OnAmendment = f.amended
 	pause := followPause
 	if c.view.Partitioned {
 		pause = partition.DelayDefault
@@ -96,10 +98,10 @@ func (c *candleRun) follow(ctx context.Context) error {
 // amended counts each amendment once, although every round finds it again.
 func (f *candleFollower) amended(a query.Amendment) {
 	if a.Stream < len(f.ends) && a.Seq < f.ends[a.Stream] {
-		f.amendments.addDoubt(a) // its candle may only now be complete
+		f.amendments.AddDoubt(a) // its candle may only now be complete
 		return
 	}
-	f.amendments.add(a)
+	f.amendments.Add(a)
 	if a.Matched {
 		f.changed = min(f.changed, a.TradeTime)
 	}
@@ -107,11 +109,24 @@ func (f *candleFollower) amended(a query.Amendment) {
 
 // candlesFrom computes the candles from the start of an interval on.
 func (f *candleFollower) candlesFrom(ctx context.Context, start int64) (*query.Query, iter.Seq[query.Candle], error) {
-	f.args["since"] = f.since
-	if since, _ := f.args.time("since", f.schema.Unit()); start > math.MinInt64 && (since == nil || start > *since) {
-		f.args["since"] = absolute(start, f.schema.Unit())
+	f.period.since = f.since
+	if start > math.MinInt64 && (f.since == nil || start > *f.since) {
+		f.period.since = &start
 	}
-	return f.compute(ctx)
+	where, err := f.parseWhere(ctx)
+	if err == nil && f.begun { // each view has its own repeats, and may have records that are no fills
+		f.net, err = f.own.Take(ctx, f.selected(where), fills.Trades)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	f.amendments = f.own.NewLog()
+	f.amendments.OnAmendment, f.options.Amendments = f.amended, &f.amendments.AmendmentOptions
+	q, list, err := f.compute(ctx)
+	if err == nil {
+		f.found, err = f.findDoubts(ctx, q)
+	}
+	return q, list, err
 }
 
 // unread returns a query over the round's new records in a partition.
@@ -135,11 +150,43 @@ func (f *candleFollower) firstLate(ctx context.Context) (int64, error) {
 			first = min(first, ts)
 		}
 	}
+	for _, d := range f.found {
+		if !f.hasWithheld(d) { // a total has shown that a written candle lacks a fill
+			first = min(first, d.From)
+		}
+	}
 	if first == f.printed {
+		return first, nil
+	}
+	for _, d := range f.withheld {
+		if d.To >= first { // the late record may end the doubt
+			first = min(first, d.From)
+		}
+	}
+	if first == math.MinInt64 {
 		return first, nil
 	}
 	start, _, err := f.args.interval().Bounds(first, f.schema.Unit())
 	return start, err
+}
+
+// hasWithheld reports whether the written candles have taken a doubt into account.
+func (f *candleFollower) hasWithheld(d fills.Doubt) bool {
+	return slices.ContainsFunc(f.withheld, func(old fills.Doubt) bool {
+		return old.Cause == d.Cause && old.Symbol == d.Symbol && old.From <= d.From
+	})
+}
+
+// isDoubted reports whether one of some doubts concerns a candle.
+func (f *candleFollower) isDoubted(c *query.Candle, doubts []fills.Doubt) bool {
+	key := slices.Index(f.by, f.sym)
+	first, last := f.timesOf(c)
+	return slices.ContainsFunc(doubts, func(d fills.Doubt) bool {
+		if key < 0 {
+			return d.Concerns(d.Symbol, first, last)
+		}
+		return d.Concerns(storedSymbol(c.Keys[key]), first, last)
+	})
 }
 
 // revised returns the candles of list, without the printed ones that are still as they were in the previous round. q
@@ -166,7 +213,8 @@ func (f *candleFollower) revised(ctx context.Context, q *query.Query, list iter.
 		old, isWritten := written[placeOf(c)]
 		delete(written, placeOf(c))
 		// The running totals need every candle, and one change moves all later ones.
-		if !isWritten || f.args.flag("running") || fmt.Sprint(old) != fmt.Sprint(c) {
+		differs := fmt.Sprint(old) != fmt.Sprint(c) || f.isDoubted(&c, f.withheld) != f.isDoubted(&c, f.found)
+		if !isWritten || f.args.flag("running") || differs {
 			changed = append(changed, c)
 		}
 	}
@@ -216,11 +264,11 @@ func (f *candleFollower) rescueOpen(ctx context.Context) {
 		return // the query reports a bad interval
 	}
 	for i, snap := range f.view.Snapshots {
-		if hasRecord(ctx, *f.unread(i, snap), query.Le("ts", end)) {
+		if f.hasRecord(ctx, *f.unread(i, snap), query.Le("ts", end)) {
 			return
 		}
 	}
-	next, ok := onlyValue(ctx, f.from(f.view).Where(query.Gt("ts", end)), query.Min("ts"))
+	next, ok := f.onlyValue(ctx, f.from(f.view).Where(query.Gt("ts", end)), query.Min("ts"))
 	if !ok || f.isFuture(next) {
 		next = end + 1
 	}
@@ -230,35 +278,43 @@ func (f *candleFollower) rescueOpen(ctx context.Context) {
 }
 
 // unwritten returns the candles that are not yet written, or not as they are now.
-func (f *candleFollower) unwritten(ctx context.Context) (*query.Query, iter.Seq[query.Candle], error) {
+func (f *candleFollower) unwritten(ctx context.Context) (iter.Seq[query.Candle], error) {
 	for i, end := range f.ends {
 		f.lacksDropped(i, end, math.MaxUint64)
 	}
 	f.rescueOpen(ctx)
 	f.watched, f.changed = f.ends, math.MaxInt64
-	q, list, err := f.candlesFrom(ctx, f.printed)
+	earlierEvents := len(f.events)
+	_, list, err := f.candlesFrom(ctx, f.printed)
 	if err != nil || f.printed == math.MinInt64 {
-		return q, list, err
+		return list, err
 	}
 	late, err := f.firstLate(ctx)
 	if err != nil || late == f.printed {
-		return q, list, err
+		return list, err
 	}
-	f.amendments.applied, f.amendments.doubtful = 0, nil // the second run finds them again
-	if q, list, err = f.candlesFrom(ctx, late); err != nil {
-		return nil, nil, err
+	isCount := func(e Event) bool { return e.Stats != nil } // the second run counts the amendments again
+	f.events = append(f.events[:earlierEvents], slices.DeleteFunc(f.events[earlierEvents:], isCount)...)
+	q, list, err := f.candlesFrom(ctx, late)
+	if err != nil {
+		return nil, err
 	}
 	list, err = f.revised(ctx, q, list)
-	return q, list, err
+	f.withheld = slices.DeleteFunc(f.withheld, func(d fills.Doubt) bool { return d.From >= late })
+	return list, err
 }
 
 // round writes the complete candles. pending reports that the next round will complete more, even without new records.
 func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
-	q, list, err := f.unwritten(ctx)
+	list, err := f.unwritten(ctx)
 	if err != nil {
 		return false, err
 	}
-	if field := f.mixedSymbol(ctx); field != "" {
+	field, err := f.own.MixedSymbol(ctx, query.And(f.holds, f.isFill()), f.by)
+	if err != nil {
+		return false, err
+	}
+	if field != "" {
 		return false, invalid("the stream now has several symbols: start the query again with --by %s", field)
 	}
 	open := f.newest
@@ -274,7 +330,7 @@ func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
 		break
 	}
 	isFirst := !f.begun
-	if err := f.writeBefore(ctx, q, list, open); err != nil {
+	if err := f.writeBefore(ctx, list, open); err != nil {
 		return false, err
 	}
 	f.printed = open
@@ -284,18 +340,19 @@ func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
 	return open < f.newest, f.writeEvents()
 }
 
-// writeBefore releases the view, writes the candles of q that start before a time, and keeps the others.
-func (f *candleFollower) writeBefore(ctx context.Context, q *query.Query, list iter.Seq[query.Candle],
-	open int64) error {
-	doubts, err := f.findDoubts(ctx, q)
-	if err != nil {
-		return err
+// writeBefore releases the view, writes the candles that start before a time, and keeps the others.
+func (f *candleFollower) writeBefore(ctx context.Context, list iter.Seq[query.Candle], open int64) error {
+	for _, d := range f.found {
+		isSame := func(old fills.Doubt) bool {
+			return old.Cause == d.Cause && old.Symbol == d.Symbol && old.From == d.From
+		}
+		f.withheld = append(slices.DeleteFunc(f.withheld, isSame), d)
 	}
 	running, err := f.beginRunning(ctx)
 	if err != nil {
 		return err
 	}
-	end := f.withhold(slices.Concat(f.rescued.doubts, doubts), f.columns, f.layout(0))
+	w := f.withholdCandles(slices.Concat(f.rescued.doubts, f.found))
 	start := f.printer
 	if !f.begun {
 		start = f.begin
@@ -306,10 +363,10 @@ func (f *candleFollower) writeBefore(ctx context.Context, q *query.Query, list i
 		return err
 	}
 	f.begun = true
-	if err := f.write(p, slices.Values(f.rescued.candles), f.rescued.running); err != nil {
+	if err := f.write(p, w, slices.Values(f.rescued.candles), f.rescued.running); err != nil {
 		return err
 	}
-	f.open = candleBatch{doubts: doubts, running: running}
+	f.open = candleBatch{doubts: f.found, running: running}
 	complete := func(yield func(query.Candle) bool) {
 		for c := range list {
 			if c.Start >= open {
@@ -320,16 +377,18 @@ func (f *candleFollower) writeBefore(ctx context.Context, q *query.Query, list i
 			}
 		}
 	}
-	if err := f.write(p, complete, running); err != nil {
+	if err := f.write(p, w, complete, running); err != nil {
 		return err
 	}
-	return end()
+	return w.end()
 }
 
 // resumption returns the arguments of a request that continues after the rows so far.
 func (f *candleFollower) resumption() Args {
 	args := maps.Clone(f.args)
-	args["since"], args[printedParam.Name] = f.since, strconv.FormatInt(f.printed, 10)
+	args["by"], args["price"] = strings.Join(f.by, ","), f.price
+	maps.DeleteFunc(args, func(_, value string) bool { return value == "" })
+	args[printedParam.Name] = strconv.FormatInt(f.printed, 10)
 	for _, end := range f.ends {
 		args[printedParam.Name] += fmt.Sprint(",", end)
 	}

@@ -48,18 +48,18 @@ func (c *candleRun) addRunningColumns() error {
 }
 
 // omitCutTotals is omitCutIntervals for running totals, which are wrong for the rest of a day that retention has cut.
-// It moves the argument since to the first candle that remains, so that the totals include the day's earlier records.
+// It moves the period to the first candle that remains, so that the totals include the day's earlier records.
 func (c *candleRun) omitCutTotals(ctx context.Context, q *query.Query) {
 	cut, ok := findCut(ctx, c.execution)
 	if !ok {
 		return
 	}
-	if !c.args.has("since") { // otherwise beginRunning fails if the day lacks records
+	if c.period.since == nil { // otherwise beginRunning fails if the day lacks records
 		cut.lastLacking = c.endOfCutDay(ctx, cut.lastLacking)
 		cut.cause = "retention may have dropped records of their day"
 	}
 	if next, ok := cut.omit(ctx, c.execution, q); ok {
-		c.args["since"] = absolute(next, c.schema.Unit())
+		c.period.since = &next
 	}
 }
 
@@ -84,13 +84,12 @@ func (c *candleRun) beginRunning(ctx context.Context) (runningAdder, error) {
 	}
 	t := &runningTotals{days: c.args.interval(), unit: c.schema.Unit(), end: math.MinInt64}
 	t.days.Length = dayLength
-	since, err := c.args.time("since", t.unit)
+	since := c.period.since
 	if since == nil {
-		return t, err
+		return t, nil
 	}
 	start, _, _ := t.days.Bounds(*since, t.unit) // the query has checked the offset
-	period := Args{"since": absolute(start, t.unit), "until": absolute(*since, t.unit), "every": "1d"}
-	earlier, err := c.otherCandles(ctx, period, query.And())
+	earlier, err := c.earlierDays(ctx, start, query.And())
 	for i := range earlier {
 		t.add(&earlier[i])
 	}
@@ -110,9 +109,13 @@ func (t *runningTotals) add(c *query.Candle) *runningTotal {
 	return t.groups[key]
 }
 
-// write prints candles. running may be nil.
-func (c *candleRun) write(p *printing.Results, list iter.Seq[query.Candle], running runningAdder) error {
+// write prints candles. w and running may be nil.
+func (c *candleRun) write(p *printing.Results, w *withholder, list iter.Seq[query.Candle], running runningAdder) error {
 	for candle := range list {
+		if w != nil {
+			first, last := c.timesOf(&candle)
+			w.expect(candleKeys(&candle), first, last)
+		}
 		if p.Candle(&candle); running != nil {
 			total := running.add(&candle)
 			volume, _ := valueOf(&total.volume, c.columns[p.Row.Len()].Scale) // a sum of 64-bit values fits

@@ -1,32 +1,36 @@
 package report
 
 import (
+	"cmp"
 	"context"
-	"math"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/query"
 )
 
-// check examines a request and its stream before the query reads its records. Each check refuses, or passes.
+// check examines a request and its stream before the query reads its records.
 func (x *execution) check(ctx context.Context, d Definition) error {
-	readsRoles := d.takes != anyRecords
-	checks := []struct {
-		applies bool
-		run     func() error
-	}{
-		{readsRoles, func() error { return x.checkRetired(roles.Symbol) }},
-		{readsRoles, x.checkRivals},
-		{true, func() error { return x.checkRange(ctx) }},
-		{true, func() error { return x.checkWords(ctx, math.MaxUint64) }},
-		{true, func() error { return x.checkFillKinds(ctx, d) }},
-	}
-	for _, c := range checks {
-		if !c.applies {
-			continue
+	if d.takes != anyRecords {
+		if x.own.IsDeclaredTable() {
+			return invalid("the stream is declared to be a plain table, which has no trades or orders; if it has, give " +
+				"--holds fills or --holds orders, or withdraw that: ledgerctl alter DIR --holds auto")
 		}
-		if err := c.run(); err != nil {
+		if err := cmp.Or(x.checkRetired(roles.Symbol), x.checkRivals()); err != nil {
 			return err
 		}
+	}
+	if err := x.checkPeriod(ctx); err != nil {
+		return err
+	}
+	if d.takes == anyRecords && x.mode() != query.ApplyAmendments {
+		return nil
+	}
+	x.surround(x.source, x.view)
+	if err := x.own.CheckExecutionKinds(); err != nil {
+		return err
+	}
+	if d.takes == fillRecords {
+		x.own.NoteAbsentFills(ctx)
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ func (f namedFeed) Dictionary(context.Context) (*dictionary.Dictionary, error) {
 func TestFollowingQueryKeepsItsCondition(t *testing.T) {
 	feed := namedFeed{newTradeFeed(t), dictionary.New([16]byte{})}
 	where := "sym != 9 && qty in [" + strings.Repeat("7,", longCondition) + "8]"
-	x := &execution{source: feed, args: Args{"where": where, "follow": "1"}, request: t.Context()}
+	x := &execution{source: feed, args: Args{"follow": "1"}, filterText: where, request: t.Context()}
 	ctx, err := x.acquire()
 	if err != nil {
 		t.Fatal(err)
@@ -36,6 +36,7 @@ func TestFollowingQueryKeepsItsCondition(t *testing.T) {
 		if _, err := feed.names.Assign(field, "A"); err != nil {
 			t.Fatal(err)
 		}
+		x.where.isCurrent = false // as in the next round
 		holds, err := x.parseWhere(ctx)
 		if parsed := holds != last; err != nil || parsed != (field == "sym") {
 			t.Errorf("after a string in %s: parsed again: %v, error: %v", field, parsed, err)

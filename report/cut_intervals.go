@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -29,7 +30,7 @@ func findCut(ctx context.Context, x *execution) (c intervalCut, ok bool) {
 		return c, false
 	}
 	c = intervalCut{lastLacking: latestDropped(x), cause: "retention has dropped some of their records"}
-	since, _ := x.args.time("since", x.schema.Unit()) // selection has checked it
+	since := x.period.since
 	isLater := since != nil && *since > c.lastLacking
 	if isLater && !x.args.has("from") && x.startsWithinInterval(ctx, *since) {
 		c = intervalCut{lastLacking: *since, cause: "--since is within the last of them"}
@@ -60,7 +61,7 @@ func latestDropped(x *execution) int64 {
 func (c intervalCut) omit(ctx context.Context, x *execution, q *query.Query) (next int64, ok bool) {
 	unit := x.schema.Unit()
 	_, end, err := x.args.interval().Bounds(c.lastLacking, unit)
-	if err != nil || !hasRecord(ctx, *x.from(x.view).Seqs(x.bounds()).Where(x.testable()), query.Le("ts", end)) {
+	if err != nil || !x.hasRecord(ctx, *x.from(x.view).Seqs(x.bounds()).Where(x.testable()), query.Le("ts", end)) {
 		return 0, false // the query reports a bad interval
 	}
 	x.holds = query.And(x.holds, query.Gt("ts", end))
@@ -84,17 +85,9 @@ func (x *execution) startsWithinInterval(ctx context.Context, since int64) bool 
 		session := parsed(x.args["session"], parseHours)
 		earlier.Session(session.open, session.closing, x.args.interval().Zone)
 	}
-	where, err := x.parseWhere(ctx)
-	if x.joined != nil && mentions(x.args["where"], x.joined.Name) {
+	where := x.where.pred
+	if fills.NamesJoined(where) {
 		where = query.And()
 	}
-	return err == nil && hasRecord(ctx, *earlier, where)
-}
-
-// testable returns the selection's condition, unless that names the joined stream and so cannot be tested alone.
-func (x *execution) testable() query.Pred {
-	if x.joined != nil && mentions(x.args["where"], x.joined.Name) {
-		return query.And()
-	}
-	return x.holds
+	return x.hasRecord(ctx, *earlier, x.onlyFills(where))
 }

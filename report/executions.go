@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
-	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
@@ -29,18 +28,9 @@ func roleName(snap *stream.Snapshot, name string) string {
 	return m.Name
 }
 
-// amends is AmendmentMode.Applies, which cannot recognize executions or a trade's ID under other names.
-func (x *execution) amends(m query.AmendmentMode, snap *stream.Snapshot) bool {
-	_, hasFlags := snap.Schema().Index("flags")
-	if m == query.ApplyAmendments && hasFlags && x.rolesOf(snap).Field(roles.Trade) != roles.Trade {
-		return true
-	}
-	return m.Applies(snap.Schema()) || m != query.IgnoreAmendments && holdsExecutions(snap)
-}
-
 // executionLifecycle prints the usual columns of a lifecycle, and then the IDs of each record.
 func executionLifecycle(ctx context.Context, x *execution, columns []printing.ResultColumn,
-	o query.LifecycleOptions, amendments *amendmentLog) error {
+	o query.LifecycleOptions, amendments *fills.Log) error {
 	if x.args.has("fills") || x.args.has("fill_field") {
 		return invalid("a stream of executions has its own fills: leave out FILLS and --fill-field")
 	}
@@ -49,7 +39,7 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 	if err != nil {
 		return err
 	}
-	events, err := amendments.lifecycle(ctx, q, nil, 0, o)
+	events, err := findEvents(ctx, x, amendments, q, nil, 0, o)
 	if err != nil {
 		return err
 	}
@@ -72,7 +62,7 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 			columns = append(columns, textColumn(name))
 		}
 	}
-	doubts := withholdEvents(x, events, amendments.takeDoubts())
+	doubts := withholdEvents(x, events, amendments.Take())
 	if doubts != nil {
 		columns = append(columns, noteColumn())
 	}
@@ -127,7 +117,7 @@ func (x *execution) noteOrders(events []query.Event) {
 
 // checkExecutionScope refuses a reconciliation whose key has fills of several days or sessions in one stream, because
 // it may have paired the wrong ones.
-func (x *execution) checkExecutionScope(ctx context.Context, r *query.Reconciliation, left, right *comparedStream) error {
+func checkExecutionScope(ctx context.Context, r *query.Reconciliation, left, right *comparedStream) error {
 	for _, s := range []*comparedStream{left, right} {
 		if !holdsExecutions(s.snapshot) {
 			continue
@@ -142,7 +132,14 @@ func (x *execution) checkExecutionScope(ctx context.Context, r *query.Reconcilia
 		}
 		for _, role := range []string{"day", "session"} {
 			name := roleName(s.snapshot, role)
-			if name != "" && !slices.Contains(compared, name) && x.variesByKey(ctx, s, r, compared[:r.Keys], name) {
+			if name == "" || slices.Contains(compared, name) {
+				continue
+			}
+			varies, err := s.variesByKey(ctx, r, compared[:r.Keys], name)
+			if err != nil {
+				return err
+			}
+			if varies {
 				return invalid("in the %s stream, fills of different %ss share an id; add %s to --key, or select one with "+
 					"--where, --since or --until", s.side, role, name)
 			}
@@ -171,24 +168,16 @@ func differingKeys(r *query.Reconciliation, key schema.Member) query.Pred {
 }
 
 // variesByKey reports whether some selected fills have the same key, which has a difference, and other values in a field.
-func (x *execution) variesByKey(ctx context.Context, s *comparedStream, r *query.Reconciliation, keys []string,
-	field string) bool {
-	having, err := query.Scope{Schema: s.schema}.ParseHaving(fmt.Sprintf("min(%s) != max(%[1]s)", field))
-	if err != nil {
-		return false
-	}
-	memory := x.memory.Step()
-	defer memory.Reset()
-	varies := func(q query.Query, keys ...string) bool {
-		result, err := q.By(keys...).Having(having).Run(ctx, query.Count())
-		return err == nil && result.Len() > 0 // the reconciliation has read the same records
-	}
-	q := *s.query
-	q.OnMissing(func(*stream.DroppedError) {}).Within(memory).MaxGroups(math.MaxInt32)
-	if !varies(q) {
-		return false
+func (s *comparedStream) variesByKey(ctx context.Context, r *query.Reconciliation, keys []string,
+	field string) (bool, error) {
+	varies, q := fmt.Sprintf("min(%s) != max(%[1]s)", field), *s.query
+	if found, err := s.HasGroup(ctx, q, nil, varies); !found {
+		return false, err
 	}
 	first, _ := s.schema.Member(keys[0])
-	q.Where(differingKeys(r, first)).Where(hasCode(x.rolesOf(s.snapshot), roles.Kind, shapes.Execute))
-	return varies(q, keys...) && varies(*q.Amend(query.AmendmentOptions{}), keys...) // amending costs the most
+	q.Where(differingKeys(r, first)).Where(s.HasFillKind())
+	if found, err := s.HasGroup(ctx, q, keys, varies); !found {
+		return false, err
+	}
+	return s.HasGroup(ctx, *s.Amended(&q), keys, varies) // amending costs the most
 }

@@ -67,7 +67,7 @@ func (x *execution) checkSequenceField(ctx context.Context, field string) error 
 }
 
 func sequenceGaps(ctx context.Context, x *execution) error {
-	by, partitioned := x.args.fieldNames("by"), x.view.Partitioned
+	by, partitioned := x.by, x.view.Partitioned
 	if err := x.checkSequenceField(ctx, x.args["field"]); err != nil {
 		return inParam("field", err)
 	}
@@ -84,7 +84,7 @@ func sequenceGaps(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	if found.Sequences == 0 && hasRecord(ctx, *x.from(x.view).Seqs(x.bounds()), x.holds) {
+	if found.Sequences == 0 && x.hasRecord(ctx, *x.from(x.view).Seqs(x.bounds()), x.holds) {
 		return invalid("nothing can be checked: no selected record has a number above 0 in %s; --field names another field",
 			x.args["field"])
 	}

@@ -60,13 +60,13 @@ func checkIntervals(a Args) error {
 	return nil
 }
 
-// keys returns the columns of the argument by.
+// keys returns the columns that the query groups by.
 func (x *execution) keys() ([]printing.Column, error) {
-	if !x.args.has("by") {
+	if x.by == nil {
 		return nil, nil
 	}
-	keys, err := printing.Columns(x.schema, x.args.list("by"), false)
-	if err != nil && strings.Contains(x.args["by"], "(") {
+	keys, err := printing.Columns(x.schema, x.by, false)
+	if err != nil && slices.ContainsFunc(x.by, func(key string) bool { return strings.HasSuffix(key, ")") }) {
 		return nil, invalid("--by takes fields, not functions: use --every for intervals of time, or ledger-sql")
 	}
 	if err != nil {

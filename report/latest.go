@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/base/wording"
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -78,12 +79,9 @@ func blame(param string, err error) error {
 }
 
 func latest(ctx context.Context, x *execution) error {
-	if x.args.flag("save") { // a later bust could not take a record back
-		x.args["amendments"] = "ignore"
-	}
 	x.surround(x.source, x.view)
 	o := query.LatestOptions{
-		Keys: x.args.fieldNames("by"), ByTime: x.args["order"] == "time", PartitionKey: x.partitionKey(),
+		Keys: x.by, ByTime: x.args["order"] == "time", PartitionKey: x.partitionKey(),
 	}
 	if x.args["order"] == "seq" && len(x.view.Snapshots) > 1 && !slices.Contains(o.Keys, o.PartitionKey) {
 		return invalid("--order seq needs the partition key in the key: each partition has its own sequence numbers")
@@ -110,12 +108,23 @@ func latest(ctx context.Context, x *execution) error {
 	if q.Limit(int(min(x.args.number("limit"), math.MaxInt))); x.args.flag("reverse") {
 		q.Reverse()
 	}
-	amendments := x.amendRecords(ctx, q)
+	selected := x.selected(x.where.pred)
+	if err := x.own.CheckWords(ctx, o.Having.Words(), selected.Records, fills.AllRecords); err != nil {
+		return err
+	}
+	amendments := x.own.NewLog()
+	amendments.AmendAsAsked(q, nil, nil)
+	if !slices.Contains(o.Keys, "flags") && !o.Having.TestsAmendments() {
+		err = x.own.AmendRecords(ctx, q, selected, amendments)
+	}
+	if err != nil {
+		return err
+	}
 	records, err := q.LatestBy(ctx, o)
 	if err != nil {
 		return err
 	}
-	x.withholdRecords(records, amendments.takeDoubts(), o.Keys)
+	withholdRecords(x, records, amendments.Take(), p.Head())
 	if err := x.beginRows(p.Head()); err != nil {
 		return err
 	}
@@ -125,54 +134,25 @@ func latest(ctx context.Context, x *execution) error {
 	return x.writeCursor(records.Positions)
 }
 
-// withholdRecords makes the query's writer a recordWithholder, if a doubt concerns one of the records.
-func (x *execution) withholdRecords(records *query.LatestRecords, doubts []tradeDoubt, keys []string) {
-	w := &recordWithholder{Writer: x.w, log: &x.doubts, keys: keys, doubts: map[int][]doubt{}}
+// withholdRecords makes the query's writer print only the key of each record that a doubt concerns.
+func withholdRecords(x *execution, records *query.LatestRecords, doubts []fills.Doubt, columns []Column) {
+	if len(doubts) == 0 {
+		return
+	}
+	w := &withholder{Writer: x.w, x: x, shown: map[doubt]bool{}, waiting: make([][]doubt, records.Len())}
+	for _, c := range columns {
+		w.keeps = append(w.keeps, slices.Contains(x.by, c.Name))
+	}
 	symbol, _ := x.schema.Member(x.sym) // without one, each doubt is for any symbol
 	for _, d := range doubts {
 		for i := range records.Len() {
 			record := records.Record(i)
-			isOfSymbol := d.anySymbol || uint64(symbol.Kind.Int(symbol.Bytes(record))) == d.symbol
-			if ts := schema.Time(record); isOfSymbol && d.from <= ts && ts <= d.to {
-				w.doubts[i] = append(w.doubts[i], d.doubt)
+			isOfSymbol := d.AnySymbol || uint64(symbol.Kind.Int(symbol.Bytes(record))) == d.Symbol
+			if ts := schema.Time(record); isOfSymbol && d.From <= ts && ts <= d.To {
+				w.waiting[i], x.w = append(w.waiting[i], doubt(d.Cause)), w
 			}
 		}
 	}
-	if len(w.doubts) > 0 {
-		x.w = w
-	}
-}
-
-// A recordWithholder is a Writer that prints only the key of a record in doubt, and adds the column note.
-type recordWithholder struct {
-	Writer
-	log     *doubtLog
-	keys    []string
-	doubts  map[int][]doubt // by the number of the row
-	columns []Column
-	written int
-	row     Row
-}
-
-// Begin implements Writer.
-func (w *recordWithholder) Begin(columns []Column) error {
-	w.columns = columns
-	return w.Writer.Begin(withNote(columns))
-}
-
-// Write implements Writer.
-func (w *recordWithholder) Write(row *Row) error {
-	doubts := w.doubts[w.written]
-	w.written++
-	w.row.Reset()
-	for i, c := range w.columns {
-		if doubts == nil || slices.Contains(w.keys, c.Name) {
-			w.row.Buf = append(w.row.Buf, row.Cell(i)...)
-		}
-		w.row.End()
-	}
-	w.row.Text(w.log.cell(doubts...))
-	return w.Writer.Write(&w.row)
 }
 
 // isNewestFirst reports whether the last record of a partition is older than its first.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"iter"
+	"math"
 	"slices"
 
 	"example.com/ledger/internal/format/roles"
@@ -44,20 +45,21 @@ adds the volumes of buying and selling takers.
 }
 
 func levels(ctx context.Context, x *execution) error {
-	o := query.LevelOptions{Price: x.args["price"], Quantity: x.args["quantity"]}
+	o := query.LevelOptions{Price: x.price, Quantity: x.quantity}
 	if x.args.flag("sides") {
 		if err := x.requireRoles(x.view.Snapshots[0], roles.Side); err != nil {
 			return err
 		}
 		o.Side = x.side
 	}
-	if err := cmp.Or(x.askAmounts(), x.checkNamedFields("price", "quantity")); err != nil {
+	err := cmp.Or(x.askAmounts(), x.checkNamedField("price", x.price), x.checkNamedField("quantity", x.quantity))
+	if err != nil {
 		return err
 	}
 	if err := x.takeTrades(ctx); err != nil {
 		return err
 	}
-	by := x.args.list("by")
+	by := x.by
 	columns, keys, err := levelColumns(x, by, o)
 	if err != nil {
 		return err
@@ -72,40 +74,41 @@ func levels(ctx context.Context, x *execution) error {
 	}
 	q, err := x.retained(ctx)
 	if err == nil {
-		err = x.checkLevels(ctx, o)
+		err = checkLevels(ctx, x, o)
 	}
 	if err != nil {
 		return err
 	}
-	amendments := x.newAmendmentLog()
-	o.Amendments, o.Absolute = &amendments.AmendmentOptions, x.mixesSigns(ctx, o.Quantity)
+	amendments := x.own.NewLog()
+	o.Amendments = &amendments.AmendmentOptions
+	if o.Absolute, err = x.own.HasSigns(ctx, x.holds, o.Quantity); err != nil {
+		return err
+	}
 	list, err := q.By(by...).VolumeAtPriceSeq(ctx, o)
 	if err != nil {
 		return err
 	}
-	amendments.noteUnapplied(ctx, x.view.Snapshots[0], q)
-	doubts, err := x.tradeDoubts(ctx, amendments)
+	doubts, err := x.net.Doubts(ctx, q, x.holds, amendments, o.Price)
 	if err != nil {
 		return err
 	}
-	unpriced, err := x.unpricedDoubts(ctx, o.Price)
-	if err != nil {
-		return err
-	}
-	end := x.withhold(append(doubts, unpriced...), columns, rowLayout{keys: len(by) + 1, time: -1})
+	w := x.withhold(doubts, columns, len(by)+1)
 	p, err := x.begin(columns, keys)
 	if err != nil {
 		return err
 	}
-	if err := x.writeLevels(p, list, o); err != nil {
+	if err := writeLevels(x, p, w, list, o); err != nil {
 		return err
 	}
-	return end()
+	return w.end()
 }
 
-func (x *execution) writeLevels(p *printing.Results, list iter.Seq[query.Level], o query.LevelOptions) error {
+func writeLevels(x *execution, p *printing.Results, w *withholder, list iter.Seq[query.Level],
+	o query.LevelOptions) error {
 	for l := range list {
-		p.Begin(func(key int) query.Value { return l.Keys[key] })
+		key := func(column int) query.Value { return l.Keys[column] }
+		w.expect(key, math.MinInt64, math.MaxInt64)
+		p.Begin(key)
 		p.Keys(l.Keys, l.IDs)
 		p.Cells(l.Price, l.Volume)
 		if o.Side != "" {
@@ -120,14 +123,18 @@ func (x *execution) writeLevels(p *printing.Results, list iter.Seq[query.Level],
 }
 
 // checkLevels refuses sides and quantities that would give wrong volumes.
-func (x *execution) checkLevels(ctx context.Context, o query.LevelOptions) error {
-	if err := x.checkVolume(ctx, o.Quantity); err != nil || o.Side == "" {
+func checkLevels(ctx context.Context, x *execution, o query.LevelOptions) error {
+	if err := x.own.CheckVolume(ctx, x.holds, o.Quantity); err != nil || o.Side == "" {
 		return err
 	}
-	if x.hasField(x.roles().Field(roles.Order)) {
+	if x.own.Has(roles.Order) {
 		return x.checkOrderCodes(ctx)
 	}
-	return x.checkSides(ctx)
+	selected := query.And(x.holds, x.isFill())
+	if err := x.own.CheckSides(ctx, selected); err != nil {
+		return err
+	}
+	return x.own.CheckCodes(ctx, query.And(selected, x.own.Sized()), roles.Side)
 }
 
 // positiveDecimal returns an argument as a field with that scale would store it.

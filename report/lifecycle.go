@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
@@ -181,7 +182,7 @@ func lifecycle(ctx context.Context, x *execution) error {
 	if err := new(x.roles().Codes(roles.Kind)).Check(); err != nil {
 		return asInvalid(err)
 	}
-	amendments := x.newAmendmentLog()
+	amendments := x.own.NewLog()
 	o := query.LifecycleOptions{Amendments: &amendments.AmendmentOptions, Exec: x.args.flag("exec"),
 		History: x.args.flag("history") || x.args.flag("state")}
 	if x.args.flag("partial") { // not x.missing: the two streams can have equal gaps
@@ -230,7 +231,7 @@ func checkSecondStream(g roles.Reading, namingFields []string) error {
 
 // orderLifecycle prints an order's records from a stream of orders, and perhaps one of fills.
 func orderLifecycle(ctx context.Context, x *execution, columns []printing.ResultColumn,
-	o query.LifecycleOptions, amendments *amendmentLog) error {
+	o query.LifecycleOptions, amendments *fills.Log) error {
 	v, err := openFills(ctx, x, &o)
 	if err != nil {
 		return err
@@ -241,7 +242,7 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 	if v != nil {
 		fills, fillsSplit = x.from(v), len(v.Snapshots) > 1
 		fillSnapshot = v.Snapshots[0]
-		amendments.readsOther(v)
+		amendments.ReadsOther(x.streams[v])
 	}
 	if o.Name, err = orderName(x, o, fillSnapshot); err != nil {
 		return err
@@ -250,7 +251,7 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 	if err != nil {
 		return err
 	}
-	events, err := amendments.lifecycle(ctx, orders, fills, x.args.number("order"), o)
+	events, err := findEvents(ctx, x, amendments, orders, fills, x.args.number("order"), o)
 	if err != nil {
 		return err
 	}
@@ -260,16 +261,16 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 	kinds := x.roles().Codes(roles.Kind)
 	isUnlisted := func(e query.Event) bool { return !e.Fill && !kinds.IsStandard && kinds.In(e.Record) == 0 }
 	if slices.ContainsFunc(events, isUnlisted) {
-		if err := x.checkCodes(ctx, query.Pred{}, roles.Kind); err != nil {
+		if err := x.own.CheckCodes(ctx, x.holds, roles.Kind); err != nil {
 			return err
 		}
 	}
 	noteNamesakes(x, events)
-	warned := amendments.noteUnapplied(ctx, x.view.Snapshots[0], x.from(x.view))
-	if fills != nil && !warned {
-		amendments.noteUnapplied(ctx, fillSnapshot, fills)
+	x.refuse(x.own.CheckUnapplied(ctx, x.from(x.view)))
+	if fills != nil {
+		x.refuse(x.streams[v].CheckUnapplied(ctx, fills))
 	}
-	doubts := withholdEvents(x, events, amendments.takeDoubts())
+	doubts := withholdEvents(x, events, amendments.Take())
 	if doubts != nil {
 		columns = append(columns, noteColumn())
 	}
@@ -299,12 +300,12 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 	return nil
 }
 
-// lifecycle is query.Lifecycle. If busts have left nothing of the order, it returns its history: an empty result would
+// findEvents is query.Lifecycle. If busts have left nothing of the order, it returns its history: an empty result would
 // say that the order is unknown.
-func (l *amendmentLog) lifecycle(ctx context.Context, orders, fills *query.Query, order uint64,
+func findEvents(ctx context.Context, x *execution, l *fills.Log, orders, fills *query.Query, order uint64,
 	o query.LifecycleOptions) ([]query.Event, error) {
 	events, err := query.Lifecycle(ctx, orders, fills, order, o)
-	if err != nil || len(events) > 0 || (!l.busted && !l.x.netsReports()) {
+	if err != nil || len(events) > 0 || (!l.HasBusted && !x.own.NetsReports()) {
 		return events, err
 	}
 	o.History, o.Amendments = true, &query.AmendmentOptions{Mode: l.Mode}

@@ -3,6 +3,7 @@ package report
 import (
 	"slices"
 
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/shapes"
@@ -10,7 +11,7 @@ import (
 
 // withholdEvents empties the values of a lifecycle that the records do not decide. It returns the doubts of each
 // event, or nil if no event has one.
-func withholdEvents(x *execution, events []query.Event, amended []tradeDoubt) (doubts [][]doubt) {
+func withholdEvents(x *execution, events []query.Event, amended []fills.Doubt) (doubts [][]doubt) {
 	kinds := x.roles().Codes(roles.Kind)
 	isFill := func(e query.Event) bool {
 		if e.Kind != "" {
@@ -26,12 +27,12 @@ func withholdEvents(x *execution, events []query.Event, amended []tradeDoubt) (d
 			earlier[e.Order] = []doubt{"the fills have several symbols; --where selects one"}
 		}
 		for _, d := range amended {
-			if !isFill(*e) || e.Time < d.from || e.Time > d.to {
+			if !isFill(*e) || e.Time < d.From || e.Time > d.To {
 				continue
 			}
 			e.Price, e.Quantity = query.Value{}, query.Value{}
-			if !slices.Contains(earlier[e.Order], d.doubt) {
-				earlier[e.Order] = append(earlier[e.Order], d.doubt)
+			if !slices.Contains(earlier[e.Order], doubt(d.Cause)) {
+				earlier[e.Order] = append(earlier[e.Order], doubt(d.Cause))
 			}
 		}
 		if earlier[e.Order] == nil {

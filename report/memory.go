@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
+	"example.com/ledger/stream"
 )
 
 // memoryParam is a parameter of every query.
@@ -41,8 +42,16 @@ func (x *execution) spareMemory() {
 	}
 }
 
-// from starts a query of a view, within the request's limits.
-func (x *execution) from(v *View) *query.Query {
+// from starts a query of one of the query's views, which reads it as the request does.
+func (x *execution) from(v *View) *query.Query { return x.streams[v].Query() }
+
+// ofPartition starts a query of one snapshot of the query's own view.
+func (x *execution) ofPartition(snap *stream.Snapshot) *query.Query {
+	return x.own.Prepare(x.within(&View{Snapshots: []*stream.Snapshot{snap}}))
+}
+
+// within starts a query of a view, within the request's limits.
+func (x *execution) within(v *View) *query.Query {
 	workers := int(x.args.number("workers"))
 	if x.workers > 0 && (workers == 0 || workers > x.workers) {
 		workers = x.workers
@@ -50,11 +59,6 @@ func (x *execution) from(v *View) *query.Query {
 	q := query.From(v.Snapshots...).Workers(workers).Within(x.memory)
 	if x.o.MaxGroups > 0 {
 		q.MaxGroups(x.o.MaxGroups)
-	}
-	q.Environment().Names = x.strings[streamOf(v)]
-	q.Environment().Roles = x.stated
-	if x.editReports != nil && v == x.view {
-		x.editReports(q)
 	}
 	if others := x.around[streamOf(v)].others; others != nil {
 		q.Environment().Others = others.Snapshots

@@ -31,14 +31,14 @@ type accountNames struct {
 
 func (x *execution) accountNames(ctx context.Context) (accountNames, error) {
 	d, err := x.idStrings(ctx, x.source)
-	return accountNames{d, x.args["taker"], x.makerField(), x.sym}, err
+	return accountNames{d, x.taker, x.makerField(), x.sym}, err
 }
 
 func (x *execution) makerField() string {
 	if r := x.roles(); !r.IsGuessed(roles.Maker) {
-		return cmp.Or(x.args["maker"], r.Field(roles.Maker), roles.Maker)
+		return cmp.Or(x.maker, r.Field(roles.Maker), roles.Maker)
 	}
-	return cmp.Or(x.args["maker"], roles.Maker)
+	return cmp.Or(x.maker, roles.Maker)
 }
 
 // makerOnly returns the name of an account that only the maker's field has.
@@ -57,22 +57,23 @@ func (n accountNames) conflict(p query.Position) bool {
 }
 
 // checkUnnamedMakers refuses makers without a string, which would be booked under the names of takers.
-func (x *execution) checkUnnamedMakers(ctx context.Context, n accountNames, o *query.Opening) {
-	if x.args.flag("raw") || !x.hasField(n.maker) || n.Len(n.maker) >= n.Len(n.taker) {
+func (r *positionsRun) checkUnnamedMakers(ctx context.Context, n accountNames, o *query.Opening) {
+	if r.args.flag("raw") || !r.hasField(n.maker) || n.Len(n.maker) >= n.Len(n.taker) {
 		return
 	}
-	for i, snap := range x.view.Snapshots {
-		from, to := x.bounds()
+	for i, snap := range r.view.Snapshots {
+		from, to := r.bounds()
 		if o != nil && i < len(ends(o)) {
 			from = ends(o)[i]
 		}
-		unnamed := query.And(x.holds, query.Gt(n.maker, n.Len(n.maker)), query.Le(n.maker, n.Len(n.taker)))
+		unnamed := query.And(r.holds, query.Gt(n.maker, n.Len(n.maker)), query.Le(n.maker, n.Len(n.taker)))
 		for rows, err := range query.From(snap).Seqs(from, to).Where(unnamed).Limit(1).Rows(ctx, n.maker) {
-			if err == nil { // the positions have read the same records
-				x.refuse(invalid("%s holds numbers without a name, such as %v; if they are the codes of the accounts "+
-					"in %s, give --raw-values", n.maker, rows.At(0, 0), n.taker))
-				return
+			if err == nil {
+				err = invalid("%s holds numbers without a name, such as %v; if they are the codes of the accounts "+
+					"in %s, give --raw-values", n.maker, rows.At(0, 0), n.taker)
 			}
+			r.refuse(err)
+			return
 		}
 	}
 }

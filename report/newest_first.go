@@ -14,9 +14,9 @@ func unsorted(v *stream.Snapshot) bool {
 }
 
 // noteFillOrder tells that the order of the file has decided that of fills with equal times.
-func (x *execution) noteFillOrder(o query.FillOrder) {
+func (r *positionsRun) noteFillOrder(o query.FillOrder) {
 	if o.Reversed > 0 {
-		x.note("in %s, fills with equal times count in reverse, because they are stored newest first; "+
+		r.note("in %s, fills with equal times count in reverse, because they are stored newest first; "+
 			"--order seq takes them as stored", units.Plural(uint64(o.Reversed), "position"))
 	}
 }

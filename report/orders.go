@@ -7,6 +7,7 @@ import (
 	"iter"
 	"strings"
 
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
@@ -56,7 +57,7 @@ type orderQuery struct {
 	*execution
 	fills      *View                  // may be nil
 	names      query.LifecycleOptions // has the fields and strings that name orders
-	amendments *amendmentLog
+	amendments *fills.Log
 }
 
 // foundOrders are the result of an orderQuery.
@@ -90,8 +91,8 @@ func openOrderQuery(ctx context.Context, x *execution) (*orderQuery, error) {
 			return nil, err
 		}
 	}
-	q := &orderQuery{execution: x, amendments: x.newAmendmentLog()}
-	if err := q.checkOrderMeanings(ctx); err != nil {
+	q := &orderQuery{execution: x, amendments: x.own.NewLog()}
+	if err := cmp.Or(q.checkOrderMeanings(ctx), askTimeInForce(x)); err != nil {
 		return nil, err
 	}
 	q.names.Amendments = &q.amendments.AmendmentOptions
@@ -128,10 +129,21 @@ func (q *orderQuery) condition(ctx context.Context, fills *query.Query, o *query
 		return holds, err
 	}
 	q.holds = Condition{Since: o.Since, Until: o.Until}.inTimes(holds)
+	if err := q.checkFilter(ctx, holds); err != nil {
+		return holds, err
+	}
 	if err := q.checkOrderCodes(ctx); err != nil {
 		return holds, err
 	}
 	return holds, checkTimesInForce(ctx, q.execution)
+}
+
+// askTimeInForce refuses requests with a spare field that may end an order at once. A venue's events need none.
+func askTimeInForce(x *execution) error {
+	if recordKinds[x.args["records"]] == query.Events {
+		return nil
+	}
+	return x.ask(roles.TimeInForce)
 }
 
 // checkTimesInForce refuses a limit order whose time in force has no word.
@@ -143,11 +155,11 @@ func checkTimesInForce(ctx context.Context, x *execution) error {
 	if r.HoldsStates() || x.holdsExecutions() { // such records say by themselves when an order has ended
 		return nil
 	}
-	limits := x.known(r.Field(roles.TimeInForce), query.And())
+	limits := x.own.Known(r.Field(roles.TimeInForce), query.And())
 	if r.Has(roles.Kind) {
-		limits = query.And(limits, hasCode(r, roles.Kind, shapes.Limit))
+		limits = query.And(limits, fills.HasCode(r, roles.Kind, shapes.Limit))
 	}
-	return x.checkCodes(ctx, limits, roles.TimeInForce)
+	return x.own.CheckCodes(ctx, query.And(x.holds, limits), roles.TimeInForce)
 }
 
 // traded returns the stream with the fills.
@@ -174,29 +186,34 @@ func (q *orderQuery) list(ctx context.Context, onlyOpen bool, events []query.Eve
 		return found, err
 	}
 	if q.fills != nil {
-		q.amendments.readsOther(q.fills)
+		q.amendments.ReadsOther(q.streams[q.fills])
 	}
-	stored, err := q.storedOrderDoubts(ctx, o.Until)
+	stored, err := storedOrderDoubts(ctx, *q.own, o.Until)
 	if err != nil {
 		return found, err
 	}
 	if events == nil {
 		o.Doubts = func() func(*query.Order) bool {
-			found.doubts = q.amendments.ofSelectedOrders(ctx, holds).doubtsOfOrders(stored)
+			narrow, err := q.amendments.OfSelectedOrders(ctx, holds)
+			q.refuse(err)
+			found.doubts, err = doubtsOfOrders(narrow, stored)
+			q.refuse(err)
 			return found.doubts.selection(o.Open)
 		}
 	}
 	if found.OrderList, err = query.Orders(ctx, selected, ofFills, o); err != nil {
 		return found, q.explainOrders(err)
 	}
-	q.amendments.noteUnapplied(ctx, q.traded().Snapshots[0], q.from(q.traded()))
+	q.refuse(q.streams[q.traded()].CheckUnapplied(ctx, q.from(q.traded())))
 	if events == nil {
 		q.noteOrderList(ctx, found.OrderList)
 	} else {
-		if err := q.amendments.findBeside(ctx, events, q.traded()); err != nil {
+		if err := q.amendments.FindBeside(ctx, events, q.streams[q.traded()]); err != nil {
 			return found, err
 		}
-		found.doubts = q.amendments.doubtsOfOrders(stored)
+		if found.doubts, err = doubtsOfOrders(q.amendments, stored); err != nil {
+			return found, err
+		}
 	}
 	return found, saved.write(q.execution, found.doubts)
 }
@@ -284,7 +301,7 @@ func (q *orderQuery) checkOrderMeanings(ctx context.Context) error {
 	lacks := func(role string) bool { return !q.hasField(r.Field(role)) && r.Field(role) != "" }
 	if !r.HoldsStates() {
 		if lacks(roles.Kind) && r.HasUnknownStatuses() {
-			return invalid("the statuses are not understood; %s", q.remedy(ctx, r.Codes(roles.Status)))
+			return invalid("the statuses are not understood; %s", q.own.Remedy(ctx, r.Codes(roles.Status)))
 		}
 		if lacks(roles.Kind) {
 			return invalid("no field is known to tell an order from its cancellation; state it: ledgerctl alter DIR " +
@@ -324,9 +341,9 @@ func (q *orderQuery) noteOrderList(ctx context.Context, list *query.OrderList) {
 	if statuses.Field.Name == "" || list.Notes["unclear event"]+list.Notes["later report overruled"] == 0 {
 		return
 	}
-	if seq, value, found := q.findUnlisted(ctx, statuses, query.Pred{}); found {
-		q.note("record %d has the status %.40q, which leaves its order in doubt; %s", seq, value,
-			q.remedy(ctx, statuses))
+	if v, _ := q.own.FindUnlisted(ctx, statuses, q.holds); v.IsFound { // the rows have the doubt in any case
+		q.note("record %d has the status %.40q, which leaves its order in doubt; %s", v.Seq, v.Text,
+			q.own.Remedy(ctx, statuses))
 	}
 }
 

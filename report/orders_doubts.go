@@ -2,63 +2,36 @@ package report
 
 import (
 	"context"
+	"math"
+	"slices"
 
-	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/fills"
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/query"
-	"example.com/ledger/stream"
 )
 
 // orderDoubts are the doubts about busts and corrections that concern a list of orders.
 type orderDoubts struct {
-	byID   map[string]doubt // in executions, whose amendments have an OrderID
-	trades []tradeDoubt     // in other streams
-	stored []tradeDoubt     // of FIX imports
+	byID   map[string]string // in executions, whose amendments have an OrderID
+	trades []fills.Doubt     // in other streams
+	stored []fills.Doubt     // of FIX imports
 }
 
-// doubtsOfOrders is takeDoubts for a list of orders. The result also has the stored doubts.
-func (l *amendmentLog) doubtsOfOrders(stored []tradeDoubt) orderDoubts {
-	x := l.x
-	order, hasOrder := x.schema.Member(x.roles().Field(roles.Order))
-	if !l.executions || !hasOrder || !order.Kind.IsID() {
-		return orderDoubts{trades: l.takeDoubts(), stored: stored}
+// doubtsOfOrders is fills.Log.Take for a list of orders. The result also has the stored doubts.
+func doubtsOfOrders(amendments *fills.Log, stored []fills.Doubt) (orderDoubts, error) {
+	byID, isByOrder, err := amendments.TakeByOrder()
+	if isByOrder {
+		return orderDoubts{byID: byID, stored: stored}, err
 	}
-	byID := map[string]doubt{}
-	for _, a := range l.doubtful {
-		d, isDoubted := l.doubtOf(a)
-		if !isDoubted || a.Stream >= len(x.view.Snapshots) {
-			continue
-		}
-		if record, err := x.view.Snapshots[a.Stream].Get(nil, a.Seq); err == nil { // the query has just read it
-			byID[string(order.AppendID(nil, order.Bytes(record)))] = d.doubt
-		}
-	}
-	l.reportApplied()
-	return orderDoubts{byID: byID, stored: stored}
+	return orderDoubts{trades: amendments.Take(), stored: stored}, nil
 }
 
-// findBeside adds the doubts about the amendments that may concern the trades of a lifecycle. Unlike an execution, such
-// an amendment need not name the order. traded is the stream with the fills.
-func (l *amendmentLog) findBeside(ctx context.Context, events []query.Event, traded *View) error {
-	x := l.x
-	if l.executions || len(events) == 0 || !x.amends(l.Mode, traded.Snapshots[0]) {
-		return nil
-	}
-	begin := events[0].Time
-	for _, e := range events {
-		begin = min(begin, e.Time)
-	}
-	memory := x.memory.Step()
-	defer memory.Reset()
-	q := x.from(traded).Within(memory).Where(query.Ge("ts", begin)).OnMissing(func(*stream.DroppedError) {})
-	if found, err := q.HasAmendments(ctx); !found || err != nil {
-		return err
-	}
-	for _, err := range q.Amend(query.AmendmentOptions{Mode: l.Mode, OnAmendment: l.addDoubt}).Limit(1).Rows(ctx, "ts") {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+// storedOrderDoubts returns the stored doubts that concern what orders have filled. An order without a sure price has
+// no average in any case, and the order of a spread needs no legs.
+func storedOrderDoubts(ctx context.Context, s fills.Stream, until *int64) ([]fills.Doubt, error) {
+	s.From = 0
+	return s.StoredDoubts(ctx, Condition{Until: until}.inTimes(query.And()), fixrecord.CausePrices,
+		fixrecord.CauseInstruments, fixrecord.CauseLegs)
 }
 
 // selection returns the result of query.OrderOptions.Doubts. Only the bust of an execution reopens an order, so no
@@ -77,31 +50,48 @@ func (d orderDoubts) selection(onlyOpen bool) func(*query.Order) bool {
 func (d orderDoubts) withhold(o *query.Order) {
 	if cause := d.causeOf(o); cause != "" {
 		o.Filled, o.Open, o.Average = query.Value{}, query.Value{}, query.Value{}
-		o.Status, o.IsUndecided, o.Notes = "unknown", true, append(o.Notes, string(cause))
+		o.Status, o.IsUndecided, o.Notes = "unknown", true, append(o.Notes, cause)
 	}
 }
 
 // causeOf returns the first doubt that concerns an order, or "".
-func (d orderDoubts) causeOf(o *query.Order) doubt {
+func (d orderDoubts) causeOf(o *query.Order) string {
 	cause := d.byID[string(o.IDText)]
 	for i := 0; i < len(d.trades) && cause == ""; i++ {
-		if d.trades[i].mayBeOf(o) {
-			cause = d.trades[i].doubt
+		if mayBeOf(d.trades[i], o) {
+			cause = d.trades[i].Cause
 		}
 	}
 	for i := 0; i < len(d.stored) && cause == ""; i++ {
-		if d.stored[i].mayChange(o) {
-			cause = d.stored[i].doubt
+		if mayChange(d.stored[i], o) {
+			cause = d.stored[i].Cause
 		}
 	}
 	return cause
 }
 
 // mayBeOf reports whether an order has traded in the symbol and within the times of a doubt.
-func (d tradeDoubt) mayBeOf(o *query.Order) bool {
+func mayBeOf(d fills.Doubt, o *query.Order) bool {
 	first, hasTraded := o.FirstFill.Int64()
 	last, _ := o.Last.Int64()
 	symbol, hasSymbol := o.Symbol.Int64()
-	isOtherSymbol := hasSymbol && !d.anySymbol && uint64(symbol) != d.symbol
-	return hasTraded && !isOtherSymbol && first <= d.to && d.from <= last
+	isOtherSymbol := hasSymbol && !d.AnySymbol && uint64(symbol) != d.Symbol
+	return hasTraded && !isOtherSymbol && first <= d.To && d.From <= last
+}
+
+// mayChange reports whether an order may have a fill in the symbol and within the times of a doubt.
+func mayChange(d fills.Doubt, o *query.Order) bool {
+	symbol, hasSymbol := o.Symbol.Int64()
+	if hasSymbol && !d.AnySymbol && uint64(symbol) != d.Symbol {
+		return false
+	}
+	first, hasEntry := o.Entry.Int64()
+	if fill, hasTraded := o.FirstFill.Int64(); !hasEntry && hasTraded {
+		first = fill
+	} else if !hasEntry {
+		first = math.MinInt64
+	}
+	last, _ := o.Last.Int64()
+	hasEnded := slices.Contains([]string{"filled", "cancelled", "rejected", "expired"}, o.Status)
+	return first <= d.To && (!hasEnded || d.From <= last)
 }

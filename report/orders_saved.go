@@ -31,7 +31,7 @@ func (q *orderQuery) bindSavedOrders(o *query.OrderOptions) (*savedOrders, error
 	if err := q.memory.Reserve(decodedSize * int64(len(q.args["opening"]))); err != nil {
 		return nil, err
 	}
-	q.amendments.hasDropped = true // the opening lacks the fills of closed orders
+	q.amendments.ExpectMissingTrades() // the opening lacks the fills of closed orders
 	var err error
 	o.From, err = query.ParseOrderCheckpoint([]byte(q.args["opening"]))
 	return saved, explainCheckpoint(err)

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/base/lazyregexp"
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -135,12 +136,12 @@ func checkPositionArgs(a Args) error {
 type positionsRun struct {
 	*execution
 	names       *draftNames
-	fixMemory   *fixMemory
+	fixMemory   *fills.FIXMemory
 	instruments instruments  // may be nil
 	since       *int64       // the start of the period, if earlier positions are carried in
 	carried     []query.Pred // one of these holds for each fill that is carried into the period
 	options     query.PositionOptions
-	amendments  *amendmentLog
+	amendments  *fills.Log
 	state       savedPositions // to be saved, without its positions
 
 	// At most one of these is not nil.
@@ -151,9 +152,11 @@ type positionsRun struct {
 	statementEnd *int64
 
 	accountTerms string // see cutAccountTerms
+	day          string // the argument, or the day that the filter names
+	showsChanges bool   // the result has the columns of the argument changes
 
-	where      query.Pred   // the argument where, for fills
-	selected   query.Pred   // the argument where for any record, without the start of a period
+	fillFilter query.Pred   // the argument where, for fills
+	widened    query.Pred   // the argument where for any record, without the start of a period
 	start, end cut          // of the period
 	chain      []opening    // the first statement, and then any printed lots that the positions go back to
 	feeScale   uint8        // of the fields of the argument fees
@@ -172,45 +175,28 @@ type positionsRun struct {
 
 func positions(ctx context.Context, x *execution) error {
 	x.named = roleNamesOf(x.roles(), false)
-	err := cmp.Or(x.bindAccount(ctx), x.requireRoles(x.view.Snapshots[0], roles.Price, roles.Quantity),
-		x.askRoles(roles.Symbol, roles.Side))
+	r := &positionsRun{execution: x, amendments: x.own.NewLog(), day: x.args["day"]}
+	if err := r.bindFields(ctx); err != nil {
+		return err
+	}
+	isOfOpening := r.cutAccountTerms()
+	if err := r.takeDayCondition(ctx); err != nil {
+		return err
+	}
+	names, err := r.accountNames(ctx)
 	if err != nil {
 		return err
 	}
-	if _, _, err := query.FeeFields(x.schema, x.args["fees"]); err != nil {
-		return invalid("%s; --fees names another field", bare(err))
-	}
-	condition := x.args["where"]
-	accountTerms, isOfOpening := x.cutAccountTerms()
-	if err := x.takeDayCondition(ctx); err != nil {
-		return err
-	}
-	if err := x.checkSigns(ctx); err != nil {
-		return err
-	}
-	if err := x.takeFills(ctx); err != nil {
-		return err
-	}
-	names, err := x.accountNames(ctx)
-	if err != nil {
-		return err
-	}
-	r := &positionsRun{execution: x, names: &draftNames{accountNames: names, x: x}, amendments: x.newAmendmentLog()}
-	r.accountTerms = accountTerms
-	_, r.feeScale, _ = query.FeeFields(x.schema, x.args["fees"])
-	if err := r.readPeriod(); err != nil {
-		return err
-	}
-	if err := r.takePeriodStart(); err != nil {
-		return err
-	}
-	r.fixMemory = x.readFIXMemory(names.Dictionary)
-	if r.instruments, err = readInstruments(x, names, r.fixMemory); err != nil {
+	r.names = &draftNames{accountNames: names, x: x}
+	r.start, r.end = cut{Until: x.period.since}, cut{Until: x.period.until}
+	r.takePeriodStart()
+	r.fixMemory = x.own.ReadFIXMemory(names.Dictionary)
+	if r.instruments, err = r.readInstruments(names); err != nil {
 		return err
 	}
 	r.describeRules()
-	if accountTerms != "" && !isOfOpening {
-		r.state.Where = condition
+	if r.accountTerms != "" && !isOfOpening {
+		r.state.Where = x.args["where"]
 	}
 	if err := r.readOpening(); err != nil {
 		return err
@@ -218,7 +204,59 @@ func positions(ctx context.Context, x *execution) error {
 	if err := r.bindAccountTerms(); err != nil {
 		return err
 	}
+	if err := r.takeFills(ctx); err != nil {
+		return err
+	}
 	return r.run(ctx)
+}
+
+// bindFields finds the fields of the accounts, the side and the fees, and asks for what is undecided.
+func (r *positionsRun) bindFields(ctx context.Context) (err error) {
+	err = cmp.Or(r.bindAccount(), r.requireRoles(r.view.Snapshots[0], roles.Price, roles.Quantity),
+		r.askRoles(roles.Symbol, roles.Side))
+	if err != nil {
+		return err
+	}
+	if _, r.feeScale, err = query.FeeFields(r.schema, r.args["fees"]); err != nil {
+		return invalid("%s; --fees names another field", bare(err))
+	}
+	needed := []string{roles.Symbol, roles.Kind}
+	if r.taker == "" {
+		needed = append(needed, roles.Account)
+	}
+	if err := r.ask(needed...); err != nil || r.hasBuyerAndSeller() {
+		return err
+	}
+	if qty, _ := r.schema.Member(r.qty); !qty.Kind.Signed() {
+		return r.requireRoles(r.view.Snapshots[0], roles.Side)
+	}
+	err = r.own.SettleSigns(ctx, r.args.has("opening"))
+	r.side = r.own.Field(roles.Side)
+	return err
+}
+
+// takeFills chooses the fills. If earlier positions are carried in, the records before the period count too.
+func (r *positionsRun) takeFills(ctx context.Context) error {
+	where, err := r.parseWhere(ctx)
+	if err != nil {
+		return err
+	}
+	selected := r.selected(where)
+	if r.carries() && r.filtersPeriod() {
+		f, err := r.filter(selected.Records)
+		if err != nil {
+			return err
+		}
+		var others []string
+		for _, m := range r.schema.Members() {
+			if !slices.Contains(r.periodFields(), m.Name) {
+				others = append(others, m.Name)
+			}
+		}
+		selected.Records, _, _ = f.Split(others...)
+	}
+	r.net, err = r.own.Take(ctx, selected, fills.Holdings)
+	return err
 }
 
 // run computes and prints the positions, once the opening is read.
@@ -241,7 +279,7 @@ func (r *positionsRun) run(ctx context.Context) error {
 			"leave out --raw-values")
 	}
 	if r.hasChangedProfit() || r.args.flag("changes") { // no other day's result has that profit
-		r.args["changes"] = "true"
+		r.showsChanges = true
 		list = r.withChanged(list)
 	}
 	list = r.ofSelectedAccounts(r.withDoubted(list))
@@ -260,12 +298,15 @@ func (r *positionsRun) run(ctx context.Context) error {
 	return r.write(p, list)
 }
 
-var fieldName = lazyregexp.New(`\w+`)
+// feeField matches a field in the argument fees, which is a sum of fields.
+var feeField = lazyregexp.New(`\w+`)
+
+func feeFields(sum string) []string { return feeField.FindAllString(sum, -1) }
 
 // describeRules sets the options, and their stored form.
 func (r *positionsRun) describeRules() {
 	o := &r.options
-	*o = query.PositionOptions{Taker: r.args["taker"], Maker: r.args["maker"], Fee: r.args["fees"],
+	*o = query.PositionOptions{Taker: r.taker, Maker: r.maker, Fee: r.args["fees"],
 		Lots: r.args.flag("save") || r.args.flag("lots"), ByTime: r.args["order"] != "seq",
 		Unpriced: true, Order: new(query.FillOrder), Amendments: &r.amendments.AmendmentOptions}
 	if r.hasField(r.side) {
@@ -277,11 +318,11 @@ func (r *positionsRun) describeRules() {
 	first := r.view.Snapshots[0]
 	s := &r.state
 	*s = savedPositions{Version: plainVersion, Stream: hex.EncodeToString(r.view.ID[:]),
-		Method: cmp.Or(r.args["method"], "fifo"), Where: r.args["where"],
+		Method: cmp.Or(r.args["method"], "fifo"), Where: r.filterText,
 		Accounts: []string{r.names.taker, r.names.maker}, Fields: r.roleChanges(),
-		ByTime: o.ByTime, Amended: r.amends(r.amendments.Mode, first)}
+		ByTime: o.ByTime, Amended: r.own.Amends(r.amendments.Mode)}
 	// The first names let the file outlive a new name of a field.
-	s.Fees = fieldName.ReplaceAllStringFunc(o.Fee, first.Versions().Original)
+	s.Fees = feeField.ReplaceAllStringFunc(o.Fee, first.Versions().Original)
 	_, to := r.bounds()
 	s.Seqs = r.view.ends()
 	s.Seqs[0] = min(s.Seqs[0], to)
@@ -340,9 +381,7 @@ func (r *positionsRun) useSaved(ctx context.Context, q *query.Query) {
 
 // bindOpening sets the opening positions that the condition selects.
 func (r *positionsRun) bindOpening(ctx context.Context) (err error) {
-	if r.where, err = r.parseWhere(ctx); err != nil {
-		return err
-	}
+	r.fillFilter = r.onlyFills(r.where.pred)
 	if r.saved != nil {
 		err = r.saved.checkRules(ctx, r.execution, r.options, r.names.accountNames)
 		r.options.Opening = &r.saved.Opening
@@ -397,11 +436,11 @@ func (r *positionsRun) computeEither(ctx context.Context,
 		if !isOutdated(err) || r.saved == nil {
 			return whole, list, err
 		}
-		r.resetAmendments()
+		r.amendments.Reset()
 	}
 	s, err := r.roll(ctx)
 	isRefused := isOutdated(err) || errors.Is(err, ErrState) || errors.Is(err, query.ErrIncomplete)
-	if isRefused && r.statement != nil && r.args.has("since") {
+	if isRefused && r.statement != nil && r.period.since != nil {
 		return nil, nil, invalid("--opening cannot be continued from its end: %s; remove its columns day and end if "+
 			"it is to count as a custodian's statement", bare(err))
 	}
@@ -418,7 +457,7 @@ func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], e
 	r.options.Dictionary = r.names.accountNames
 	q, err := r.selectPositions(ctx)
 	if err == nil {
-		err = cmp.Or(r.checkSideMeanings(ctx), r.checkFeeSigns(ctx))
+		err = cmp.Or(r.checkSides(ctx), r.net.CheckFeeSigns(ctx, r.holds, r.args["fees"]))
 	}
 	if err != nil {
 		return nil, err
@@ -446,7 +485,7 @@ func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], e
 	r.keepSavedDoubts()
 	r.noteFillOrder(*r.options.Order)
 	r.checkUnnamedMakers(ctx, r.names.accountNames, r.options.Opening)
-	r.amendments.noteUnapplied(ctx, r.view.Snapshots[0], q)
+	r.refuse(r.own.CheckUnapplied(ctx, q))
 	r.doubtAmendments()
 	if !r.args.flag("save") {
 		return list, nil
@@ -463,7 +502,9 @@ func (r *positionsRun) review(ctx context.Context, list iter.Seq[query.Position]
 		empty = false
 		break
 	}
-	r.noteUnnamedSymbol(ctx, names)
+	if err := r.checkSymbolNames(ctx); err != nil {
+		return err
+	}
 	r.doubtMixedPrices(ctx, names, list)
 	r.noteSimilarAccounts(names, list)
 	r.doubtSecondCurrency(names, list)

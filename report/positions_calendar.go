@@ -80,10 +80,10 @@ func (r *positionsRun) readCalendar() error {
 			r.state.Calendar = &r.calendar
 		}
 	}
-	if !r.args.has("day") {
+	if r.day == "" {
 		return nil
 	}
-	day, err := parseDay(Args{"day": r.args["day"], "tz": r.calendar.Zone}.dayInZone())
+	day, err := parseDay(Args{"day": r.day, "tz": r.calendar.Zone}.dayInZone())
 	r.start = cut{Day: dayOf(dateOf(day).AddDate(0, 0, -1)), calendar: r.calendar}
 	r.end = cut{Day: day, calendar: r.calendar}
 	return err
@@ -98,7 +98,7 @@ func (r *positionsRun) checkStoredDays(ctx context.Context) error {
 	byTime := query.Between("ts", r.midnight(r.end, 0), r.midnight(r.end, 1)-1)
 	byField := query.Eq(r.dayField(), r.end.Day)
 	differs := query.Or(query.And(byTime, query.Not(byField)), query.And(byField, query.Not(byTime)))
-	if seq, found := r.findFill(ctx, query.And(r.where, r.hasDay(), differs), nil); found {
+	if seq, found := r.findFill(ctx, query.And(r.fillFilter, r.hasDay(), differs), nil); found {
 		return invalid("fills such as record %d have another day in their field %s than by --tz and --offset; leave "+
 			"those out, or select by time with --since and --until; a FIX import sets the day by the rule day-starts",
 			seq, r.dayField())
@@ -163,11 +163,11 @@ func (r *positionsRun) dateStatement(ctx context.Context) error {
 	if !isDated && end.Day <= previous.Day {
 		isDated = r.isLastClose(ctx, end, weekday)
 	}
-	if r.args.has("day") && isDated {
+	if r.day != "" && isDated {
 		s.day = end.Day
 	}
 	end.Day = cmp.Or(end.Day, weekday.Day)
-	seq, found := r.findFill(ctx, query.And(r.where, r.after(end), r.before(r.start)), nil)
+	seq, found := r.findFill(ctx, query.And(r.fillFilter, r.after(end), r.before(r.start)), nil)
 	switch date := dateOf(end.Day).Format(time.DateOnly); {
 	case found && s.day == 0:
 		return invalid("if --opening ends with %s, fills such as record %d lie between it and the period; give it a "+

@@ -114,7 +114,7 @@ func (x *execution) readStatement(names *draftNames, all instruments) (*statemen
 func (s *statement) checkColumns() error {
 	args := s.x.args
 	switch {
-	case !s.has("account") && !args.has("opening_account") && args.has("taker"):
+	case !s.has("account") && !args.has("opening_account") && s.x.taker != "":
 		return invalid("--opening: the header has no column account; name the account with --opening-account")
 	case s.has("account") && args.has("opening_account"):
 		return invalid("--opening has a column of accounts: leave out --opening-account")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"strconv"
 	"strings"
 	"time"
@@ -82,7 +83,7 @@ func (x *execution) hasDay() query.Pred {
 	if x.dayField() == "" {
 		return query.Or()
 	}
-	return x.known(x.dayField(), query.Between(x.dayField(), firstDay, lastDay))
+	return x.own.Known(x.dayField(), query.Between(x.dayField(), firstDay, lastDay))
 }
 
 // before holds for the earlier fills of a cut.
@@ -99,31 +100,32 @@ func (x *execution) before(c cut) query.Pred {
 	if x.dayField() == "" {
 		return byDate
 	}
-	return query.Or(x.known(x.dayField(), query.Between(x.dayField(), firstDay, c.Day)), byDate)
+	return query.Or(x.own.Known(x.dayField(), query.Between(x.dayField(), firstDay, c.Day)), byDate)
 }
 
 func (x *execution) after(c cut) query.Pred { return query.Not(x.before(c)) }
 
-// takeDayCondition turns the term day == N of a condition into the argument day, if positions are carried in.
-func (x *execution) takeDayCondition(ctx context.Context) error {
-	if !x.args.flag("carry") || x.args.has("since") || x.args.has("day") {
+// takeDayCondition moves the term day == N from the filter to r.day, if positions are carried in.
+func (r *positionsRun) takeDayCondition(ctx context.Context) error {
+	if !r.args.flag("carry") || r.period.since != nil || r.day != "" {
 		return nil
 	}
-	scope, codes := x.scope(ctx)
+	scope, codes := r.scope(ctx)
 	codes.allowUnknown, codes.onUnknown = true, nil // the opening may have more strings, and is read later
-	where, err := Condition{Where: x.args["where"]}.bind(scope, codes)
+	where, err := Condition{Where: r.filterText}.bind(scope, codes)
 	if err != nil {
 		return err
 	}
-	day, rest, found := query.CutEquality(where, x.args["where"], x.dayField())
-	if !found {
+	var found bool
+	if r.day, r.filterText, found = query.CutEquality(where, r.filterText, r.dayField()); !found {
 		return invalid(carryNeedsPeriod)
 	}
-	x.args["day"], x.args["where"] = day, rest
-	if _, err := parseDay(x.args["day"]); err != nil {
+	if _, err := parseDay(r.day); err != nil {
 		return inParam("where", err)
 	}
-	return checkPositionArgs(x.args)
+	withDay := maps.Clone(r.args)
+	withDay["day"] = r.day
+	return checkPositionArgs(withDay)
 }
 
 const carryNeedsPeriod = "--carry needs --since, the start of the period, or a day as in --where 'day == 20261013'"
@@ -133,16 +135,12 @@ func (r *positionsRun) noteCutDay(ctx context.Context, since *int64) {
 	if since == nil || r.dayField() == "" || *since != r.midnight(r.dayAt(*since), 0) {
 		return
 	}
-	where, err := r.parseWhere(ctx)
-	if err != nil { // the query reports it
-		return
-	}
 	const week = 7
 	field, c := r.dayField(), r.dayAt(*since)
 	day := c.Day
 	early := query.And(query.Between("ts", r.midnight(c, -week), *since-1), query.Ge(field, day))
 	late := query.And(query.Between("ts", *since, r.midnight(c, week)), query.Lt(field, day))
-	if seq, found := r.findFill(ctx, query.And(where, r.hasDay(), query.Or(early, late)), nil); found {
+	if seq, found := r.findFill(ctx, query.And(r.fillFilter, r.hasDay(), query.Or(early, late)), nil); found {
 		r.note("--since cuts a trading day, as record %d shows; give --day %s instead, which selects as "+
 			"--where '%s == %d' does", seq, dateOf(day).Format(time.DateOnly), field, day)
 	}

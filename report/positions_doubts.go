@@ -9,6 +9,7 @@ import (
 	"math/big"
 	"slices"
 
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/shapes"
@@ -36,7 +37,7 @@ const (
 )
 
 // anyCode stands for all accounts or all symbols in the key of a doubt.
-const anyCode = math.MaxUint64
+const anyCode = fills.AnyCode
 
 // A positionDoubt says which cells of a position the records do not decide.
 type positionDoubt struct {
@@ -71,7 +72,7 @@ func (r *positionsRun) withhold(d positionDoubt) {
 }
 
 // withholdWhere adds a doubt to each position that has a record of q. The reason of d has a verb for the record's
-// number, and its symbol is 0 or anyCode. A record that cannot be read has failed the query itself.
+// number, and its symbol is 0 or anyCode. A failure refuses the query.
 func (r *positionsRun) withholdWhere(ctx context.Context, q *query.Query, d positionDoubt) {
 	fields := []string{"ts", "ts", "ts", "ts"}
 	has := [...]bool{true, r.hasField(r.names.taker), r.hasField(r.names.maker), r.hasField(r.sym)}
@@ -83,6 +84,7 @@ func (r *positionsRun) withholdWhere(ctx context.Context, q *query.Query, d posi
 	seen := map[positionKey]bool{}
 	for rows, err := range q.OnMissing(func(*stream.DroppedError) {}).Rows(ctx, fields...) {
 		if err != nil {
+			r.refuse(err)
 			return
 		}
 		for i, ts := range rows.Bits(0) {
@@ -128,7 +130,7 @@ func (n accountNames) parties(taker, maker uint64) []uint64 {
 // counted holds for the records whose doubts this query must find: those that the positions include, unless they are
 // part of saved positions that had no doubt.
 func (r *positionsRun) counted() query.Pred {
-	all := query.And(r.selected, r.after(r.chain[0].cut), r.before(r.end))
+	all := query.And(r.widened, r.after(r.chain[0].cut), r.before(r.end))
 	if r.saved == nil || r.saved.Basis == nil || r.saved.Basis.Doubts == nil || len(r.saved.Basis.Doubts) > 0 {
 		return all
 	}
@@ -148,12 +150,12 @@ func (r *positionsRun) countedFills(p query.Pred) *query.Query {
 	if r.holdsExecutions() {
 		q.Where(r.isFill())
 	}
-	return q.Amend(query.AmendmentOptions{Mode: r.amendments.Mode})
+	return r.own.Amended(q)
 }
 
 // doubtOrders adds the doubts about orders whose fills disagree with their totals.
 func (r *positionsRun) doubtOrders(ctx context.Context) error {
-	orders, err := r.fillDoubts(ctx, r.counted())
+	orders, err := r.own.OrderDoubts(ctx, r.counted())
 	hasOpening := r.chain[0].cut != beforeAll || len(r.chain[0].Positions) > 0
 	isByAccount := r.names.taker == r.roles().Field(roles.Account) && !r.hasField(r.names.maker)
 	r.missingFills = map[positionKey][2]*big.Rat{}
@@ -182,17 +184,18 @@ func (r *positionsRun) doubtOrders(ctx context.Context) error {
 
 // doubtAmendments adds the doubts about busts and corrections. A later query does not read those records again.
 func (r *positionsRun) doubtAmendments() {
-	for _, d := range r.amendments.takeDoubts() {
-		if d.anySymbol {
-			d.symbol = anyCode
+	for _, d := range r.amendments.Take() {
+		if d.AnySymbol {
+			d.Symbol = anyCode
 		}
-		r.withhold(positionDoubt{Account: anyCode, Symbol: d.symbol, Cells: allCells, Reason: d.doubt, IsLasting: true})
+		r.withhold(positionDoubt{Account: anyCode, Symbol: d.Symbol, Cells: allCells, Reason: doubt(d.Cause),
+			IsLasting: true})
 	}
 }
 
 // doubtStatement doubts the positions in the symbol of an amendment whose fill a statement stands for.
 func (r *positionsRun) doubtStatement(a query.Amendment) {
-	symbol, isUnknown := r.amendments.symbolOf(a)
+	symbol, isUnknown := r.amendments.SymbolOf(a)
 	if isUnknown {
 		symbol = anyCode
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/base/lazyregexp"
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/query"
 )
@@ -43,33 +44,33 @@ var instrumentColumns = []inputColumn{
 }
 
 // readInstruments returns nil if every symbol is worth its price, or if the query prints stored values.
-func readInstruments(x *execution, names accountNames, m *fixMemory) (instruments, error) {
-	if x.args.flag("raw") {
+func (r *positionsRun) readInstruments(names accountNames) (instruments, error) {
+	if r.args.flag("raw") {
 		return nil, nil
 	}
-	if !x.args.has("instruments") {
-		return m.addInstruments(nil, names), nil
+	if !r.args.has("instruments") {
+		return addInstruments(r.fixMemory, nil, names), nil
 	}
-	if !x.hasField(x.sym) {
+	if !r.hasField(r.sym) {
 		return nil, invalid("--instruments: the stream has no field sym")
 	}
-	t, err := x.readTable("instruments", instrumentColumns)
+	t, err := r.readTable("instruments", instrumentColumns)
 	if err != nil {
 		return nil, err
 	}
 	all := instruments{}
-	if err := t.each(func(r inputRow) error { return all.add(r, names) }); err != nil {
+	if err := t.each(func(row inputRow) error { return all.add(row, names) }); err != nil {
 		return nil, err
 	}
 	t.noteRest()
-	if x.args.has("fees") && x.holdsExecutions() {
-		findPence(x, all, names)
+	if r.args.has("fees") && r.holdsExecutions() {
+		findPence(all, names)
 	}
-	return m.addInstruments(all, names), nil
+	return addInstruments(r.fixMemory, all, names), nil
 }
 
 // findPence sets inPence, by the Currency (15) that FIX imports have remembered for each symbol.
-func findPence(x *execution, all instruments, names accountNames) {
+func findPence(all instruments, names accountNames) {
 	for code := range uint64(names.Len("session")) {
 		entry, _ := names.Text("session", code+1)
 		match := currencyEntry.FindStringSubmatch(entry)
@@ -187,10 +188,10 @@ func (r *positionsRun) doubtMixedPrices(ctx context.Context, names accountNames,
 		if undivided && names.hasPrices(symbol, dividedPrice) {
 			isQuote, _ := query.ParseWhere(r.schema, r.px+" >= 2") // a price per unit is near 1
 			q := r.countedFills(query.And(query.Eq(r.sym, p.Instrument), isQuote,
-				r.unaccepted(r.fixMemory, fixrecord.CausePrices)))
+				r.own.Unaccepted(r.fixMemory, fixrecord.CausePrices)))
 			r.withholdWhere(ctx, q, positionDoubt{Cells: moneyCells,
 				Reason: doubt("unlike others, the price of record %d was not divided by 100; import a correction, or " +
-					remedy(fixrecord.CausePrices))})
+					fills.FIXRemedy(fixrecord.CausePrices))})
 		}
 	}
 }

@@ -3,6 +3,7 @@ package report
 import (
 	"context"
 
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/query"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -22,7 +23,7 @@ const lateFillReason = "record %d is from before the period but was stored in it
 // watchLateRecords doubts the positions with late fills, and makes q find the late amendments.
 func (r *positionsRun) watchLateRecords(ctx context.Context, q *query.Query) error {
 	parts, err := r.split(r.holds, r.names.accountNames)
-	isWhole := parts.allFills && r.args.number("from") == 0
+	isWhole := parts.allFills && r.period.from == 0
 	if err != nil || isWhole {
 		return err
 	}
@@ -38,7 +39,7 @@ func (r *positionsRun) watchLateRecords(ctx context.Context, q *query.Query) err
 	if err != nil {
 		return err
 	}
-	if r.args.number("from") == 0 { // which would say exactly where the statement ends
+	if r.period.from == 0 { // which would say exactly where the statement ends
 		r.includeOvernightAmendments(ctx, start.seqs)
 	}
 	q.WatchAmendments(start.seqs)
@@ -74,7 +75,7 @@ func (r *positionsRun) includeOvernightAmendments(ctx context.Context, starts []
 			afterFills[i] = query.And(afterFills[i], query.Gt("seq", last))
 		}
 		if found && comparesDays {
-			_, own, _ := firstValue(ctx, snap, query.Eq("seq", last), day)
+			_, own, _ := r.firstValue(ctx, snap, query.Eq("seq", last), day)
 			lastDay = max(lastDay, own)
 		}
 	}
@@ -83,21 +84,19 @@ func (r *positionsRun) includeOvernightAmendments(ctx context.Context, starts []
 		recent = query.Or(query.Eq(day, 0), query.Ge(day, lastDay))
 	}
 	for i, snap := range r.view.Snapshots {
-		if seq, _, found := firstValue(ctx, snap, query.And(afterFills[i], recent), "ts"); found {
+		if seq, _, found := r.firstValue(ctx, snap, query.And(afterFills[i], recent), "ts"); found {
 			starts[i] = seq
 		}
 	}
 }
 
-// firstValue returns a field of the first readable record for which p holds.
-func firstValue(ctx context.Context, snap *stream.Snapshot, p query.Pred, field string) (stream.Seq, int64, bool) {
-	q := query.From(snap).Where(p).OnMissing(func(*stream.DroppedError) {})
-	for rows, err := range q.Limit(1).Rows(ctx, field) {
-		if err == nil {
-			return rows.Seq(0), rows.Bits(0)[0], true
-		}
-	}
-	return 0, 0, false
+// firstValue returns a field of the first record for which p holds. A failure refuses the query.
+func (r *positionsRun) firstValue(ctx context.Context, snap *stream.Snapshot, p query.Pred, field string) (
+	stream.Seq, int64, bool) {
+	m, err := fills.First(ctx, *query.From(snap), p, field)
+	r.refuse(err)
+	value, _ := m.Value.Int64()
+	return m.Seq, value, m.IsFound
 }
 
 // doubtFillsOfStatement doubts the positions whose new fills may be in the statement which the saved ones began with.
@@ -120,16 +119,15 @@ func (r *positionsRun) doubtLateFills(ctx context.Context, p query.Pred, start p
 		if _, found := r.lastOriginal(ctx, snap, wanted); !found {
 			continue
 		}
-		q := r.from(&View{Snapshots: []*stream.Snapshot{snap}}).Where(wanted)
+		q := r.ofPartition(snap).Where(wanted)
 		if r.state.Amended {
-			q.Amend(query.AmendmentOptions{Mode: r.amendments.Mode})
+			r.own.Amended(q)
 		}
 		r.withholdWhere(ctx, q, positionDoubt{Cells: allCells, Reason: reason, IsLasting: true})
 	}
 }
 
-// lastOriginal returns the last record for which p holds and which is no amendment. As findLast does, it passes over
-// what it cannot read.
+// lastOriginal returns the last record for which p holds and which is no amendment. A failure refuses the query.
 func (r *positionsRun) lastOriginal(ctx context.Context, snap *stream.Snapshot, p query.Pred) (stream.Seq, bool) {
 	field, amendment := "ts", int64(0)
 	if r.state.Amended {
@@ -138,7 +136,8 @@ func (r *positionsRun) lastOriginal(ctx context.Context, snap *stream.Snapshot, 
 	q := query.From(snap).Where(p).OnMissing(func(*stream.DroppedError) {})
 	for rows, err := range q.Reverse().Rows(ctx, field) {
 		if err != nil {
-			continue
+			r.refuse(err)
+			break
 		}
 		for i, bits := range rows.Bits(0) {
 			if bits&amendment == 0 {

@@ -106,8 +106,8 @@ func (r *positionsRun) markEnd(ctx context.Context) (err error) {
 
 // selectsOtherPeriod reports whether the condition may select a period, whose end no cut describes.
 func (r *positionsRun) selectsOtherPeriod() bool {
-	parts, err := r.split(r.where, r.names.accountNames)
-	return !r.args.has("day") && (err != nil || !parts.allFills)
+	parts, err := r.split(r.fillFilter, r.names.accountNames)
+	return r.day == "" && (err != nil || !parts.allFills)
 }
 
 // markText returns the cell end of printed lots. first is the mark of the chain's first statement.

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
@@ -24,13 +25,13 @@ func (r *positionsRun) doubtMissingFees(ctx context.Context, list iter.Seq[query
 		r.withholdWhere(ctx, r.from(r.view).Where(lost), positionDoubt{Symbol: anyCode, Cells: feeCells,
 			Reason: "record %d has a fee, and its fills have another or are missing"})
 	}
-	for _, field := range fieldName.FindAllString(r.args["fees"], -1) {
+	for _, field := range feeFields(r.args["fees"]) {
 		r.doubtOrderFees(ctx, field)
 	}
 	for p := range list {
-		if r.fixMemory.doubtsFees(r.names.symbol(p), dayText(r.end.Day)) {
+		if r.fixMemory.DoubtsFees(r.names.symbol(p), dayText(r.end.Day)) {
 			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: feeCells,
-				Reason: doubt("the import could not convert or match some fees; " + remedy(fixrecord.CauseFees))})
+				Reason: doubt("the import could not convert or match some fees; " + fills.FIXRemedy(fixrecord.CauseFees))})
 		}
 	}
 }
@@ -38,7 +39,7 @@ func (r *positionsRun) doubtMissingFees(ctx context.Context, list iter.Seq[query
 // doubtOrderFees finds the orders whose event states a higher fee than their fills. Most senders only repeat the total
 // of the fills there, so it cannot simply be added.
 func (r *positionsRun) doubtOrderFees(ctx context.Context, field string) {
-	isEvent := hasCode(r.roles(), roles.Kind, shapes.Memo, shapes.Cancel, shapes.Expire)
+	isEvent := fills.HasCode(r.roles(), roles.Kind, shapes.Memo, shapes.Cancel, shapes.Expire)
 	lacking := map[string]int64{}
 	for f := range r.orderFees(ctx, field, query.And(r.holds, isEvent, query.Ne(field, 0))) {
 		if !f.ofTrade {
@@ -77,7 +78,7 @@ type orderFee struct {
 	ofTrade bool  // the record is a fill, or a memo whose fee a fill can take
 }
 
-// orderFees yields those of the readable records for which p holds, newest first.
+// orderFees yields those of the records for which p holds, newest first.
 func (r *positionsRun) orderFees(ctx context.Context, field string, p query.Pred) iter.Seq[orderFee] {
 	const passedOn = shapes.FlagReplay | fixrecord.Charged
 	role := func(name string) string { return roleName(r.view.Snapshots[0], r.roles().Field(name)) }
@@ -86,7 +87,8 @@ func (r *positionsRun) orderFees(ctx context.Context, field string, p query.Pred
 	return func(yield func(orderFee) bool) {
 		for rows, err := range q.Rows(ctx, role("order"), field, role("kind"), role("flags")) {
 			if err != nil {
-				continue
+				r.refuse(err)
+				return
 			}
 			for i, fee := range rows.Bits(1) {
 				ofTrade := kinds.Of(rows.Bits(2)[i]) == int64(shapes.Execute) || rows.Bits(3)[i]&passedOn != 0

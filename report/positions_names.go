@@ -129,7 +129,7 @@ func (d *draftNames) recode(saved *savedPositions) error {
 }
 
 // noteSimilarAccounts warns of accounts whose names differ only in letter case.
-func (x *execution) noteSimilarAccounts(names accountNames, list iter.Seq[query.Position]) {
+func (r *positionsRun) noteSimilarAccounts(names accountNames, list iter.Seq[query.Position]) {
 	if !names.Has(names.taker) {
 		return
 	}
@@ -151,7 +151,7 @@ func (x *execution) noteSimilarAccounts(names accountNames, list iter.Seq[query.
 		}
 		folded := strings.ToLower(name)
 		if other := seen[folded]; other != "" && other != name {
-			x.note("the accounts %.60q and %.60q differ only in letter case, and have separate positions", other, name)
+			r.note("the accounts %.60q and %.60q differ only in letter case, and have separate positions", other, name)
 			return
 		}
 		seen[folded] = name

@@ -13,7 +13,7 @@ import (
 
 // positionColumns returns the columns of the result, and the key that selects a row's decimals.
 func (r *positionsRun) positionColumns() ([]printing.ResultColumn, []printing.Column, error) {
-	columns, err := r.columns(append([]string{"account"}, r.args.list("taker")...), []string{"quantity", r.qty},
+	columns, err := r.columns(slices.DeleteFunc([]string{"account", r.taker}, func(name string) bool { return name == "" }), []string{"quantity", r.qty},
 		[]string{"cost", r.px, r.qty}, []string{"realised", r.px, r.qty},
 		[]string{"bought", r.qty}, []string{"sold", r.qty})
 	if err != nil {
@@ -45,10 +45,10 @@ func (r *positionsRun) positionColumns() ([]printing.ResultColumn, []printing.Co
 		add(r.prices.scale, "mark")
 		add(money-px+r.prices.scale, "unrealised")
 	}
-	if r.args.flag("changes") {
+	if r.showsChanges {
 		add(money, "revised", "skipped")
 	}
-	if r.args.flag("changes") && r.args.has("fees") {
+	if r.showsChanges && r.args.has("fees") {
 		add(max(fees, money), "net_revised", "net_skipped")
 	}
 	if r.args.flag("lots") {
@@ -135,7 +135,7 @@ func (r *positionsRun) write(p *printing.Results, list iter.Seq[query.Position])
 
 // writeEach prints some positions, or their lots.
 func (r *positionsRun) writeEach(p *printing.Results, positions []query.Position, w printing.RowWriter) error {
-	withLots, withChanges := r.args.flag("lots"), r.args.flag("changes")
+	withLots, withChanges := r.args.flag("lots"), r.showsChanges
 	for k := range positions {
 		rows, v := positions[k:k+1], r.judge(positions[k])
 		if v.bought != nil || v.sold != nil {

@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"iter"
 	"slices"
@@ -15,131 +14,97 @@ import (
 
 // bindAccount replaces the defaults of the arguments taker and maker by the fields of the accounts. taker becomes "" if
 // there is one account.
-func (x *execution) bindAccount(ctx context.Context) error {
-	r := x.roles()
-	_, isStated := x.stated[roles.Account]
-	parties := r.Parties()
+func (r *positionsRun) bindAccount() error {
+	own := r.roles()
+	_, isStated := r.stated[roles.Account]
+	parties := own.Parties()
 	hasParties := parties.First != "" || parties.IsFirstBuyer
-	isOfOwnField := x.holdsExecutions() && parties.First != roles.Taker
-	switch account := r.Field(roles.Account); {
-	case x.args["taker"] != roles.Taker:
+	isOfOwnField := r.holdsExecutions() && parties.First != roles.Taker
+	switch account := own.Field(roles.Account); {
+	case r.taker != roles.Taker:
 	case hasParties && !isStated && !isOfOwnField:
-		x.args["taker"], x.args["maker"] = parties.First, cmp.Or(x.args["maker"], parties.Second)
-		if parties.IsFirstBuyer && (!x.args.has("taker") || !x.args.has("maker")) {
+		r.taker, r.maker = parties.First, cmp.Or(r.maker, parties.Second)
+		if parties.IsFirstBuyer && (r.taker == "" || r.maker == "") {
 			return invalid("a trade needs both a buyer and a seller; state the other, as in --role " +
 				"buyer=FIELD,seller=FIELD")
 		}
-	case x.hasField(account):
-		x.args["taker"] = account
-	case r.IsOneAccount() && !x.args.has("maker"):
-		if err := x.checkRetired(roles.Account); err != nil {
+	case r.hasField(account):
+		r.taker = account
+	case own.IsOneAccount() && r.maker == "":
+		if err := r.checkRetired(roles.Account); err != nil {
 			return err
 		}
-		x.args["taker"] = ""
-		return x.askParties(ctx)
+		r.taker = ""
+		if own.Field(roles.Account) == "" { // the user has stated that
+			return nil
+		}
+		return r.askRoles(roles.Taker, roles.Maker, roles.Buyer, roles.Seller)
 	case isStated:
 		return invalid("--role: fills with a taker and a maker cannot be one account")
-	case r.Check(roles.Account) != nil:
-		return asInvalid(r.Check(roles.Account))
+	case own.Check(roles.Account) != nil:
+		return asInvalid(own.Check(roles.Account))
 	}
-	if x.tellsMakersSide() {
-		if x.args.has("fees") {
+	if r.tellsMakersSide() {
+		if r.args.has("fees") {
 			return invalid("--fees are the taker's, and %s is the side of the maker; to book the maker's fees, give "+
-				"--taker %s --maker %s", x.side, x.args["maker"], x.args["taker"])
+				"--taker %s --maker %s", r.side, r.maker, r.taker)
 		}
-		x.args["taker"], x.args["maker"] = x.args["maker"], x.args["taker"]
+		r.taker, r.maker = r.maker, r.taker
 	}
-	if x.hasBuyerAndSeller() {
-		x.side = ""
-		if x.args.has("fees") {
+	if r.hasBuyerAndSeller() {
+		r.side = ""
+		if r.args.has("fees") {
 			return invalid("--fees are the taker's, and these trades name a buyer and a seller instead")
 		}
 	}
-	return x.checkNamedFields("taker", "maker")
-}
-
-// askParties refuses to take trades for those of one account, if several fields may be a party.
-func (x *execution) askParties(ctx context.Context) error {
-	r := x.roles()
-	if r.Field(roles.Account) == "" { // the user has stated that
-		return nil
-	}
-	if err := x.askRoles(roles.Taker, roles.Maker, roles.Buyer, roles.Seller); err != nil {
-		return err
-	}
-	if x.hasField(r.Field(roles.Order)) { // the fills of one's own orders may name the brokers
-		return nil
-	}
-	var names []string
-	for _, m := range x.schema.Members() {
-		names = append(names, m.Name)
-	}
-	p := roles.PossibleParties(names)
-	if p.First == "" || (x.isBoolean(ctx, p.First) && x.isBoolean(ctx, p.Second)) {
-		return nil
-	}
-	first, second := "taker", "maker"
-	if p.IsFirstBuyer {
-		first, second = roles.Buyer, roles.Seller
-	}
-	return invalid("%s and %s may be the accounts of two parties; state that: ledgerctl alter DIR --role "+
-		"%s=%[1]s,%[4]s=%[2]s, or --role account= if all fills are of one account", p.First, p.Second, first, second)
-}
-
-// isBoolean reports whether a field is a byte that has no strings, and no value above 1.
-func (x *execution) isBoolean(ctx context.Context, field string) bool {
-	m, _ := x.schema.Member(field)
-	if names := x.roles().Dictionary; m.Kind.Size() > 1 || (names != nil && names.Has(field)) {
-		return false
-	}
-	return !hasRecord(ctx, *x.from(x.view), query.Gt(field, 1))
+	return cmp.Or(r.checkNamedField("taker", r.taker), r.checkNamedField("maker", r.maker))
 }
 
 // tellsMakersSide reports whether the side is that of the account in the argument maker.
-func (x *execution) tellsMakersSide() bool {
-	return roles.IsMakersSide(x.side) && x.args.has("maker") && x.args["maker"] == x.roles().Field(roles.Maker)
+func (r *positionsRun) tellsMakersSide() bool {
+	return roles.IsMakersSide(r.side) && r.maker != "" && r.maker == r.roles().Field(roles.Maker)
 }
 
 // hasBuyerAndSeller reports whether the accounts tell the side. Call it after bindAccount.
-func (x *execution) hasBuyerAndSeller() bool {
-	r := x.roles()
-	return x.args.has("maker") && x.args["taker"] == r.Field(roles.Buyer) && x.args["maker"] == r.Field(roles.Seller)
+func (r *positionsRun) hasBuyerAndSeller() bool {
+	own := r.roles()
+	return r.maker != "" && r.taker == own.Field(roles.Buyer) && r.maker == own.Field(roles.Seller)
 }
 
-// cutAccountTerms removes the terms about the account from the argument where if they are to select rows, and returns
-// them. No record can be tested for the account of a trade with two parties. And an opening that was saved without the
+// cutAccountTerms moves the terms about the account from the filter to r.accountTerms, if they are to select
+// rows. No record can be tested for the account of a trade with two parties. And an opening that was saved without the
 // terms has all accounts, so it needs all their records. isOfOpening reports the second case.
-func (x *execution) cutAccountTerms() (terms string, isOfOpening bool) {
-	column := x.accountColumn()
+func (r *positionsRun) cutAccountTerms() (isOfOpening bool) {
+	column := r.accountColumn()
 	if column.Name == "" {
-		return "", false
+		return false
 	}
 	names := []string{column.Name}
-	if x.named.aliases[roles.Account] == column.Name {
+	if r.named.aliases[roles.Account] == column.Name {
 		names = append(names, roles.Account)
 	}
-	terms, rest := syntax.CutTerms(x.args["where"], names...)
+	terms, rest := syntax.CutTerms(r.filterText, names...)
 	// With save, one account's positions might replace the only file that has the others.
-	isOfOpening = terms != "" && !x.args.flag("save") && isSavedWhere(x.args["opening"], rest)
-	if !isOfOpening && !x.hasField(x.makerField()) {
-		return "", false
+	isOfOpening = terms != "" && !r.args.flag("save") && isSavedWhere(r.args["opening"], rest)
+	if !isOfOpening && !r.hasField(r.makerField()) {
+		return false
 	}
-	x.args["where"] = rest
-	return terms, isOfOpening
+	r.accountTerms, r.filterText = terms, rest
+	return isOfOpening
 }
 
 // accountColumn returns the column account as a condition names it. It is zero if that name means something else.
-func (x *execution) accountColumn() schema.Field {
-	own, hasOwn := x.schema.Member(x.args["taker"])
-	switch hasTwo := x.hasField(x.makerField()); {
-	case hasTwo && !x.hasField(roles.Account):
+func (r *positionsRun) accountColumn() schema.Field {
+	field, hasOwn := r.schema.Member(r.taker)
+	switch hasTwo := r.hasField(r.makerField()); {
+	case hasTwo && !r.hasField(roles.Account):
 		return schema.Field{Name: roles.Account, Kind: schema.U64}
 	case hasTwo, !hasOwn:
 		return schema.Field{}
-	case own.Kind.Signed():
-		return schema.Field{Name: own.Name, Kind: schema.I64}
+	case field.Kind.Signed():
+		return schema.Field{Name: field.Name, Kind: schema.I64}
 	}
-	return schema.Field{Name: own.Name, Kind: schema.U64}
+	return schema.Field{Name: field.Name, Kind: schema.U64}
 }
 
 // isSavedWhere reports whether an opening is a file of positions that was saved with a condition.

@@ -6,7 +6,6 @@ import (
 	"iter"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"example.com/ledger/internal/format/roles"
@@ -19,66 +18,58 @@ import (
 
 // carries reports whether the positions before a period are carried into it. A statement stands for those, unless the
 // argument carry says that it is older.
-func (x *execution) carries() bool {
-	return x.isOfPositions() && !x.args.flag("flat") && (x.args.flag("carry") || !x.args.isStatement())
+func (r *positionsRun) carries() bool {
+	return !r.args.flag("flat") && (r.args.flag("carry") || !r.args.isStatement())
 }
 
-func (x *execution) isOfPositions() bool {
-	_, hasParam := x.args["flat"]
-	return hasParam
-}
-
-// takePeriodStart removes the start of the period from the arguments since and from, if positions are carried in.
-func (r *positionsRun) takePeriodStart() (err error) {
+// takePeriodStart makes the query read from before the start of its period, if positions are carried in.
+func (r *positionsRun) takePeriodStart() {
 	if !r.carries() {
-		return nil
+		return
 	}
-	if r.since, err = r.args.time("since", r.schema.Unit()); err != nil {
-		return err
-	}
-	delete(r.args, "since")
+	whole := r.period
+	r.since, whole.since = whole.since, nil
 	if r.since != nil {
 		r.carried = append(r.carried, query.Lt("ts", *r.since))
 	}
-	if from, to := r.bounds(); from > 0 && !r.args.has("opening") {
-		r.carried = append(r.carried, query.Lt("seq", from))
-		if r.args.has("to") {
-			r.args["to"] = strconv.FormatUint(uint64(to), 10)
-		}
-		r.args["from"] = "0"
+	if whole.from > 0 && !r.args.has("opening") {
+		r.carried = append(r.carried, query.Lt("seq", whole.from))
+		whole.from = 0
 	}
-	return nil
+	r.setPeriod(whole)
+}
+
+// filtersPeriod reports whether the filter names a field of the period.
+func (r *positionsRun) filtersPeriod() bool {
+	isOfPeriod := func(field string) bool { return slices.Contains(r.periodFields(), field) }
+	return slices.ContainsFunc(r.where.pred.Fields(), isOfPeriod)
 }
 
 // periodFields returns the fields by which a condition selects a period, and not some positions or some orders.
-func (x *execution) periodFields() []string {
+func (r *positionsRun) periodFields() []string {
 	fields := []string{"ts", "seq"}
-	for _, m := range x.schema.Members() {
+	for _, m := range r.schema.Members() {
 		name := roles.Fold(m.Name)
-		if m.IsTime() || m.Name == x.dayField() || strings.HasSuffix(name, "date") {
+		if m.IsTime() || m.Name == r.dayField() || strings.HasSuffix(name, "date") {
 			fields = append(fields, m.Name)
 		}
 	}
 	return fields
 }
 
-// selectPositions sets r.holds and r.selected, and returns the query of the fills. If the argument where has the start
+// selectPositions sets r.holds and r.widened, and returns the query of the fills. If the argument where has the start
 // of a period, the query has the earlier fills too.
 func (r *positionsRun) selectPositions(ctx context.Context) (*query.Query, error) {
 	q, err := r.history(ctx)
 	if err != nil {
 		return nil, err
 	}
-	scope, codes := r.scope(ctx)
-	codes.allowUnknown, codes.onUnknown = true, nil // the selection has reported those
-	if r.selected, err = (Condition{Where: r.args["where"]}).bind(scope, codes); err != nil {
-		return nil, err
-	}
-	isPlain := !r.args.has("opening") && !r.args.has("day")
-	if !r.carries() || !isPlain || !mentions(r.args["where"], r.periodFields()...) {
+	r.widened = r.where.pred
+	isPlain := !r.args.has("opening") && r.day == ""
+	if !r.carries() || !isPlain || !r.filtersPeriod() {
 		return q, nil
 	}
-	where, err := r.filter(r.selected)
+	where, err := r.filter(r.widened)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +78,7 @@ func (r *positionsRun) selectPositions(ctx context.Context) (*query.Query, error
 		return nil, invalid("--save cannot keep the period of --where: give --since or --day, or start --flat")
 	}
 	if start.HasStart {
-		r.selected, r.carried = start.Widened, append(r.carried, start.Earlier)
+		r.widened, r.carried = start.Widened, append(r.carried, start.Earlier)
 		r.holds = query.And(r.onlyFills(start.Widened), r.before(r.end))
 		q = r.from(r.view).Seqs(r.bounds()).Where(r.holds)
 		if r.args.flag("partial") {
@@ -160,13 +151,12 @@ type selectionParts struct {
 	allFills  bool       // period excludes nothing
 }
 
-func (x *execution) split(holds query.Pred, names accountNames) (parts selectionParts, _ error) {
-	f, err := x.filter(holds)
+func (r *positionsRun) split(holds query.Pred, names accountNames) (parts selectionParts, _ error) {
+	f, err := r.filter(holds)
 	if err != nil {
 		return parts, err
 	}
-	h := x.roles().Holds()
-	fields := slices.Concat(h.Fields, h.Unrelated, []string{names.taker, names.maker, x.sym, x.side})
+	fields := slices.Concat(r.own.Selectors, []string{names.taker, names.maker, r.sym, r.side})
 	parts.positions, parts.period, parts.allFills = f.Split(fields...)
 	return parts, nil
 }
@@ -177,10 +167,10 @@ type periodStart struct {
 	time int64        // math.MaxInt64 if there are none
 }
 
-func (x *execution) findStart(ctx context.Context, period query.Pred) (periodStart, error) {
-	start := periodStart{seqs: x.view.ends(), time: math.MaxInt64}
-	for i, snap := range x.view.Snapshots {
-		q := query.From(snap).Workers(x.workers).Seqs(x.bounds()).Where(period)
+func (r *positionsRun) findStart(ctx context.Context, period query.Pred) (periodStart, error) {
+	start := periodStart{seqs: r.view.ends(), time: math.MaxInt64}
+	for i, snap := range r.view.Snapshots {
+		q := query.From(snap).Workers(r.workers).Seqs(r.bounds()).Where(period)
 		r, err := q.Run(ctx, query.Min("seq"), query.Min("ts"))
 		if err != nil {
 			return start, err
@@ -195,11 +185,11 @@ func (x *execution) findStart(ctx context.Context, period query.Pred) (periodSta
 	return start, nil
 }
 
-// omitsEarlierFills reports whether the argument where leaves out earlier fills by a field of the period. Its
-// errors are those that the query will report.
+// omitsEarlierFills reports whether the argument where leaves out earlier fills by a field of the period.
 func (r *positionsRun) omitsEarlierFills(ctx context.Context, where *query.Filter) bool {
 	_, others, _ := where.Split(r.periodFields()...)
-	start, err := r.findStart(ctx, query.And(r.selected, r.isFill()))
+	start, err := r.findStart(ctx, query.And(r.widened, r.isFill()))
+	r.refuse(err)
 	if err != nil || start.time == math.MaxInt64 {
 		return false
 	}
@@ -210,13 +200,13 @@ func (r *positionsRun) omitsEarlierFills(ctx context.Context, where *query.Filte
 
 // passReplacedGaps lets q skip the dropped records that are older than its period, because a statement stands for
 // them. After the query, the result returns the error of any other gap.
-func (x *execution) passReplacedGaps(q *query.Query) (failure func() error, _ error) {
-	selected, err := x.filter(x.holds)
+func (r *positionsRun) passReplacedGaps(q *query.Query) (failure func() error, _ error) {
+	selected, err := r.filter(r.holds)
 	if err != nil {
 		return nil, err
 	}
-	return x.passGaps(q, func(partition int, gap stream.DroppedError) bool {
-		return x.goneUntil(partition, gap) < selected.FirstTime()
+	return r.passGaps(q, func(partition int, gap stream.DroppedError) bool {
+		return r.goneUntil(partition, gap) < selected.FirstTime()
 	}), nil
 }
 
@@ -226,16 +216,16 @@ func (x *execution) goneUntil(partition int, gap stream.DroppedError) int64 {
 }
 
 // passGaps is passReplacedGaps for the gaps that isReplaced accepts.
-func (x *execution) passGaps(q *query.Query, isReplaced func(int, stream.DroppedError) bool) func() error {
+func (r *positionsRun) passGaps(q *query.Query, isReplaced func(int, stream.DroppedError) bool) func() error {
 	var replaced []*stream.DroppedError
-	for i, snap := range x.view.Snapshots {
+	for i, snap := range r.view.Snapshots {
 		for _, d := range snap.Dropped() {
 			if isReplaced(i, d) && !d.Is(stream.ErrTiered) {
-				replaced = append(replaced, x.view.Locate(i, d))
+				replaced = append(replaced, r.view.Locate(i, d))
 			}
 		}
 	}
-	if len(replaced) == 0 && !x.args.flag("partial") {
+	if len(replaced) == 0 && !r.args.flag("partial") {
 		return func() error { return nil }
 	}
 	var other error
@@ -245,8 +235,8 @@ func (x *execution) passGaps(q *query.Query, isReplaced func(int, stream.Dropped
 		}
 		switch {
 		case slices.ContainsFunc(replaced, covers):
-		case x.args.flag("partial"):
-			x.missing(gap)
+		case r.args.flag("partial"):
+			r.missing(gap)
 		case other == nil:
 			other = fmt.Errorf("%w: %w", query.ErrIncomplete, new(*gap))
 		}

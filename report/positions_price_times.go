@@ -76,14 +76,14 @@ func (r *positionsRun) dropLaterMarks(ctx context.Context) {
 
 // lastDayOfPeriod returns the trading day in which the period ends, or 0 if the period has no end.
 func (r *positionsRun) lastDayOfPeriod(ctx context.Context) int64 {
-	if day := r.pricesEnd(ctx).Day; day != 0 {
+	if day := r.pricesEnd().Day; day != 0 {
 		return day
 	}
 	last := int64(math.MaxInt64)
 	if until, _ := r.args.time("until", r.schema.Unit()); until != nil { // the query has checked it
 		last = *until - 1
 	}
-	if where, err := r.filter(r.where); err == nil { // likewise
+	if where, err := r.filter(r.fillFilter); err == nil { // likewise
 		last = min(last, where.LastTime())
 	}
 	if _, to := r.bounds(); to < r.view.Snapshots[0].End() {
@@ -98,16 +98,12 @@ func (r *positionsRun) lastDayOfPeriod(ctx context.Context) int64 {
 }
 
 // pricesEnd returns the end of the period in trading days, which a condition such as day == 20261013 may give too.
-func (r *positionsRun) pricesEnd(ctx context.Context) cut {
+func (r *positionsRun) pricesEnd() cut {
 	field, _ := r.schema.Member(r.dayField())
-	if r.end.Day != 0 || !mentions(r.args["where"], r.dayField()) {
+	if r.end.Day != 0 || !slices.Contains(r.where.pred.Fields(), r.dayField()) {
 		return r.end
 	}
-	where, err := r.parseWhere(ctx)
-	if err != nil { // the query reports it
-		return r.end
-	}
-	all, err := r.filter(where)
+	all, err := r.filter(r.where.pred)
 	if err != nil {
 		return r.end
 	}
@@ -140,6 +136,7 @@ func (r *positionsRun) eveningBefore(ctx context.Context, day int64) (time.Time,
 	noon := stamp(instant(midnight, unit).Add(-dayLength/2), unit)
 	early := query.And(r.isFill(), query.Between(r.dayField(), day, lastDay), query.Between("ts", noon, midnight-1))
 	first, err := r.from(r.view).Seqs(r.bounds()).Where(early).Run(ctx, query.Min("ts"))
+	r.refuse(err)
 	if err != nil || first.Len() == 0 || first.At(0, 0).IsNull() {
 		return time.Time{}, false
 	}
@@ -162,6 +159,7 @@ func (r *positionsRun) lastTradedDay(ctx context.Context, until int64) int64 {
 	const lateness = 7 // days by which the last stored fill may follow one of a later trading day
 	recent := query.And(fills, query.Ge("ts", r.midnight(r.dayAt(ts), -lateness)))
 	latest, err := r.from(r.view).Seqs(r.bounds()).Where(recent).Run(ctx, aggs...)
+	r.refuse(err)
 	if err != nil || latest.Len() == 0 {
 		return 0
 	}
@@ -186,7 +184,7 @@ func (r *positionsRun) noteOldMarks(ctx context.Context, list iter.Seq[query.Pos
 	if len(r.prices.times) == 0 {
 		return
 	}
-	day := r.pricesEnd(ctx).Day
+	day := r.pricesEnd().Day
 	if day == 0 {
 		until, _ := r.args.time("until", r.schema.Unit()) // the query has checked it
 		day = r.lastTradedDay(ctx, *cmp.Or(until, new(int64(math.MaxInt64))))

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
@@ -84,8 +85,8 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 		return err
 	}
 	r.surround(source, v)
-	snap, end := v.Snapshots[0], r.pricesEnd(ctx)
-	other := &execution{source: source, view: v, schema: snap.Schema(), strings: r.strings}
+	snap, end := v.Snapshots[0], r.pricesEnd()
+	other := &execution{source: source, view: v, schema: snap.Schema(), own: r.streams[v]}
 	px, sym := r.rolesOf(snap).Field(roles.Price), r.rolesOf(snap).Field(roles.Symbol)
 	switch {
 	case !other.hasField(px) || other.hasField(sym) != r.hasField(r.sym):
@@ -98,8 +99,8 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 		return err
 	}
 	kinds := r.rolesOf(snap).Codes(roles.Kind)
-	if err := other.checkCodes(ctx, query.Pred{}, roles.Kind); err != nil {
-		return invalid("--marks: %v", err)
+	if err := other.own.CheckCodes(ctx, query.Pred{}, roles.Kind); err != nil {
+		return invalid("--marks: %s", bare(err))
 	}
 	until, err := r.args.time("until", other.schema.Unit())
 	if err != nil {
@@ -121,19 +122,19 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 			}
 		}
 	}
-	if r.amends(r.amendments.Mode, snap) {
-		q.Amend(query.AmendmentOptions{Mode: r.amendments.Mode})
+	if other.own.Amends(r.amendments.Mode) {
+		other.own.Amended(q)
 	}
 	if kinds.Field.Name != "" {
-		q.Where(withCode(kinds, uint8(shapes.Execute), uint8(shapes.Print), shapes.KindFilled))
+		q.Where(fills.HasCode(other.roles(), roles.Kind, shapes.Execute, shapes.Print, shapes.KindFilled))
 	}
-	if unpriced, ok := r.unpriced(snap); ok {
+	if unpriced, ok := other.own.Unpriced(); ok {
 		q.Where(query.Not(unpriced))
 	}
 	if holdsExecutions(snap) {
-		q.Where(query.Not(query.And(query.Eq(px, 0), other.hasMark(fixrecord.Unpriced))))
+		q.Where(query.Not(query.And(query.Eq(px, 0), other.own.HasMark(fixrecord.Unpriced))))
 	}
-	q.Where(other.known(px, query.And())) // the time of a mark is that of its price
+	q.Where(other.own.Known(px, query.And())) // the time of a mark is that of its price
 	if other.hasField(sym) {
 		q.By(sym)
 	}

@@ -95,7 +95,7 @@ func (r *positionsRun) replay(ctx context.Context, base, o opening, held []query
 	if err != nil {
 		return p, err
 	}
-	r.resetAmendments()
+	r.amendments.Reset()
 	if p.stages, err = r.stagesFrom(ctx, base, o.cut, pass{notes: true}); err != nil {
 		return p, err
 	}
@@ -106,12 +106,6 @@ func (r *positionsRun) replay(ctx context.Context, base, o opening, held []query
 	}
 	p.opened, err = r.advance(ctx, base, query.And(r.before(o.cut), r.earlier()), pass{pins: o.Ends})
 	return p, err
-}
-
-// resetAmendments forgets what an earlier attempt has counted.
-func (r *positionsRun) resetAmendments() {
-	l := r.amendments
-	*l = amendmentLog{AmendmentOptions: l.AmendmentOptions, x: l.x, executions: l.executions}
 }
 
 // replayChain replaces the positions of s that a statement of the chain proves. It returns the replays that worked.

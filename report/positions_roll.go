@@ -30,13 +30,6 @@ type stages struct {
 	start, end []query.Position // of the period
 }
 
-// readPeriod sets the cuts of a period that is no trading day.
-func (r *positionsRun) readPeriod() error {
-	c, err := r.args.Condition(r.schema.Unit())
-	r.start, r.end = cut{Until: c.Since}, cut{Until: c.Until}
-	return err
-}
-
 // beginChain sets the statements that the positions go back to.
 func (r *positionsRun) beginChain() {
 	first := opening{mark: mark{cut: beforeAll}}
@@ -47,7 +40,7 @@ func (r *positionsRun) beginChain() {
 		return
 	case r.saved != nil && r.statementEnd != nil:
 		first.cut = cut{Until: r.statementEnd}
-	case r.saved == nil && startsWithPeriod, r.statement != nil && r.args.has("day"):
+	case r.saved == nil && startsWithPeriod, r.statement != nil && r.day != "":
 		first.cut = r.start
 	}
 	if r.statement != nil && r.statement.day != 0 {
@@ -62,7 +55,7 @@ func (r *positionsRun) beginChain() {
 // rolls reports whether the period or the opening needs a roll.
 func (r *positionsRun) rolls() bool {
 	switch {
-	case r.args.has("day"):
+	case r.day != "":
 		return true
 	case r.saved != nil:
 		return r.saved.End != nil || r.chain[0].Day > 0
@@ -95,7 +88,7 @@ func (r *positionsRun) rollOpening(ctx context.Context) (opening, error) {
 
 // fills returns a query of the fills for which p holds. pins, if not nil, hides the records from those on.
 func (r *positionsRun) fills(p query.Pred, pins []stream.Seq) *query.Query {
-	q := r.from(r.view).Seqs(r.bounds()).Where(query.And(r.where, r.isFill(), r.after(r.chain[0].cut), p))
+	q := r.from(r.view).Seqs(r.bounds()).Where(query.And(r.fillFilter, r.isFill(), r.after(r.chain[0].cut), p))
 	if pins != nil {
 		q.Pin(pins)
 	}
@@ -103,7 +96,7 @@ func (r *positionsRun) fills(p query.Pred, pins []stream.Seq) *query.Query {
 }
 
 func (r *positionsRun) netFills(p query.Pred, pins []stream.Seq) *query.Query {
-	return r.fills(p, pins).Amend(query.AmendmentOptions{Mode: r.amendments.Mode})
+	return r.own.Amended(r.fills(p, pins))
 }
 
 // A pass says how one of the runs of a roll reads the fills.
@@ -200,11 +193,11 @@ func (r *positionsRun) checkPrecedes(ctx context.Context, o opening) error {
 	if byDay || byTime {
 		return errIncludesPeriod
 	}
-	q := r.from(r.view).Where(query.And(r.where, r.isFill(), r.before(o.cut), query.Not(r.earlier())))
+	q := r.from(r.view).Where(query.And(r.fillFilter, r.isFill(), r.before(o.cut), query.Not(r.earlier())))
 	if o.Ends != nil {
 		q.Pin(o.Ends)
 	}
-	result, err := q.Amend(query.AmendmentOptions{Mode: r.amendments.Mode}).Run(ctx, query.Max("ts"))
+	result, err := r.own.Amended(q).Run(ctx, query.Max("ts"))
 	if err == nil && result.Len() > 0 && !result.At(0, 0).IsNull() {
 		return errIncludesPeriod
 	}
@@ -304,7 +297,7 @@ func (r *positionsRun) reviewStatement(ctx context.Context, o opening) error {
 			return err
 		}
 	}
-	replaced := query.And(r.where, r.before(c))
+	replaced := query.And(r.fillFilter, r.before(c))
 	r.doubtLateFills(ctx, replaced, start, lateFillReason)
 	f, err := r.filter(replaced)
 	if err != nil || !r.state.Amended {

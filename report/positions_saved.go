@@ -179,7 +179,7 @@ func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.P
 	}
 	was.ByTime, was.Tolerance = s.ByTime, time.Duration(s.Tolerance)
 	otherOrder := was.ByTime != o.ByTime || was.Tolerance != o.Tolerance
-	if otherOrder && s.Amended == x.amends(o.Amendments.Mode, x.view.Snapshots[0]) {
+	if otherOrder && s.Amended == x.own.Amends(o.Amendments.Mode) {
 		problem = "counts fills in another order; change --order, or"
 		if !s.ByTime {
 			problem = "counts fills in another order, as they are stored; give --order seq, or"
@@ -194,12 +194,10 @@ func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.P
 	had := ends(&s.Opening)
 	for i, snap := range x.view.Snapshots[:min(len(had), len(x.view.Snapshots))] {
 		mem, missing := x.memory.Step(), false
-		q := query.From(snap).Workers(x.workers).Within(mem).Seqs(0, had[i]).Where(x.holds).
+		q := x.ofPartition(snap).Within(mem).Seqs(0, had[i]).Where(x.holds).
 			OnMissing(func(*stream.DroppedError) { missing = true })
-		q.Environment().Names = x.strings[streamOf(x.view)]
-		q.Environment().Roles = x.stated
 		differ, err := byCode, error(nil)
-		if !differ && s.Amended != x.amends(o.Amendments.Mode, x.view.Snapshots[0]) {
+		if !differ && s.Amended != x.own.Amends(o.Amendments.Mode) {
 			differ, err = q.HasAmendments(ctx)
 		}
 		if differ || (err == nil && otherOrder && unsorted(snap)) {

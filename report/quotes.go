@@ -18,9 +18,9 @@ func quotes(ctx context.Context, x *execution, o query.BookOptions) error {
 	if _, err := x.selection(ctx); err != nil {
 		return err
 	}
-	from, _ := x.bounds()
-	since, _ := x.args.time("since", x.schema.Unit())
-	x.args["from"], x.args["since"] = "", ""
+	from, since, whole := x.period.from, x.period.since, x.period
+	whole.from, whole.hasFrom, whole.since = 0, false, nil
+	x.setPeriod(whole)
 	q, err := x.history(ctx)
 	if err != nil {
 		return err
@@ -30,7 +30,7 @@ func quotes(ctx context.Context, x *execution, o query.BookOptions) error {
 			x.lacksDropped(i, 0, to)
 		}
 	}
-	x.newAmendmentLog().noteUnapplied(ctx, x.view.Snapshots[0], q)
+	x.refuse(x.own.CheckUnapplied(ctx, q))
 	w, err := newQuoteWriter(x)
 	if err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
@@ -60,8 +61,8 @@ counterparts appear as missing or extra unless --since excludes them.`,
 	},
 }
 
-func (a Args) fieldPairs(name string) (pairs []query.FieldPair) {
-	for _, item := range a.list(name) {
+func fieldPairs(items []string) (pairs []query.FieldPair) {
+	for _, item := range items {
 		left, right, _ := strings.Cut(item, "=")
 		pairs = append(pairs, query.FieldPair{Left: strings.TrimSpace(left), Right: strings.TrimSpace(right)})
 	}
@@ -70,14 +71,14 @@ func (a Args) fieldPairs(name string) (pairs []query.FieldPair) {
 
 // A comparedStream is one side of a reconciliation.
 type comparedStream struct {
-	side        string // "left" or "right"
-	source      Source
+	side string // "left" or "right"
+	*fills.Stream
 	partitioned bool
 	snapshot    *stream.Snapshot // the first
 	schema      *schema.Schema
 	dictionary  *dictionary.Dictionary
 	query       *query.Query
-	selection   fillSelection
+	holds       query.Pred
 	unknown     bool // the condition has a string that is not in the dictionary
 	printer     *printing.Results
 }
@@ -85,7 +86,7 @@ type comparedStream struct {
 // compared prepares one side, whose condition is c with the argument's range of time.
 func (x *execution) compared(ctx context.Context, side string, source Source, v *View,
 	c Condition) (*comparedStream, error) {
-	s := &comparedStream{side: side, source: source, partitioned: v.Partitioned, snapshot: v.Snapshots[0],
+	s := &comparedStream{side: side, Stream: x.streams[v], partitioned: v.Partitioned, snapshot: v.Snapshots[0],
 		schema: v.Snapshots[0].Schema()}
 	times, err := x.args.Condition(s.schema.Unit())
 	if err != nil {
@@ -96,7 +97,7 @@ func (x *execution) compared(ctx context.Context, side string, source Source, v 
 	}
 	c.Since, c.Until = times.Since, times.Until
 	x.surround(source, v)
-	if err := x.checkKindsOf(v.Snapshots[0]); err != nil {
+	if err := s.CheckExecutionKinds(); err != nil {
 		return nil, err
 	}
 	codes := x.codes(ctx, v, source.Dictionary)
@@ -104,7 +105,10 @@ func (x *execution) compared(ctx context.Context, side string, source Source, v 
 		codes.allowUnknown, codes.onUnknown = true, nil
 	}
 	holds, _, err := c.filter(s.schema, codes)
-	s.selection = fillSelection{source, v, s.dictionary, Args{}, holds}
+	if err == nil && v == x.view {
+		err = x.checkFilter(ctx, holds)
+	}
+	s.holds = holds
 	if s.query, s.unknown = x.from(v).Where(holds), codes.awaited != nil; x.args.flag("partial") {
 		s.query.OnMissing(x.missing)
 	}
@@ -142,24 +146,26 @@ func checkKeyNames(keys []query.FieldPair) error {
 
 func reconcile(ctx context.Context, x *execution) error {
 	left, right, err := x.comparedStreams(ctx)
-	if err = cmp.Or(err, checkKeyNames(x.args.fieldPairs("key"))); err != nil {
+	if err = cmp.Or(err, checkKeyNames(fieldPairs(x.args.list("key")))); err != nil {
 		return err
 	}
-	amendments := x.newAmendmentLog()
-	amendments.executions = holdsExecutions(left.snapshot) || holdsExecutions(right.snapshot)
-	if !x.args.has("key") && !amendments.executions {
+	if !x.args.has("key") && left.Form != roles.Executions && right.Form != roles.Executions {
 		return invalid("--key is required: name the fields that identify a record")
 	}
-	amendments.readsOther(&View{Snapshots: []*stream.Snapshot{right.snapshot}})
-	amendments.amendBoth(left.query, left.snapshot, right.query, right.snapshot)
+	amendments := x.own.NewLog()
+	amendments.ReadsOther(right.Stream)
+	amendments.AmendAsAsked(left.query, right.query, right.Stream)
 	for _, s := range []*comparedStream{left, right} {
-		if !holdsExecutions(s.snapshot) { // package query compares the net fills of those by itself
-			amendments.amendByDefault(ctx, s.query, s.snapshot)
+		if s.Form == roles.Executions { // package query compares the net fills of those by itself
+			continue
+		}
+		if err := amendments.AmendByDefault(ctx, s.query, s.Stream); err != nil {
+			return err
 		}
 	}
 	r, err := query.Reconcile(ctx, left.query, right.query, query.ReconcileOptions{
-		Keys: x.args.fieldPairs("key"), Fields: x.args.fieldPairs("compare"), Ignore: x.args.fieldNames("ignore"),
-		Left: left.dictionary, Right: right.dictionary, OnAmendment: amendments.add,
+		Keys: fieldPairs(x.args.list("key")), Fields: fieldPairs(x.args.list("compare")), Ignore: x.args.fieldNames("ignore"),
+		Left: left.dictionary, Right: right.dictionary, OnAmendment: amendments.Add,
 	})
 	if err != nil {
 		return err
@@ -168,25 +174,25 @@ func reconcile(ctx context.Context, x *execution) error {
 	for _, f := range r.Fields {
 		leftNames, rightNames = append(leftNames, f.Left), append(rightNames, f.Right)
 	}
-	if err := x.checkMatchedSides(ctx, right.source, right.snapshot, leftNames, rightNames); err != nil {
+	if err := left.CheckMatchedSides(ctx, right.Stream, leftNames, rightNames); err != nil {
 		return err
 	}
 	raw := x.args.flag("raw")
 	if err := cmp.Or(left.setPrinter(leftNames, raw), right.setPrinter(rightNames, raw)); err != nil {
 		return err
 	}
-	doubts := amendments.takeDoubts()
+	doubts := amendments.Take()
 	for _, s := range []*comparedStream{left, right} {
-		stored, err := x.doubtsOfFills(ctx, s.selection)
+		stored, err := s.StoredDoubts(ctx, s.holds)
 		if err != nil {
 			return err
 		}
 		for _, d := range stored {
-			doubts = append(doubts, tradeDoubt{doubt: doubtf("in the %s stream, %s", s.side, d.doubt)})
+			doubts = append(doubts, fills.Doubt{Cause: fmt.Sprintf("in the %s stream, %s", s.side, d.Cause)})
 		}
 	}
 	doubts = slices.Compact(doubts)
-	if err := x.checkExecutionScope(ctx, r, left, right); err != nil {
+	if err := checkExecutionScope(ctx, r, left, right); err != nil {
 		return err
 	}
 	x.noteAs(NoteSummary, "%d equal, %d differing, %d missing, %d extra; compared: %s",
@@ -195,7 +201,7 @@ func reconcile(ctx context.Context, x *execution) error {
 }
 
 // writeDifferences ends with a row for each doubt, because its trade may differ or may be equal.
-func (x *execution) writeDifferences(w *differenceWriter, doubts []tradeDoubt) error {
+func (x *execution) writeDifferences(w *differenceWriter, doubts []fills.Doubt) error {
 	columns := w.columns()
 	w.hasNotes = len(doubts) > 0
 	if w.hasNotes {
@@ -211,7 +217,7 @@ func (x *execution) writeDifferences(w *differenceWriter, doubts []tradeDoubt) e
 		for w.row.Len() < len(columns)-1 {
 			w.row.Empty()
 		}
-		w.row.Text(x.doubts.cell(doubts[i].doubt))
+		w.row.Text(x.doubts.cell(doubt(doubts[i].Cause)))
 		err = w.w.Write(&w.row)
 	}
 	return err

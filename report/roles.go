@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"slices"
@@ -16,17 +17,20 @@ import (
 var roleParam = Param{Name: "role", Type: Fields, check: parsedBy(roles.Parse),
 	Help: "`ROLE=FIELD` names the field with the price, quantity, symbol, account, side or order"}
 
+var holdsParam = choice("holds", "`what` each record is: fills, orders for their states, or table for none",
+	schema.HoldsFills, schema.HoldsOrders, schema.HoldsTable)
+
 // roleFields are the names of the stream's fields by role. One that hasField denies stands for a missing role.
 type roleFields struct {
 	px, qty, sym, side string
+	price, quantity    string // the arguments, or the fields of the roles in place of their defaults
+	taker, maker       string // likewise: see bindAccount
 	stated             roles.Stated
 	isPriceFound       bool // by its role, under another name than px
 }
 
 // bindRoles finds the fields of the roles. given are the request's arguments, without defaults.
 func (x *execution) bindRoles(given Args) error {
-	x.stated = roles.Stated{}
-	maps.Copy(x.stated, parsed(given["role"], roles.Parse))
 	for param, role := range map[string]string{"price": roles.Price, "quantity": roles.Quantity, "taker": roles.Account,
 		"order_field": roles.Order} {
 		if field, isStated := x.stated[role]; isStated && given.has(param) && given[param] != field {
@@ -36,11 +40,11 @@ func (x *execution) bindRoles(given Args) error {
 	r := x.roles()
 	x.px, x.qty, x.sym, x.side = r.Field(roles.Price), r.Field(roles.Quantity), r.Field(roles.Symbol), r.Field(roles.Side)
 	x.isPriceFound = x.px != roles.Price && !given.has("price")
-	for param, field := range map[string]string{"price": x.px, "quantity": x.qty} {
-		if x.args.has(param) && !given.has(param) {
-			x.args[param] = field
-		}
+	x.price, x.quantity = cmp.Or(given["price"], x.px, roles.Price), given["quantity"]
+	if x.args.has("quantity") && !given.has("quantity") {
+		x.quantity = x.qty
 	}
+	x.taker, x.maker = x.args["taker"], x.args["maker"]
 	if given.has("fills") { // which may have the stated fields
 		return nil
 	}
@@ -81,10 +85,11 @@ func (x *execution) askRoles(optional ...string) error {
 
 // askAmounts fails if the argument price or quantity has kept its default, because several fields may be meant.
 func (x *execution) askAmounts() error {
-	for _, role := range []string{roles.Price, roles.Quantity} {
-		if err := x.roles().Check(role); err != nil && x.args[roles.Word(role)] == role {
-			return asInvalid(err)
-		}
+	if err := x.askRoles(roles.Price); err != nil && x.price == roles.Price {
+		return err
+	}
+	if x.quantity == roles.Quantity {
+		return x.askRoles(roles.Quantity)
 	}
 	return nil
 }

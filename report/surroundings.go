@@ -36,7 +36,7 @@ func streamOf(v *View) [16]byte { return v.Snapshots[0].Position(0).Stream }
 // surround prepares the queries of a view for applying amendments. They get the result from execution.from.
 func (x *execution) surround(source Source, v *View) {
 	_, done := x.around[streamOf(v)]
-	if done || !x.amends(amendmentModes[x.args["amendments"]], v.Snapshots[0]) {
+	if done || !x.streams[v].Amends(x.mode()) {
 		return
 	}
 	var s surroundings
@@ -93,7 +93,8 @@ func (x *execution) checkForgottenFiles(ctx context.Context, snap *stream.Snapsh
 	previous := int64(-1)
 	q := query.From(snap).Where(query.And(x.holds, query.Lt("seq", known)))
 	for rows, err := range q.OnMissing(func(*stream.DroppedError) {}).Rows(ctx, "ts") {
-		if err != nil { // the query reports it, if it needs those records
+		if err != nil {
+			x.refuse(err)
 			return
 		}
 		for i, ts := range rows.Bits(0) {

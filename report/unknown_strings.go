@@ -30,11 +30,7 @@ func (x *execution) codes(ctx context.Context, v *View, load loader) *lazyDictio
 	}
 	// Before the first record, any field may yet get strings.
 	codes.allowUnknown = !slices.ContainsFunc(v.Snapshots, func(s *stream.Snapshot) bool { return s.End() > 0 })
-	codes.onUnknown = func(e Event) {
-		if !slices.Contains(x.unknown, e.Note) { // a query may parse its condition many times
-			x.unknown, x.events = append(x.unknown, e.Note), append(x.events, e)
-		}
-	}
+	codes.onUnknown = x.noteOnce
 	return codes
 }
 

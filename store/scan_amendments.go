@@ -8,12 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/base/wording"
-	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
@@ -101,52 +99,15 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 		return err
 	}
 	q := query.From(v.Snapshots...).Workers(s.workers).Within(s.memory)
-	first := v.Snapshots[0]
-	meanings := roles.Resolve(first.Versions(), first.Schema(), nil, nil)
-	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments, OnAmendment: s.collectDoubts(meanings, v.HasDropped())})
-	var names *dictionary.Dictionary
-	if meanings.Holds().HasLastFill || query.HoldsExecutions(first.Versions(), first.Schema()) {
-		// The dictionary is optional for a scan, so ignore a failure to load it.
-		if d, err := s.loader()(ctx); err == nil {
-			names = d
-			q.Environment().Names = d
-		}
-	}
-	if len(v.Snapshots) == 1 {
-		q.Seqs(s.cursor[0].Next.Seq, s.cursor[0].End)
-	}
-	s.amended, err = queries.AmendedFilters(ctx, s.filter, q, ends)
-	if errors.Is(err, query.ErrInvalid) {
-		return &report.ArgumentError{Message: wording.WithoutPrefix(err, query.ErrInvalid.Error()+": ")}
-	}
-	if err != nil || names == nil {
-		return err
-	}
 	from, to := stream.Seq(0), slices.Max(ends)
 	if len(v.Snapshots) == 1 {
 		from, to = s.cursor[0].Next.Seq, s.cursor[0].End
 	}
-	stored, err := report.NetDoubts(ctx, s.source, v, names, s.filter, from, to, s.memory)
-	s.doubts = append(s.doubts, stored...)
+	s.amended, s.doubts, err = report.Internal(access.Key{}).NetFilters(ctx, v, s.loader(), *q, s.filter, from, to, ends)
+	if errors.Is(err, query.ErrInvalid) {
+		return &report.ArgumentError{Message: wording.WithoutPrefix(err, query.ErrInvalid.Error()+": ")}
+	}
 	return err
-}
-
-// collectDoubts returns the callback that fills s.doubts. A scan reads every field, and a correction often omits a
-// label such as a desk, so only an amount that has become 0 is a doubt.
-func (s *scanner) collectDoubts(meanings roles.Resolver, hasDropped bool) func(query.Amendment) {
-	s.doubts = nil
-	isAmount := func(field string) bool {
-		m, _ := meanings.Schema.Member(field)
-		return m.Scale > 0 || field == meanings.Field(roles.Price) || field == meanings.Field(roles.Quantity)
-	}
-	return func(a query.Amendment) {
-		if !slices.ContainsFunc(strings.Split(a.Cleared, ", "), isAmount) {
-			a.Cleared = ""
-		}
-		if doubt := a.Doubt(hasDropped); doubt != "" {
-			s.doubts = append(s.doubts, doubt)
-		}
-	}
 }
 
 // A netError lists the busts, corrections and doubts of FIX imports that leave a scan's net records undecided.

@@ -30,6 +30,7 @@ type Codes struct {
 	IsStated   bool
 	IsStandard bool // the field holds the codes of package shapes, so nothing needs translating
 	AreStrings bool // of a dictionary or a char field
+	AreLiteral bool // a string in quotes is only itself: see Reading.NamesValues
 
 	stated   map[string]string // the word of each value, as the stream states it
 	unlisted []string          // the dictionary's strings that have no word

@@ -89,8 +89,8 @@ func (g Reading) lacks(role string) bool {
 
 // mayHoldRequests is false for the events of a venue, which shows only the orders that rest.
 func (g Reading) mayHoldRequests() bool {
-	hasEntries := g.Form == Requests || g.Form == Events
-	return hasEntries && g.Has(Order) && !g.has("venue_seq")
+	mayLackTrades := g.Form == Requests || (g.Form == Events && !g.IsDeclared)
+	return mayLackTrades && g.Has(Order) && !g.has("venue_seq")
 }
 
 // Undecided returns the roles that some query would ask for.
@@ -131,7 +131,7 @@ func (g Reading) canHave(field, role string) bool {
 // are the fields for which the query has a purpose of its own, such as its keys.
 func (g Reading) Ask(needed, used []string) error {
 	open, fields := g.openPoints(needed, used)
-	if open == nil {
+	if len(open) == 0 {
 		return nil
 	}
 	var nouns, denials []string

@@ -185,51 +185,27 @@ func (g Reading) FormName() string {
 	return string(g.Form)
 }
 
+// NamesValues reports whether the values of a field are shown and quoted as words. Unless they are declared, the side
+// and the kind of a plain table may mean anything, and so may the integers of a kind without a side.
+func (g Reading) NamesValues(c Codes) bool {
+	if c.IsStated || g.IsStated(c.Role) {
+		return true
+	}
+	return !g.IsTable && (c.Role != Kind || c.AreStrings || g.Has(Side))
+}
+
 // HasStates reports whether the records are, or may be, states of orders.
 func (g Reading) HasStates() bool { return g.Form == States || g.Form == Reports }
 
-// HoldsExecutions is query.HoldsExecutions.
-func HoldsExecutions(h *schema.History, s *schema.Schema) bool {
-	if h.Len() == 1 {
-		return HasExecutionFields(s)
+// KnowsFillKinds reports whether the kinds are known to tell the fills from other events: they are declared, they are
+// those of a shape, or the dictionary has the word execute.
+func (g Reading) KnowsFillKinds() bool {
+	if g.Form != Executions && g.Form != Events {
+		return false
 	}
-	_, own := h.Find(s)
-	for n := 1; n < own; n++ {
-		if HasExecutionFields(h.Version(n).Schema) {
-			return true
-		}
+	if g.IsDeclared || g.HasShape(g.Field(Kind)) {
+		return true
 	}
-	return HasExecutionFields(s)
-}
-
-// HasExecutionFields is HoldsExecutions for one version.
-func HasExecutionFields(s *schema.Schema) bool {
-	for i, name := range []string{"exec", "ref", "kind", "flags", "session", "day"} {
-		m, ok := s.Member(name)
-		if !ok || m.Kind.IsID() != (i < 2) {
-			return false
-		}
-	}
-	flags, _ := s.Member("flags")
-	return flags.Kind.Size() > 1
-}
-
-// HasShape reports whether the stream began with all fields of one of Ledger's shapes, and a side or a kind is the
-// shape's.
-func (r Resolver) HasShape(field string) bool {
-	original := r.History.Original(field)
-	return slices.ContainsFunc(shapes.Names(), func(name string) bool {
-		shape, _ := shapes.ByName(name)
-		_, hasField := shape.Member(original)
-		return shapes.NamesOf(original) != nil && hasField && r.beganAs(shape)
-	})
-}
-
-// beganAs reports whether the stream's first version has all fields of a shape.
-func (r Resolver) beganAs(shape *schema.Schema) bool {
-	first := r.History.Version(1).Schema
-	return !slices.ContainsFunc(shape.Members(), func(m schema.Member) bool {
-		_, ok := first.Member(m.Name)
-		return !ok
-	})
+	kinds := g.Codes(Kind)
+	return kinds.AreStrings && !kinds.Field.Kind.IsID() && len(kinds.With(uint8(shapes.Execute))) > 0
 }

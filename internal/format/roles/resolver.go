@@ -370,5 +370,6 @@ func (r Resolver) OmitsStatus() bool {
 	if !isStated || field != "" {
 		return false
 	}
-	return len(Resolve(nil, r.History.Version(1).Schema, nil, nil).stateFields()) == 0
+	first := Resolve(nil, r.History.Version(1).Schema, nil, nil)
+	return len(first.statusFields())+len(first.fieldsOf(Filled, Leaves)) == 0
 }

@@ -76,3 +76,20 @@ func Spell(h *schema.History) string {
 	}
 	return strings.Join(flags, " ")
 }
+
+// SpellRoles returns the roles that queries use, as in "price=px quantity=qty", in the order of their fields.
+func (g Reading) SpellRoles() string {
+	if g.IsTable {
+		return ""
+	}
+	all, spare := g.All(), g.Spare()
+	var items []string
+	for _, m := range g.Schema.Members() {
+		for _, role := range slices.Sorted(maps.Keys(all)) {
+			if all[role] == m.Name && !slices.Contains(spare, m.Name) {
+				items = append(items, Word(role)+"="+m.Name)
+			}
+		}
+	}
+	return strings.Join(items, " ")
+}

@@ -34,21 +34,25 @@ type CodeSummary struct {
 	Warning  string            `json:"warning,omitempty"`
 }
 
-// A HoldsSummary is a Holding.
+// A HoldsSummary is a Reading.
 type HoldsSummary struct {
-	What    string   `json:"what"`
-	Stated  bool     `json:"stated"`
-	Fields  []string `json:"fields,omitempty"`
-	Fills   string   `json:"fills,omitempty"` // the condition that selects the fills
-	Warning string   `json:"warning,omitempty"`
+	Form   string   `json:"form"`
+	What   string   `json:"what"`
+	Stated bool     `json:"stated"`
+	Fields []string `json:"fields,omitempty"`
+	Fills  string   `json:"fills,omitempty"` // the condition that selects the fills
 	// LastFills is the condition that selects the reports with a fill, once amendments are applied.
-	LastFills string `json:"last_fills,omitempty"`
+	LastFills string   `json:"last_fills,omitempty"`
+	Warning   string   `json:"warning,omitempty"`
+	Spare     []string `json:"spare,omitempty"`
+	Undecided []string `json:"undecided,omitempty"`
 }
 
 // Summary returns all meanings. isImported is called only if the sides would need a warning.
 func (r Resolver) Summary(isImported func() bool) *Summary {
+	g := Read(r)
 	s := &Summary{Revision: r.Revision(), Roles: map[string]RoleSummary{}, Codes: map[string]CodeSummary{},
-		Nulls: map[string]string{}, Holds: r.summarizeHolds()}
+		Nulls: map[string]string{}, Holds: g.summarize()}
 	for role, field := range r.All() {
 		s.Roles[role] = RoleSummary{Field: field, Stated: r.IsStated(role)}
 	}
@@ -58,7 +62,7 @@ func (r Resolver) Summary(isImported func() bool) *Summary {
 			s.Nulls[m.Name] = string(schema.Field{Kind: m.Kind}.AppendValue(nil, null))
 		}
 		c, isCoded := r.CodesOf(m.Name)
-		if !isCoded {
+		if !isCoded || !g.NamesValues(c) {
 			continue
 		}
 		summary := CodeSummary{Role: c.Role, Stated: c.IsStated, Standard: c.IsStandard, Strings: c.AreStrings,
@@ -71,18 +75,27 @@ func (r Resolver) Summary(isImported func() bool) *Summary {
 	return s
 }
 
-func (r Resolver) summarizeHolds() HoldsSummary {
-	h := r.Holds()
-	s := HoldsSummary{What: h.What, Stated: h.IsStated, Fields: h.Fields, Warning: h.Warning()}
-	var words []string
-	for _, kind := range h.FillKinds {
-		words = append(words, wordsOf(Kind)[kind])
+func (g Reading) summarize() HoldsSummary {
+	s := HoldsSummary{Form: g.FormName(), What: schema.HoldsTable, Stated: g.IsDeclared}
+	if g.IsTable {
+		return s
 	}
-	if words != nil {
-		s.Fills = fmt.Sprintf("%s in [%s]", r.Field(Kind), strings.Join(words, ", "))
+	s.What, s.Fields, s.Spare, s.Undecided = schema.HoldsFills, g.Selectors, g.Spare(), g.Undecided()
+	switch {
+	case g.HasStates():
+		s.What, s.Warning = schema.HoldsOrders, "the records may be states of orders, and so no fills"
+	case g.FillKinds != nil:
+		s.What = string(Events)
 	}
-	if h.HasLastFill {
-		s.LastFills = r.Field(Quantity) + " != 0"
+	if g.KnowsFillKinds() {
+		var words []string
+		for _, kind := range g.FillKinds {
+			words = append(words, wordsOf(Kind)[kind])
+		}
+		s.Fills = fmt.Sprintf("%s in [%s]", g.Field(Kind), strings.Join(words, ", "))
+	}
+	if g.Form == Reports {
+		s.LastFills = g.Field(Quantity) + " != 0"
 	}
 	return s
 }

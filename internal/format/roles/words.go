@@ -109,3 +109,8 @@ func IsQualified(text string) bool {
 	isSame := func(word string) bool { return Fold(word) == folded }
 	return slices.ContainsFunc(sideword.QualifiedBuy, isSame) || slices.ContainsFunc(sideword.QualifiedSell, isSame)
 }
+
+// SaysFill reports whether a string of a field such as status says that its record is a fill.
+func SaysFill(text string) bool {
+	return slices.Contains([]string{"filled", "fill", "executed", "trade"}, Fold(text))
+}

@@ -15,23 +15,20 @@ import (
 // Tables show sides, kinds and statuses by name. The columns are recognized here by their headings,
 // so a server of any release can send the same rows to people and to programs.
 
-// codeNamesIn returns a function that gives the text for some cells of a field of s, or nil. Streams of payments or
-// events often have a kind of their own, so unstated kinds are named only in a stream that also has sides.
+// codeNamesIn returns a function that gives the text for some cells of a field of s, or nil.
 func codeNamesIn(h *schema.History, s *schema.Schema) func(field string) map[string]string {
-	r := roles.Resolve(h, s, nil, nil)
+	r := roles.Read(roles.Resolve(h, s, nil, nil))
 	return func(field string) map[string]string {
 		m, _ := s.Member(field)
 		if m.IsTime() {
 			return map[string]string{"0": ""}
 		}
 		codes, isCoded := r.CodesOf(field)
-		if !isCoded || m.Scale > 0 || m.Kind.IsID() {
+		if !isCoded || !r.NamesValues(codes) || m.Scale > 0 || m.Kind.IsID() {
 			return nil
 		}
-		_, hasSide := s.Index(roles.Side)
-		isNamed := hasSide && field == codes.Role
 		switch {
-		case codes.IsStandard && (isNamed || r.IsStated(codes.Role)):
+		case codes.IsStandard && (field == codes.Role || r.IsStated(codes.Role)):
 			return standardNames(codes.Role)
 		case codes.IsStated && !codes.AreStrings:
 			return codes.Words()

@@ -167,7 +167,7 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 		Retention: policy, Backlog: backlog, Journals: f.journals, FirstSeq: stream.Seq(f.firstSeq),
 		AppendTime: f.appendTime, Partitions: f.partitions, Key: f.key, Compaction: compaction,
 	}
-	assumed := f.assumesSides(s, meanings)
+	assumed := f.assumesSides(h, meanings)
 	if assumed {
 		meanings.Values[roles.Side] = map[string]string{"0": "buy", "1": "sell"}
 	}
@@ -232,8 +232,14 @@ func (a *app) noteCreated(dir string, s *schema.Schema, c store.Config, assumesS
 	}
 }
 
-// assumesSides reports whether the flags define an integer field side without saying what its values mean.
-func (f *createFlags) assumesSides(s *schema.Schema, m *schema.Meanings) bool {
+// assumesSides reports whether the flags define an integer field side without saying what its values mean. The side of
+// a plain table may mean anything.
+func (f *createFlags) assumesSides(h *schema.History, m *schema.Meanings) bool {
+	s := h.Newest().Schema
+	stated, err := roles.State(h, m)
+	if err != nil || roles.Read(roles.Resolve(h.WithMeanings(stated), s, nil, nil)).IsTable { // creating reports err
+		return false
+	}
 	side, exists := s.Member(roles.Side)
 	_, hasOtherSide := m.Roles[roles.Side]
 	isNumber := exists && !side.Kind.IsID() && side.Scale == 0 && !slices.Contains(f.strings, side.Name)

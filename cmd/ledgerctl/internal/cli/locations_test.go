@@ -69,9 +69,10 @@ var flagClasses = map[string]string{
 		"election-timeout drain-delay drain-timeout query-memory total-query-memory log config/ check" + nodeFlagNames +
 		" log-level evidence-interval" + signingFlagNames,
 
-	"ls":   "tz max-staleness" + listingFlagNames,
-	"stat": "tz versions max-staleness" + listingFlagNames, "segments": "tz max-staleness" + listingFlagNames,
-	"inspect": "format no-escape", "verify": "format no-escape against/ pubkey/ skip-tiered",
+	"ls":       "tz max-staleness" + listingFlagNames,
+	"stat":     "tz versions reading max-staleness" + listingFlagNames,
+	"segments": "tz max-staleness" + listingFlagNames,
+	"inspect":  "format no-escape", "verify": "format no-escape against/ pubkey/ skip-tiered",
 	"repair": "apply from/ format no-escape" + signingFlagNames, "rm": "yes",
 	"backup":       "quick self-contained order adopt start-over",
 	"restore":      "dry-run stream thin only-listed endpoint region path-style format no-escape",

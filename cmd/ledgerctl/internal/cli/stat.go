@@ -13,7 +13,7 @@ import (
 )
 
 func newStat(a *app) *cobra.Command {
-	l, versions := &listFlags{}, false
+	l, versions, reading := &listFlags{}, false, false
 	cmd := a.streamVerb(&cobra.Command{
 		Use:   "stat DIR [flags]",
 		Short: "Show a stream's settings and statistics",
@@ -42,6 +42,9 @@ func newStat(a *app) *cobra.Command {
   indexed_records      records that the index covers; empty if there is none
   meanings             what the stream states, as flags of create and alter
 
+--reading shows what the records are, the field of each role, the fields that
+nothing explains, and the roles for which a trading query will ask.
+
 Records that are unexpectedly missing are reported on standard error, and the
 exit code is then 3.`,
 		Example: `  ledgerctl stat data/fills
@@ -51,9 +54,14 @@ exit code is then 3.`,
 		if versions {
 			show = a.versions
 		}
+		if reading {
+			show = a.reading
+		}
 		return a.eachPart(ctx, args[0], func(part *store.Stream, _ string) error { return show(ctx, part, l) })
 	})
 	cmd.Flags().BoolVar(&versions, "versions", false, "list the versions of the schema instead")
+	cmd.Flags().BoolVar(&reading, "reading", false, "show how queries read the stream instead")
+	cmd.MarkFlagsMutuallyExclusive("versions", "reading")
 	l.addFormat(cmd)
 	l.addRaw(cmd, rawTimes)
 	return cmd
