@@ -31,10 +31,3 @@ func (internalAPI) Pin(d *Dictionary, locked disk.FS) error {
 	d.locked = locked
 	return d.checkInPlace()
 }
-
-// ReserveHeld gives a placeholder to each code that stored records hold directly after the end of a field.
-//
-// Not public: it hides that strings are lost, which only a repair may decide.
-func (internalAPI) ReserveHeld(d *Dictionary, field string) error {
-	return d.reserveHeld(d.keyForChange(field))
-}

@@ -10,6 +10,8 @@ import (
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/engine/codes"
+	"example.com/ledger/internal/engine/dictstore"
+	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/stream"
@@ -66,7 +68,7 @@ func RolledBackFields(ctx context.Context, dir string) ([]string, error) {
 
 // GiveUpStrings reserves the codes that records hold directly after the end of the dictionary, so that the stream in
 // dir is valid again. A repair from a backup can still give them their strings. The stream must have no writer.
-func GiveUpStrings(dir string, fields []string) error {
+func GiveUpStrings(ctx context.Context, dir string) error {
 	lock, err := disk.LockStream(disk.OS(), dir)
 	if err != nil {
 		return err
@@ -80,10 +82,25 @@ func GiveUpStrings(dir string, fields []string) error {
 	if err != nil {
 		return err
 	}
-	for _, field := range fields {
-		if err := dictionary.Internal(access.Key{}).ReserveHeld(d, field); err != nil {
+	found, err := unnamedCodes(ctx, dir)
+	if err != nil {
+		return err
+	}
+	table := dictionary.Internal(access.Key{}).Table(d)
+	for field, lack := range found {
+		if !lack.IsRolledBack {
+			continue
+		}
+		if _, err := d.HoldsCodes(field); err != nil { // which first takes the strings that other partitions have
 			return err
 		}
+		list := table.List(d.OriginalName(field))
+		isTaken := func(text string) bool { return list.Find(text) != 0 }
+		for _, code := range lack.Codes {
+			if code == uint64(list.Len())+1 {
+				list.Add(dictfile.Entry{Text: metafile.Placeholder(code, isTaken)})
+			}
+		}
 	}
-	return d.Save(dir)
+	return dictstore.Save(disk.OS(), dir, table)
 }

@@ -140,11 +140,11 @@ func (a *app) repairRolledBack(ctx context.Context, dir string, f *repairFlags) 
 			"backup restores them, and --apply without one gives them up", dir, names)
 		return false, errDamage
 	}
-	if err := host.GiveUpStrings(dir, fields); err != nil {
+	if err := host.GiveUpStrings(ctx, dir); err != nil {
 		return false, err
 	}
-	a.note("gave up the lost strings of %s, whose codes stay reserved; to get them back, repair --from a newer "+
-		"backup before you append", names)
+	a.note("gave up the lost strings of %s, unless another partition had them; their codes stay reserved, and "+
+		"repair --from a newer backup before you append gets them back", names)
 	return true, nil
 }
 
