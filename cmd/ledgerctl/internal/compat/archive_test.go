@@ -131,6 +131,8 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 			"backup history", "level 16", "pass with nulls"},
 		"c4cabfac": {"drops.json with source", ".contents.json with refused", "watched columns"},
 		"192b1211": {"level 17"},
+		"323163ee": {"level 17", "saved orders 1", "lineage with a cause", "source with owned", "list of backups",
+			"removal mark with a lineage", "cluster secret", "reserve of a log's size", "doubt rejected", "doubt missing"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {
@@ -238,6 +240,8 @@ func optionalPart(name string, b []byte) string {
 		return "cursors with closer"
 	case bytes.HasPrefix(b, []byte("OXLR")) && bytes.Contains(b, []byte(`"nulls":`)):
 		return "pass with nulls"
+	case strings.HasPrefix(path.Base(name), ".removed-") && bytes.Contains(b, []byte("\n")):
+		return "removal mark with a lineage"
 	case strings.HasPrefix(path.Base(name), ".removed-") && len(b) > 0:
 		return "removal mark with a name"
 	case strings.HasPrefix(name, "bucket/removed/") && bytes.Contains(b, []byte(`"end":`)):
@@ -246,6 +250,22 @@ func optionalPart(name string, b []byte) string {
 		return "backup history"
 	case bytes.Contains(b, []byte("-watch ")):
 		return "watched columns"
+	case path.Base(name) == "drops.json" && bytes.Contains(b, []byte(`"cause":`)):
+		return "lineage with a cause"
+	case path.Base(name) == "drops.json" && bytes.Contains(b, []byte(`"owned":`)):
+		return "source with owned"
+	case bytes.HasPrefix(b, []byte(`{"orders_version":1,`)):
+		return "saved orders 1"
+	case path.Base(name) == ".backups":
+		return "list of backups"
+	case strings.HasSuffix(name, "/.cluster/secret"):
+		return "cluster secret"
+	case path.Base(name) == "reserve" && len(b) == 16400: // that of a stream with 256 fills in a segment
+		return "reserve of a log's size"
+	case bytes.Contains(b, []byte("(fix) doubt|rejected|")):
+		return "doubt rejected"
+	case bytes.Contains(b, []byte("(fix) doubt|missing|")):
+		return "doubt missing"
 	}
 	return ""
 }

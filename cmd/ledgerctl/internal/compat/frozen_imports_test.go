@@ -71,3 +71,17 @@ func TestFrozenDoubts(t *testing.T) {
 	p.expectTable("positions executions --partial", "sym,quantity,cost\nCOPY,100,1000\nTWIN,,\nBARE,100,\nHELD,,\n"+
 		"ES,100,50000\nUNREAD,,\nKEPT,100,1000\n")
 }
+
+// A fill of ACME went to --rejects in one stream. The drop copy of the other has missed messages.
+func TestFrozenLostMessages(t *testing.T) {
+	longtest.SlowSequential(t)
+	p := unpack(t, "323163ee-lost")
+	p.expectTable("positions rejected --partial", "sym,quantity\nBOLT,100\nACME,\n")
+	p.run("import rejected corrected.fix")
+	p.expectTable("positions rejected", "sym,quantity\nBOLT,100\nACME,200\n")
+
+	p.expectTable("positions missing --partial", "sym,quantity\nACME,\n")
+	p.write("accept.rules", "accept missing\n")
+	p.run("import missing corrected.fix --again --rules accept.rules")
+	p.expectTable("positions missing", "sym,quantity\nACME,200\n")
+}

@@ -52,18 +52,26 @@ func TestFrozenLevel16(t *testing.T) {
 	p.run("verify node/orders")
 }
 
-func TestFrozenLevel17(t *testing.T) {
+// eachStoreOfParties runs a test on the store of the commit that introduced its formats, and on that of the release.
+func eachStoreOfParties(t *testing.T, test func(t *testing.T, p program)) {
 	longtest.SlowSequential(t)
-	p := unpack(t, "192b1211-parties")
-	p.remove("node/trades") // the Raft log alone must restore it, with its roles
-	s := p.serve("node --node " + ports.Reserve(t))
-	p.expectTable("positions ledger://"+s.wire+"/trades", "account,quantity\n7,5\n8,-5\n")
-	s.stop()
-	p.run("verify node/trades")
+	for _, commit := range []string{"192b1211", "323163ee"} {
+		t.Run(commit, func(t *testing.T) { test(t, unpack(t, commit+"-parties")) })
+	}
+}
+
+func TestFrozenLevel17(t *testing.T) {
+	eachStoreOfParties(t, func(t *testing.T, p program) {
+		p.remove("node/trades") // the Raft log alone must restore it, with its roles
+		s := p.serve("node --node " + ports.Reserve(t))
+		p.expectTable("positions ledger://"+s.wire+"/trades", "account,quantity\n7,5\n8,-5\n")
+		s.stop()
+		p.run("verify node/trades")
+	})
 }
 
 func TestFrozenSavedOrders(t *testing.T) {
-	longtest.SlowSequential(t)
-	p := unpack(t, "192b1211-parties")
-	p.expectTable("orders orders --open --opening orders.json", "order,filled,open\n1,4,5\n3,0,2\n")
+	eachStoreOfParties(t, func(_ *testing.T, p program) {
+		p.expectTable("orders orders --open --opening orders.json", "order,filled,open\n1,4,5\n3,0,2\n")
+	})
 }

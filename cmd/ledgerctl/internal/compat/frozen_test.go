@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -48,7 +49,7 @@ func encode(t *testing.T, from, to int) (b []byte) {
 
 // releases lists the releases, oldest first.
 var releases = []string{"4a7f566", "a7945b9", "d54550d", "4aa0460", "c68f28e3", "745f641c", "6968b905", "1c7f03e6",
-	"14d280ed", "9d6d0e16", "c4cabfac"}
+	"14d280ed", "9d6d0e16", "c4cabfac", "323163ee"}
 
 // eachRelease runs a test on the streams of every release, or in the short tier on those of the first.
 func eachRelease(t *testing.T, test func(t *testing.T, p program, release string)) {
@@ -69,8 +70,12 @@ func alsoOfRelease(t *testing.T, store string, test func(t *testing.T, p program
 
 func TestFrozenStreams(t *testing.T) {
 	longtest.Sequential(t)
-	eachRelease(t, func(t *testing.T, p program, _ string) {
-		for dir, first := range map[string]int{"columns": 0, "rows": 0, "killed": 0, "imported": 0, "retained": 256} {
+	eachRelease(t, func(t *testing.T, p program, release string) {
+		dropped := 256
+		if slices.Index(releases, release) >= slices.Index(releases, "323163ee") {
+			dropped = 250 // a segment ends with a batch
+		}
+		for dir, first := range map[string]int{"columns": 0, "rows": 0, "killed": 0, "imported": 0, "retained": dropped} {
 			p.exercise(dir, first)
 			p.expect("dump --columns seq "+dir, lines("seq", first, extended, strconv.Itoa))
 		}

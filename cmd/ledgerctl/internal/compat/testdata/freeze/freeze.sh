@@ -44,7 +44,9 @@ streams() {
 	records SYM >input.csv
 	numbers=(1 2 3)
 	[ "$commit" != 4a7f566 ] || numbers=(10 20 30)
-	ctl import imported input.csv --preset csv --time-column ts --time-unit ns \
+	unit=--time-unit
+	! git -C "$repository" merge-base --is-ancestor 323163ee "$commit" || unit=--time-format
+	ctl import imported input.csv --preset csv --time-column ts $unit ns \
 		--map px=px:2 --map qty=qty --map taker_acct=taker_acct --map sym=sym:text --map side=side
 	create killed
 	killed producer killed "${numbers[@]}"
@@ -550,6 +552,48 @@ watched() { # the column venue is constant, and the column remark is empty
 		2026-10-14T15:00:01Z,ACME,buy,10.5,200,X, >first.csv
 	ctl import fills first.csv
 }
+message() { # BODY, in which | stands for SOH
+	local text="8=FIX.4.4|9=${#1}|$1" sum
+	sum=$(printf %s "$text" | tr '|' '\001' | od -An -v -tu1 | awk '{ for (i = 1; i <= NF; i++) s += $i } END { print s }')
+	printf '%s10=%03d|' "$text" $((sum % 256)) | tr '|' '\001'
+}
+lost() { # "rejected" lacks a fill of ACME with a bad price; the drop copy of "missing" has missed the messages 3 to 8
+	local start='49=V|56=D|52=20261012-14:30:00' fill='1=A|54=1|150=F|32=100' now
+	{
+		message "35=8|34=1|$start|17=E1|37=O1|$fill|55=BOLT|31=10|" && echo
+		message "35=8|34=2|$start|17=E2|37=O2|$fill|55=ACME|31=10|" && echo
+		message "35=8|34=3|$start|17=E3|37=O3|$fill|55=ACME|31=ten|" && echo
+	} >first.fix
+	message "35=8|34=3|$start|17=E3|37=O3|$fill|55=ACME|31=10|" >corrected.fix
+	ctl create rejected --shape execution --capacity 64
+	ctl import rejected first.fix --rejects "$work/rejects"
+
+	[ -x "$source/dropcopy" ] || go -C "$source/importer/dropcopy" build -o "$source/dropcopy" ./ledger-dropcopy
+	printf '%s\n' '[DEFAULT]' ConnectionType=acceptor SocketAcceptHost=127.0.0.1 SocketAcceptPort=24003 \
+		"FileStorePath=$work/sessions" "FileLogPath=$work/logs" '[SESSION]' BeginString=FIX.4.4 SenderCompID=D \
+		TargetCompID=V >"$work/dropcopy.cfg"
+	ctl create missing --shape execution --capacity 64
+	"$source/dropcopy" "$work/dropcopy.cfg" missing &
+	sleep 5
+	now="49=V|56=D|52=$(date -u +%Y%m%d-%T)"
+	{
+		message "35=A|34=1|$now|98=0|108=600|" && sleep 1
+		message "35=8|34=2|$now|17=E1|37=O1|$fill|55=ACME|31=10|60=20261012-14:30:00|" && sleep 1
+		message "35=4|34=3|$now|36=9|" && sleep 1
+		message "35=5|34=9|$now|" && sleep 1
+	} >/dev/tcp/127.0.0.1/24003
+	kill $!
+	wait $!
+}
+owners() { # "data" is production; "drill" is a restored copy that no writer has opened; "removed" was removed in a drill
+	fill data/fills
+	fill data/removed
+	ctl backup data backup
+	ctl restore backup drill
+	ctl rm drill/removed --yes
+	fill node/fills
+	ctl cluster create node --node 127.0.0.1:24001
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -642,3 +686,7 @@ freeze c4cabfac refusals
 freeze c4cabfac watched
 freeze 22149c5c doubts
 freeze 192b1211 parties
+freeze 323163ee streams
+freeze 323163ee parties
+freeze 323163ee lost
+freeze 323163ee owners
