@@ -254,7 +254,7 @@ func (r *bookReplay) bindFields() error {
 		return q.hasRole(role) && (!isNamed || !q.resolver().IsGuessed(role))
 	}
 	areRequests := o.Records == RecordsBySchema && has(roles.Client) && !has(roles.Trade)
-	r.rules = book.Rules{Left: o.Left, Quotes: r.yield != nil, IsFeed: has(roles.Trade),
+	r.rules = book.Rules{Left: o.Left, Quotes: r.yield != nil, IsFeed: has(roles.Trade) && !has(roles.Account),
 		Match: o.Records == Requests || areRequests}
 	r.namesRequests, r.statesPrices = has(roles.Client) && !r.rules.Match, hasField(q.s, "venue_seq")
 	names := []string{defaultTo(o.Price, q.field(roles.Price)), defaultTo(o.Quantity, q.field(roles.Quantity)),

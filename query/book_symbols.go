@@ -33,8 +33,9 @@ func (r *bookReplay) includeSymbolless(ctx context.Context) error {
 	if !slices.ContainsFunc(p.where.columns(nil), isOfSymbol) {
 		return nil
 	}
-	if r.isWidened, err = hasRecordIn(ctx, r.q, isEmpty(symbol)); r.isWidened {
-		r.q.pred = And(p.where.on([]int{colSeq, colTime}).pred(), Or(r.q.pred, isEmpty(symbol)))
+	bounds := p.where.on([]int{colSeq, colTime}).pred()
+	if r.isWidened, err = hasRecordIn(ctx, r.q, And(bounds, isEmpty(symbol))); r.isWidened {
+		r.q.pred = And(bounds, Or(r.q.pred, isEmpty(symbol)))
 	}
 	return err
 }

@@ -23,22 +23,62 @@ type requestSearch struct {
 	o                       LifecycleOptions
 	orderFields, fillFields []string
 	ids                     []orderID // the first is the one that the caller has named
+	selection               *tree     // the part of the condition that selects whole orders; may be nil
 }
 
 // An orderEvents has the events of one order, by time.
 type orderEvents struct {
-	events   []Event
-	isClosed bool
+	events     []Event
+	isClosed   bool
+	isSelected bool
+}
+
+// cutSelection takes the terms on the account, the symbol and the side from the condition. They select whole orders,
+// as in Orders, because a request to change an order need not repeat those values.
+func (s *requestSearch) cutSelection() error {
+	p, err := s.orders.recordPlan()
+	if err != nil || !slices.Equal(s.orderFields, []string{s.orders.field(roles.Order)}) {
+		return err
+	}
+	var columns []int
+	for _, role := range []string{roles.Account, roles.Symbol, roles.Side} {
+		columns = append(columns, s.orders.columnsOf(s.orders.role(role))...)
+	}
+	terms := []*tree{p.where}
+	if p.where.op == opAnd {
+		terms = p.where.kids
+	}
+	var ofOrder, ofRecord []*tree
+	for _, t := range terms {
+		tested := t.columns(nil)
+		if len(tested) > 0 && !slices.ContainsFunc(tested, func(id int) bool { return !slices.Contains(columns, id) }) {
+			ofOrder = append(ofOrder, t)
+		} else {
+			ofRecord = append(ofRecord, t)
+		}
+	}
+	if ofOrder != nil {
+		s.selection, s.orders = combine(opAnd, ofOrder), new(*s.orders)
+		s.orders.pred = combine(opAnd, ofRecord).pred()
+	}
+	return nil
 }
 
 func (s *requestSearch) run(ctx context.Context) ([]Event, error) {
+	if err := s.cutSelection(); err != nil {
+		return nil, err
+	}
 	named, err := s.events(ctx)
-	if err != nil || !s.needsGrouping(named) {
+	if err != nil || (s.selection == nil && !s.needsGrouping(named)) || len(named) == 0 {
 		return named, err
 	}
 	orders, err := s.group(ctx, named)
 	if errors.Is(err, ErrInvalid) { // Orders needs more of a stream than a list of records does
-		return named, nil
+		if s.selection == nil {
+			return named, nil
+		}
+		s.orders.Where(s.selection.pred())
+		return s.events(ctx)
 	}
 	for i := 0; i < len(orders) && err == nil; i++ {
 		err = s.follow(ctx, orders[i])
@@ -50,7 +90,7 @@ func (s *requestSearch) run(ctx context.Context) ([]Event, error) {
 		return nil, err
 	}
 	var all []Event
-	for number, order := range orders {
+	for number, order := range slices.DeleteFunc(orders, func(o orderEvents) bool { return !o.isSelected }) {
 		own := slices.DeleteFunc(slices.Clone(order.events), func(e Event) bool { return e.Fill })
 		fills := slices.DeleteFunc(order.events, func(e Event) bool { return !e.Fill })
 		for _, e := range mergeEvents(s.orders, own, fills) {
@@ -107,13 +147,22 @@ func (s *requestSearch) group(ctx context.Context, list []Event) ([]orderEvents,
 	numbers := make([]int, len(list)) // from 1
 	for order := range found.All {
 		open, isKnown := order.Open.Int64()
-		orders = append(orders, orderEvents{isClosed: isKnown && open == 0})
+		orders = append(orders, orderEvents{isClosed: isKnown && open == 0, isSelected: s.selection == nil})
 		for _, i := range order.Events {
 			numbers[i] = cmp.Or(numbers[i], len(orders))
 		}
 	}
 	if len(orders) == 0 {
-		return []orderEvents{{events: list, isClosed: true}}, nil
+		return []orderEvents{{events: list, isClosed: true, isSelected: s.selection == nil}}, nil
+	}
+	if s.selection != nil {
+		if found, err = Orders(ctx, all.Where(s.selection.pred()), fills, o); err != nil {
+			return nil, err
+		}
+		for order := range found.All {
+			own := slices.IndexFunc(order.Events, func(i int) bool { return !list[i].Fill }) // a fill has two orders
+			orders[numbers[order.Events[own]]-1].isSelected = true
+		}
 	}
 	number := 1
 	for i, e := range list {

@@ -56,6 +56,7 @@ type recordUse = byte
 
 const (
 	asContext      recordUse = 'c' // it shows something about the stream, or is a fill whose order may still come
+	asPunctualFill recordUse = 'n' // its order is open and is not newer, so a later order with its ID is another
 	ofOpen         recordUse = 'o'
 	ofUnsure       recordUse = 'u' // its order may have lost records
 	ofContradicted recordUse = 'x' // a fill contradicts its order
@@ -209,7 +210,11 @@ func (r *orderRun) usesOfOpen(saved *savedOrders) map[orders.Origin]recordUse {
 		}
 		saved.LacksStarts = saved.LacksStarts || !order.HasStart
 		for _, at := range order.Places {
-			uses[at] = max(uses[at], use)
+			if at.IsFill && use == ofOpen && !order.HasEarlyFill {
+				uses[at] = max(uses[at], asPunctualFill)
+			} else {
+				uses[at] = max(uses[at], use)
+			}
 		}
 		for _, witness := range r.witnesses[order.Source] {
 			at := orders.Origin{Place: witness}

@@ -44,7 +44,8 @@ Records that were dropped before the order's entry do not matter.
 --order-field and --fill-field name other fields that hold the id.
 
 --where selects among the records of ORDERS, as in 'venue == 2' if several
-venues use the same id.
+venues use the same id. Outside executions, account, sym and side select whole
+orders, as in orders.
 
 ` + amendmentsHelp + `
 

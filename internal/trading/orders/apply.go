@@ -15,6 +15,7 @@ type Marks struct {
 	Opening    OpeningSides
 	HasGap     bool // the order may have lost records
 	HasStray   bool // a fill that contradicts the order has named it before the opening
+	IsPunctual bool // the event is a saved fill that is not older than the orders for which it was saved
 }
 
 // OpeningSides say on which sides of an opening an order has records. An opening is a list of all orders that were open
@@ -55,6 +56,7 @@ func (t *Table) Apply(e *Event) error {
 		if e.IsTrade() {
 			t.fillCounts.matched++
 		}
+		s.hasEarlyFill = s.hasEarlyFill || e.TS < s.entry
 		t.compareFill(s, e)
 	} else if f := t.forgetting; f != nil && f.candidates != nil {
 		t.markCandidate(s, e, f.candidates)
@@ -76,7 +78,7 @@ func (t *Table) takeMarks(s *orderState, e *Event, m Marks) (belongs bool) {
 			return more.opening&AfterOpening != 0
 		}
 		if e.IsFill && m.Opening != AfterOpening {
-			return more.opening&BeforeOpening != 0 || s.entry <= e.TS
+			return s.entry <= e.TS || (more.opening&BeforeOpening != 0 && !m.IsPunctual)
 		}
 		more.opening |= m.Opening
 	}

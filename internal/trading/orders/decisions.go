@@ -115,9 +115,10 @@ func (t *Table) applyRejection(s *orderState, e *Event) {
 func takenName(id ID) sharedName { return tableName{OrderIDs, id}.of(0, 0).behind() }
 
 // takeID is called when a new order enters with the ID of another.
-func (t *Table) takeID(id ID, holder *orderState, isOpen bool) {
+func (t *Table) takeID(id ID) {
 	key := takenName(id)
-	if !isOpen {
+	holder, _ := t.owner(t.ids, id)
+	if holder == nil || holder.left == 0 || holder.ending != 0 {
 		if t.shared[key] != 0 {
 			t.shared[key] = 0
 		}

@@ -87,11 +87,12 @@ func (t *Table) All(yield func(*Row) bool) {
 
 // OrderRecords are the records of one order.
 type OrderRecords struct {
-	Places   []Origin // also those of its busts and corrections
-	Source   int64
-	HasStart bool
-	HasGap   bool
-	HasStray bool // a fill contradicts the order
+	Places       []Origin // also those of its busts and corrections
+	Source       int64
+	HasStart     bool
+	HasGap       bool
+	HasStray     bool // a fill contradicts the order
+	HasEarlyFill bool // a record of the stream of fills is older than the order
 }
 
 // OpenRecords yields the records of each selected order, if the table has kept them.
@@ -100,7 +101,9 @@ func (t *Table) OpenRecords(yield func(OrderRecords) bool) {
 		if !s.isSelected {
 			continue
 		}
-		if !yield(OrderRecords{s.more.records, s.source, s.hasStart, s.notes&noteGap != 0, s.unsure&unsureByFill != 0}) {
+		records := OrderRecords{Places: s.more.records, Source: s.source, HasStart: s.hasStart,
+			HasGap: s.notes&noteGap != 0, HasStray: s.unsure&unsureByFill != 0, HasEarlyFill: s.hasEarlyFill}
+		if !yield(records) {
 			return
 		}
 	}

@@ -108,6 +108,7 @@ type orderState struct {
 
 	request, earlierRequest request // the last two, if the engine's decisions are stored
 	hasLostID               bool    // the order is unclear only because a later entry has its ID
+	hasEarlyFill            bool    // a record of the stream of fills is older than the order
 }
 
 // unsureCells are the parts of an order's row in which two readings of its records differ.

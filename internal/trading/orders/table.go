@@ -404,7 +404,7 @@ func (t *Table) orderOfRequest(e *Event) *orderState {
 	}
 	switch {
 	case s != nil && e.Enters() && !claim.agrees: // with another account or symbol, it is separate despite the same ID
-		t.takeID(id, s, isLive)
+		t.takeID(id)
 		s = t.add(e)
 	case e.Kind == shapes.Print && (s == nil || t.ids.WordsOf(id)[0] == 0):
 		return nil
@@ -424,7 +424,7 @@ func (t *Table) orderOfRequest(e *Event) *orderState {
 			s.hasLostID = s.notes&noteUnclear == 0
 			s.notes |= noteUnclear
 		}
-		t.takeID(id, s, isLive)
+		t.takeID(id)
 		s = t.add(e)
 	}
 	if e.Kind == shapes.New {
