@@ -49,6 +49,10 @@ type BookOptions struct {
 	// IgnoreVenue keeps one book for each instrument, for Events in which the records of one order
 	// have different values in the field venue.
 	IgnoreVenue bool
+	// SelectsOrders makes the terms of the condition on the account and the side select whole orders, while all orders
+	// of a symbol are still matched. Any other term on those, the price or the quantity is then ErrInvalid, and so are
+	// Quotes and OnEnd.
+	SelectsOrders bool
 	// Depth is the number of levels of a side that Books returns, 0 for all.
 	Depth int
 	// From is where Books begins, for a query of the same stream with the same condition
@@ -178,10 +182,12 @@ type bookReplay struct {
 	order, prior nameColumn
 	ids          *textIDs   // nil if the IDs are numbers
 	numbers      [2][]int64 // scratch, for those of ids
+	selection    *Filter    // see BookOptions.SelectsOrders; may be nil
+	record       []byte     // scratch, for selection
 	rules        book.Rules
 	yield        func(BestQuote, error) bool // of Quotes
 
-	mayLackSymbols bool // see book_symbols.go
+	mayLackSymbols bool // see book_selection.go
 	isWidened      bool // the scan has the records without a symbol, although the condition excludes them
 	statesPrices   bool // 0 is a price, so a replacement with it does not leave the price as it is
 	namesRequests  bool // a rejection may name the request that it refuses, by the ID of a client
@@ -237,6 +243,9 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 		}
 	}
 	err := r.bindFields()
+	if err == nil && o.SelectsOrders {
+		err = r.bindSelection()
+	}
 	if err == nil {
 		err = r.index.Reserve(r.q.budget)
 	}
@@ -379,11 +388,17 @@ func (r *bookReplay) add(rows *Rows) error {
 		}
 		rec := s.Next()
 		rec.ID, rec.Prior, rec.Px, rec.Qty = uint64(id[i]), priorID, px[i], qty[i]
-		rec.Kind, rec.Side = kind, r.sideOf(v[ofSide][i])
+		rec.Kind, rec.Side, rec.IsExcluded = kind, r.sideOf(v[ofSide][i]), false
 		rec.Unpriced = px[i] == 0 && !r.statesPrices
 		if len(r.unpriced) > 0 {
-			if rec.Unpriced = r.unpriced[i]; rec.Unpriced {
+			rec.Unpriced = r.unpriced[i]
+			if rec.Unpriced {
 				rec.TakeAnyPrice()
+			}
+		}
+		if r.selection != nil {
+			if rec.IsExcluded, err = r.excludes(rows, i); err != nil {
+				return err
 			}
 		}
 		s.stream, s.seq, s.time, r.latest = rows.Stream(i), rows.Seq(i), ts, max(r.latest, ts)

@@ -115,7 +115,7 @@ func canonicalText(s *schema.Schema, t *tree) (text string, ok bool) {
 // only the symbol and the venue, beside the bounds. And it must leave no checkpoint that could replace the whole one.
 func (r *bookReplay) selectsWholeBooks() bool {
 	p, err := r.q.recordPlan()
-	if err != nil || r.q.session != nil || r.o.OnEnd != nil {
+	if err != nil || r.q.session != nil || r.o.OnEnd != nil || r.selection != nil {
 		return false
 	}
 	where := p.where

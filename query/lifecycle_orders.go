@@ -40,26 +40,10 @@ func (s *requestSearch) cutSelection() error {
 	if err != nil || !slices.Equal(s.orderFields, []string{s.orders.field(roles.Order)}) {
 		return err
 	}
-	var columns []int
-	for _, role := range []string{roles.Account, roles.Symbol, roles.Side} {
-		columns = append(columns, s.orders.columnsOf(s.orders.role(role))...)
-	}
-	terms := []*tree{p.where}
-	if p.where.op == opAnd {
-		terms = p.where.kids
-	}
-	var ofOrder, ofRecord []*tree
-	for _, t := range terms {
-		tested := t.columns(nil)
-		if len(tested) > 0 && !slices.ContainsFunc(tested, func(id int) bool { return !slices.Contains(columns, id) }) {
-			ofOrder = append(ofOrder, t)
-		} else {
-			ofRecord = append(ofRecord, t)
-		}
-	}
+	ofOrder, ofRecord := s.orders.cutOrderTerms(p.where)
 	if ofOrder != nil {
-		s.selection, s.orders = combine(opAnd, ofOrder), new(*s.orders)
-		s.orders.pred = combine(opAnd, ofRecord).pred()
+		s.selection, s.orders = ofOrder, new(*s.orders)
+		s.orders.pred = ofRecord.pred()
 	}
 	return nil
 }

@@ -143,6 +143,32 @@ func (r *orderRun) bindSelection(ctx context.Context) error {
 	return err
 }
 
+// cutOrderTerms divides a condition into its terms on the account, the symbol and the side, which no order changes,
+// and the others. ofOrder is nil if there is no such term.
+func (q *Query) cutOrderTerms(where *tree) (ofOrder, others *tree) {
+	var columns []int
+	for _, role := range []string{roles.Account, roles.Symbol, roles.Side} {
+		columns = append(columns, q.columnsOf(q.role(role))...)
+	}
+	terms := []*tree{where}
+	if where.op == opAnd {
+		terms = where.kids
+	}
+	var fixed, rest []*tree
+	for _, t := range terms {
+		tested := t.columns(nil)
+		if len(tested) > 0 && !slices.ContainsFunc(tested, func(id int) bool { return !slices.Contains(columns, id) }) {
+			fixed = append(fixed, t)
+		} else {
+			rest = append(rest, t)
+		}
+	}
+	if fixed == nil {
+		return nil, where
+	}
+	return combine(opAnd, fixed), combine(opAnd, rest)
+}
+
 // isOfTerms reports whether a condition uses only fields that an Order also has (rowRoles).
 func (r *orderRun) isOfTerms(t *tree) bool {
 	inRow := r.columnsOf(rowRoles)

@@ -128,9 +128,8 @@ func book(ctx context.Context, x *execution) error {
 	case filtersOrders && b.options.From != nil:
 	case filtersOrders && b.canSum():
 		return b.sumOpenOrders(ctx, true)
-	case filtersOrders:
-		return invalid("--where selects orders by their account, side, price or quantity, and matching, --quotes and " +
-			"--ignore-venue need all orders of a symbol; select only symbols and venues, or name the stream of fills too")
+	default:
+		b.options.SelectsOrders = filtersOrders
 	}
 	if x.args.flag("quotes") {
 		return explainCheckpoint(quotes(ctx, x, b.options))

@@ -20,8 +20,7 @@ func (b *bookRun) filtersOrders() (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	r := b.roles()
-	return where.Tests(r.Field(roles.Account), b.side, b.px, b.qty), nil
+	return where.Tests(b.roles().Field(roles.Account), b.side, b.px, b.qty), nil
 }
 
 // mayHaveMisread reports whether the list of orders may explain the records that a replay could not place. The trades

@@ -45,24 +45,29 @@ type Book struct {
 
 type restingOrder struct {
 	px    int64
-	stamp uint64 // twice the number of its arrival, plus its side and perhaps tradedBit
+	stamp uint64 // twice the number of its arrival, plus its side and its marks
 }
 
-// tradedBit marks an order of which a part has traded.
-const tradedBit = 1 << 63
+// The marks of an order, which a replacement keeps.
+const (
+	tradedBit   = 1 << 63 // a part of it has traded
+	excludedBit = 1 << 62 // see Record.IsExcluded
+	markBits    = tradedBit | excludedBit
+)
 
 // priority returns the stamp that the order has in its queue.
-func (r restingOrder) priority() uint64 { return r.stamp &^ tradedBit }
+func (r restingOrder) priority() uint64 { return r.stamp &^ markBits }
 
 func (r restingOrder) side() shapes.Side { return shapes.Side(r.stamp & 1) }
 
 // A Record is what a book needs of a record.
 type Record struct {
-	Kind      shapes.Kind
-	Side      shapes.Side
-	Unpriced  bool // a Replace keeps the order's price
-	ID, Prior uint64
-	Px, Qty   int64
+	Kind       shapes.Kind
+	Side       shapes.Side
+	Unpriced   bool // a Replace keeps the order's price
+	IsExcluded bool // the order that it enters trades, but Depth leaves it out
+	ID, Prior  uint64
+	Px, Qty    int64
 }
 
 // KindUnclear is the kind of a record whose meaning is not known.
@@ -186,7 +191,11 @@ func (b *Book) apply(o *Record) {
 	}
 	switch o.Kind {
 	case shapes.Limit, shapes.PostOnly, shapes.IOC, shapes.FOK, shapes.Market:
-		b.enter(o, 0)
+		if o.IsExcluded {
+			b.enter(o, excludedBit)
+		} else {
+			b.enter(o, 0)
+		}
 	case shapes.Replace:
 		b.replace(o)
 	case shapes.Cancel, shapes.Expire:
@@ -224,7 +233,7 @@ func (b *Book) replace(o *Record) {
 	}
 	b.reduce(i, math.MaxInt64)
 	o.Kind, o.Side = shapes.Limit, old.side()
-	b.enter(o, old.stamp&tradedBit)
+	b.enter(o, old.stamp&markBits)
 }
 
 // reject removes an order that has not traded. After a trade, a rejection is that of another request. But a trade that
@@ -274,8 +283,8 @@ func (b *Book) Rests(id uint64) bool {
 }
 
 // enter takes a new order: it trades if orders trade here, and what is left rests
-// if it is of a kind that does. traded is tradedBit or 0.
-func (b *Book) enter(o *Record, traded uint64) {
+// if it is of a kind that does. marks are among markBits.
+func (b *Book) enter(o *Record, marks uint64) {
 	rests := o.Kind == shapes.Limit || o.Kind == shapes.PostOnly
 	if o.Side > shapes.Sell || o.Qty < 1 {
 		return
@@ -288,7 +297,7 @@ func (b *Book) enter(o *Record, traded uint64) {
 			return
 		}
 		if qty = b.trade(o); qty < o.Qty {
-			b.taker, b.hasTaker, traded = o.ID, true, tradedBit
+			b.taker, b.hasTaker, marks = o.ID, true, marks|tradedBit
 		}
 	}
 	if !rests || qty == 0 {
@@ -302,7 +311,7 @@ func (b *Book) enter(o *Record, traded uint64) {
 		b.changeLevel(r.Value, -r.Amount, -1)
 	}
 	b.arrivals++
-	r.Value = restingOrder{o.Px, 2*b.arrivals + uint64(o.Side) + traded}
+	r.Value = restingOrder{o.Px, 2*b.arrivals + uint64(o.Side) + marks}
 	b.orders.Set(i, o.ID, qty)
 	if b.Match || b.Quotes {
 		b.queues[o.Side].push(queuedOrder{priceRank(o.Side, o.Px), r.Value.priority(), o.ID})

@@ -39,7 +39,7 @@ func (b *Book) sumLevels(levels *[2]levelTable, depth int) error {
 	for r := range b.orders.All {
 		side := r.Value.side()
 		t, rank := &levels[side], priceRank(side, r.Value.px)
-		if rank > limits[side] {
+		if rank > limits[side] || r.Value.stamp&excludedBit != 0 {
 			continue
 		}
 		if err := t.Reserve(b.mem); err != nil {

@@ -47,7 +47,8 @@ var flagClasses = map[string]string{
 	"levels":  "stats memory amendments price quantity tick sides role by partial output/" + rangeFlagNames,
 	"positions": "stats memory amendments method order taker maker opening/ save/ partial output/ carry flat instruments/" +
 		" role day map opening-account fees lots marks/ marks-stream changes offset decimal thousands" + rangeFlagNames,
-	"book": "memory amendments role levels quotes records ignore-venue opening/ save/ partial output/" + rangeFlagNames,
+	"book": "memory amendments role fill-field levels quotes records ignore-venue opening/ save/ partial output/" +
+		rangeFlagNames,
 	"bars": "stats memory amendments role order ticks volume price quantity by partial output/" + rangeFlagNames,
 	"lifecycle": "schema-version memory amendments where partial output/ max-staleness order-field fill-field" +
 		" stats role tz exec history state param" + listingFlagNames,

@@ -200,6 +200,9 @@ func TestEveryQueryObeysTheMeanings(t *testing.T) {
 					if groupsBySide.MatchString(question) { // CSV has a row for each stored value
 						line = d.Name + " single " + question
 					}
+					if strings.HasSuffix(question, "--records requests") && filter != "n > 0" {
+						continue // matching cannot leave out the orders with some prices
+					}
 					args := strings.Fields(own.spell(line))
 					if form == 2 && (d.Name == "reconcile" || slices.Contains(args, "--asof")) {
 						wantRefusal(t, "cannot be matched", args...) // text with integers

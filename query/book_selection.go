@@ -2,11 +2,15 @@ package query
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/shapes"
 )
 
+// This file decides which records a replay reads for a condition, and to which book each one goes.
+//
 // A request to cancel or to amend need only name its order. If the symbols are strings, an empty one is no symbol, so
 // such a record goes to the book in which its order rests.
 
@@ -51,4 +55,29 @@ func (r *bookReplay) bookWith(id, venue uint64) (instrument uint64, _ error) {
 		}
 	}
 	return 0, nil
+}
+
+// bindSelection moves the terms that select whole orders from the scan to r.selection.
+func (r *bookReplay) bindSelection() error {
+	p, err := r.q.recordPlan()
+	if err != nil {
+		return err
+	}
+	ofOrder, others := r.q.cutOrderTerms(p.where)
+	isMixed := new(Filter{s: r.q.s, t: others}).Tests(r.q.field(roles.Account), r.members[ofSide].Name,
+		r.members[ofPrice].Name, r.members[ofQuantity].Name)
+	if isMixed || ofOrder == nil || r.rules.Quotes || r.o.OnEnd != nil {
+		return fmt.Errorf("%w: only the levels of a book that is not saved can be selected by the account and the "+
+			"side, and none by the price or the quantity; select only symbols and venues, or name the stream of fills too",
+			ErrInvalid)
+	}
+	r.selection, r.scope.Options = &Filter{s: r.q.s, t: ofOrder}, r.scope.Options+" orders=true"
+	r.q.pred = And(others.pred(), ofOrder.on(r.q.columnsOf(r.members[ofSymbol])).pred())
+	return nil
+}
+
+// excludes reports whether r.selection leaves out the order that a row may enter.
+func (r *bookReplay) excludes(rows *Rows, i int) (_ bool, err error) {
+	r.record, err = rows.Record(r.record[:0], i)
+	return err == nil && !r.selection.Match(r.record), err
 }
