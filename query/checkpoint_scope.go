@@ -127,8 +127,13 @@ func (r *bookReplay) selectsWholeBooks() bool {
 			where = where.without(bounded)
 		}
 	}
-	keys := slices.Concat(r.q.columnsOf(r.members[ofSymbol]), r.q.columnsOf(r.members[ofSource]))
+	keys := r.keyColumns()
 	return !slices.ContainsFunc(where.columns(nil), func(id int) bool { return !slices.Contains(keys, id) })
+}
+
+// keyColumns returns the stored columns of the symbol and the venue.
+func (r *bookReplay) keyColumns() []int {
+	return slices.Concat(r.q.columnsOf(r.members[ofSymbol]), r.q.columnsOf(r.members[ofSource]))
 }
 
 // selectsBook reports whether such a condition holds for the records of a book.
@@ -143,5 +148,5 @@ func (r *bookReplay) selectsBook(s *bookState) bool {
 		}
 	}
 	where, err := r.q.filter(r.q.pred)
-	return err == nil && where.MayHold(rec, r.members[ofSymbol].Name, r.members[ofSource].Name)
+	return err == nil && where.match(where.t.on(r.keyColumns()), rec)
 }

@@ -24,7 +24,7 @@ type output struct {
 	Sym   uint16
 	Side  shapes.Side
 	Flags uint8
-	Kind  shapes.Kind // Execute for a fill, Cancel for a prevented self-trade, or Reject
+	Kind  shapes.Kind `ledger:"kind,role=kind"` // Execute for a fill, Cancel for a prevented self-trade, or Reject
 }
 
 func outputOf(f *shapes.Fill) output {
