@@ -6,7 +6,6 @@ import (
 	"unsafe"
 
 	"example.com/ledger/internal/base/access"
-	"example.com/ledger/partition"
 	"example.com/ledger/store/internal/structs"
 	"example.com/ledger/stream"
 )
@@ -88,7 +87,7 @@ func (t *Typed[T]) appendPlain(ctx context.Context, values []T, result []Appende
 		}
 		first, end, err := streams.Append(d.writer, rows)
 		if err == nil {
-			return append(result, Appended{Range: partition.Range{First: first, End: end}}), nil
+			return append(result, Appended{First: first, End: end}), nil
 		}
 		if !errors.Is(err, stream.ErrClosed) || end > first {
 			return nil, withoutFalseRetry(err)

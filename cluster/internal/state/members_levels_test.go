@@ -20,7 +20,6 @@ func jsonMembers(t reflect.Type, found map[string]bool) {
 		return
 	}
 	for f := range t.Fields() {
-		f := f
 		name := t.String() + "." + f.Name
 		if found[name] || !f.IsExported() && !f.Anonymous || f.Tag.Get("json") == "-" {
 			continue

@@ -52,7 +52,8 @@ func TestCompressedPageOfOnlyNulls(t *testing.T) {
 		// The levels are runs: 2 times 0, and 1 time 1.
 		nulls := append(must(thrift.Marshal(new(thrift.CompactProtocol), new(header(2, 2, 2)))), 4, 0)
 		h.before, h.header = slices.Concat(nulls, nulls), header(1, 0, 6)
-		h.page = append([]byte{2, 1}, must(parquet.LookupCompressionCodec(compression).Encode(nil, []byte{7, 0, 0, 0}))...)
+		seven := must(parquet.LookupCompressionCodec(compression).Encode(nil, []byte{7, 0, 0, 0}))
+		h.page = append([]byte{2, 1}, seven...)
 		rows, err := readRows(h.bytes(), "")
 		if err != nil || len(rows) != 5 || rows[4] != "7" || len(slices.Compact(rows)) != 2 {
 			t.Errorf("%v: %q, %v", compression, rows, err)

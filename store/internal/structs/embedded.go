@@ -23,7 +23,6 @@ func embedsAppender(t reflect.Type) bool {
 	}
 	appender := reflect.TypeFor[encoding.TextAppender]()
 	for f := range t.Fields() {
-		f := f
 		if f.Anonymous && (f.Type.Implements(appender) || reflect.PointerTo(f.Type).Implements(appender)) {
 			return true
 		}

@@ -51,8 +51,9 @@ func Lacking(h *schema.History, m *schema.Meanings) string {
 	return roles.Spell(h.WithMeanings(differing))
 }
 
-// Unstated returns the ledgerctl alter flags for those of m's roles, words and nulls that queries need, and of which the
-// schema history h says nothing, or "". It leaves out what h states otherwise, because an operator may have changed that.
+// Unstated returns the ledgerctl alter flags for those of m's roles, words and nulls that queries need, and of which
+// the schema history h says nothing, or "". It leaves out what h states otherwise, because an operator may have changed
+// that.
 func Unstated(h *schema.History, m *schema.Meanings) string {
 	m, _ = roles.State(h.WithMeanings(nil), m) // cannot fail: m was validated earlier
 	m, has := m.Clone(), h.Meanings().Clone()
@@ -154,14 +155,14 @@ func (s *Struct) CheckMeanings(location string, h *schema.History, version *sche
 			errs = append(errs, fmt.Errorf("%w: the tags of %v contradict what the stream states, %s; "+
 				"if the tags are right for all its records, run %s", stream.ErrSchemaMismatch, s.typ, roles.Spell(h), remedy))
 		case want == tagged:
-			d.Unstated = append(d.Unstated, fmt.Sprintf("the stream does not state what the tags of %v do, so queries may "+
-				"misread it; if the tags are right for all its records, run %s", s.typ, remedy))
+			d.Unstated = append(d.Unstated, fmt.Sprintf("the stream does not state what the tags of %v do, so "+
+				"queries may misread it; if the tags are right for all its records, run %s", s.typ, remedy))
 		case contradicts:
 			errs = append(errs, fmt.Errorf("%w: the side of %v has other codes than the stream states, %s; "+
 				"if the type is right for all its records, run %s", stream.ErrSchemaMismatch, s.typ, roles.Spell(h), remedy))
 		default:
-			d.Unstated = append(d.Unstated, fmt.Sprintf("the side of %v has other codes than the stream, so positions may "+
-				"be reversed; if the type is right for all its records, run %s", s.typ, remedy))
+			d.Unstated = append(d.Unstated, fmt.Sprintf("the side of %v has other codes than the stream, so "+
+				"positions may be reversed; if the type is right for all its records, run %s", s.typ, remedy))
 		}
 	}
 	return d, errors.Join(errs...)
