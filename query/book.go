@@ -263,9 +263,11 @@ func (r *bookReplay) bindFields() error {
 		return q.hasRole(role) && (!isNamed || !q.resolver().IsGuessed(role))
 	}
 	areRequests := o.Records == RecordsBySchema && has(roles.Client) && !has(roles.Trade)
-	r.rules = book.Rules{Left: o.Left, Quotes: r.yield != nil, IsFeed: has(roles.Trade) && !has(roles.Account),
+	isImported := hasField(q.s, "venue_seq")
+	mayShareIDs := has(roles.Account) && !isImported // each account may choose its own
+	r.rules = book.Rules{Left: o.Left, Quotes: r.yield != nil, IsFeed: has(roles.Trade) && !mayShareIDs,
 		Match: o.Records == Requests || areRequests}
-	r.namesRequests, r.statesPrices = has(roles.Client) && !r.rules.Match, hasField(q.s, "venue_seq")
+	r.namesRequests, r.statesPrices = has(roles.Client) && !r.rules.Match, isImported
 	names := []string{defaultTo(o.Price, q.field(roles.Price)), defaultTo(o.Quantity, q.field(roles.Quantity)),
 		defaultTo(o.Order, q.field(roles.Order)), defaultTo(o.Kind, q.field(roles.Kind)),
 		defaultTo(o.Side, q.field(roles.Side)), "ts"}

@@ -7,7 +7,9 @@ import (
 	"os"
 	"testing"
 
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
 )
 
 // The file holds the books after the first four events. It is a stored format: never regenerate it.
@@ -36,6 +38,32 @@ func TestSavedBookVersion2(t *testing.T) {
 	const want = "7 3 0 [{0.00000100 0.00000003 1}] [{0.00000103 0.00000004 1}]\n" +
 		"8 1 0 [{-0.00000006 0.00000001 1}] []\n"
 	if got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// The file holds the books after the first four requests, whose IDs and symbols are texts. Never regenerate it.
+func TestSavedBookVersion3(t *testing.T) {
+	s := orPanic(schema.New(schema.Nanosecond, schema.Field{Name: "kind", Kind: schema.U8},
+		schema.Field{Name: "sym", Kind: schema.Char8}, schema.Field{Name: "side", Kind: schema.U8},
+		schema.Field{Name: "order_id", Kind: schema.Char24}, schema.Field{Name: "px", Kind: schema.I64},
+		schema.Field{Name: "qty", Kind: schema.I64}))
+	var recs []byte
+	for i := range 5 { // the saved book stands for the first four
+		rec := orderRow(t, s, 1791799204e9, map[string]int64{"kind": int64(shapes.Reduce), "qty": int64(i)})
+		id, _ := s.Member("order_id")
+		copy(id.Bytes(rec), "B")
+		recs = append(recs, rec...)
+	}
+	v, done := snapshot(t, s, recs, stream.Options{}, false)
+	defer done()
+	c := orPanic(ParseBookCheckpoint(orPanic(os.ReadFile("testdata/book-v3.json")), nil))
+	c.next[0], c.last[0] = v.Position(4), 0 // each run has another stream
+	got := ""
+	for _, b := range orPanic(From(v).Books(t.Context(), BookOptions{From: c, Records: Requests})) {
+		got += fmt.Sprintln(b.InstrumentText, b.Unclear, b.Bids, b.Asks)
+	}
+	if want := "ACME 0 [] [{10 66 1}]\nBOLT 1 [] [{20 5 1}]\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

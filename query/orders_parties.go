@@ -86,6 +86,7 @@ func (s *orderSource) appendParties(events []orders.Event, e orders.Event, rows 
 		n := &s.names[k]
 		previous := e.Order
 		e.Order, e.EntrySeq, e.Side = n.id(rows, i), uint64(rows.vals[n.at][i]), n.party.sideIn(side)
+		e.IsMaker = n.party == makerParty
 		isNamed := e.Order != 0 && e.Order != previous
 		if s.run.BySeq {
 			// A sequence number of 0 usually means no order. But a visible trade always has a maker, so a maker of 0

@@ -38,7 +38,10 @@ type formerTerms struct {
 // isDecision reports whether an event of the stream of fills is no fill.
 func (e *Event) isDecision() bool { return e.IsFill && !e.IsTrade() }
 
-func (s *orderState) hasEnded() bool { return s.hasStart && (s.left == 0 || s.ending != 0) }
+func (s *orderState) hasEnded() bool {
+	isUsedUp := s.left == 0 && s.replacement != fillIsUnplaced
+	return s.hasStart && (isUsedUp || s.ending != 0)
+}
 
 // takeRequest prepares an order for the rejection of e. It reports whether e can still change the order.
 func (t *Table) takeRequest(s *orderState, e *Event) (applies bool) {

@@ -31,6 +31,7 @@ type Event struct {
 	Kind                 shapes.Kind
 	Side                 shapes.Side
 	SidePlace            uint16 // roles.Codes.Place of the side, for filters; 0 if the stream uses standard codes
+	IsMaker              bool   // the event is a fill, and its order is known to have rested
 	FollowsGap           bool
 }
 

@@ -145,5 +145,8 @@ func (t *Table) describe(r *Row, s *orderState) *Row {
 	if s.unsure&unsureByFill != 0 {
 		r.Notes = append(r.Notes, "contradicting fill")
 	}
+	if s.hasUnplacedFill() {
+		r.Notes = append(r.Notes, "fill or replacement first")
+	}
 	return r
 }

@@ -109,6 +109,7 @@ type orderState struct {
 	request, earlierRequest request // the last two, if the engine's decisions are stored
 	hasLostID               bool    // the order is unclear only because a later entry has its ID
 	hasEarlyFill            bool    // a record of the stream of fills is older than the order
+	replacement             replacementTie
 }
 
 // unsureCells are the parts of an order's row in which two readings of its records differ.
@@ -166,6 +167,9 @@ func (s *orderState) isOver() bool {
 }
 
 func (t *Table) apply(s *orderState, e *Event) error {
+	if t.FillsApart && t.HasKinds && !t.TradesInOrders {
+		s.followTie(e)
+	}
 	switch {
 	case t.IsReports:
 		t.applyReport(s, e)
@@ -226,8 +230,7 @@ func (t *Table) applyTerms(s *orderState, e *Event) {
 	if isRefill {
 		s.more.unreduced = 0
 	}
-	hasEnded := s.hasStart && !isRefill && (s.left == 0 || s.ending != 0)
-	if e.Kind == shapes.Replace && hasEnded {
+	if e.Kind == shapes.Replace && !isRefill && s.hasEnded() {
 		return
 	}
 	s.accept(e)
@@ -419,7 +422,7 @@ func (s *orderState) status() (status string, open int64) {
 	switch {
 	case s.unsure&unsureByFill != 0 && s.ending != 0: // it has ended, whatever it has filled
 		return "unknown", 0
-	case s.unsure&unsureStatus != 0:
+	case s.unsure&unsureStatus != 0, s.hasUnplacedFill():
 		return "unknown", openUnknown
 	case isUsedUp && s.filled >= s.qty, s.ending == shapes.Execute:
 		return "filled", 0
