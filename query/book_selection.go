@@ -68,8 +68,8 @@ func (r *bookReplay) bindSelection() error {
 		r.members[ofPrice].Name, r.members[ofQuantity].Name)
 	if isMixed || ofOrder == nil || r.rules.Quotes || r.o.OnEnd != nil {
 		return fmt.Errorf("%w: only the levels of a book that is not saved can be selected by the account and the "+
-			"side, and none by the price or the quantity; select only symbols and venues, or name the stream of fills too",
-			ErrInvalid)
+			"side, and none by the price or the quantity; select only symbols and venues, or name the stream of "+
+			"fills too", ErrInvalid)
 	}
 	r.selection, r.scope.Options = &Filter{s: r.q.s, t: ofOrder}, r.scope.Options+" orders=true"
 	r.q.pred = And(others.pred(), ofOrder.on(r.q.columnsOf(r.members[ofSymbol])).pred())

@@ -121,7 +121,8 @@ func ParseBookCheckpoint(data []byte, mem *Budget) (*BookCheckpoint, error) {
 	case f.Checksum != f.checksum():
 		return nil, badCheckpoint("its checksum does not match")
 	}
-	c := &BookCheckpoint{scope: f.bookScope, latest: f.Latest, texts: f.Texts, merged: f.Version != versionWithVenues && !f.ByVenue}
+	c := &BookCheckpoint{scope: f.bookScope, latest: f.Latest, texts: f.Texts,
+		merged: f.Version != versionWithVenues && !f.ByVenue}
 	for _, p := range f.Streams {
 		id, err := hex.DecodeString(p.ID)
 		if err != nil || len(id) != 16 {

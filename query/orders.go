@@ -294,7 +294,8 @@ func (r *orderRun) mark(e *orders.Event) (m orders.Marks) {
 	if r.opening != nil {
 		var use recordUse
 		m.Opening, use = r.opening.sideOf(e.Origin)
-		m.HasGap, m.HasStray, m.IsPunctual = use == ofUnsure, use == ofContradicted, use == asPunctualFill
+		m.HasGap, m.HasStray = use == ofUnsure, use == ofContradicted
+		m.IsPunctual = use == asPunctualFill
 	}
 	m.IsExcluded = !isMatch
 	return m

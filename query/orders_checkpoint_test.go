@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	"example.com/ledger/shapes"
@@ -58,6 +59,11 @@ func TestSavedOrdersVersion1(t *testing.T) {
 	golden := bytes.TrimSpace(orPanic(os.ReadFile(savedOrdersFile)))
 	c := orPanic(ParseOrderCheckpoint(golden))
 	written.saved.Orders[0].Stream, written.saved.Fills[0].Stream = c.saved.Orders[0].Stream, c.saved.Fills[0].Stream
+	uses := &written.saved.Fills[0].Uses
+	if !strings.Contains(*uses, "n") {
+		t.Errorf("the fills have the uses %q", *uses)
+	}
+	*uses = strings.ReplaceAll(*uses, "n", "o") // the file is older than that letter
 	if text := orPanic(written.MarshalJSON()); !bytes.Equal(text, golden) {
 		t.Errorf("wrote %s, want %s", text, golden)
 	}

@@ -56,7 +56,8 @@ func (p party) sideIn(trade shapes.Side) shapes.Side {
 
 // namesBySide reports whether the fields themselves tell the side of each order.
 func (s *orderSource) namesBySide() bool {
-	return !slices.ContainsFunc(s.names, func(n nameColumn) bool { return n.party == takerParty || n.party == makerParty })
+	needsSide := func(n nameColumn) bool { return n.party == takerParty || n.party == makerParty }
+	return !slices.ContainsFunc(s.names, needsSide)
 }
 
 // outputKind returns the kind that a record of the second stream has for its orders.
@@ -65,7 +66,8 @@ func (s *orderSource) outputKind(e *orders.Event) (shapes.Kind, error) {
 	case shapes.Print:
 		return shapes.Execute, nil
 	case shapes.Clear:
-		return 0, fmt.Errorf("%w: fills: record %d clears a book; store such a record among the orders", ErrInvalid, e.Seq)
+		return 0, fmt.Errorf("%w: fills: record %d clears a book; store such a record among the orders", ErrInvalid,
+			e.Seq)
 	case shapes.Replace:
 		if s.members[ofPrice].Scale != s.run.own.members[ofPrice].Scale {
 			return 0, fmt.Errorf("%w: fills: record %d replaces an order, and its price has other decimals than the "+

@@ -64,7 +64,8 @@ func (x *decidingExchange) Apply(o *shapes.Order, outputs []output) []output {
 
 // openOutputs opens the stream of fills of a day that has decisions too.
 func openOutputs(ctx context.Context, db *store.Store) (none store.Typed[output], _ error) {
-	created, err := store.Ensure[output](ctx, db, "fills", store.Config{Capacity: fillsCapacity, Durability: stream.Sealed})
+	config := store.Config{Capacity: fillsCapacity, Durability: stream.Sealed}
+	created, err := store.Ensure[output](ctx, db, "fills", config)
 	if err != nil {
 		return none, fmt.Errorf("fills: %w; give --prevent-self-trades on all runs of a day, or on none", err)
 	}

@@ -17,8 +17,8 @@ import (
 func TestSelfTradesArePrevented(t *testing.T) {
 	dir, end := t.TempDir(), ""
 	for _, orders := range []string{"3000", "12000"} {
-		end = endState(t, program(t, exitFine, small(dir, "--prevent-self-trades", "--trades", "--quotes", "--keep", "0",
-			"--orders", orders)...))
+		end = endState(t, program(t, exitFine, small(dir, "--prevent-self-trades", "--trades", "--quotes",
+			"--keep", "0", "--orders", orders)...))
 	}
 	cancelled := 0
 	for _, o := range allRecords[output](t, filepath.Join(dir, "fills")) {

@@ -139,7 +139,7 @@ func judgeAmount(m *Message, form priceForm) amountVerdict {
 }
 
 // judgeOtherAmount is judgeAmount for an amount that is some times what the fill seems to be worth. The amount of a
-// share or a currency may include fees or be in another currency, so only a multiple shows that a multiplier is missing.
+// share or a currency may include fees or be in another currency, so only a multiple shows a missing multiplier.
 func judgeOtherAmount(m *Message, multiplier string, times float64) amountVerdict {
 	const leastMultiplier = 1.9
 	if multiplier != "" || lacksMultiplier(m) || times >= leastMultiplier {

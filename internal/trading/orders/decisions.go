@@ -3,6 +3,7 @@ package orders
 import (
 	"cmp"
 
+	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/shapes"
 )
 
@@ -63,7 +64,11 @@ func (t *Table) takeRequest(s *orderState, e *Event) (applies bool) {
 		next = tiedChange
 	default:
 		next = changeRequest
-		t.rare(s).beforeChange = formerTerms{s.terms(), s.left, s.filled, s.order}
+		if t.rare(s).beforeChange == nil {
+			s.more.beforeChange = new(formerTerms)
+			t.uncharged += budget.Footprint[formerTerms]()
+		}
+		*s.more.beforeChange = formerTerms{s.terms(), s.left, s.filled, s.order}
 	}
 	s.request, s.earlierRequest = next, s.request
 	return true
@@ -144,7 +149,7 @@ func (t *Table) returnID(rejected *orderState, e *Event) {
 		return
 	}
 	t.ids.Value(uint32(id - 1))[0], t.shared[takenName(id)] = ownerValue(holder, 0), 0
-	if holder.hasLostID {
-		holder.notes, holder.hasLostID = holder.notes&^noteUnclear, false
+	if holder.more != nil && holder.more.hasLostID {
+		holder.notes, holder.more.hasLostID = holder.notes&^noteUnclear, false
 	}
 }

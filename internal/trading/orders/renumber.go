@@ -63,6 +63,9 @@ func (t *Table) recycle(s *orderState) {
 		return
 	}
 	t.uncharged -= int64(cap(s.more.records)) * budget.Footprint[Origin]()
+	if s.more.beforeChange != nil {
+		t.uncharged -= budget.Footprint[formerTerms]()
+	}
 	if s.more.stateHistory != nil {
 		t.uncharged -= s.more.charged
 	}

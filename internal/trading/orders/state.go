@@ -107,7 +107,6 @@ type orderState struct {
 	unsure               unsureCells
 
 	request, earlierRequest request // the last two, if the engine's decisions are stored
-	hasLostID               bool    // the order is unclear only because a later entry has its ID
 	hasEarlyFill            bool    // a record of the stream of fills is older than the order
 	replacement             replacementTie
 }
@@ -136,8 +135,9 @@ type rareOrderState struct {
 	report           Report          // the order's merged state, if the records have state fields
 	sinceReport      int64           // the quantity filled in the stream of fills since the last state record
 	records          []Origin        // see Rules.KeepsRecords
-	beforeChange     formerTerms     // see changeRequest
+	beforeChange     *formerTerms    // see changeRequest
 	opening          OpeningSides
+	hasLostID        bool   // the order is unclear only because a later entry has its ID
 	matched          uint64 // see Row.Matched
 }
 

@@ -421,7 +421,7 @@ func (t *Table) orderOfRequest(e *Event) *orderState {
 	case isLive && t.IsFeed: // the feed repeats the record that added the order
 	default: // a new order reuses the ID
 		if isLive {
-			s.hasLostID = s.notes&noteUnclear == 0
+			t.rare(s).hasLostID = s.notes&noteUnclear == 0
 			s.notes |= noteUnclear
 		}
 		t.takeID(id)

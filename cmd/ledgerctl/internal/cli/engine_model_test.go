@@ -40,7 +40,8 @@ func (e *modelEngine) line(format string, args ...any) string {
 
 const (
 	modelRequests = "ts,action,validity,participant,instrument,side,order_id,price,quantity"
-	modelOutputs  = "ts,what,instrument,side,order_id,taker_order_id,maker_order_id,taker_acct,maker_acct,price,quantity"
+	modelOutputs  = "ts,what,instrument,side,order_id,taker_order_id,maker_order_id," +
+		"taker_acct,maker_acct,price,quantity"
 )
 
 // decide writes a decision about an order. It names no symbol and no side.
