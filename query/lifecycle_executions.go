@@ -257,7 +257,7 @@ func (s *orderSearch) add(rows *Rows, i int, e *orders.Event, asked bool) error 
 	roles := s.roles
 	s.read[at] = true
 	s.records = append(s.records, &orderReport{
-		tradeRecord: tradeRecord{rec: rec, stream: at.stream, seq: at.seq}, event: *e,
+		rec: rec, stream: at.stream, seq: at.seq, event: *e,
 		session: numberOf(roles.session, rec), day: numberOf(roles.day, rec),
 		names: roles.orderNames(rec), amends: roles.amends(rec), asked: asked,
 	})

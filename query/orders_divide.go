@@ -83,7 +83,7 @@ func (r *orderRun) detach(periods int) *orderRun {
 	d.witnesses = map[int64][]orders.Place{} // the second pass finds them again
 	s := r.own.fork(&d)
 	d.own = s
-	s.eventReader.detach()
+	s.detachScratch()
 	s.names = slices.Clone(s.names)
 	for i := range s.names {
 		s.names[i].ids = make([]uint32, rowsWindow)

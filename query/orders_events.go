@@ -94,8 +94,8 @@ func (r *eventReader) bindTimeInForce(q *Query) error {
 	return checkCodes(r.tif.Codes)
 }
 
-// detach ends the sharing of scratch space with the reader that r is a copy of.
-func (r *eventReader) detach() {
+// detachScratch ends the sharing of scratch space with the reader that r is a copy of.
+func (r *eventReader) detachScratch() {
 	r.side.scratch, r.kind.scratch, r.tif.scratch, r.kinds = nil, nil, nil, nil
 }
 

@@ -348,7 +348,7 @@ func (q *orderQuery) noteOrderList(ctx context.Context, list *query.OrderList) {
 }
 
 func textColumn(name string) printing.ResultColumn {
-	return printing.ResultColumn{Column: query.Column{Name: name}, Text: true}
+	return printing.ResultColumn{Name: name, Text: true}
 }
 
 // quantityDecimals returns the most that the fills and the states of the orders have.
@@ -368,7 +368,7 @@ func (q *orderQuery) quantityDecimals() uint8 {
 func (q *orderQuery) orderColumns() (columns []printing.ResultColumn) {
 	field := func(name string) printing.ResultColumn {
 		if name == roles.Side && !q.roles().Codes(roles.Side).IsStandard { // the query has translated it
-			return printing.ResultColumn{Column: query.Column{Name: name, Kind: schema.U8}}
+			return printing.ResultColumn{Name: name, Kind: schema.U8}
 		}
 		if own := roleName(q.view.Snapshots[0], q.roles().Field(q.roles().OfOrder(name))); own != "" {
 			found, _ := q.columns([]string{name, own})
@@ -389,7 +389,7 @@ func (q *orderQuery) orderColumns() (columns []printing.ResultColumn) {
 	average := query.Column{Name: "avg_px", Scale: px.Scale + printing.AverageDigits}
 	columns = append(columns, printing.ResultColumn{Column: average}, textColumn("status"))
 	for _, name := range []string{"entry_ts", "first_fill_ts", "last_ts"} {
-		columns = append(columns, printing.ResultColumn{Column: query.Column{Name: name, Kind: schema.I64, Time: true}})
+		columns = append(columns, printing.ResultColumn{Name: name, Kind: schema.I64, Time: true})
 	}
 	if q.holdsExecutions() {
 		return append(columns, field("session"), textColumn("note"))

@@ -169,10 +169,10 @@ func (accountTexts) Excuses(_, _ string) bool { return true }
 
 func (t accountTexts) Number(_, name string) (uint64, bool) {
 	n := t.names
-	if code, isTaker := n.Dictionary.Number(n.taker, name); isTaker {
+	if code, isTaker := n.Number(n.taker, name); isTaker {
 		return code, true
 	}
-	code, isMaker := n.Dictionary.Number(n.maker, name)
+	code, isMaker := n.Number(n.maker, name)
 	return query.MakerAccounts + code, isMaker
 }
 

@@ -74,7 +74,7 @@ func newQuoteWriter(x *execution) (*quoteWriter, error) {
 	symbol, keys := x.symbolColumn()
 	w := &quoteWriter{execution: x, partitions: len(x.view.Snapshots) > 1, symbols: symbol != nil}
 	columns = slices.Insert(columns, 1, symbol...)
-	columns = slices.Insert(columns, 0, printing.ResultColumn{Column: query.Column{Name: "seq", Kind: schema.U64}})
+	columns = slices.Insert(columns, 0, printing.ResultColumn{Name: "seq", Kind: schema.U64})
 	if w.partitions {
 		columns = slices.Insert(columns, 0, countColumn("partition"))
 	}

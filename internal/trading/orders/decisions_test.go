@@ -11,7 +11,7 @@ import (
 func TestDecisionsOfAnEngine(t *testing.T) {
 	ask := func(kind shapes.Kind, qty int64) orders.Event { return orders.Event{Kind: kind, Px: 10, Qty: qty} }
 	decide := func(kind shapes.Kind, qty int64) orders.Event {
-		return orders.Event{Origin: orders.Origin{IsFill: true}, Kind: kind, Px: 10, Qty: qty}
+		return orders.Event{IsFill: true, Kind: kind, Px: 10, Qty: qty}
 	}
 	atOnce := func(e orders.Event) orders.Event {
 		e.TS = 1
