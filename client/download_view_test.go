@@ -51,9 +51,9 @@ func TestDownloadKeepsLineage(t *testing.T) {
 	wantError(t, os.Remove(filepath.Join(dir, metafile.CursorFile)), nil) // as in a backup
 	remote := must(f.db.Open(f.ctx, "orders", store.OpenOptions{}))
 	must(must(store.Bind[shapes.Order](remote)).Append(f.ctx, []shapes.Order{{Order: 1, Qty: 5, Kind: shapes.Limit}}))
-	want := must(remote.Query(f.ctx, "book", report.Args{"where": "qty > 0", "save": "1"}))
+	want := must(remote.Query(f.ctx, "book", report.Args{"where": "sym == 0", "save": "1"}))
 	got := must(remote.Query(f.ctx, "book",
-		report.Args{"where": "qty > 0" + tooLong, "save": "1", "opening": string(want.State)}))
+		report.Args{"where": "sym == 0" + tooLong, "save": "1", "opening": string(want.State)}))
 	if !reflect.DeepEqual(got, want) || len(got.Rows) != 1 || len(f.notes) == 0 {
 		t.Errorf("got %v and %s, want %v and %s; notes %q", got.Rows, got.State, want.Rows, want.State, f.notes)
 	}

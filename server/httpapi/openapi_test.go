@@ -141,6 +141,12 @@ func (a *api) operation(doc object, method, path string, op object) {
 		if name == "fills" || name == "fill_field" {
 			values = url.Values{"fills": {"trades"}, "fill_field": {"qty"}}
 		}
+		if strings.HasSuffix(path, "/book") { // matching takes no filter on qty, and the sample fills fit no order
+			values.Set("partial", "1")
+			if values.Has("where") {
+				values.Set("where", strings.Replace(values.Get("where"), "qty >", "sym >=", 1))
+			}
+		}
 		if name == "top" {
 			values.Set("by", "sym")
 		}

@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"strings"
 	"testing"
 
 	"example.com/ledger/internal/testkit/longtest"
@@ -68,8 +69,12 @@ func TestFrozenDoubts(t *testing.T) {
 	longtest.Sequential(t)
 	p := unpack(t, "22149c5c-doubts")
 	p.run("import executions first.fix --again")
-	p.expectTable("positions executions --partial", "sym,quantity,cost\nCOPY,100,1000\nTWIN,,\nBARE,100,\nHELD,,\n"+
-		"ES,100,50000\nUNREAD,,\nKEPT,100,1000\n")
+	const positions = "sym,quantity,cost\nCOPY,100,1000\nTWIN,,\nBARE,100,\nHELD,,\n" +
+		"ES,100,\nUNREAD,,\nKEPT,100,1000\n"
+	p.expectTable("positions executions --partial", positions)
+	if rows := p.run("positions executions --partial"); !strings.Contains(rows, "multiplier 50, which no") {
+		t.Errorf("the stream has lost the multiplier of ES, which no amount confirms: %s", rows)
+	}
 }
 
 // A fill of ACME went to --rejects in one stream. The drop copy of the other has missed messages.
