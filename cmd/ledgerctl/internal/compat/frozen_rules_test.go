@@ -97,7 +97,9 @@ func TestFrozenSecondReading(t *testing.T) {
 		p.run("import " + name + " wednesday.fix --preset fix")
 	}
 	changes := strings.NewReplacer("C 15,5,7.5,", "C 15,4,600,", "USD,500,600,", "USD,600,730,")
-	p.expectTable("positions executions", changes.Replace(secondReadingPositions))
+	// Wednesday's fill of the option states a multiplier that no amount confirms.
+	p.write("worth.csv", "symbol,multiplier\nACME 202612 C 15,100\n*,1\n")
+	p.expectTable("positions executions --instruments worth.csv", changes.Replace(secondReadingPositions))
 	p.expectTable(`positions mapped --where session=="VENUE"&&account=="A2"`,
 		"sym,quantity\nBOLT,-10\nEUR/USD EUR,1000\nEUR/USD USD,600\nZZZ6-ZZH7,2\n")
 }
