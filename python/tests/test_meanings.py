@@ -132,10 +132,10 @@ class MeaningsTest(ServerTest):
         self.assertEqual(self.client.sql(f"select side from {s.name} order by seq").rows, [("buy",), ("sell",), ("0",)])
 
     def test_unstated_side_has_no_words_until_it_is_stated(self) -> None:
-        name = self.create("side:u8 px:i64").name
+        name = self.create("side:u8 px:i64 sym:u8").name
         self.ctl("alter", self.url(name), "--values=side:{}")  # create has stated the standard codes
         s = self.connect().stream(name)
-        s.append([(1, 1, 0)])
+        s.append([(1, 1, 0, 0)])
         self.assertEqual(self.client.sql(f"select side from {s.name}").rows, [(1,)])
         purchases = f"from {s.name} where side = 'buy'"
         self.assertRaisesRegex(lc.UnsupportedError, "alter DIR --values", self.client.sql, purchases)
@@ -146,11 +146,11 @@ class MeaningsTest(ServerTest):
         self.assertEqual([record["px"] for record in s.read()], [None])
         self.assertEqual(s.read(raw=True).to_arrow()["px"].to_pylist(), [0])
 
-    def test_unstated_strings_stay(self) -> None:
+    def test_strings_of_a_plain_table_stay(self) -> None:
         s = self.client.stream(self.create("side:u8").name, learn=["side"])
         s.append([(1, "BUY")])
         self.assertEqual(len(self.client.sql(f"from {s.name} where side = 'BUY'")), 1)
-        self.assertWarnsRegex(lc.LedgerWarning, "BUY=buy", self.client.sql, f"from {s.name} where side = 'buy'")
+        self.assertEqual(len(self.client.sql(f"from {s.name} where side = 'buy'")), 0)
 
     def test_meanings_follow_the_version(self) -> None:
         name = self.create("side:i8", "--values=side:{1=buy,-1=sell}").name
@@ -172,8 +172,8 @@ class MeaningsTest(ServerTest):
         with warnings.catch_warnings():
             warnings.simplefilter("error", lc.LedgerWarning)
             self.assertEqual(self.client.sql(f"select sum(qty) from {fills.name}").rows, [(40,)])
-        states = self.create("qty:u32 status:u8")
-        states.append([(1, 100, 1)])
+        states = self.create("qty:u32 status:u8 order_id:u8")
+        states.append([(1, 100, 1, 1)])
         for statement in f"select sum(qty) from {states.name}", f"select qty from net_fills.{states.name}":
             self.assertRaisesRegex(lc.UnsupportedError, "--holds", self.client.sql, statement)
         self.ctl("alter", self.url(states.name), "--holds=orders")

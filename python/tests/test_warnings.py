@@ -34,7 +34,7 @@ class WarningsTest(ServerTest):
         self.assertRaisesRegex(ValueError, "opening is a workbook", s.query, "positions", opening=b"PK\x03\x04")
 
     def test_truth_value_as_side(self) -> None:
-        s = self.create("side:u8 kind:u8")
+        s = self.create("side:u8 kind:u8", "--values=side:{0=buy,1=sell}")
         self.assertRaisesRegex(TypeError, "True may be either", s.append, [(NOW, True, False)])
         table = pyarrow.table({"ts": [NOW], "side": [False], "kind": [True]})
         self.assertRaisesRegex(TypeError, "False may be either", s.append_table, table)

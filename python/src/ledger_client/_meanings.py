@@ -57,6 +57,7 @@ class Codes:
 class Holds:
     """What the records are."""
 
+    form: str = ""
     what: str = ""
     stated: bool = False
     fields: tuple[str, ...] = ()  # by which a filter can select the fills
@@ -79,6 +80,7 @@ class Meanings:
         self.nulls = {name: int(text) for name, text in summary.get("nulls", {}).items()}
         holds = summary.get("holds", {})
         self.holds = Holds(
+            holds.get("form", ""),
             holds.get("what", ""),
             holds.get("stated", False),
             tuple(holds.get("fields", ())),
@@ -92,7 +94,13 @@ class Meanings:
             for name, c in summary.get("codes", {}).items()
             if c["stated"] or (name in NAMED_CODES and name == c["role"])
         }
-        for role in NAMED_CODES:
+        self._shown = dict(self.codes)
+        self._spelled = {
+            name: Codes(c["role"], strings=True, words=c["words"] or {})
+            for name, c in summary.get("codes", {}).items()
+            if c["strings"] and not c["stated"]
+        }
+        for role in NAMED_CODES:  # an append takes the standard words in any field of such a name
             if role in schema.names and not self._roles.get(role, {}).get("stated"):
                 self.codes.setdefault(role, Codes(role))
 
@@ -121,18 +129,13 @@ class Meanings:
         return str(self._roles.get(role, {}).get("field", role))
 
     def named(self) -> dict[str, Codes]:
-        """Returns the fields that SQL and names=True show as words.
+        """Returns the fields that SQL and names=True show as words."""
+        integers = {f.name for f in self._schema.fields if not f.scale and not f.is_id}
+        return {name: c for name, c in self._shown.items() if c.role in NAMED_CODES and (c.stated or name in integers)}
 
-        Streams of payments or events often have a kind of their own, so unstated kinds count only beside sides.
-        """
-        found = {}
-        for f in self._schema.fields:
-            codes = self.codes.get(f.name)
-            is_integer = not f.scale and not f.is_id
-            if codes and codes.role in NAMED_CODES and (codes.stated or is_integer):
-                found[f.name] = codes
-        has_sides = any(codes.role == "side" for codes in found.values())
-        return {name: codes for name, codes in found.items() if codes.stated or has_sides}
+    def spelled(self) -> dict[str, Codes]:
+        """Returns the fields whose strings are plain words in the program's own spelling, such as BUY."""
+        return self._spelled
 
 
 def unstated_sides(field: str) -> str:

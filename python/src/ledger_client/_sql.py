@@ -16,12 +16,13 @@ from ._dataset import Dataset, Source
 from ._dictionary import Dictionary
 from ._errors import LedgerError, NotFoundError, UnsupportedError
 from ._meanings import Codes, unstated_sides
-from ._notes import Note, warn
+from ._notes import Note
 from ._portable import portable_table
 from ._pruning import Ranges
 from ._snapshot import Snapshot
 from ._sql_result import distinct_names
 from ._sql_sums import Sums
+from ._sql_words import check_words, fields_in_other_case, strings_in
 from ._stream import Stream
 from ._wire import Code
 
@@ -50,7 +51,7 @@ def execute(
     with duckdb.connect(config={"autoinstall_known_extensions": False}) as db:
         db.execute("; ".join(f"set {setting}" for setting in _SETTINGS))
         nodes = list(_nodes(_parse(db, statement)))
-        tables = _Tables(db, open_stream, partial)
+        tables = _Tables(db, open_stream, partial, strings_in(nodes, params))
         for schema, name in _named_tables(nodes, streams):
             tables.add(schema, name)
         try:
@@ -71,7 +72,7 @@ def execute(
             if isinstance(e, duckdb.ConversionException):
                 tables.check_side_words(str(e))
             raise
-        tables.warn(statement)
+        tables.warn()
 
 
 def _bindable(value: object) -> object:
@@ -137,8 +138,9 @@ def _named_tables(nodes: list[dict[str, Any]], streams: list[str]) -> list[tuple
 class _Tables:
     """The tables of one statement. All those of one stream end at the same record."""
 
-    def __init__(self, db: Any, open_stream: Callable[[str], Stream], partial: bool) -> None:
+    def __init__(self, db: Any, open_stream: Callable[[str], Stream], partial: bool, strings: set[str]) -> None:
         self._db, self._open, self._partial = db, open_stream, partial
+        self._strings = strings  # the constants and parameters of the statement
         self._pinned: dict[str, tuple[Stream, Snapshot]] = {}
         self._sources: list[Source] = []
         self._net: list[Source] = []  # those of _NET_FILLS
@@ -162,7 +164,7 @@ class _Tables:
                 self._net.append(source)
             source.on_scan = self._scanned.setdefault(source, []).append
             table = Dataset(source, snapshot, None)
-        columns = "*" if schema in _QUERIES else _without_absent_quotes(stream)
+        columns = "*" if schema in _QUERIES else _columns_of(stream)
         if schema == "main" and columns == "*":
             self._db.register(name, table)
             return
@@ -190,6 +192,9 @@ class _Tables:
         for source, scans in self._scanned.items():
             stream, snapshot = self._pinned[source.name]
             meanings = stream._target.meanings
+            if meanings.holds.what == "table":
+                continue
+            check_words(stream, source.fields_read, self._strings)
             adds_quantities = has_sums and meanings.field_of("qty") in source.fields_read
             sums = Sums(stream, snapshot.end, source.fields_read, scans)
             if source in self._net:
@@ -206,34 +211,23 @@ class _Tables:
                 if codes.warning and re.search("'(buy|sell)'", failure):
                     raise UnsupportedError(f"{name}: {unstated_sides(field)}") from None
 
-    def warn(self, statement: str) -> None:
+    def warn(self) -> None:
         for name, note in self._notes:
             if note.kind != "amendments":  # a table has the stored records, and check_fills has judged their sums
                 note.give(name)
-        for name in {source.name for source in self._sources if "side" in source.fields_read}:
-            stream, snapshot = self._pinned[name]
-            codes = stream._target.meanings.codes.get("side")
-            if codes and not codes.are_own and "side" in snapshot.dictionary.texts:
-                _warn_of_spellings(name, codes, statement)
-
-
-def _warn_of_spellings(stream: str, codes: Codes, statement: str) -> None:
-    """Unstated strings stay as they are, because statements compare with them. So 'buy' does not match BUY."""
-    for text, word in codes.words.items():
-        if text != word and f"'{word}'" in statement and f"'{text}'" not in statement:
-            values = ",".join(f"{value}={meaning}" for value, meaning in codes.words.items())
-            advice = f"compare with that, or state the words: ledgerctl alter DIR --values 'side:{{{values}}}'"
-            warn(stream, f"'{word}' does not match the side {text!r}; {advice}")
-            return
 
 
 def _scan_options(schema: str, stream: Stream) -> dict[str, Any]:
-    if schema != _NET_FILLS:
+    holds = stream._target.meanings.holds
+    if schema != _NET_FILLS or holds.what == "table":
         return {}
     fields = {f.name: f for version in stream.versions for f in version.fields}  # a renamed field keeps its meaning
     has_trade_flags = "trade" in fields and "flags" in fields and fields["flags"].size > 1
     options = {"amendments": "apply"} if has_trade_flags or stream._target.holds_executions else {}
-    holds = stream._target.meanings.holds
+    if holds.form == "executions" and stream._target.meanings.field_of("kind") not in stream.schema.names:
+        raise UnsupportedError(
+            f'{stream.name} no longer has the field kind, which tells its fills: use dataset(amendments="apply")'
+        )
     if holds.fills:
         return {**options, "where": holds.fills}
     if holds.last_fills:
@@ -243,26 +237,22 @@ def _scan_options(schema: str, stream: Stream) -> dict[str, Any]:
             f"{stream.name} holds the states of orders, and no fills; if each record is one, state that: "
             "ledgerctl alter DIR --holds fills"
         )
-    if holds.stated or "kind" not in fields:
-        return options
-    if "exec" not in fields:
+    if holds.what == "events":
         raise UnsupportedError(f"{stream.name} has kinds of record, but no executions: select its fills by kind")
-    if "kind" not in stream.schema.names:
-        raise UnsupportedError(
-            f'{stream.name} no longer has the field kind, which tells its fills: use dataset(amendments="apply")'
-        )
-    return {"amendments": "apply", "where": 'kind == "execute"'}
+    return options
 
 
-def _without_absent_quotes(stream: Stream) -> str:
-    """Returns the columns of a table. As in queries, a side of a quote with neither price nor quantity has no price."""
-    names = stream.schema.names
-    prices = [
+def _columns_of(stream: Stream) -> str:
+    """Returns the columns of a table. A plain table has them as they are stored."""
+    meanings, names = stream._target.meanings, stream.schema.names
+    # As in queries, a side of a quote with neither price nor quantity has no price.
+    replaced = [
         f"if({side}_px = 0 and {side}_qty = 0, null, {side}_px) as {side}_px"
         for side in ("bid", "ask")
-        if f"{side}_px" in names and f"{side}_qty" in names
+        if f"{side}_px" in names and f"{side}_qty" in names and meanings.holds.what != "table"
     ]
-    return f"* replace ({', '.join(prices)})" if prices else "*"
+    replaced += [f"{_quoted(name)} collate nocase as {_quoted(name)}" for name in fields_in_other_case(meanings)]
+    return f"* replace ({', '.join(replaced)})" if replaced else "*"
 
 
 def _for_sql(result: Any, named: dict[str, Codes], dictionary: Dictionary, symbol: str) -> Any:

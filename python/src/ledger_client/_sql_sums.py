@@ -28,9 +28,10 @@ class Sums:
     def check_once(self) -> None:
         """Refuses a sum that takes the reports to both parties of a trade, because nothing tells them apart."""
         names, field_of = self._stream.schema.names, self._meanings.field_of
-        shared = {"seq", "ts", "venue", "flags", *map(field_of, ("qty", "px", "sym", "kind"))}
+        shared = {"seq", "ts", "venue", "flags", *map(field_of, ("qty", "px", "sym", "kind", "day"))}
         reads_party = bool(self._fields_read.intersection(names) - shared)
-        if reads_party or field_of("trade") not in names or field_of("side") not in names:
+        names_trades = field_of("trade") in names or self._stream._target.holds_executions
+        if reads_party or not names_trades or field_of("side") not in names:
             return
         total = f"sum({field_of('qty')})"
         for where in self._conditions():

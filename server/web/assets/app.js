@@ -2,10 +2,10 @@
 
 import { address, place, takeToken } from './address.js';
 import { get, onSignedOut, signIn, streamPath } from './api.js';
-import { holdsExecutions, isID } from './codes.js';
+import { isID } from './codes.js';
 import { h, notice } from './dom.js';
 import { onWaiting, retrying } from './retry.js';
-import { codesOf, hasRole, holdsOf, roleOf } from './roles.js';
+import { codesOf, hasRole, holdsExecutions, holdsOf, roleOf } from './roles.js';
 import { useZone, zone, zonePicker } from './time.js';
 // The screens are loaded at once, because a browser never tries again to load a module that a network cut has failed.
 import * as book from './book.js';
@@ -64,7 +64,7 @@ function listsOrders(facts) {
 // opensOnOrders reports whether a stream has the user's own orders. A venue's events open on their tape.
 function opensOnOrders(facts) {
   const { what, fills } = holdsOf(facts);
-  const isOwn = what === 'orders' || holdsExecutions(facts.schema.fields ?? []);
+  const isOwn = what === 'orders' || holdsExecutions(facts);
   return listsOrders(facts) && (isOwn || !(hasRole(facts, 'trade') || fills || what === 'fills'));
 }
 

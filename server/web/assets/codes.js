@@ -17,13 +17,6 @@ const flags = 'synthetic,hidden,maker done,auction,block,implied,,,correction,bu
   ',gap,odd lot';
 const flagsByBit = flags.split(',');
 
-// hasStandardFlags reports whether fields are those of a shape with flags. In other streams the bits are the user's.
-export function hasStandardFlags(fields = []) {
-  const has = (name) => fields.some((f) => f.name === name);
-  const hasParties = has('taker') && has('maker');
-  return hasParties || has('trade') || has('venue_seq') || holdsExecutions(fields);
-}
-
 // flagNames returns the names of the bits that are set in a number.
 export function flagNames(value) {
   const set = [];
@@ -58,9 +51,6 @@ export function amendment(record) {
   if (!amends(record) || !('trade' in record || 'ref' in record)) return '';
   return record.flags & 0x200 ? 'bust' : 'correction';
 }
-
-// holdsExecutions reports whether fields are those of the shape execution.
-export const holdsExecutions = (fields) => ['exec', 'ref'].every((n) => fields.some((f) => f.name === n && isID(f)));
 
 const keptTotals =
   /^(?:CumQty: |14=)([\d.]+)(?: 151=([\d.]+))?(?: 38=([\d.]+))?(?: 432=(\d{8})| 59=([01]))?(?: 115=(.+))?$/;

@@ -2,13 +2,13 @@
 
 import { address } from './address.js';
 import { accepts, get, streamPath } from './api.js';
-import { holdsExecutions, isID, literal, numberedIDs } from './codes.js';
+import { isID, literal, numberedIDs } from './codes.js';
 import { button, copyLink, group, h, notice, partNote, table } from './dom.js';
 import { chosenStream, forDesk, warnings } from './form.js';
 import { rolesOf, seenBy } from './parties.js';
 import { saveRecords } from './record-file.js';
 import { recordCell, recordColumns } from './records.js';
-import { fieldFor, roleOf } from './roles.js';
+import { fieldFor, holdsExecutions, roleOf } from './roles.js';
 import { tell } from './story.js';
 import { holdsOrders, readStory } from './story-source.js';
 
@@ -29,7 +29,7 @@ async function holders({ name, facts, fields, signal }, id) {
 async function storyOf(stream, allStreams, id) {
   const fitsPath = id !== '.' && id !== '..';
   if (!fitsPath || !holdsOrders(stream)) return null;
-  const otherShape = (err) => (err.status === 400 && !holdsExecutions(stream.fields) ? null : Promise.reject(err));
+  const otherShape = (err) => (err.status === 400 && !holdsExecutions(stream.facts) ? null : Promise.reject(err));
   const story = await readStory(stream, allStreams, id).catch(otherShape);
   return story?.states.length ? story : null;
 }
@@ -47,7 +47,7 @@ async function ordersOfClient({ name, facts, signal }, id) {
 // hold the ID. In executions, the server finds an order by each of its IDs.
 async function stories(stream, allStreams, id, names) {
   const canHold = (role) => names.includes(fieldFor(stream.facts, role));
-  const seeksClient = canHold('client') && holdsOrders(stream) && !holdsExecutions(stream.fields);
+  const seeksClient = canHold('client') && holdsOrders(stream) && !holdsExecutions(stream.facts);
   const ofClient = seeksClient ? await ordersOfClient(stream, id) : [];
   const orders = canHold('order') ? [id, ...ofClient] : ofClient;
   const all = await Promise.all(orders.map((order) => storyOf(stream, allStreams, order)));
@@ -88,7 +88,7 @@ async function search(stream, allStreams, id) {
   const isStory = parts.length > 0;
   const order = fieldFor(facts, 'order');
   const untold = told.has(id) ? names.filter((field) => field !== order) : names;
-  const isAllTold = isStory && holdsExecutions(stream.fields);
+  const isAllTold = isStory && holdsExecutions(stream.facts);
   if (!untold.length || isAllTold) return { found: isStory, isStory, parts };
 
   const where = untold.map((field) => `${field} == ${literal(id)}`).join(' || ');

@@ -2,13 +2,13 @@
 
 import { address } from './address.js';
 import { get, streamPath } from './api.js';
-import { holdsExecutions, named } from './codes.js';
+import { named } from './codes.js';
 import { aligned, amount, averages, written } from './decimal.js';
 import { badge, group, h, notice, saveRows } from './dom.js';
 import { WarningList, chosenStream, field, forDesk, input, runPeriodForm, streamChoice } from './form.js';
 import { describeAll } from './order.js';
 import { pagedTable } from './paged.js';
-import { hasRole } from './roles.js';
+import { hasRole, holdsExecutions } from './roles.js';
 import { offerSorting, sorted } from './sorting.js';
 import { fillFieldsOf } from './story-source.js';
 import { stamp } from './time.js';
@@ -139,8 +139,8 @@ async function orders(context, { show: shown, ...args }, candidates, form) {
 
 // fillStreams returns the streams that may have the fills, unless this one has its own.
 async function fillStreams({ name, facts, signal, onFailure }) {
-  if (holdsExecutions(facts.schema.fields) || hasRole(facts, 'trade')) return [];
-  const mayFit = (s) => s.name !== name && !holdsExecutions(s.fields) && fillFieldsOf(s).length;
+  if (holdsExecutions(facts) || hasRole(facts, 'trade')) return [];
+  const mayFit = (s) => s.name !== name && !holdsExecutions(s.facts) && fillFieldsOf(s).length;
   return (await describeAll(signal, onFailure)).filter(mayFit);
 }
 

@@ -2,7 +2,6 @@
 
 import { address } from './address.js';
 import { accepts, get, streamPath } from './api.js';
-import { holdsExecutions } from './codes.js';
 import { aligned, amount, averages, quotient, sum, written } from './decimal.js';
 import { group, h, noteColumns, notice, partNote, saveRows, table } from './dom.js';
 import { chosenStream, field, forDesk, input, none, runPeriodForm, streamChoice, warnings } from './form.js';
@@ -11,7 +10,7 @@ import { pagedTable } from './paged.js';
 import { accountFieldsOf, forRecords, seenBy } from './parties.js';
 import { saveRecords } from './record-file.js';
 import { recordCell, recordColumns } from './records.js';
-import { fieldFor, hasRole, holdsOf } from './roles.js';
+import { fieldFor, hasRole, holdsExecutions, holdsOf } from './roles.js';
 import { offerSorting, sorted } from './sorting.js';
 import { equalsFor } from './symbols.js';
 import { stamp } from './time.js';
@@ -143,7 +142,7 @@ async function fills({ name, facts, params, signal }, args) {
   const conditions = [forRecords(facts, args.where), owned, params.get('fills')].filter(Boolean);
   const where = conditions.map((condition) => `(${condition})`).join(' && ');
   const { fields } = facts.schema;
-  const amended = holdsExecutions(fields) || ['trade', 'flags'].every((key) => fields.some((f) => f.name === key));
+  const amended = holdsExecutions(facts) || ['trade', 'flags'].every((key) => fields.some((f) => f.name === key));
   const selection = { where, since: args.since, until: args.until, amendments: amended ? 'apply' : '' };
   const response = await get(streamPath(name, 'records'), { ...selection, limit: fillsMax }, signal);
   const { rows } = response;

@@ -1,9 +1,9 @@
 // The columns and cells of a table of records.
 
 import { address } from './address.js';
-import { amendment, flagNames, hasStandardFlags, isID, isText, isUnstated, totalsInWords } from './codes.js';
+import { amendment, flagNames, isID, isText, isUnstated, totalsInWords } from './codes.js';
 import { badge, exact, h, shownAs } from './dom.js';
-import { codesOf, fieldFor, roleOf, shownFor, wordFor } from './roles.js';
+import { codesOf, fieldFor, hasStandardFlags, roleOf, shownFor, wordFor } from './roles.js';
 import { full } from './time.js';
 
 const firstNames = ['ts', 'px', 'qty', 'bid_px', 'ask_px', 'bid_qty', 'ask_qty', 'sym', 'side', 'kind', 'order'];
@@ -36,7 +36,7 @@ export const recordColumns = (facts, market) =>
   namesOf(facts, market).map((role) => {
     const key = fieldFor(facts, role);
     const field = facts.schema.fields?.find((f) => f.name === key);
-    const namesFlags = key === 'flags' && hasStandardFlags(facts.schema.fields);
+    const namesFlags = key === 'flags' && hasStandardFlags(facts);
     return {
       key,
       role,

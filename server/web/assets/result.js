@@ -1,12 +1,12 @@
 // A query's result as a table, a chart and a file. Values stay strings; only the chart's geometry is rounded.
 
-import { flagNames, hasStandardFlags, isText } from './codes.js';
+import { flagNames, isText } from './codes.js';
 import { csvLines, download, isNumber } from './csv.js';
 import { trimmed } from './decimal.js';
 import { h, notice } from './dom.js';
 import { pagedTable } from './paged.js';
 import { drawBars, drawLines } from './plot.js';
-import { codesOf, fieldFor, shownFor } from './roles.js';
+import { codesOf, fieldFor, hasStandardFlags, shownFor } from './roles.js';
 import { full } from './time.js';
 
 // pickedField returns the field of which a column holds one value, unless the column has an alias.
@@ -38,7 +38,7 @@ export async function showResult(output, rows, { name, facts, args, params, sign
   const fields = names.map((n) => fieldOf(n, args.select, facts));
   const writerOf = ({ name: n, num, time }, at) => {
     if (time) return (r) => full(r.ts);
-    if (fields[at]?.name === 'flags' && hasStandardFlags(facts.schema.fields)) return (r) => flagsText(r[n]);
+    if (fields[at]?.name === 'flags' && hasStandardFlags(facts)) return (r) => flagsText(r[n]);
     const write = num && !fields[at] ? trimmed(rows.map((r) => r[n])) : String;
     return (r) => write(text(r, n));
   };

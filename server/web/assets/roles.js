@@ -33,8 +33,18 @@ export function shownFor(facts, field, value) {
 // holdsOf returns what a stream's records are: what, stated, and perhaps fills, which is a condition for the fills.
 export const holdsOf = (facts) => facts?.meanings?.holds ?? {};
 
-// statesThatItHolds reports whether a stream states that each record is one of the fills, or one of the orders.
-export const statesThatItHolds = (facts, what) => Boolean(holdsOf(facts).stated) && holdsOf(facts).what === what;
+// formOf returns the form of a stream: table, fills, quotes, events, executions, requests, states or reports.
+export const formOf = (facts) => holdsOf(facts).form;
+
+// holdsExecutions reports whether a stream has the shape execution.
+export const holdsExecutions = (facts) => formOf(facts) === 'executions';
+
+// hasStandardFlags reports whether a stream has a shape with flags. In other streams the bits are the user's.
+export function hasStandardFlags(facts) {
+  const has = (name) => facts.schema.fields.some((f) => f.name === name);
+  const hasParties = has('taker') && has('maker');
+  return formOf(facts) !== 'table' && (hasParties || has('trade') || has('venue_seq') || holdsExecutions(facts));
+}
 
 // byRole returns a record that also has its values under the standard names, with words for its side and kind.
 export function byRole(facts, record) {

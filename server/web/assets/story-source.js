@@ -2,25 +2,20 @@
 // fills, and joins each event with its record, which has the symbol, the side and the account.
 
 import { get, streamPath } from './api.js';
-import { holdsExecutions, isID, literal } from './codes.js';
+import { isID, literal } from './codes.js';
 import { orderFieldsOf } from './parties.js';
-import { byRole, codesOf, fieldFor, holdsOf, roleOf, statesThatItHolds } from './roles.js';
+import { byRole, codesOf, fieldFor, holdsExecutions, holdsOf, roleOf } from './roles.js';
 
 const seqsMax = 500; // in one request
 
 const has = (stream, name) => stream.fields.some((f) => f.name === fieldFor(stream.facts, name));
 
-// holdsOrders tells a stream of orders from one of fills, which can have the same fields unless there is a kind.
-export function holdsOrders(stream) {
-  if (!has(stream, 'order') || statesThatItHolds(stream.facts, 'fills')) return false;
-  const isNamedSo = /order/i.test(stream.name) && !/fill|trade|exec/i.test(stream.name);
-  const hasStates = holdsOf(stream.facts).what === 'orders' && has(stream, 'status');
-  return statesThatItHolds(stream.facts, 'orders') || hasStates || has(stream, 'kind') || isNamedSo;
-}
+// holdsOrders tells a stream of orders from one of fills.
+export const holdsOrders = (stream) => has(stream, 'order') && ['orders', 'events'].includes(holdsOf(stream.facts).what);
 
 // fillFieldsOf returns the fields in which a stream of fills names orders. Another stream has none.
 export function fillFieldsOf(stream) {
-  const holdsFills = holdsExecutions(stream.fields) || !holdsOrders(stream);
+  const holdsFills = holdsExecutions(stream.facts) || !holdsOrders(stream);
   if (!holdsFills || !has(stream, 'px') || !has(stream, 'qty')) return [];
   const ofMatches = orderFieldsOf(stream.facts).map(([field]) => field);
   const ofOrders = [...new Set([fieldFor(stream.facts, 'order'), 'order_id'])];
@@ -49,7 +44,7 @@ async function addRecords({ name, facts, signal }, events) {
 // is what its busts and corrections have left of it.
 async function read(orders, fills, id) {
   const path = streamPath(orders.name, `orders/${encodeURIComponent(id)}`);
-  const params = { partial: 1, exec: holdsExecutions(orders.fields) ? 1 : '' };
+  const params = { partial: 1, exec: holdsExecutions(orders.facts) ? 1 : '' };
   if (fills) Object.assign(params, { fills: fills.name, fill_field: fillFieldsOf(fills).join() });
   const { rows: events, gaps, notes } = await get(path, { ...params, history: 1 }, orders.signal);
   const isOfFills = (e) => Boolean(fills) && (e.event === 'fill' || isAmendment(e));
@@ -151,7 +146,7 @@ function withoutEarlierGaps(story) {
 
 // successorOf returns the new ID that a venue has given an order in a replacement. Only executions are followed there.
 async function successorOf(orders, id) {
-  if (holdsExecutions(orders.fields) || !has(orders, 'prior') || !has(orders, 'kind')) return undefined;
+  if (holdsExecutions(orders.facts) || !has(orders, 'prior') || !has(orders, 'kind')) return undefined;
   const [prior, order, kind] = ['prior', 'order', 'kind'].map((role) => fieldFor(orders.facts, role));
   const where = `${kind} == "replace" && ${prior} == ${literal(id)} && ${order} != ${literal(id)}`;
   const params = { where, limit: 1, amendments: 'ignore' };
@@ -166,7 +161,7 @@ export async function readStory(orders, allStreams, id) {
   const kinds = codesOf(orders.facts, fieldFor(orders.facts, 'kind'));
   const hasUnstatedStrings = kinds?.strings && !kinds.stated;
   if (!alone.events.length || hasUnstatedStrings) return null;
-  const isReports = holdsExecutions(orders.fields);
+  const isReports = holdsExecutions(orders.facts);
   let story = alone;
   if (isReports) story = await withNamesakes(orders, await allStreams(), withoutEarlierGaps(alone));
   else if (!alone.events.some(isExecution)) story = await withFills(orders, await allStreams(), id, alone);

@@ -42,19 +42,15 @@ class Screen {
     const has = (role) => hasRole(facts, role);
     const ids = fields.filter(isID).map((f) => f.name);
     const hasNumber = (f) => has(f) && !ids.includes(f);
-    const { what, stated, fills } = holdsOf(facts);
-    const seemsOfOrders = fields.some((f) => f.name === 'order') || (has('order') && has('kind'));
-    const isOfOrders = stated ? what !== 'fills' : seemsOfOrders;
+    const { what, fills } = holdsOf(facts);
     const hasAmounts = hasNumber('px') && hasNumber('qty');
-    const market = hasAmounts && !isOfOrders; // prices of orders are wishes
-    const isOfVenue = isOfOrders && has('order') && hasNumber('kind') && hasNumber('venue_seq');
-    const events = hasAmounts && (Boolean(fills) || isOfVenue);
+    const market = hasAmounts && !['orders', 'events'].includes(what); // prices of orders are wishes
+    const events = hasAmounts && Boolean(fills);
     this.tape = new Tape(name, recordColumns(facts, market), (download) => this.save(download));
     this.ids = [...ids, ...numberedIDs.map((role) => fieldFor(facts, role))];
     this.isFirstPage = !params.names.length || params.get('days') === 'newest'; // until the user asks for something
     this.since = this.isFirstPage ? newestDay(facts) : undefined;
-    // A print is the execution of a hidden order.
-    this.trades = events ? (fills ?? `${fieldFor(facts, 'kind')} in ["execute", "print"]`) : '';
+    this.trades = events ? fills : '';
     this.warnings = new WarningList();
     this.chart = market || events ? new Chart(name, signal, this.warnings) : null;
     this.messages = h('div');
