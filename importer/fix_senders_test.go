@@ -44,6 +44,13 @@ func (s site) load(r route, o importer.Options, logs ...string) string {
 	return notes
 }
 
+// storedFills returns a query that books what an import has stored, also where the orders' totals disagree.
+func storedFills(v *stream.Snapshot) *query.Query {
+	q := query.From(v)
+	q.Environment().ChecksFills = true
+	return q
+}
+
 // holdsPositions compares the account, symbol, quantity and cost of each position, sorted.
 func (s site) holdsPositions(want string) {
 	s.Helper()
@@ -53,7 +60,7 @@ func (s site) holdsPositions(want string) {
 	defer reader.Close()
 	snapshot := must(reader.Snapshot())
 	defer snapshot.Close()
-	for _, p := range must(query.From(snapshot).Positions(s.Context(), query.PositionOptions{})) {
+	for _, p := range must(storedFills(snapshot).Positions(s.Context(), query.PositionOptions{})) {
 		account, _ := d.Text("account", p.Account)
 		sym, _ := d.Text("sym", p.Instrument)
 		quantity, cost := schema.TrimZeros(p.Quantity.String()), schema.TrimZeros(p.Cost.String())

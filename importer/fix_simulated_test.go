@@ -296,7 +296,7 @@ func (s site) holdings() (lines []string) {
 	defer reader.Close()
 	snapshot := must(reader.Snapshot())
 	defer snapshot.Close()
-	for _, p := range must(query.From(snapshot).Positions(s.Context(), query.PositionOptions{})) {
+	for _, p := range must(storedFills(snapshot).Positions(s.Context(), query.PositionOptions{})) {
 		account, _ := d.Text("account", p.Account)
 		sym, _ := d.Text("sym", p.Instrument)
 		root := strings.TrimSuffix(strings.Fields(sym)[0], "Z6")

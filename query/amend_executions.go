@@ -128,7 +128,7 @@ func (c *executionChains) link(at recordPlace, rec []byte) *chainLink {
 		sym: numberOf(c.roles.sym, rec), session: numberOf(c.roles.session, rec),
 		side: shapes.Side(c.roles.sides.In(rec)), capture: numberOf(c.roles.flags, rec)&fixrecord.Capture != 0,
 		px: numberOf(c.roles.px, rec), qty: numberOf(c.roles.qty, rec),
-		vague:   numberOf(c.roles.flags, rec)&fixrecord.Vague != 0,
+		vague:   c.roles.amends(rec) && numberOf(c.roles.flags, rec)&fixrecord.Vague != 0,
 		doubted: numberOf(c.roles.flags, rec)&fixrecord.Doubted != 0}
 }
 

@@ -67,7 +67,13 @@ func tradeQuery(t *testing.T, partitions ...[]shapes.Trade) func() *Query {
 	for _, p := range partitions {
 		all = append(all, typedSnapshot(t, shapes.TradeSchema(), p))
 	}
-	return func() *Query { return From(all...) }
+	return func() *Query { return unguarded(From(all...)) }
+}
+
+// unguarded lets a trading query give its result although some amendments or totals are in doubt.
+func unguarded(q *Query) *Query {
+	q.env.ChecksFills = true
+	return q
 }
 
 func amendableQueries(ctx context.Context) map[string]func(*Query) (any, error) {

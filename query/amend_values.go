@@ -65,6 +65,10 @@ func (a *amender) complete(m *Amendment, correction, previous []byte) {
 	}
 	m.Moved = a.movesTo(correction, previous)
 	flags := numberOf(a.roles.flags, correction)
+	if a.q.hasRoomForMarks() { // a correction stays the report of its party
+		flags = flags&^fixrecord.SecondParty | numberOf(a.roles.flags, previous)&fixrecord.SecondParty
+		_ = a.q.s.PutBits(correction, a.flags, int64(flags)) // the field has room for that bit
+	}
 	mayBeDuplicate := numberOf(a.roles.flags, previous)&fixrecord.Duplicate == fixrecord.Duplicate
 	if mayBeDuplicate && flags&fixrecord.Confirms == 0 { // no correction of the sender settles that
 		_ = a.q.s.PutBits(correction, a.flags, int64(flags|fixrecord.Duplicate)) // previous has shown that it fits

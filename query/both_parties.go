@@ -8,10 +8,8 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"unsafe"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/kernel/prefetch"
 	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
@@ -21,6 +19,7 @@ import (
 
 // A venue reports each trade to its buyer and to its seller. The two records have the same trade, symbol, price and
 // quantity. A volume must count one of them, so this file finds the pairs and leaves out the seller's record.
+// If a period or an interval ends between the two, the trade counts with the earlier record.
 
 const (
 	// Some journals give an entry and its exit one ID, and venues begin their IDs again each day. So the two records
@@ -40,18 +39,36 @@ var errBothSides = fmt.Errorf("%w: trades are reported to both parties, so each 
 // OncePerTrade returns a query that counts a trade once if q selects its reports to both parties in one group. It also
 // returns how many such trades there are. Candles, bars and volume at price do so by themselves.
 func (q *Query) OncePerTrade(ctx context.Context) (once *Query, pairs int, err error) {
-	if q.err != nil || !q.mayReportBothParties() {
+	if q.err != nil {
 		return q, 0, q.err
 	}
+	if mayHavePairs, err := q.mayHavePairs(ctx); !mayHavePairs {
+		return q, 0, err
+	}
+	mode := cmp.Or(q.pending, &AmendmentOptions{Mode: IgnoreAmendments}).Mode
 	if q, err = q.oneBudget().amendedWhole(ctx); err != nil {
 		return nil, 0, err
 	}
-	return q.withoutSellers(ctx, q.by)
+	return q.withoutSecondReports(ctx, q.by, mode)
+}
+
+// mayHavePairs is false if the stream's fields, or the marks of its executions, show that each trade has one record.
+func (q *Query) mayHavePairs(ctx context.Context) (bool, error) {
+	if q.holdsExecutions() {
+		return q.hasSecondParties(ctx)
+	}
+	return q.mayReportBothParties(), nil
 }
 
 // amendedTrades is amended for a query that adds up trades in the groups of some keys.
 func (q *Query) amendedTrades(ctx context.Context, o *AmendmentOptions, fields, keys []string) (*Query, int, error) {
-	mayHavePairs := cmp.Or(o, q.pending, new(AmendmentOptions)).Mode != IgnoreAmendments && q.mayReportBothParties()
+	mode, mayHavePairs := cmp.Or(o, q.pending, new(AmendmentOptions)).Mode, false
+	if mode != IgnoreAmendments && q.err == nil {
+		var err error
+		if mayHavePairs, err = q.mayHavePairs(ctx); err != nil {
+			return nil, 0, err
+		}
+	}
 	if mayHavePairs {
 		fields = memberNames(q.s) // a corrected record must keep all that identifies its trade
 	}
@@ -59,12 +76,18 @@ func (q *Query) amendedTrades(ctx context.Context, o *AmendmentOptions, fields, 
 	if err != nil || !mayHavePairs {
 		return amended, 0, err
 	}
-	return amended.withoutSellers(ctx, keys)
+	return amended.withoutSecondReports(ctx, keys, mode)
 }
 
-// withoutSellers is OncePerTrade for a query whose amendments are applied.
-func (q *Query) withoutSellers(ctx context.Context, keys []string) (*Query, int, error) {
+// withoutSecondReports is OncePerTrade for a query whose amendments are applied, in some mode.
+func (q *Query) withoutSecondReports(ctx context.Context, keys []string, mode AmendmentMode) (*Query, int, error) {
+	if q.holdsExecutions() {
+		return q.withoutSecondParties(ctx, keys, mode)
+	}
 	s := q.newPairSearch(keys)
+	if err := s.lookBack(ctx, mode); err != nil {
+		return nil, 0, err
+	}
 	if isUnique, err := s.idsRise(ctx); isUnique || err != nil {
 		return q, 0, err
 	}
@@ -79,15 +102,46 @@ func (q *Query) withoutSellers(ctx context.Context, keys []string) (*Query, int,
 		mem.Reset()
 		err = s.run(ctx, mem, passes)
 	}
+	if err == nil && s.restsOnOneAccount {
+		used := slices.Concat(keys, q.pred.Pinned())
+		if err = roles.Read(q.resolver()).Ask([]string{roles.Account}, used); err != nil {
+			err = fmt.Errorf("%w: a trade may be reported to both parties, and %w", ErrInvalid, err)
+		}
+	}
 	if err != nil || len(s.paired) == 0 {
 		return q, 0, err
 	}
-	once := *q
-	if len(s.paired) == s.sales { // as at a venue, where a condition is much faster than an edit for each
-		return once.Where(Not(s.isSale())), len(s.paired), nil
+	once, omitted := s.omitByCondition(*q)
+	if len(omitted) > 0 {
+		once.edits = q.omitting(omitted)
 	}
-	once.edits = q.omitting(s.paired)
-	return &once, len(s.paired), q.budget.Reserve(int64(len(s.paired)) * omissionBytes)
+	return once, len(s.paired), q.budget.Reserve(int64(len(omitted)) * omissionBytes)
+}
+
+// omitByCondition makes q leave out all sales if each has its purchase, as at a venue, because a condition is much
+// faster than an edit for each. It returns the records that still need an edit.
+func (s *pairSearch) omitByCondition(q Query) (once *Query, omitted []recordPlace) {
+	var kept []stream.Seq // the sales that count, because they are the earlier report
+	sales := 0
+	for _, p := range s.paired {
+		if p.isSale {
+			sales++
+		} else if p.keptSale != noSale {
+			kept = append(kept, p.keptSale)
+		}
+	}
+	slices.Sort(kept)
+	isVenue := sales+len(kept) == s.sales
+	for _, p := range s.paired {
+		_, passes := slices.BinarySearch(kept, p.seq) // another partition has the same sequence numbers
+		if !isVenue || !p.isSale || passes {
+			omitted = append(omitted, p.recordPlace)
+		}
+	}
+	if isVenue {
+		q.Where(Or(Not(s.isSale()), In("seq", kept...)))
+	}
+	return &q, omitted
 }
 
 // omitting returns the edits of q, with further records left out.
@@ -115,12 +169,27 @@ type pairSearch struct {
 	account, order []int
 	side           codeColumn // its Field is empty if the sign of the quantity is the side
 
-	sales  int
-	paired []recordPlace // the sales among them that have their purchase
-	// unsure are further such sales, which have neither another account than the purchase, nor its second. Each may
+	start   periodStart // the search also has some records before it: see lookBack
+	cut     *Interval   // of the query's rows; may be nil
+	current [2]int64    // the first and the last time of the interval that was needed last
+
+	sales  int            // within the period
+	paired []secondReport // one for each trade with both reports
+	// unsure are further such trades, whose records have neither different accounts nor the same second. Each may
 	// also be the exit from a position at the price of its entry.
-	unsure []recordPlace
+	unsure []secondReport
+	// restsOnOneAccount means that two records count as two trades, and would be one if their accounts differed.
+	restsOnOneAccount bool
 }
+
+// A secondReport is the record of a trade that does not count.
+type secondReport struct {
+	recordPlace
+	isSale   bool
+	keptSale stream.Seq // the sale that counts in its place within the period, or noSale
+}
+
+const noSale = math.MaxUint64
 
 // The words that the table of a pairSearch has for the last record of a trade that awaits its other side.
 const (
@@ -135,9 +204,11 @@ const (
 
 func (q *Query) newPairSearch(keys []string) *pairSearch {
 	qty := q.field(roles.Quantity)
-	all := *q
-	all.by, all.top, all.interval, all.whole, all.history, all.missing = nil, 0, Interval{}, false, false, nil
-	s := &pairSearch{q: all.Where(q.isTraded()), fields: []string{qty, "ts"}}
+	s := &pairSearch{q: q.ungrouped().Where(q.isTraded()), fields: []string{qty, "ts"}, start: periodStart{ts: math.MinInt64},
+		current: [2]int64{1, 0}}
+	if q.cuts() {
+		s.cut = &q.interval
+	}
 	place := func(names ...string) (places []int) {
 		for _, name := range names {
 			c, err := lookupAny(q.s, name, 0)
@@ -159,6 +230,14 @@ func (q *Query) newPairSearch(keys []string) *pairSearch {
 	return s
 }
 
+// ungrouped returns a copy of q for a search among its records. The query itself reports the gaps.
+func (q *Query) ungrouped() *Query {
+	all := *q
+	all.by, all.top, all.interval, all.whole, all.history, all.missing = nil, 0, Interval{}, false, false, nil
+	all.pending, all.having = nil, Pred{}
+	return &all
+}
+
 func (q *Query) isTraded() Pred {
 	return And(Not(isEmpty(q.role(roles.Trade))), Ne(q.field(roles.Quantity), 0))
 }
@@ -169,105 +248,6 @@ func (s *pairSearch) isSale() Pred {
 		return And(s.q.isTraded(), Lt(s.fields[0], 0))
 	}
 	return And(s.q.isTraded(), oneOf(s.side.Codes, uint8(shapes.Sell)))
-}
-
-// idsRise reports whether the numbers of each symbol's trades only rise, as in most journals of one party. That takes a
-// tenth of the time of run.
-func (s *pairSearch) idsRise(ctx context.Context) (bool, error) {
-	trade, symbol := s.q.role(roles.Trade), s.q.role(roles.Symbol)
-	if trade.Kind.IsID() || symbol.Kind.IsID() {
-		return false, nil
-	}
-	var last []uint64 // by symbol
-	for rows, err := range s.q.storedRows(ctx, trade.Name, cmp.Or(symbol.Name, trade.Name)) {
-		if err != nil {
-			return false, err
-		}
-		symbols := rows.keyWords(1)
-		if symbol.Name == "" {
-			symbols = make([]uint64, rows.n)
-		}
-		for i, id := range rows.keyWords(0) {
-			at := symbols[i]
-			if at > math.MaxUint16 {
-				return false, nil
-			}
-			if at >= uint64(len(last)) {
-				last = append(last, make([]uint64, int(at)+1-len(last))...)
-			}
-			if id <= last[at] {
-				return false, nil
-			}
-			last[at] = id
-		}
-	}
-	return true, nil
-}
-
-// lacksPairs reports whether no purchase has the hash of a sale, as in one party's journal with IDs of any form. That
-// takes a fraction of the time and the memory of run, to which any failure is left.
-func (s *pairSearch) lacksPairs(ctx context.Context, mem *Budget) bool {
-	trades := 0
-	err := s.q.eachRows(ctx, []string{"seq"}, func(rows *Rows) error {
-		trades += rows.n
-		return nil
-	})
-	if err != nil || trades > math.MaxInt32/2 {
-		return false
-	}
-	seen, err := budget.MakeDense[uint32](mem, 2*trades)
-	if err != nil {
-		return false
-	}
-	defer budget.Free(mem, seen)
-	fields := slices.Clone(s.fields)
-	leaveUnread(fields, slices.Concat([]int{1}, s.account, s.order)...)
-	var scratch []uint64
-	for rows, err := range s.q.storedRows(ctx, fields...) {
-		if err != nil || rows.n > trades {
-			return false
-		}
-		trades -= rows.n
-		hashes := sized(&scratch, rows.n)
-		clear(hashes)
-		for _, place := range s.key {
-			mixColumn(hashes, rows.vals[place])
-		}
-		if sideMarks(seen).addFindsPair(hashes, s.sidesOf(rows)) {
-			return false
-		}
-	}
-	return true
-}
-
-// sideMarks is a hash table that never grows, and so needs only four bytes for a trade: 30 bits of its hash that do not
-// choose the slot, and below them a bit for each side. An empty slot is 0.
-type sideMarks []uint32
-
-// addFindsPair adds some records, and reports whether one may have met its other side. The table must not become full.
-func (m sideMarks) addFindsPair(hashes []uint64, sides []int64) bool {
-	const bothSides, ahead = 1<<shapes.Buy | 1<<shapes.Sell, 16
-	home := func(hash uint64) int { return int(hash >> 32 * uint64(len(m)) >> 32) }
-	for i, hash := range hashes {
-		if i+ahead < len(hashes) {
-			prefetch.Line(uintptr(unsafe.Pointer(&m[home(hashes[i+ahead])])))
-		}
-		if uint64(sides[i]) > uint64(shapes.Sell) {
-			continue
-		}
-		at, mark := home(hash), uint32(hash)&^bothSides
-		for m[at] != 0 && m[at]&^bothSides != mark {
-			at++
-			if at == len(m) {
-				at = 0
-			}
-		}
-		m[at] |= mark | 1<<uint64(sides[i])
-		if m[at]&bothSides == bothSides {
-			return true
-		}
-	}
-	return false
 }
 
 // run finds the pairs in some passes, each of which takes a share of the trades.
@@ -298,6 +278,8 @@ func (s *pairSearch) run(ctx context.Context, mem *Budget, passes int) error {
 	}
 	if 2*(len(s.paired)+len(s.unsure)) > s.sales { // a venue reports most trades twice, and few exits keep the price
 		s.paired = append(s.paired, s.unsure...)
+	} else if len(s.unsure) > 0 {
+		s.restsOnOneAccount = true
 	}
 	return nil
 }
@@ -349,38 +331,69 @@ func (s *pairSearch) take(rows *Rows, i int, side int64, awaited []uint64, mem *
 		return nil
 	}
 	isSale := side == int64(shapes.Sell)
-	if isSale {
+	if isSale && s.start.includes(rows.vals[1][i], rows.Seq(i)) {
 		s.sales++
 	}
 	own := [awaitedWords]uint64{awaitedSide: uint64(side) + 1, awaitedTime: uint64(rows.vals[1][i]),
 		awaitedAccount: folded(rows, s.account, i), awaitedOrder: folded(rows, s.order, i),
 		awaitedStream: uint64(rows.Stream(i)), awaitedSeq: uint64(rows.Seq(i))}
-	if !areOfOneTrade(own[:], awaited, s.q.s.Unit()) {
+	if !s.areOfOneTrade(own[:], awaited) {
 		copy(awaited, own[:])
 		return nil
 	}
-	sale := awaited
+	purchase, sale := own[:], awaited
 	if isSale {
-		sale = own[:]
+		purchase, sale = sale, purchase
 	}
 	awaited[awaitedSide] = 0
+	second, isCounted := s.secondOf(purchase, sale)
+	if !isCounted {
+		return nil
+	}
 	list := &s.paired
 	if own[awaitedAccount] == awaited[awaitedAccount] && secondsApart(own[:], awaited, s.q.s.Unit()) > 0 {
 		list = &s.unsure
 	}
-	return budget.Append(mem, list, recordPlace{int(sale[awaitedStream]), stream.Seq(sale[awaitedSeq])})
+	return budget.Append(mem, list, second)
 }
 
-func areOfOneTrade(own, awaited []uint64, unit schema.Unit) bool {
+// secondOf returns the record of a trade to leave out. isCounted is false if both are before the period.
+func (s *pairSearch) secondOf(purchase, sale []uint64) (_ secondReport, isCounted bool) {
+	placeOf := func(r []uint64) recordPlace { return recordPlace{int(r[awaitedStream]), stream.Seq(r[awaitedSeq])} }
+	bought, sold := int64(purchase[awaitedTime]), int64(sale[awaitedTime])
+	hasPurchase, hasSale := s.start.includes(bought, placeOf(purchase).seq), s.start.includes(sold, placeOf(sale).seq)
+	switch {
+	case !hasSale:
+		return secondReport{recordPlace: placeOf(purchase), keptSale: noSale}, hasPurchase
+	case hasPurchase && sold < bought && s.endsBetween(sold, bought):
+		return secondReport{recordPlace: placeOf(purchase), keptSale: placeOf(sale).seq}, true
+	}
+	return secondReport{recordPlace: placeOf(sale), isSale: true}, true
+}
+
+// endsBetween reports whether the interval of a time ends before a later one.
+func (s *pairSearch) endsBetween(earlier, later int64) bool {
+	if s.cut == nil {
+		return false
+	}
+	if earlier < s.current[0] || earlier > s.current[1] {
+		s.current[0], s.current[1], _ = s.cut.Bounds(earlier, s.q.s.Unit()) // the query checks its interval
+	}
+	return later > s.current[1]
+}
+
+func (s *pairSearch) areOfOneTrade(own, awaited []uint64) bool {
 	if awaited[awaitedSide] == 0 || awaited[awaitedSide] == own[awaitedSide] {
 		return false
 	}
-	seconds := secondsApart(own, awaited, unit)
-	if own[awaitedAccount] != awaited[awaitedAccount] {
+	seconds := secondsApart(own, awaited, s.q.s.Unit())
+	if own[awaitedAccount] != awaited[awaitedAccount] || seconds >= twoAccountsApartMax {
 		return seconds < twoAccountsApartMax
 	}
 	isBookedBack := own[awaitedOrder] != 0 && own[awaitedOrder] == awaited[awaitedOrder]
-	return !isBookedBack && seconds < oneAccountApartMax
+	isOne := !isBookedBack && seconds < oneAccountApartMax
+	s.restsOnOneAccount = s.restsOnOneAccount || !isOne
+	return isOne
 }
 
 func secondsApart(own, awaited []uint64, unit schema.Unit) int64 {

@@ -10,6 +10,9 @@ type Environment struct {
 	Roles map[string]string
 	// Holds overrides the stream's schema.Meanings.Holds, unless it is "".
 	Holds string
+	// ChecksFills means that the caller selects the fills, and withholds what is in doubt. Trading queries then take
+	// all records that the condition selects, and return their results without a check.
+	ChecksFills bool
 
 	// Others are the other partitions of the query's one partition, whose amendments apply too. OthersOpened has the
 	// end of each when the query's Opening was saved, or is shorter.
@@ -25,9 +28,8 @@ type Environment struct {
 	// OnLostFee gets each memo whose fee Positions can give to no fill.
 	OnLostFee func(stream.Seq)
 
-	isUnguarded bool         // see internalAPI.SkipGuards
-	pins        []stream.Seq // see Query.Pin
-	reports     *reportEdits // see Query.NetReports
+	pins    []stream.Seq // see Query.Pin
+	reports *reportEdits // see Query.NetReports
 }
 
 // Environment returns the query's own, which the caller may change until the query runs.

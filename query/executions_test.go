@@ -33,7 +33,7 @@ func executionsOf(t *testing.T, lists ...[]shapes.Execution) func() *Query {
 		all = append(all, v)
 	}
 	return func() *Query {
-		q := From(all...).Workers(2)
+		q := unguarded(From(all...)).Workers(2)
 		q.share = 128 // so that the search for amendments is divided
 		return q
 	}
@@ -407,7 +407,7 @@ func TestAmendmentsOfWideIDsMatchIntegers(t *testing.T) {
 		}
 		v, done := snapshot(t, s, rows, stream.Options{Capacity: 128}, false)
 		defer done()
-		return fmt.Sprint(slices.Collect(orPanic(From(v).Bars(t.Context(), BarOptions{Ticks: 2}))))
+		return fmt.Sprint(slices.Collect(orPanic(unguarded(From(v)).Bars(t.Context(), BarOptions{Ticks: 2}))))
 	}
 	for seed := range uint64(4) {
 		for _, kind := range []schema.Kind{schema.Char8, schema.UUID, schema.Char64} {

@@ -39,7 +39,7 @@ type PeriodStart struct {
 }
 
 // CutStart removes from a condition the lower bounds that it demands of some fields, such as ts. Strings have no order,
-// and so no bound. A 0 stands for no value in a stored field, and stays excluded.
+// and so no bound. A 0 stands for no value in a stored field, and stays excluded. d may be nil.
 func (f *Filter) CutStart(d Dictionary, fields ...string) (start PeriodStart) {
 	where := f.t
 	var below []*tree
@@ -54,7 +54,7 @@ func (f *Filter) CutStart(d Dictionary, fields ...string) (start PeriodStart) {
 			least = order(1, c.kind.Signed())
 		}
 		allowed, isBounded := where.conjunct(c.id)
-		if !isBounded || d.Has(name) || allowed.hull().lo <= least {
+		if !isBounded || (d != nil && d.Has(name)) || allowed.hull().lo <= least {
 			continue
 		}
 		before := set{{least, allowed.hull().lo - 1}}

@@ -8,7 +8,6 @@ import (
 
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
-	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -24,11 +23,11 @@ func guarded[T any](ctx context.Context, q *Query, o *AmendmentOptions, needed, 
 	if q.err != nil {
 		return none, q.err
 	}
-	if q.env.isUnguarded {
+	if q.env.ChecksFills {
 		return run(q, o)
 	}
 	reading := roles.Read(q.resolver())
-	if err := reading.Ask(needed, slices.Concat(used, q.by)); err != nil {
+	if err := reading.Ask(needed, slices.Concat(used, q.by, q.pred.Pinned())); err != nil {
 		return none, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	fills, err := q.onlyFills(reading)
@@ -99,19 +98,14 @@ func (q *Query) hasStoredDoubts(ctx context.Context) (bool, error) {
 			}
 		}
 	}
-	flags := q.role("flags")
-	if flags.Kind.Size() < 4 || flags.Kind == schema.I32 {
+	if !q.hasRoomForMarks() || (q.env.Names != nil && !q.hasMarksEntry()) {
 		return false, nil
 	}
 	marks := int64(fixrecord.Duplicate|fixrecord.Unpriced) &^ fixrecord.Doubted
-	marked, err := ParseWhere(q.s, fmt.Sprintf("%s >= %d && %[1]s & %[3]d != 0", flags.Name, int64(fixrecord.Doubted), marks))
+	marked, err := ParseWhere(q.s, fmt.Sprintf("%s >= %d && %[1]s & %[3]d != 0", q.role("flags").Name,
+		int64(fixrecord.Doubted), marks))
 	if err != nil {
 		return false, err
 	}
-	all := From(q.snapshots()...).Where(And(q.trades().pred, marked)).Limit(1)
-	all.env = q.env
-	for _, err := range all.storedRows(ctx, "seq") {
-		return err == nil, err
-	}
-	return false, nil
+	return q.trades().ungrouped().Where(marked).selectsAny(ctx)
 }

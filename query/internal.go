@@ -22,11 +22,6 @@ func (internalAPI) NewFilter(r roles.Resolver, p Pred) (*Filter, error) {
 	return newFilter(r, r.Nulls(), p)
 }
 
-// SkipGuards makes the trading queries of q take the records that its condition selects, and return doubtful results.
-//
-// Not public: it is for package fills, which selects the fills itself and withholds each doubtful cell.
-func (internalAPI) SkipGuards(q *Query) { q.env.isUnguarded = true }
-
 // AmendedFilters returns a copy of f for each snapshot of q, whose Scan yields the amended records. They also fit
 // later snapshots with the same records. q's condition limits the records that will be scanned. In each snapshot,
 // records from its element of ends on do not count.

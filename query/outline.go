@@ -60,6 +60,19 @@ func (p Pred) Fields() []string {
 	return o.Fields
 }
 
+// Pinned returns the fields of which a condition lets only one value pass, as a == 1 does.
+func (p Pred) Pinned() (fields []string) {
+	switch n := p.node(); {
+	case n.op == opAnd:
+		for _, kid := range n.kids {
+			fields = append(fields, Pred{kid}.Pinned()...)
+		}
+	case n.field != "" && (n.op == opEq || n.op == opIn) && len(n.vals) == 1:
+		fields = append(fields, n.field)
+	}
+	return fields
+}
+
 // Words returns the words that a parsed condition compares with.
 func (p Pred) Words() []Word {
 	var o Outline

@@ -191,7 +191,7 @@ func TestLevelsOfOrderEventsHaveTheTakersSide(t *testing.T) {
 		{Kind: shapes.Execute, Side: shapes.Sell, Qty: 16, Trade: 7, Flags: shapes.FlagCorrect},
 		{Kind: shapes.KindFilled, Side: shapes.Buy, Qty: 32},
 	})
-	got, err := From(v).VolumeAtPrice(t.Context(), LevelOptions{Side: "side"})
+	got, err := unguarded(From(v)).VolumeAtPrice(t.Context(), LevelOptions{Side: "side"})
 	if err != nil || len(got) != 1 || got[0].Buy.num != exact.Of(19) || got[0].Sell.num != exact.Of(36) {
 		t.Errorf("%v, %v, want 19 bought and 36 sold", got, err)
 	}

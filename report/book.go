@@ -106,7 +106,7 @@ func book(ctx context.Context, x *execution) error {
 	if b.options.Records == query.Events {
 		needed = needed[:1]
 	}
-	if err := x.ask(needed...); err != nil {
+	if err := x.ask(ctx, needed...); err != nil {
 		return err
 	}
 	isReplayAsked := x.args.flag("quotes") || b.options.Records == query.Requests || b.options.IgnoreVenue

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"testing"
+	"time"
 
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -54,5 +56,34 @@ func TestRoundTripCountsTwice(t *testing.T) {
 	j := fillTimed(t, "trade_id:u64 px:i32 qty:i32 side:u8", []int64{0, 1, 10, 5, 0}, []int64{oneDay / 24, 1, 10, 5, 1})
 	if got := cells(j.run(t, "candles", Args{"every": "24h"}, Options{}), "volume"); !slices.Equal(got, []string{"10"}) {
 		t.Errorf("the volume is %v", got)
+	}
+}
+
+// Either party's report may be the first, and any period may end between the two.
+func TestPeriodsAddUpToTheWhole(t *testing.T) {
+	const second, trades = int64(1e9), 12
+	rng := rand.New(rand.NewPCG(1, 2))
+	var rows [][]int64
+	for n := range int64(trades) {
+		side := rng.Int64N(2)
+		rows = append(rows, []int64{2 * n * second, n + 1, 10, 1 << n, side, 1},
+			[]int64{(2*n + 1) * second, n + 1, 10, 1 << n, 1 - side, 2})
+	}
+	j := fillTimed(t, "trade_id:u64 px:i32 qty:i32 side:u8 account:u8", rows...)
+	for cut := range 2*trades - 2 {
+		at, begun := time.Unix(int64(cut+1), 0).UTC().Format(time.RFC3339), cut/2+1
+		for bound, want := range map[string]int{"until": 1<<begun - 1, "since": 1<<trades - 1<<begun} {
+			for name, args := range map[string]Args{"query": {"select": "sum(qty) as volume"}, "levels": {}} {
+				args[bound] = at
+				if got := cells(j.run(t, name, args, Options{}), "volume"); !slices.Equal(got, []string{fmt.Sprint(want)}) {
+					t.Errorf("%s %s %s: got %v, want %d", name, bound, at, got, want)
+				}
+			}
+		}
+	}
+	for _, row := range j.run(t, "query", Args{"select": "sum(qty)", "every": "1s", "raw": "1"}, Options{}).Rows {
+		if start, _ := strconv.ParseInt(row[0], 10, 64); start%(2*second) != 0 {
+			t.Errorf("the interval of a second report has the row %v", row)
+		}
 	}
 }

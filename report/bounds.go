@@ -43,7 +43,7 @@ func (c Condition) CheckScan(ctx context.Context, from, to *stream.Seq, source S
 	const examined = 1 << 22                           // of the last records, because a scan may want only a few
 	if c.Where != "" && len(c.Where) < longCondition { // a longer one was not typed
 		first := v.Snapshots[0]
-		s := fills.Open(v.Snapshots, roles.Resolve(first.Versions(), first.Schema(), newLazyNames(ctx, load), nil),
+		s := fills.Open(v.Snapshots, roles.Resolve(first.Versions(), first.Schema(), fills.LoadLazily(ctx, load), nil),
 			fills.Request{IsImported: func() bool { return isImported(ctx, source) },
 				OnNote: func(text string) { notes = append(notes, text) }})
 		where := parseLeniently(ctx, c.Where, v, load)

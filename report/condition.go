@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -200,7 +201,7 @@ func (l *lazyDictionary) CodesOf(field string) (roles.Codes, bool) {
 	if r.Schema == nil {
 		return roles.Codes{}, false
 	}
-	r.Dictionary = lazyNames(func() *dictionary.Dictionary {
+	r.Dictionary = fills.LazyNames(func() *dictionary.Dictionary {
 		l.Has(field) // loads it
 		return cmp.Or(l.d, dictionary.New([16]byte{}))
 	})

@@ -63,11 +63,19 @@ func (x *execution) read(source Source, v *View) *fills.Stream {
 }
 
 // ask refuses the query if a spare field may have one of the roles that it needs.
-func (x *execution) ask(needed ...string) error {
+func (x *execution) ask(ctx context.Context, needed ...string) error {
 	used := slices.Concat(x.by, x.args.fieldNames("price"), x.args.fieldNames("quantity"), []string{x.taker, x.maker},
 		feeFields(x.args["fees"]))
-	if err := x.own.Ask(needed, used); err != nil {
-		return asInvalid(err)
+	question := x.own.Ask(needed, used)
+	if question != nil && !slices.Contains(needed, roles.TimeInForce) { // one value of that still changes each order
+		where, err := x.parseWhere(ctx)
+		if err != nil {
+			return err
+		}
+		question = x.own.Ask(needed, append(used, where.Pinned()...))
+	}
+	if question != nil {
+		return asInvalid(question)
 	}
 	return nil
 }
@@ -80,7 +88,7 @@ func (x *execution) takeTrades(ctx context.Context) error {
 	if _, err := x.keys(); err != nil {
 		return err
 	}
-	if err := x.ask(roles.Symbol, roles.Kind); err != nil {
+	if err := x.ask(ctx, roles.Symbol, roles.Kind); err != nil {
 		return err
 	}
 	where, err := x.parseWhere(ctx)

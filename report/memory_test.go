@@ -26,7 +26,7 @@ func (j idleJournal) Wait(context.Context, int, stream.Seq) error {
 
 func TestIdleFollowerHoldsNoMemory(t *testing.T) {
 	j := idleJournal{newJournal(t, 100), query.SharedBudget(64 << 20)}
-	r := Request{"candles", Args{"every": "1s", "follow": "true"}}
+	r := Request{"candles", Args{"every": "1s", "follow": "true", "holds": "fills"}}
 	if err := Run(t.Context(), j, r, new(Table), Options{SharedMemory: j.shared}); fmt.Sprint(err) !=
 		"waiting with 0 bytes" {
 		t.Error(err)

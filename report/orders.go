@@ -92,7 +92,7 @@ func openOrderQuery(ctx context.Context, x *execution) (*orderQuery, error) {
 		}
 	}
 	q := &orderQuery{execution: x, amendments: x.own.NewLog()}
-	if err := cmp.Or(q.checkOrderMeanings(ctx), askTimeInForce(x)); err != nil {
+	if err := cmp.Or(q.checkOrderMeanings(ctx), askTimeInForce(ctx, x)); err != nil {
 		return nil, err
 	}
 	q.names.Amendments = &q.amendments.AmendmentOptions
@@ -139,11 +139,11 @@ func (q *orderQuery) condition(ctx context.Context, fills *query.Query, o *query
 }
 
 // askTimeInForce refuses requests with a spare field that may end an order at once. A venue's events need none.
-func askTimeInForce(x *execution) error {
+func askTimeInForce(ctx context.Context, x *execution) error {
 	if recordKinds[x.args["records"]] == query.Events {
 		return nil
 	}
-	return x.ask(roles.TimeInForce)
+	return x.ask(ctx, roles.TimeInForce)
 }
 
 // checkTimesInForce refuses a limit order whose time in force has no word.

@@ -107,7 +107,7 @@ func TestNamedIntegersNeedAScaleForComputedColumns(t *testing.T) {
 	type scaled struct {
 		Close hundredths `ledger:",scale=2"`
 	}
-	s, args := bookings(t, emptyStore(t), "s", "alice"), report.Args{"every": "1m"}
+	s, args := bookings(t, emptyStore(t), "s", "alice"), report.Args{"every": "1m", "role": "symbol="}
 	_, err := store.Query[struct{ Close hundredths }](t.Context(), s, "candles", args)
 	wantRefusal(t, err, stream.ErrSchemaMismatch, "needs a scale")
 	if got := must(store.Query[scaled](t.Context(), s, "candles", args)); got[0].Close != 100 {

@@ -12,6 +12,8 @@ import (
 	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/base/wording"
+	"example.com/ledger/internal/fills"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
@@ -98,12 +100,12 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	if err := s.checkWholeSet(ctx, v); err != nil {
 		return err
 	}
-	q := query.From(v.Snapshots...).Workers(s.workers).Within(s.memory)
-	from, to := stream.Seq(0), slices.Max(ends)
+	net := s.openFills(ctx, v)
+	net.To = slices.Max(ends)
 	if len(v.Snapshots) == 1 {
-		from, to = s.cursor[0].Next.Seq, s.cursor[0].End
+		net.From, net.To = s.cursor[0].Next.Seq, s.cursor[0].End
 	}
-	s.amended, s.doubts, err = report.Internal(access.Key{}).NetFilters(ctx, v, s.loader(), *q, s.filter, from, to, ends)
+	s.amended, s.doubts, err = net.NetFilters(ctx, s.filter, ends)
 	if errors.Is(err, query.ErrInvalid) {
 		return &report.ArgumentError{Message: wording.WithoutPrefix(err, query.ErrInvalid.Error()+": ")}
 	}
@@ -215,4 +217,14 @@ func (s *Stream) requestForSet(ctx context.Context, set *Stream, r ScanRequest) 
 	}
 	r.From, r.To, r.Resume = nil, nil, cursor
 	return r, nil
+}
+
+// openFills returns a view with its reading, for searches within the scan's limits.
+func (s *scanner) openFills(ctx context.Context, v *report.View) *fills.Stream {
+	first, load := v.Snapshots[0], s.loader()
+	r := roles.Resolve(first.Versions(), first.Schema(), fills.LoadLazily(ctx, load), nil)
+	return fills.Open(v.Snapshots, r, fills.Request{
+		Begin:   func() *query.Query { return query.From(v.Snapshots...).Workers(s.workers).Within(s.memory) },
+		Strings: func() (roles.Dictionary, error) { return load(ctx) },
+	})
 }

@@ -122,7 +122,8 @@ func (m *Summing) TakeNet(ctx context.Context, q *query.Query, log *Log) error {
 // OncePerTrade makes the aggregates of q count a trade once that is reported to both parties, if they ask for a volume
 // or a VWAP. What is a party's own, such as a fee, needs both records.
 func (m *Summing) OncePerTrade(ctx context.Context, q *query.Query, isJoined bool) (*query.Query, error) {
-	if m.IsTable || m.Mode == query.IgnoreAmendments || !m.addsQuantities() || !m.Has(roles.Trade) {
+	namesTrades := m.Has(roles.Trade) || m.Form == roles.Executions
+	if m.IsTable || m.Mode == query.IgnoreAmendments || !m.addsQuantities() || !namesTrades {
 		return q, nil
 	}
 	ofTrade, ofParty, err := m.divideCalls(ctx)

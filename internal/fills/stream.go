@@ -74,9 +74,8 @@ func (s *Stream) Query() *query.Query {
 
 // Prepare gives the reading of s to a query of some of its snapshots.
 func (s *Stream) Prepare(q *query.Query) *query.Query {
-	queries.SkipGuards(q)
 	env := q.Environment()
-	env.Names, env.Roles, env.Holds = s.Dictionary, s.Stated, s.HoldsFlag
+	env.Names, env.Roles, env.Holds, env.ChecksFills = s.Dictionary, s.Stated, s.HoldsFlag, true
 	return q
 }
 
@@ -142,7 +141,7 @@ func withCode(c roles.Codes, codes ...uint8) query.Pred {
 }
 
 func refuse(format string, args ...any) error {
-	return fmt.Errorf("%w: "+format, append([]any{query.ErrInvalid}, args...)...)
+	return fmt.Errorf("%w: %w", query.ErrInvalid, fmt.Errorf(format, args...))
 }
 
 func (s *Stream) note(format string, args ...any) { s.OnNote(fmt.Sprintf(format, args...)) }

@@ -26,7 +26,7 @@ var samples = map[string]string{
 	"gaps": "skip", "empty_cells": "1", "price": "px", "quantity": "qty",
 	"empty": "carry", "select": "count()", "top": "1", "latest": "5",
 	"tz": "Europe/Berlin", "follow": "0", "commit": "1", "reset": "0", "hold": "5", "remove": "0", "moves": "0",
-	"delimiter": ",", "ignore_venue": "0", "role": "price=px",
+	"delimiter": ",", "ignore_venue": "0", "role": "price=px", "holds": "fills",
 	"levels": "5", "partial": "1", "fills": "trades",
 	"max_staleness": "1h", "quotes": "1", "records": "requests", "order": "time", "offset": "1h", "workers": "1",
 	"session": "09:00-16:00", "null": "px=0", "tick": "1", "sides": "0", "method": "average",

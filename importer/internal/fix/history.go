@@ -72,6 +72,8 @@ type tradingDay struct {
 	hasUnpriced bool                         // a stored fill has fixrecord.Unpriced
 	changed     bool                         // a record has been admitted
 
+	firstSides hashtable.Table[shapes.Side] // by trade: see isSecondParty
+
 	trades   trades
 	loaded   int32                     // how many of the trades came from the stream
 	routes   map[uint32]*routes        // by session
@@ -135,6 +137,7 @@ func (h *History) admit(rec []byte, r *Report) (Verdict, error) {
 			return 0, ErrOtherMultileg
 		}
 	}
+	isSecond := h.isSecondParty(today, rec, r)
 	var e execution
 	h.describe(&e, rec, r, &hashed)
 	if h.givesPrice(today, rec, r, &e) {
@@ -156,6 +159,9 @@ func (h *History) admit(rec []byte, r *Report) (Verdict, error) {
 		}
 	}
 	h.add(today, rec, r, &hashed, &e)
+	if isSecond {
+		h.markSecondParty(rec, r)
+	}
 	return First, nil
 }
 

@@ -125,7 +125,7 @@ func (p *Mapper) Map(rec []byte, m *Message, r *Report) error {
 	if err := p.putAll(rec, m, r); err != nil {
 		return err
 	}
-	m.price = r.price
+	m.price, r.match = r.price, matchOf(m)
 	if err := p.putFees(rec, m, r); err != nil {
 		return err
 	}

@@ -56,6 +56,7 @@ type Report struct {
 	Closed    bool // the order is no longer working
 	StateOnly bool // History.Admit has made a memo of the state in a status report
 
+	match         uint64 // see matchOf
 	totals        fixrecord.Totals
 	statedCumQty  extent // before completeCumQty, whose guess a query can make better
 	precedesEntry bool   // the totals include further fills of its message

@@ -23,6 +23,9 @@ const (
 	Charged  = 1 << 24 // in a memo whose fee counts if its fills have none: of a multileg trade, or of a repeat
 )
 
+// SecondParty marks the fill of a trade that an earlier fill reports for the other party. Amendments have Vague there.
+const SecondParty = 1 << 22
+
 // These bits keep the state of an order where the kind of its record suggests another.
 const (
 	Working     = 1 << 25 // after a rejection, a partial cancellation, or being done for the day; never with a fill

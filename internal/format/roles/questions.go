@@ -1,7 +1,7 @@
 package roles
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -57,14 +57,14 @@ func (g Reading) explains(role string) bool {
 }
 
 func (g Reading) isKnownName(field string) bool {
-	if role := Of(field); role != "" {
+	original := g.History.Original(field)
+	if role := cmp.Or(Of(field), Of(original)); role != "" {
 		return g.explains(role)
 	}
-	original := g.History.Original(field)
 	isOfShape := func(name string) bool {
 		shape, _ := shapes.ByName(name)
 		_, ok := shape.Member(original)
-		return ok && Of(original) == ""
+		return ok
 	}
 	isSame := func(known string) bool { return Fold(known) == Fold(field) }
 	return slices.ContainsFunc(knownNames, isSame) || slices.ContainsFunc(shapes.Names(), isOfShape)
@@ -81,8 +81,9 @@ func (g Reading) lacks(role string) bool {
 	case Symbol:
 		return len(g.SymbolFields()) == 0
 	case Kind: // an order has several events, and only a fill has the ID of a trade
-		return g.Form == Fills && !g.IsDeclared && g.Has(Order) && len(g.usuallyNamed(Trade, g.Schema)) == 0 &&
-			!g.Has(Trade)
+		namesOrders := g.Has(Order) || slices.ContainsFunc(g.OrderFields(), g.has)
+		namesTrades := g.Has(Trade) || len(g.usuallyNamed(Trade, g.Schema)) > 0
+		return g.Form == Fills && !g.IsDeclared && namesOrders && !namesTrades
 	}
 	return g.mayHoldRequests()
 }
@@ -134,9 +135,14 @@ func (g Reading) Ask(needed, used []string) error {
 	if len(open) == 0 {
 		return nil
 	}
-	var nouns, denials []string
+	field := "FIELD" // a message that chose one of several would be pasted without thought
+	if len(fields) == 1 {
+		field = fields[0]
+	}
+	var nouns, namings, denials []string
 	for _, role := range open {
 		noun, denial := "the "+Word(role), "--role "+Word(role)+"="
+		namings = append(namings, denial+field)
 		switch role {
 		case Kind:
 			noun, denial = "the kind of record", "--holds "+schema.HoldsFills
@@ -145,12 +151,9 @@ func (g Reading) Ask(needed, used []string) error {
 		}
 		nouns, denials = append(nouns, noun), append(denials, denial)
 	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s may be %s; if not, declare that: ledgerctl alter DIR %s; otherwise name the field, as in ",
-		either(fields), either(nouns), strings.Join(denials, " "))
-	first := slices.IndexFunc(fields, func(field string) bool { return g.canHave(field, open[0]) })
-	fmt.Fprintf(&b, "--role %s=%s; a query takes the same flags, and Go has Config.Meanings", Word(open[0]), fields[first])
-	return errors.New(b.String())
+	return fmt.Errorf("%s may be %s; if not, declare that: ledgerctl alter DIR %s; otherwise name the field, as in %s; "+
+		"a query takes the same flags, and Go has Config.Meanings", either(fields), either(nouns),
+		strings.Join(denials, " "), either(namings))
 }
 
 // either joins some words as in "a, b or c".

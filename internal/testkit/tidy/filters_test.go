@@ -17,7 +17,7 @@ func TestFiltersAreBoundInOnePlace(t *testing.T) {
 		`\bbindStored\(`: {"query/bind.go", "query/amend_findings.go", "query/amend_reach.go", "query/amend_scan.go",
 			"query/amend_targets.go", "query/lifecycle_start.go"},
 		// The accounts of positions are no records. The last three select all records, or select by ts.
-		`\bNewFilter\(`: {"query/filter.go", "query/internal.go", "report/condition.go",
+		`\bNewFilter\(`: {"query/filter.go", "query/internal.go", "report/condition.go", "internal/fills/stream.go",
 			"report/positions_parties.go", "arrow/reader.go", "internal/engine/tape/tape.go", "server/span.go"},
 	} {
 		binds, found := regexp.MustCompile(pattern), false

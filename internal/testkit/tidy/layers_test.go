@@ -22,7 +22,7 @@ var layers = []struct{ name, packages string }{
 	{"backups", `internal/backup/...`},
 	{"engine", `. stream/... partition query dictionary internal/engine/...`},
 	{"features", `evidence tier/... report arrow wire control internal/text/... internal/export/...
-		internal/remote/protocol internal/remote/tierapi`},
+		internal/fills internal/remote/protocol internal/remote/tierapi`},
 	{"store", `store store/audit store/internal/... replay metrics internal/remote/...`},
 	{"host", `internal/host/...`},
 	{"locations", `cluster/... server client/... store/connect store/local internal/remote/address`},

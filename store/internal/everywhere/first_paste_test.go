@@ -89,7 +89,8 @@ func TestPastedTagsStoreWhatVenuesSend(t *testing.T) {
 		t.Errorf("the times are %v ms after the hour, want %v", millis, want)
 	}
 	type position struct{ Quantity, Realised float64 }
-	tiny := must(store.Query[position](t.Context(), fills.Stream(), "positions", report.Args{"where": "coin == 'TINY'"}))
+	answered := report.Args{"where": "coin == 'TINY'", "role": "account=", "holds": "fills"}
+	tiny := must(store.Query[position](t.Context(), fills.Stream(), "positions", answered))
 	if !slices.Equal(tiny, []position{{2e8, 0.035}}) || len(*notes) > 0 || !strings.Contains(advice, "buy=B,sell=A") {
 		t.Errorf("the position is %v, with the warnings %q and the advice\n%s", tiny, *notes, advice)
 	}

@@ -71,7 +71,8 @@ func (s *Struct) advice() string {
 		fmt.Fprintf(&b, "\t\t// %s\n", request)
 	}
 	b.WriteString("\t})\n\nCheck each scale: one decimal less gives ten times the range. Trading queries need the " +
-		"roles price, quantity, symbol and side; state a missing one as in role=price.")
+		"roles price, quantity, symbol and side; state a missing one as in role=price. If no field is the " +
+		"account, say so in Config.Meanings, or positions asks about the fields without a role.")
 	if !slices.ContainsFunc(all, suggestion.givesTS) {
 		b.WriteString(" The type also needs a time: tag one as ts. If it has none, embed it in a struct with a field " +
 			"TS of type time.Time, and register that with these tags and the tag ts for TS.")

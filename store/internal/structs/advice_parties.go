@@ -24,7 +24,7 @@ func suggestParties(all []suggestion) {
 			names = append(names, x.Name)
 		}
 	}
-	p := roles.PossibleParties(names)
+	p := possibleParties(names)
 	first, second := indexOfName(all, p.First), indexOfName(all, p.Second)
 	switch {
 	case p.IsFirstBuyer:

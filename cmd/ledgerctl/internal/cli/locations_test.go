@@ -16,7 +16,7 @@ import (
 const (
 	listingFlagNames = " no-escape format raw-values"
 	rangeFlagNames   = " tz from# to# since until where param max-staleness schema-version" + listingFlagNames
-	groupFlagNames   = " every role offset session by null output/ workers" + rangeFlagNames
+	groupFlagNames   = " every role holds offset session by null output/ workers" + rangeFlagNames
 	policyFlagNames  = " tz before before-seq keep-records max-bytes max-age max-write-age consumed"
 	anchorFlagNames  = " anchor anchor-cmd"
 	signingFlagNames = " evidence-key/" + anchorFlagNames
@@ -44,15 +44,16 @@ var flagClasses = map[string]string{
 	"query": "stats memory select top having asof on tolerance asof-offset asof-where asof-partial partial amendments" +
 		groupFlagNames,
 	"candles": "stats memory amendments price quantity order empty plot follow running partial" + groupFlagNames,
-	"levels":  "stats memory amendments price quantity tick sides role by partial output/" + rangeFlagNames,
+	"levels":  "stats memory amendments price quantity tick sides role holds by partial output/" + rangeFlagNames,
 	"positions": "stats memory amendments method order taker maker opening/ save/ partial output/ carry flat instruments/" +
-		" role day map opening-account fees lots marks/ marks-stream changes offset decimal thousands" + rangeFlagNames,
-	"book": "memory amendments role fill-field levels quotes records ignore-venue opening/ save/ partial output/" +
+		" role holds day map opening-account fees lots marks/ marks-stream changes offset decimal thousands" +
 		rangeFlagNames,
-	"bars": "stats memory amendments role order ticks volume price quantity by partial output/" + rangeFlagNames,
+	"book": "memory amendments role holds fill-field levels quotes records ignore-venue opening/ save/ partial output/" +
+		rangeFlagNames,
+	"bars": "stats memory amendments role holds order ticks volume price quantity by partial output/" + rangeFlagNames,
 	"lifecycle": "schema-version memory amendments where partial output/ max-staleness order-field fill-field" +
-		" stats role tz exec history state param" + listingFlagNames,
-	"orders": "stats memory amendments role fill-field open limit opening/ save/ partial output/" + rangeFlagNames,
+		" stats role holds tz exec history state param" + listingFlagNames,
+	"orders": "stats memory amendments role holds fill-field open limit opening/ save/ partial output/" + rangeFlagNames,
 	"latest": "stats amendments memory by having order columns null limit reverse save/ partial output/" +
 		rangeFlagNames,
 	"gaps": "memory field by resets partial output/" + rangeFlagNames,

@@ -89,7 +89,7 @@ func TestMeaningsFollowRenamesAndAreWithdrawn(t *testing.T) {
 
 func TestInvalidMeaningsChangeNothing(t *testing.T) {
 	t.Chdir(t.TempDir())
-	succeed(t, "create s --capacity 16 --field px:i64:2 --field side:u8 --field id:uuid")
+	succeed(t, "create s --capacity 16 --field px:i64:2 --field qty:i64 --field side:u8 --field id:uuid")
 	for flags, want := range map[string]string{
 		"--role colour=px":             "not one of the roles",
 		"--role price=paid":            `no field "paid"`,
@@ -103,7 +103,7 @@ func TestInvalidMeaningsChangeNothing(t *testing.T) {
 		"--null side=256":              "256",
 		"--null px=0.001":              "0.001",
 		"--null id=0":                  "is an ID",
-		"--holds quotes":               "fills or orders",
+		"--holds quotes":               "fills, orders or table",
 	} {
 		code, _, errs := command(t, append([]string{"alter", "s", "--capacity", "32"}, strings.Fields(flags)...)...)
 		if code != exitUsage || !strings.Contains(errs, want) {

@@ -103,7 +103,7 @@ func (e ownEncoding) spell(text string) string {
 func (e ownEncoding) store(t *testing.T, random *rand.Rand, dir string, events []logicalEvent) {
 	t.Helper()
 	succeeds(t, e.spell("create "+dir+" --durability os --capacity 32 --field n:u32 --field $order:u64 --field $sym:u16 "+
-		"--field $px:i64:2 --field $qty:i64 --field fee:i64:2 ")+e.flags)
+		"--field $px:i64:2 --field $qty:i64 --field fee:i64:2 --role account= --role tif= ")+e.flags)
 	optional := func(n int) string { return strings.TrimPrefix(fmt.Sprint(n), "0") }
 	value := func(word string) string { return e.values[word][random.IntN(len(e.values[word]))] }
 	text := e.spell("ts,n,$order,$sym,$px,$qty,fee,$side,$kind\n")

@@ -241,10 +241,10 @@ func TestFilterKeepsTheGuardOfStates(t *testing.T) {
 	prints(t, "positions events --where kind==limit", "0,100,100.00,0.00,100,0,1")
 }
 
-func TestStatusesThatAreNotOfOrders(t *testing.T) {
-	for _, c := range []struct{ field, first, second, refusal string }{
-		{"status:u8", "settled", "pending", ""}, {"state:u8", "NY", "CA", ""}, {"state:char8", "NY", "CA", ""},
-		{"status:u8", "open", "filled", "may be no fill"}, {"state:char8", "N", "F", "may be no fill"},
+func TestUnknownStatusesAreRefusedUntilDeclared(t *testing.T) {
+	for _, c := range []struct{ field, first, second string }{
+		{"status:u8", "settled", "pending"}, {"state:char8", "NY", "CA"}, {"status:u8", "open", "filled"},
+		{"state:char8", "N", "F"},
 	} {
 		t.Chdir(t.TempDir())
 		name, _, _ := strings.Cut(c.field, ":")
@@ -254,12 +254,10 @@ func TestStatusesThatAreNotOfOrders(t *testing.T) {
 			"\n2026-10-12,2,buy,1,2,"+c.second+"\n")
 		succeeds(t, "append s a.csv"+learn)
 		for _, line := range []string{"positions s", "query s -s sum(qty)"} {
-			if c.refusal == "" {
-				wantNote(t, line, "")
-			} else {
-				failsWith(t, line, c.refusal)
-			}
+			failsWith(t, line, "may be no fill")
 		}
+		succeeds(t, "alter s --holds fills")
+		prints(t, "positions s", "0,3,3.00,0.00,3,0,2")
 	}
 }
 

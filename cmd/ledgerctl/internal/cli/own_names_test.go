@@ -128,10 +128,10 @@ func TestUnlikeThingsAreNotMixed(t *testing.T) {
 	}
 	w.exits(0, "B,98.5", "query s -s vwap(price,size) --by ticker")
 	w.exits(0, "ts,symbol,", "candles ids --every 1d")
-	w.exits(exitUsage, "--role symbol=name", "positions nameless")
+	w.exits(exitUsage, "--role symbol=name", "positions nameless --role account=")
 	w.exits(exitUsage, "a different symbol", "positions ids")
 	w.wantNotes(map[string]string{
-		"positions nameless --role symbol=":            "",
+		"positions nameless --role symbol=,account=":   "",
 		"positions nameless --where name=='a'":         "",
 		"query s -s vwap(price,size) --by name,desk":   "",
 		"query s -s vwap(price,abs(size)) --by ticker": "",

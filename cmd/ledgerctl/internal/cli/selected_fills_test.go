@@ -44,7 +44,7 @@ func TestRepeatedOrderBesideAnUnknownStatus(t *testing.T) {
 		writeInput(t, "a.csv",
 			"ts,order,side,px,qty,status\n2026-10-12,1,buy,1,5,ACTIVE\n2026-10-12,1,buy,1,5,CLOSED\n")
 		succeeds(t, "append s a.csv"+learn)
-		failsWith(t, "positions s", "an order's ID repeats beside the field status")
+		failsWith(t, "positions s", `"CLOSED" in status`)
 		succeeds(t, "alter s --holds fills")
 		wantNote(t, "positions s", "")
 	}

@@ -1,0 +1,77 @@
+package report
+
+import (
+	"context"
+	"math"
+
+	"example.com/ledger/query"
+)
+
+// Positions may begin from a statement, or from positions that were saved.
+
+func (r *positionsRun) readOpening() (err error) {
+	if !r.args.has("opening") {
+		return nil
+	}
+	r.names.Dictionary = r.names.Clone()
+	r.execution.names = r.names.Dictionary
+	if r.args.isStatement() {
+		r.statement, err = r.readStatement(r.names, r.instruments)
+		return err
+	}
+	if r.saved, err = loadOpening(r.execution, r.state); err != nil {
+		return err
+	}
+	if err := r.saved.checkPeriod(r.since); err != nil {
+		return err
+	}
+	if err := r.names.recode(r.saved); err != nil {
+		return err
+	}
+	return r.checkBasis()
+}
+
+// useStatement makes the statement stand for all records before the selection of q. See passReplacedGaps for failure.
+func (r *positionsRun) useStatement(ctx context.Context, q *query.Query) (failure func() error, _ error) {
+	selected, err := r.filter(r.holds)
+	if err != nil {
+		return nil, err
+	}
+	if first := selected.FirstTime(); first != math.MinInt64 {
+		r.statementEnd = &first
+	}
+	if err := r.watchLateRecords(ctx, q); err != nil {
+		return nil, err
+	}
+	return r.passReplacedGaps(q)
+}
+
+func (r *positionsRun) useSaved(ctx context.Context, q *query.Query) {
+	if others := r.around[streamOf(r.view)].others; others != nil {
+		env := q.Environment()
+		env.Others, env.OthersOpened = others.Snapshots, r.saved.Others
+	}
+	r.doubtFillsOfStatement(ctx)
+}
+
+// bindOpening sets the opening positions that the condition selects.
+func (r *positionsRun) bindOpening(ctx context.Context) (err error) {
+	r.fillFilter = r.onlyFills(r.where.pred)
+	if r.saved != nil {
+		err = r.saved.checkRules(ctx, r.execution, r.options, r.names.accountNames)
+		r.options.Opening = &r.saved.Opening
+		return err
+	}
+	selected, err := r.filter(r.holds)
+	if err != nil || r.statement == nil {
+		return err
+	}
+	if err := r.dateStatement(ctx); err != nil {
+		return err
+	}
+	r.options.Opening, err = r.statement.opening(selected)
+	for _, d := range r.statement.doubts {
+		r.withhold(d)
+	}
+	return err
+}
