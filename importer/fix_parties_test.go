@@ -34,3 +34,24 @@ func TestFIXTradeOfBothPartiesCountsOnce(t *testing.T) {
 		})
 	}
 }
+
+func TestFIXVolumesAgreeForBothParties(t *testing.T) {
+	const first, second = "880=M1|37=A|1=alice|14=100", "880=M1|37=B|1=bob|54=2|14=100"
+	const bust = "150=H|19=E1|37=A|1=alice|14=0"
+	for name, log := range map[string]string{
+		"seconds apart":   reports(first+"|60=20261012-14:29:00", second+"|60=20261012-14:29:05"),
+		"one party busts": reports(first, second, bust),
+	} {
+		s := smallSite(t)
+		s.load(direct, importer.Options{}, log)
+		s.stream(func(st *store.Stream) {
+			for command, args := range map[string]report.Args{"query": {"select": "sum(qty) as volume"},
+				"candles": {"every": "1h"}, "levels": {}, "bars": {"ticks": "9"}} {
+				rows := must(store.Query[struct{ Volume float64 }](s.Context(), st, command, args))
+				if len(rows) != 1 || rows[0].Volume != 100 {
+					t.Errorf("%s, %s: got %v", name, command, rows)
+				}
+			}
+		})
+	}
+}

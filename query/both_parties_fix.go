@@ -13,7 +13,8 @@ import (
 
 // Executions have no ID of their trade. Instead a FIX import marks the fill that reports a trade for the second party.
 
-// markedApartMax is the most seconds between the two reports. Both should have the time of the trade.
+// markedApartMax is the most seconds between the two reports if a query tells the parties apart. Both should have the
+// time of the trade, and with more, a party's own later trade would look like the other party's report.
 const markedApartMax = 1
 
 // hasRoomForMarks reports whether the flags of executions can have the bits of package fixrecord.
@@ -47,11 +48,12 @@ func (q *Query) hasMarksEntry() bool {
 // withoutSecondParties is OncePerTrade for executions.
 func (q *Query) withoutSecondParties(ctx context.Context, keys []string, mode AmendmentMode) (*Query, int, error) {
 	once := *q
-	takesBoth, err := q.takesBothParties(keys)
+	own, err := q.unsharedFields(keys)
 	if err != nil {
 		return nil, 0, err
 	}
-	if takesBoth && q.env.Names != nil { // every first report is in the same group, or before the period
+	// Unless it was busted, every first report is then in the same group, or before the period.
+	if len(own) == 0 && len(q.edits) == 0 && q.env.Names != nil {
 		result, err := q.ungrouped().Where(q.isSecondParty()).Run(ctx, Count())
 		if err != nil {
 			return nil, 0, err
@@ -61,7 +63,11 @@ func (q *Query) withoutSecondParties(ctx context.Context, keys []string, mode Am
 	}
 	mem := q.budget.Step()
 	defer mem.Reset()
-	omitted, err := q.ungrouped().pairedSecondParties(ctx, mem, keys, mode)
+	seconds := int64(twoAccountsApartMax)
+	if slices.ContainsFunc(own, func(field string) bool { return field != q.role("flags").Name }) {
+		seconds = markedApartMax
+	}
+	omitted, err := q.ungrouped().pairedSecondParties(ctx, mem, keys, mode, seconds)
 	if err != nil || len(omitted) == 0 {
 		return q, 0, err
 	}
@@ -69,11 +75,11 @@ func (q *Query) withoutSecondParties(ctx context.Context, keys []string, mode Am
 	return &once, len(omitted), q.budget.Reserve(int64(len(omitted)) * omissionBytes)
 }
 
-// takesBothParties reports whether the condition and the keys name only what the two reports of a trade share.
-func (q *Query) takesBothParties(keys []string) (bool, error) {
+// unsharedFields returns the fields of the condition and the keys in which the two reports of a trade may differ.
+func (q *Query) unsharedFields(keys []string) ([]string, error) {
 	p, err := q.recordPlan()
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	shared := []string{q.field(roles.Symbol), q.field(roles.Price), q.field(roles.Quantity), q.field(roles.Kind),
 		q.role("day").Name}
@@ -83,7 +89,10 @@ func (q *Query) takesBothParties(keys []string) (bool, error) {
 			named = append(named, q.s.MemberOf(id).Name)
 		}
 	}
-	return !slices.ContainsFunc(named, func(field string) bool { return !slices.Contains(shared, field) }), nil
+	if p.where.picksRecords() {
+		named = append(named, "seq")
+	}
+	return slices.DeleteFunc(named, func(field string) bool { return slices.Contains(shared, field) }), nil
 }
 
 // A markedFill waits for the first report of its trade.
@@ -93,9 +102,9 @@ type markedFill struct {
 }
 
 // pairedSecondParties returns the marked fills whose first report q selects in the same group, or would select if its
-// period began earlier.
-func (q *Query) pairedSecondParties(ctx context.Context, mem *Budget, keys []string, mode AmendmentMode) (
-	paired []recordPlace, _ error) {
+// period began earlier. The two reports are at most some seconds apart.
+func (q *Query) pairedSecondParties(ctx context.Context, mem *Budget, keys []string, mode AmendmentMode,
+	seconds int64) (paired []recordPlace, _ error) {
 	const markedBytes = 128
 	waiting := map[uint64][]markedFill{}
 	marked := *q
@@ -106,14 +115,14 @@ func (q *Query) pairedSecondParties(ctx context.Context, mem *Budget, keys []str
 	if err != nil {
 		return nil, err
 	}
-	_, earlier, hasStart, err := q.beforePeriod(ctx, markedApartMax)
+	_, earlier, hasStart, err := q.beforePeriod(ctx, seconds)
 	if hasStart {
 		q, err = q.withEarlier(ctx, earlier, mode)
 	}
 	if err != nil {
 		return nil, err
 	}
-	reach, firsts := markedApartMax*q.s.Unit().PerSecond(), *q
+	reach, firsts := seconds*q.s.Unit().PerSecond(), *q
 	firsts.Where(And(oneOf(q.codes(roles.Kind), uint8(shapes.Execute)), Not(q.isSecondParty())))
 	err = firsts.eachLot(ctx, keys, true, func(lot uint64, first markedFill) error {
 		list := waiting[lot]

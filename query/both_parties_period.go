@@ -3,6 +3,7 @@ package query
 import (
 	"context"
 	"math"
+	"slices"
 
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/stream"
@@ -19,6 +20,14 @@ type periodStart struct {
 
 func (p periodStart) includes(ts int64, seq stream.Seq) bool { return ts >= p.ts && seq >= p.seq }
 
+// picksRecords reports whether a condition lists sequence numbers or times, which are then no period.
+func (t *tree) picksRecords() bool {
+	return slices.ContainsFunc([]int{colSeq, colTime}, func(col int) bool {
+		allowed, isBounded := t.conjunct(col)
+		return isBounded && !slices.ContainsFunc(allowed, func(r span) bool { return r.lo < r.hi })
+	})
+}
+
 // beforePeriod returns the condition for the records that q would select if its period began some seconds earlier.
 // ok is false if q has no such start, or selects nothing.
 func (q *Query) beforePeriod(ctx context.Context, seconds int64) (start periodStart, earlier Pred, ok bool, _ error) {
@@ -30,7 +39,7 @@ func (q *Query) beforePeriod(ctx context.Context, seconds int64) (start periodSt
 	from, _ := p.seqs()
 	start = periodStart{ts: where.FirstTime(), seq: stream.Seq(from)}
 	cut := where.CutStart(nil, "ts", "seq")
-	if !cut.HasStart {
+	if !cut.HasStart || p.where.picksRecords() {
 		return start, earlier, false, nil
 	}
 	result, err := q.Run(ctx, Min("ts"))

@@ -38,7 +38,7 @@ func TestIDKeysOfTradingQueriesMatchIntegers(t *testing.T) {
 		}
 		v, done := snapshot(t, s, rows, stream.Options{Capacity: 128}, false)
 		t.Cleanup(done)
-		return From(v).By("id", "n")
+		return unguarded(From(v)).By("id", "n")
 	}
 	results := func(kind schema.Kind, seed uint64) (lines []string) {
 		add := func(keys []Value, ids []string, rest ...any) {

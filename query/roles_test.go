@@ -62,12 +62,17 @@ func tradingResults(t *testing.T, s *stream.Stream, version *schema.Schema) map[
 		evolved.Must(t, err)
 		return fmt.Sprint(result)
 	}
+	from := func() *query.Query { // nothing declares the kinds, so every record counts
+		q := query.From(snap)
+		q.Environment().ChecksFills = true
+		return q
+	}
 	ctx := t.Context()
 	return map[string]string{
-		"candles":   text(query.From(snap).Every(100).Candles(ctx, query.CandleOptions{Quantity: "qty"})),
-		"bids":      text(query.From(snap).Every(100).Candles(ctx, query.CandleOptions{Price: "bid_px", Quantity: "qty"})),
-		"levels":    text(query.From(snap).VolumeAtPrice(ctx, query.LevelOptions{Side: "side"})),
-		"positions": text(query.From(snap).Positions(ctx, query.PositionOptions{})),
-		"book":      text(query.From(snap).Books(ctx, query.BookOptions{})),
+		"candles":   text(from().Every(100).Candles(ctx, query.CandleOptions{Quantity: "qty"})),
+		"bids":      text(from().Every(100).Candles(ctx, query.CandleOptions{Price: "bid_px", Quantity: "qty"})),
+		"levels":    text(from().VolumeAtPrice(ctx, query.LevelOptions{Side: "side"})),
+		"positions": text(from().Positions(ctx, query.PositionOptions{})),
+		"book":      text(from().Books(ctx, query.BookOptions{})),
 	}
 }

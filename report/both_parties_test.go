@@ -87,3 +87,14 @@ func TestPeriodsAddUpToTheWhole(t *testing.T) {
 		}
 	}
 }
+
+func TestListedRecordsAreNoPeriod(t *testing.T) {
+	j := fillTimed(t, "trade_id:u64 px:i32 qty:i32 side:u8", []int64{1, 1, 10, 100, 0}, []int64{2, 1, 10, 100, 1},
+		[]int64{3, 2, 10, 5, 0}, []int64{4, 2, 10, 5, 1})
+	for where, want := range map[string]string{"seq == 1": "100", "seq in [1, 3]": "105", "seq >= 1": "5"} {
+		table := j.run(t, "query", Args{"select": "sum(qty) as volume", "where": where}, Options{})
+		if got := cells(table, "volume"); !slices.Equal(got, []string{want}) {
+			t.Errorf("%s: got %v, want %s", where, got, want)
+		}
+	}
+}

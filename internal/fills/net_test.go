@@ -118,6 +118,10 @@ var histories = []history{
 	{name: "declared states", fields: ofStates, rows: "10 3 1 FILLED", holds: schema.HoldsOrders, refusal: "states"},
 	{name: "quantities fit the totals", fields: ofTotals, rows: "10 3 1 3, 10 4 1 7", volume: "7"},
 	{name: "quantities exceed a total", fields: ofTotals, rows: "10 7 1 3, 10 7 1 7", refusal: "states"},
+	{name: "a bust fits its total", fields: ofTotals + " status:u32", rows: "10 3 1 3 0 FILLED, 10 4 2 4 0 BUSTED",
+		refusal: `"BUSTED"`},
+	{name: "a filter omits a cancelled order's fill", fields: ofTotals + " status:u32",
+		rows: "10 3 1 3 0 FILLED, 10 9 2 4 0 CANCELED", where: "status == 1", refusal: "partly filled"},
 	{name: "an order has no fill", fields: ofTotals, rows: "10 7 1 0, 10 3 2 3", refusal: "states"},
 
 	{name: "reports", fields: ofReports, rows: "0 0 1 0 9, 10 3 1 3 9, 10 4 1 7 9", volume: "7"},

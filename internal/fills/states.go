@@ -17,8 +17,8 @@ import (
 const seeFilled = "ledgerctl orders lists what each has traded in the column filled"
 
 func errStates() error {
-	return refuse("the stream holds the states of orders, so one order would count as several fills; select or group "+
-		"by its status; %s; %s", seeFilled, confirmFills)
+	return refuse("the stream holds the states of orders, so one order would count as several fills; select the fills "+
+		"by their status, or group a sum by it; %s; %s", seeFilled, confirmFills)
 }
 
 // takeStates is checkStates for a query that needs all fills of the selected orders.
@@ -42,7 +42,10 @@ func (n *Net) checkStates(ctx context.Context) error {
 	case n.IsDeclared && !mayProve && !n.choice.names(n.Selectors...): // this needs no memory
 		return errStates()
 	case hasTotals:
-		return n.checkTotals(ctx, qty.Name, filled.Name)
+		if err := n.checkTotals(ctx, qty.Name, filled.Name); err != nil {
+			return err
+		}
+		return n.checkStatusesAreKnown(ctx)
 	case n.choice.lists(n.Selectors...):
 		return n.checkListedStatuses()
 	}
@@ -67,15 +70,22 @@ func (n *Net) checkTotals(ctx context.Context, qty, filled string) error {
 	return err
 }
 
-// checkPartialFills refuses a filter that leaves out the open states that have a filled quantity, by their state.
+// checkPartialFills refuses a filter that leaves out partly filled orders by their state.
 func (n *Net) checkPartialFills(ctx context.Context) error {
 	filled := n.member(roles.Filled)
 	if filled.Name == "" || filled.Kind.IsID() || !n.choice.names(n.Selectors...) {
 		return nil
 	}
 	_, others, _ := n.choice.bound.Split(n.Field(roles.Status), filled.Name, n.Field(roles.Leaves))
-	partial := query.And(withCode(n.Codes(roles.Status), roles.StatusOpen), query.Gt(filled.Name, 0), others)
+	partly := func(statuses ...uint8) query.Pred {
+		return query.And(withCode(n.Codes(roles.Status), statuses...), query.Gt(filled.Name, 0), others)
+	}
+	partial := partly(roles.StatusOpen)
 	all, err := n.count(ctx, partial)
+	if all == 0 && err == nil { // the stream may have only each order's last state
+		partial = partly(roles.StatusCancelled, roles.StatusExpired)
+		all, err = n.count(ctx, partial)
+	}
 	if all == 0 {
 		return err
 	}
@@ -110,24 +120,37 @@ func (n *Net) checkListedStatuses() error {
 // checkStatuses refuses a selected record whose status is not that of a fill.
 func (n *Net) checkStatuses(ctx context.Context) error {
 	for _, field := range n.Statuses {
-		c := n.CodesIn(field, roles.Status)
-		unseen := query.And(n.choice.Records, hasValue(c), query.Not(withCode(c, roles.StatusFilled)))
-		for {
-			v, err := n.findValue(ctx, c, unseen)
-			if err != nil {
-				return err
-			}
-			if !v.IsFound {
-				break
-			}
-			if !roles.SaysFill(v.Text) {
-				return refuse("a record has %.40q in %s, so it may be no fill; select the fills with --where, or %s",
-					v.Text, field, askWhatIsHeld)
-			}
-			unseen = query.And(unseen, v.others)
+		if err := n.checkStatus(ctx, n.CodesIn(field, roles.Status), roles.StatusFilled); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// checkStatusesAreKnown refuses a status such as BUSTED, which takes a fill back although it fits its order's total.
+func (n *Net) checkStatusesAreKnown(ctx context.Context) error {
+	c := n.Codes(roles.Status)
+	if !c.AreStrings || n.choice.lists(c.Field.Name) {
+		return nil
+	}
+	return n.checkStatus(ctx, c, roles.StatusOpen, roles.StatusFilled, roles.StatusCancelled, roles.StatusExpired,
+		roles.StatusRejected)
+}
+
+// checkStatus refuses a selected record with another status than some, unless its text says that it is a fill.
+func (n *Net) checkStatus(ctx context.Context, c roles.Codes, allowed ...uint8) error {
+	unseen := query.And(n.choice.Records, hasValue(c), query.Not(withCode(c, allowed...)))
+	for {
+		v, err := n.findValue(ctx, c, unseen)
+		if err != nil || !v.IsFound {
+			return err
+		}
+		if !roles.SaysFill(v.Text) {
+			return refuse("a record has %.40q in %s, so it may be no fill; select the fills with --where, or %s",
+				v.Text, c.Field.Name, askWhatIsHeld)
+		}
+		unseen = query.And(unseen, v.others)
+	}
 }
 
 // checkRests refuses a selected record of which a part is not filled.

@@ -30,6 +30,20 @@ class ReadingTest(ServerTest):
             self.client.sql(f"select sum(qty) from {name} where side = 'buy'")
         self.assertEqual(self.client.sql(f"select sum(qty) from {name} where side = 'B'").rows, [(100,)])
 
+    def test_net_fills_ask_for_an_undecided_kind(self) -> None:
+        s = self.create("order_id:u8 qty:i64 what:u8")
+        s.append([(1, 1, 100, 1), (2, 1, 100, 2)])
+        total = f"select sum(qty) from net_fills.{s.name}"
+        self.assertRaisesRegex(lc.UnsupportedError, "what may be the kind", self.client.sql, total)
+        self.ctl("alter", self.url(s.name), "--values=what:{1=new,2=execute}")
+        self.assertEqual(self.client.sql(total).rows, [(100,)])
+
+    def test_a_trade_id_is_no_party(self) -> None:
+        s = self.create("trade_id:u8 side:u8 px:i64 qty:i64")
+        s.append([(1, 1, "buy", 10, 100), (2, 1, "sell", 10, 100)])
+        with self.assertRaisesRegex(lc.UnsupportedError, "both parties"):
+            self.client.sql(f"select sum(qty), count(distinct trade_id) from {s.name}")
+
     def test_a_plain_table_equals_duckdb(self) -> None:
         r = random.Random(180)
         rows = [(r.randrange(3), r.randrange(2), r.randrange(9), r.randrange(3), r.randint(-9, 9)) for _ in range(80)]

@@ -2,6 +2,7 @@ package roles
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -37,11 +38,21 @@ func (g Reading) Spare() (fields []string) {
 	for _, m := range g.Schema.Members() {
 		isNumber := m.IsTime() || m.Scale > 0
 		hasWords := g.statedValues(m.Name) != nil
-		if !isNumber && !hasWords && !slices.Contains(explained, m.Name) && !g.isKnownName(m.Name) {
+		isExplained := slices.Contains(explained, m.Name) || g.isKnownName(m.Name)
+		if !isNumber && !hasWords && (!isExplained || g.mayBeParty(m)) {
 			fields = append(fields, m.Name)
 		}
 	}
 	return fields
+}
+
+// mayBeParty reports whether a field has the name of an order's ID in a shape, and may be a customer all the same.
+func (g Reading) mayBeParty(m schema.Member) bool {
+	if g.isTaken(m.Name) || g.isFlagged(m.Name) || !g.IsOneAccount() {
+		return false
+	}
+	isImported := g.has("import_map") // an import takes no column of customers for this field
+	return m.Name == "taker" || m.Name == "maker" || (m.Name == Client && !m.Kind.IsID() && !isImported)
 }
 
 // explains is false if a field may have a usual name of a role by chance. One name alone proves no party, and a client
@@ -81,7 +92,7 @@ func (g Reading) lacks(role string) bool {
 	case Symbol:
 		return len(g.SymbolFields()) == 0
 	case Kind: // an order has several events, and only a fill has the ID of a trade
-		namesOrders := g.Has(Order) || slices.ContainsFunc(g.OrderFields(), g.has)
+		namesOrders := g.Has(Order) || len(g.OrderFields()) > 1
 		namesTrades := g.Has(Trade) || len(g.usuallyNamed(Trade, g.Schema)) > 0
 		return g.Form == Fills && !g.IsDeclared && namesOrders && !namesTrades
 	}
@@ -131,6 +142,11 @@ func (g Reading) canHave(field, role string) bool {
 // Ask returns an error that has all open points, if a spare field may have one of the roles that a query needs. used
 // are the fields for which the query has a purpose of its own, such as its keys.
 func (g Reading) Ask(needed, used []string) error {
+	isUndeclared := g.Form == Fills && !g.IsDeclared && len(g.candidates(Kind)) == 0
+	if slices.Contains(needed, Kind) && isUndeclared && g.History.Names(Kind) != nil {
+		return errors.New("the field kind is retired, so the records may be no fills; read an earlier version with " +
+			"--schema-version, or declare that each record is a fill: ledgerctl alter DIR --holds fills")
+	}
 	open, fields := g.openPoints(needed, used)
 	if len(open) == 0 {
 		return nil

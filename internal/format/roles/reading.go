@@ -125,7 +125,7 @@ func (r Resolver) isAboutTrading() bool {
 		return true
 	}
 	has := func(roles ...string) bool { return len(r.fieldsOf(roles...)) > 0 }
-	if has(Price) && (len(r.SymbolFields()) > 0 || has(Trade)) {
+	if has(Price) && (len(r.SymbolFields()) > 0 || has(Quantity, Trade)) {
 		return true
 	}
 	return has(Quantity, Filled, Leaves) && (has(Side, Order, Trade) || r.Parties() != Parties{})

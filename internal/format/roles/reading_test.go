@@ -56,6 +56,10 @@ func TestReadings(t *testing.T) {
 		{fields: fill + "account order_id kind", form: "events"},
 		{fields: fill + "account order_id kind lasts", form: "events", spare: "lasts", undecided: "tif"},
 		{fields: fill + "account order_id kind tif", form: "events"},
+		{fields: fill + "order_id trade_id client", form: "fills", spare: "client", undecided: "account"},
+		{fields: fill + "order_id trade_id client:char16", form: "fills"},
+		{fields: fill + "taker", form: "fills", spare: "taker", undecided: "account"},
+		{fields: "price size status coin", form: "states", spare: "coin", undecided: "account sym"},
 		{fields: "sym bid_px ask_px", form: "quotes"},
 		{fields: "account side kind amount", form: "table", spare: "amount"},
 		{fields: "order_id status qty", holds: "table", form: "table"},
@@ -100,5 +104,20 @@ func TestOneMessageHasAllOpenPoints(t *testing.T) {
 	}
 	if err := g.Ask(needed, []string{"who", "what"}); err != nil {
 		t.Errorf("the keys of a query raise a question: %v", err)
+	}
+}
+
+func TestRetiredKindIsAskedFor(t *testing.T) {
+	h, err := readingOf(t, "sym side px qty kind", "", "").History.With(schema.Change{Retire: []string{"kind"}}, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := Resolve(h, h.Newest().Schema, nil, nil)
+	if err := Read(r).Ask([]string{Kind}, nil); err == nil {
+		t.Error("all records count as fills")
+	}
+	r.HoldsFlag = schema.HoldsFills
+	if err := Read(r).Ask([]string{Kind}, nil); err != nil {
+		t.Error(err)
 	}
 }

@@ -47,6 +47,9 @@ func newConverter(s *schema.Schema, o Options) (*converter, error) {
 			}
 		} else {
 			target.Declared = target.Declared || (c.codes[i-1] != nil && c.codes[i-1].AreStrings)
+			if target.Learn && f.Name == values.SideField && c.codes[i-1] == nil && roles.Read(meanings).IsTable {
+				target.Declared = true // its sides are its own, such as debit and credit
+			}
 			parser = values.NewParser(values.SpelledAs(f, o.Versions), o.Rules, target)
 		}
 		c.clocks, c.parsers = append(c.clocks, clock), append(c.parsers, parser)

@@ -64,6 +64,8 @@ class Holds:
     fills: str = ""  # a filter that does
     warning: str = ""
     last_fills: str = ""  # a filter that selects a program's reports of fills, once amendments are applied
+    spare: tuple[str, ...] = ()  # the fields that nothing explains
+    undecided: tuple[str, ...] = ()  # the roles that those may have
 
 
 def words_in(metadata: Mapping[bytes, bytes]) -> dict[str, dict[str, str]]:
@@ -87,6 +89,8 @@ class Meanings:
             holds.get("fills", ""),
             holds.get("warning", ""),
             holds.get("last_fills", ""),
+            tuple(holds.get("spare", ())),
+            tuple(holds.get("undecided", ())),
         )
         # A field that only has a usual name, such as direction, keeps its numbers: programs compute with them.
         self.codes = {

@@ -21,6 +21,11 @@ class Sums:
         holds = self._meanings.holds
         if holds.warning and not holds.last_fills and not self._tells_events:
             raise self._unknown_records()
+        if "kind" in holds.undecided and not self._fields_read.intersection(holds.spare):
+            raise UnsupportedError(
+                f"in {self._stream.name}, {' or '.join(holds.spare)} may be the kind of record; if not, declare that: "
+                "ledgerctl alter DIR --holds fills; otherwise name the field, as in --role kind=FIELD"
+            )
         if needs_all_fills and (holds.last_fills or self._stream._target.holds_executions):
             for where in self._conditions():
                 self._total(where)
@@ -28,7 +33,7 @@ class Sums:
     def check_once(self) -> None:
         """Refuses a sum that takes the reports to both parties of a trade, because nothing tells them apart."""
         names, field_of = self._stream.schema.names, self._meanings.field_of
-        shared = {"seq", "ts", "venue", "flags", *map(field_of, ("qty", "px", "sym", "kind", "day"))}
+        shared = {"seq", "ts", "venue", "flags", *map(field_of, ("qty", "px", "sym", "kind", "day", "trade"))}
         reads_party = bool(self._fields_read.intersection(names) - shared)
         names_trades = field_of("trade") in names or self._stream._target.holds_executions
         if reads_party or not names_trades or field_of("side") not in names:

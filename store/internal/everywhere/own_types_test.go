@@ -67,7 +67,7 @@ var tradingDay = time.Date(2026, 10, 12, 15, 0, 0, 0, time.UTC)
 
 func wantPosition(t *testing.T, s *store.Stream, want float64) {
 	t.Helper()
-	rows := must(store.Query[struct{ Quantity float64 }](t.Context(), s, "positions", nil))
+	rows := must(store.Query[struct{ Quantity float64 }](t.Context(), s, "positions", report.Args{"role": "account="}))
 	if len(rows) != 1 || rows[0].Quantity != want {
 		t.Errorf("the positions are %v, want %v", rows, want)
 	}

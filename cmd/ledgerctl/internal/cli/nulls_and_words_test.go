@@ -321,3 +321,11 @@ func TestEmptySideOfAQuote(t *testing.T) {
 		wantNote(t, line, "")
 	}
 }
+
+func TestPlainTableLearnsItsOwnSides(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds(t, "create s --durability os --field side:u32 --field amount:i64")
+	writeInput(t, "a.csv", "ts,side,amount\n2026-10-12,debit,1\n2026-10-12,sell,2\n")
+	succeeds(t, "append s a.csv --learn side")
+	prints(t, "query s -s sum(amount) --by side", "debit,1 sell,2")
+}
