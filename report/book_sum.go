@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
@@ -30,7 +31,21 @@ func (b *bookRun) mayHaveMisread(ctx context.Context, books []query.Book) bool {
 		return true
 	}
 	lacksOrders := slices.ContainsFunc(books, func(book query.Book) bool { return book.Unknown > 0 })
-	return lacksOrders && !b.hasField("venue_seq") && (b.hasImmediateOrders(ctx) || b.hasKind(ctx, shapes.Reject))
+	if !lacksOrders || b.hasField("venue_seq") {
+		return false
+	}
+	return b.hasImmediateOrders(ctx) || b.hasKind(ctx, shapes.Reject) || b.hasUnpricedOrders(ctx)
+}
+
+// hasUnpricedOrders reports whether some order has a null price, and so rests at no level.
+func (b *bookRun) hasUnpricedOrders(ctx context.Context) bool {
+	if _, hasNull := b.own.DeclaredNulls()[b.px]; !hasNull {
+		return false
+	}
+	enters := fills.HasCode(b.roles(), roles.Kind, shapes.Limit, shapes.PostOnly)
+	found, err := b.own.ExistsAnywhere(ctx, query.And(enters, query.Not(b.own.Known(b.px, query.And()))))
+	b.refuse(err)
+	return found
 }
 
 // sumOpenOrders prints the levels of the orders that orders --open lists. With countsMissing, it also looks at the
