@@ -97,7 +97,7 @@ type Book struct {
 	// rested before the journal began.
 	Unknown int64
 	// Unclear counts the records that leave the levels in doubt: one with an unknown kind, an entry with the ID of a
-	// resting order, and among Requests the rejection of an order that has been matched.
+	// resting order, a rejection after a replacement, and among Requests that of an order that has been matched.
 	Unclear int64
 	// Venues is the number of venues whose books were added up; at least 1.
 	Venues int

@@ -41,6 +41,9 @@ func (s *requestSearch) cutSelection() error {
 		return err
 	}
 	ofOrder, ofRecord := s.orders.cutOrderTerms(p.where)
+	if p.where == never { // as for an account that the dictionary lacks; the condition no longer shows its fields
+		ofOrder, ofRecord = never, always
+	}
 	if ofOrder != nil {
 		s.selection, s.orders = ofOrder, new(*s.orders)
 		s.orders.pred = ofRecord.pred()

@@ -295,7 +295,7 @@ func (r *orderRun) mark(e *orders.Event) (m orders.Marks) {
 		var use recordUse
 		m.Opening, use = r.opening.sideOf(e.Origin)
 		m.HasGap, m.HasStray = use == ofUnsure, use == ofContradicted
-		m.IsPunctual = use == asPunctualFill
+		m.IsPunctual = use == asPunctualFill || use == asContext
 	}
 	m.IsExcluded = !isMatch
 	return m

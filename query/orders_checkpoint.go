@@ -55,7 +55,7 @@ type savedPart struct {
 type recordUse = byte
 
 const (
-	asContext      recordUse = 'c' // it shows something about the stream, or is a fill whose order may still come
+	asContext      recordUse = 'c' // it shows something about the stream, or its order may still come or come back
 	asPunctualFill recordUse = 'n' // its order is open and is not newer, so a later order with its ID is another
 	ofOpen         recordUse = 'o'
 	ofUnsure       recordUse = 'u' // its order may have lost records
@@ -177,6 +177,9 @@ func (r *orderRun) checkpoint(ctx context.Context, fills *Query, s savedOrders) 
 	if err := all.prepare(ctx, fills); err != nil {
 		return nil, err
 	}
+	if err := all.keepUnsettled(ctx); err != nil {
+		return nil, err
+	}
 	f, err := all.findOpen(ctx)
 	if err == nil {
 		err = f.finish(ctx)
@@ -196,19 +199,36 @@ func (r *orderRun) checkpoint(ctx context.Context, fills *Query, s savedOrders) 
 	return &OrderCheckpoint{s}, r.copyRecords(fills, &s, uses)
 }
 
+// keepUnsettled keeps the closed orders whose requests or decisions may not all be stored yet. The two streams do not
+// end at one moment, so those are the orders with an event since the earlier end.
+func (r *orderRun) keepUnsettled(ctx context.Context) error {
+	if !r.HasDecisions || r.HoldsStates {
+		return nil
+	}
+	asked, err := r.lastTime(ctx, r.q)
+	if err != nil {
+		return err
+	}
+	answered, err := r.lastTime(ctx, r.fills.q)
+	r.UnsettledSince = new(min(asked, answered))
+	return err
+}
+
 // usesOfOpen returns the records of the orders that may be open.
 func (r *orderRun) usesOfOpen(saved *savedOrders) map[orders.Origin]recordUse {
 	uses := map[orders.Origin]recordUse{}
-	r.table.Select(true, nil)
 	for order := range r.table.OpenRecords {
 		use := ofOpen
+		if order.IsClosed && !order.HasEarlyFill {
+			use = asContext
+		}
 		if order.HasGap {
 			use = ofUnsure
 		}
 		if order.HasStray {
 			use = ofContradicted
 		}
-		saved.LacksStarts = saved.LacksStarts || !order.HasStart
+		saved.LacksStarts = saved.LacksStarts || (!order.HasStart && !order.IsClosed)
 		for _, at := range order.Places {
 			if at.IsFill && use == ofOpen && !order.HasEarlyFill {
 				uses[at] = max(uses[at], asPunctualFill)

@@ -40,6 +40,7 @@ type eventReader struct {
 	keyNulls        [orderNumbers]int64 // the null of such a key, where that is to become 0
 	defaultKind     shapes.Kind         // if not 0, every record has this kind
 	kinds           []int64             // scratch
+	timesInForce    []int64             // the keys of the current batch; nil if tif is not bound
 }
 
 func isKeyColumn(column int) bool {
@@ -147,7 +148,8 @@ func (r *eventReader) readKinds(rows *Rows) []int64 {
 		return r.kind.read(rows)
 	}
 	if r.tif.Field.Name != "" {
-		for i, key := range r.tif.keys(rows)[:rows.n] {
+		r.timesInForce = r.tif.keys(rows)[:rows.n]
+		for i, key := range r.timesInForce {
 			if kinds[i] == int64(shapes.Limit) {
 				kinds[i] = int64(kindInForce(&r.tif.Codes, key, rows.nulls[r.tif.at]))
 			}

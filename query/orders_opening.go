@@ -157,8 +157,11 @@ func (o *orderOpening) sideOf(at orders.Origin) (orders.OpeningSides, recordUse)
 		return orders.AfterOpening, 0
 	}
 	i, isSaved := slices.BinarySearch(p.Seqs, stream.Seq(p.original(at.Seq)))
-	if !isSaved || p.Uses[i] == asContext {
+	if !isSaved {
 		return orders.BeforeOpening, 0
+	}
+	if p.Uses[i] == asContext {
+		return orders.BeforeOpening, asContext
 	}
 	return orders.BeforeOpening | orders.InOpening, p.Uses[i]
 }

@@ -273,6 +273,9 @@ func (s *orderSource) read(events []orders.Event, rows *Rows) ([]orders.Event, e
 			continue
 		}
 		s.name(e, rows, i)
+		if e.Kind == shapes.New && s.timesInForce != nil {
+			s.readTimeInForce(e, rows, i)
+		}
 		if s.run.BySeq {
 			e.EntrySeq = s.run.opening.part(e.Origin).original(e.Seq)
 		}
@@ -287,6 +290,12 @@ func (s *orderSource) read(events []orders.Event, rows *Rows) ([]orders.Event, e
 		}
 	}
 	return events, nil
+}
+
+// readTimeInForce completes an event of the kind New. It keeps that kind, because it may only acknowledge an order.
+func (s *orderSource) readTimeInForce(e *orders.Event, rows *Rows, i int) {
+	kind := kindInForce(&s.tif.Codes, s.timesInForce[i], rows.nulls[s.tif.at])
+	e.NeverRests, e.HasUnknownTimeInForce = kind == shapes.IOC || kind == shapes.FOK, kind == 0
 }
 
 // scaleQuantity converts the quantity of e to the decimals of the result.

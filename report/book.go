@@ -77,6 +77,8 @@ orders --save, with any --where.`,
 			return invalid("a book needs all records before it: --from and --since are for --quotes")
 		case starts && a.has("opening"):
 			return invalid("quotes begin where --opening ends: leave out --from and --since")
+		case savesTwoStreamsEarly(a):
+			return invalid(saveAtTheEnd)
 		case a.flag("save") && a.has("until"):
 			return invalid("--save keeps the book before a record: choose it by --to, not by time")
 		case a.flag("save") && a.flag("quotes"):

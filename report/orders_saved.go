@@ -9,8 +9,19 @@ import (
 	"example.com/ledger/stream"
 )
 
+// savesTwoStreamsEarly reports whether the arguments ask to save two streams before their ends. No one sequence number
+// marks a point in both, and a saved file cannot end at a time.
+func savesTwoStreamsEarly(a Args) bool {
+	return a.flag("save") && a.has("fills") && (a.has("until") || a.has("to"))
+}
+
+const saveAtTheEnd = "with a stream of fills, --save keeps the orders at the end of both streams: leave out --until " +
+	"and --to"
+
 func checkOrderArgs(a Args) error {
 	switch {
+	case savesTwoStreamsEarly(a):
+		return invalid(saveAtTheEnd)
 	case a.flag("save") && a.has("until"):
 		return invalid("--save keeps the orders before a record: choose it by --to, not by time")
 	case a.has("opening") && (a.has("from") || mentionsField(a["where"], "seq")):

@@ -258,7 +258,7 @@ func TestOpeningOfOrdersIsChecked(t *testing.T) {
 		"other fields":       {"opening": saved, "fill_field": "maker"},
 		"from --until on":    {"opening": saved, "until": "1970-01-01T00:00:10Z"},
 		"leave out --from":   {"opening": saved, "from": "3"},
-		"choose it by --to,": {"save": "true", "until": "1970-01-02"},
+		"at the end of both": {"save": "true", "until": "1970-01-02"},
 	} {
 		if _, err := v.ask(1, "orders", args); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

@@ -52,7 +52,8 @@ type restingOrder struct {
 const (
 	tradedBit   = 1 << 63 // a part of it has traded
 	excludedBit = 1 << 62 // see Record.IsExcluded
-	markBits    = tradedBit | excludedBit
+	replacedBit = 1 << 61 // its last record is a replacement
+	markBits    = tradedBit | excludedBit | replacedBit
 )
 
 // priority returns the stamp that the order has in its queue.
@@ -210,6 +211,7 @@ func (b *Book) apply(o *Record) {
 			if o.Kind == shapes.Execute {
 				b.orders.Slots[i].Value.stamp |= tradedBit
 			}
+			b.orders.Slots[i].Value.stamp &^= replacedBit
 			b.reduce(i, o.Qty)
 		}
 	case shapes.Reject:
@@ -233,18 +235,19 @@ func (b *Book) replace(o *Record) {
 	}
 	b.reduce(i, math.MaxInt64)
 	o.Kind, o.Side = shapes.Limit, old.side()
-	b.enter(o, old.stamp&markBits)
+	b.enter(o, old.stamp&markBits|replacedBit)
 }
 
 // reject removes an order that has not traded. After a trade, a rejection is that of another request. But a trade that
-// only the matching here has found may be one that the rejection has prevented.
+// only the matching here has found may be one that the rejection has prevented. A rejection that follows a
+// replacement may take that back, and the book does not have the former terms.
 func (b *Book) reject(o *Record) {
-	if o.Prior != 0 {
-		return
-	}
 	r, i := b.orders.Find(o.ID)
 	hasTraded := r.Value.stamp&tradedBit != 0 || (b.hasTaker && b.taker == o.ID)
 	switch {
+	case r.Amount != 0 && r.Value.stamp&replacedBit != 0:
+		b.Unclear++
+	case o.Prior != 0:
 	case hasTraded && b.Match:
 		b.Unclear++
 	case r.Amount != 0 && !hasTraded:

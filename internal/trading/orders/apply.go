@@ -74,8 +74,11 @@ func (t *Table) Apply(e *Event) error {
 func (t *Table) takeMarks(s *orderState, e *Event, m Marks) (belongs bool) {
 	if m.Opening != 0 {
 		more := t.rare(s)
-		if e.isDecision() && m.Opening == BeforeOpening { // it can only answer a request that was stored later
-			return more.opening&AfterOpening != 0
+		if e.isDecision() && m.Opening == BeforeOpening {
+			// An open order was saved with its own decisions, so for that order this one can only answer a request that
+			// was stored later. No decision answers an order that is newer than itself.
+			mayAnswer := more.opening&InOpening == 0 || more.opening&AfterOpening != 0
+			return mayAnswer && s.entry <= e.TS
 		}
 		if e.IsFill && m.Opening != AfterOpening {
 			return s.entry <= e.TS || (more.opening&BeforeOpening != 0 && !m.IsPunctual)
@@ -130,6 +133,7 @@ func (t *Table) Settle(endsInGap bool, habits func() (map[int64]BustHabit, error
 		t.doubtFollowed()
 	}
 	if !t.IsReports {
+		t.doubtSymbolless()
 		return nil
 	}
 	if !isOneDay {

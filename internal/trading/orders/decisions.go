@@ -44,6 +44,26 @@ func (s *orderState) hasEnded() bool {
 	return s.hasStart && (isUsedUp || s.ending != 0)
 }
 
+// isUnsettled reports whether an order must be kept even if it is closed: see Rules.UnsettledSince.
+func (t *Table) isUnsettled(s *orderState) bool {
+	return t.UnsettledSince != nil && s.last >= *t.UnsettledSince
+}
+
+// refusesReplacement follows the requests of an order whose answers are in the same stream. It reports whether e is a
+// rejection that directly follows a replacement. That replacement may have been a request, which is now refused, or an
+// event, after which something else is refused.
+func (t *Table) refusesReplacement(s *orderState, e *Event) bool {
+	wasReplaced := s.request == changeRequest || s.request == tiedChange
+	switch {
+	case t.HasDecisions, e.Kind == shapes.Memo, e.Kind == shapes.Pending: // with decisions, takeRequest follows them
+	case e.Kind == shapes.Replace:
+		s.request = changeRequest
+	default:
+		s.request = unknownRequest
+	}
+	return e.Kind == shapes.Reject && wasReplaced && s.hasStart && !s.hasEnded() && !differ(e.Client, s.client)
+}
+
 // takeRequest prepares an order for the rejection of e. It reports whether e can still change the order.
 func (t *Table) takeRequest(s *orderState, e *Event) (applies bool) {
 	isTied := s.notes&markBegun != 0 && s.last == e.TS

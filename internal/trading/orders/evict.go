@@ -187,6 +187,9 @@ func (t *Table) forget(keep func(*orderState) bool) error {
 
 // isClosed reports whether an order would be closed if the records ended here.
 func (t *Table) isClosed(s *orderState) bool {
+	if t.isUnsettled(s) {
+		return false
+	}
 	if t.IsOpeningWhole && t.isHidden(s) {
 		return true
 	}

@@ -93,15 +93,18 @@ type OrderRecords struct {
 	HasGap       bool
 	HasStray     bool // a fill contradicts the order
 	HasEarlyFill bool // a record of the stream of fills is older than the order
+	IsClosed     bool // but a later record may open the order again: see Rules.UnsettledSince
 }
 
-// OpenRecords yields the records of each selected order, if the table has kept them.
+// OpenRecords yields the records of each order that may be open, now or later, if the table has kept them.
 func (t *Table) OpenRecords(yield func(OrderRecords) bool) {
 	for s := range t.all {
-		if !s.isSelected {
+		_, open := t.statusOf(s)
+		isClosed := open == 0 || t.isHidden(s)
+		if !s.isSelected || (isClosed && !t.isUnsettled(s)) {
 			continue
 		}
-		records := OrderRecords{Places: s.more.records, Source: s.source, HasStart: s.hasStart,
+		records := OrderRecords{Places: s.more.records, Source: s.source, HasStart: s.hasStart, IsClosed: isClosed,
 			HasGap: s.notes&noteGap != 0, HasStray: s.unsure&unsureByFill != 0, HasEarlyFill: s.hasEarlyFill}
 		if !yield(records) {
 			return

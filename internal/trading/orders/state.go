@@ -203,7 +203,7 @@ func (t *Table) apply(s *orderState, e *Event) error {
 // replacement is the new open quantity, not the order's total.
 func (t *Table) applyRequest(s *orderState, e *Event) {
 	switch {
-	case e.Kind >= shapes.KindLeft && !t.HasImportKinds:
+	case t.refusesReplacement(s, e), e.Kind >= shapes.KindLeft && !t.HasImportKinds:
 		s.notes |= noteUnclear
 	case e.IsTrade():
 		t.applyTrade(s, e)
@@ -248,6 +248,8 @@ func (t *Table) applyTerms(s *orderState, e *Event) {
 		s.ending = shapes.Cancel
 	case e.Kind == shapes.PostOnly && !t.IsFeed && !t.HasDecisions && !t.TradesInOrders:
 		s.notes |= notePostOnly
+	case e.HasUnknownTimeInForce:
+		s.notes |= noteUnclear
 	}
 }
 

@@ -75,6 +75,40 @@ func (t *Table) contradictNamesakes() {
 	}
 }
 
+// doubtSymbolless leaves an open order undecided if a request has named its ID with the symbol 0, and has found no
+// order there. If symbols are numbers, 0 may be a symbol like any other, or mean that the request names only its order.
+func (t *Table) doubtSymbolless() {
+	if len(t.ids.Scope) == 0 || t.HoldsStates {
+		return
+	}
+	byFirstWord := map[uint64][]*orderState{}
+	for s := range t.all {
+		if s.sym == 0 && !s.hasStart && s.order != 0 && s.ending != shapes.Reject {
+			first := t.ids.WordsOf(s.order)[0]
+			byFirstWord[first] = append(byFirstWord[first], s)
+		}
+	}
+	if len(byFirstWord) == 0 {
+		return
+	}
+	for s := range t.all {
+		if s.sym == 0 || s.order == 0 || s.hasEnded() {
+			continue
+		}
+		id := t.ids.WordsOf(s.order)
+		for _, request := range byFirstWord[id[0]] {
+			isOfOther := differ(request.account, s.account) || differ(request.source, s.source)
+			if isOfOther || request.last < s.entry || !slices.Equal(id, t.ids.WordsOf(request.order)) {
+				continue
+			}
+			s.notes |= noteUnclear
+			if t.KeepsRecords { // the doubt must outlive an opening
+				s.more.records = append(s.more.records, request.more.records...)
+			}
+		}
+	}
+}
+
 // hasClosed reports whether an order's events so far leave nothing of it.
 func (t *Table) hasClosed(s *orderState) bool {
 	if t.HoldsStates {

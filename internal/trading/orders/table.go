@@ -85,6 +85,10 @@ type Rules struct {
 	Edits        *Edits   // if not nil, it collects the repeated and the busted fills
 	Suspects     Suspects // the orders that must remember their single fills
 
+	// UnsettledSince, if not nil, is the time from which one of the two streams may still get records. A closed order
+	// with an event since then is kept, because a rejection may take back the request that has closed it.
+	UnsettledSince *int64
+
 	Days      map[int64]SessionDays     // by session, for execution reports
 	LearnDays func(session int64) error // ensures that days has a session
 	Mark      func(*Event) Marks        // nil selects all orders
