@@ -38,7 +38,7 @@ func BackupWith(ctx context.Context, dir, dest string, o stream.BackupOptions) (
 	if err := vacant(dest); err != nil {
 		return nil, fmt.Errorf("ledger: backup to %s: %w", dest, err)
 	}
-	if err := backup.CheckNesting(disk.OS(), dest); err != nil {
+	if err := checkNesting(dir, dest, set.Partitions); err != nil {
 		return nil, fmt.Errorf("ledger: backup to %s: %w", dest, err)
 	}
 	if info, err := stream.ReadInfo(Dir(dir, 0)); err == nil && info.Durability == stream.Replicated {
@@ -73,7 +73,15 @@ func BackupWith(ctx context.Context, dir, dest string, o stream.BackupOptions) (
 	}
 	if len(errs) == 0 {
 		backuplog.Add(folder, dest)
-		errs = append(errs, set.write(dest), backup.CheckNoInnerStreams(dir))
+		errs = append(errs, set.write(dest), backup.CheckNoInnerStreams(dir, dest))
 	}
 	return reports, errors.Join(errs...)
+}
+
+// checkNesting refuses a nest at either end of a first backup, before dest becomes a set.
+func checkNesting(dir, dest string, partitions int) error {
+	if err := backup.CheckSetNesting(disk.OS(), dest, partitions); err != nil || backup.IsStream(dest) {
+		return err
+	}
+	return backup.CheckNoInnerStreams(dir, dest)
 }

@@ -133,7 +133,7 @@ func CreateClosed(dir string, o Options) error {
 	if err := backup.CheckWritable(disk.OS(), dir); err != nil {
 		return fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
-	if err := backup.CheckNesting(disk.OS(), dir); err != nil {
+	if err := backup.CheckSetNesting(disk.OS(), dir, o.Partitions); err != nil {
 		return fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
 	if err := makeDir(dir); err != nil {

@@ -35,13 +35,28 @@ func resolved(dir string) string {
 // complete runs the backup, and returns its report also after an error.
 func (b *backup) complete() (CopyReport, error) {
 	err := b.run(b.dir)
-	if err == nil && !b.isRestore && disk.IsOS(b.fsys) {
-		err = CheckNoInnerStreams(b.dir)
+	if err == nil { // a copy that exists is kept up to date, although the backup fails
+		err = b.checkNoInnerStreams()
 	}
 	if err != nil {
 		err = fmt.Errorf("ledger: backup of %s: %w", b.dir, err)
 	}
 	return b.report, err
+}
+
+func (b *backup) checkNoInnerStreams() error {
+	if b.isRestore || !disk.IsOS(b.fsys) {
+		return nil
+	}
+	return CheckNoInnerStreams(b.dir, b.dest)
+}
+
+// checkFirstCopy refuses a nest at either end, before the destination becomes a stream.
+func (b *backup) checkFirstCopy() error {
+	if has(b.fsys, filepath.Join(b.dest, metafile.StreamFile)) {
+		return nil
+	}
+	return cmp.Or(CheckNesting(b.fsys, b.dest), b.checkNoInnerStreams())
 }
 
 // Durabilities, as stream.json names them.
@@ -96,10 +111,8 @@ func (b *backup) run(dir string) error {
 	if b.o.Adopt {
 		b.adopted = b.unopened
 	}
-	if !has(b.fsys, filepath.Join(b.dest, metafile.StreamFile)) {
-		if err := CheckNesting(b.fsys, b.dest); err != nil {
-			return err
-		}
+	if err := b.checkFirstCopy(); err != nil {
+		return err
 	}
 	if err := streamdir.Make(b.fsys, b.dest); err != nil {
 		return err

@@ -234,6 +234,9 @@ func Remove(dir string) error {
 	} else if !exists(dir, metafile.StreamFile) && !exists(dir, metafile.Removed) {
 		return fmt.Errorf("%w: no stream in %s", stream.ErrNotFound, dir)
 	}
+	if err := backup.CheckRemovalKeepsStreams(dir); err != nil {
+		return err
+	}
 	target, err := filepath.EvalSymlinks(dir)
 	if err == nil {
 		target, err = filepath.Abs(target)
