@@ -13,7 +13,10 @@ import (
 // never synced, and the next writer records those as a gap. Repair still acts on them, because it keeps the records
 // that follow the gap.
 func (a *audit) excusePowerCut(fsys disk.FS) {
-	hasRebooted := a.hasRebooted(fsys)
+	hasRebooted, isKnown := a.hasRebooted(fsys)
+	if isKnown && !hasRebooted {
+		return
+	}
 	isExplained := func(p Problem) bool {
 		if p.Kind == KindHole {
 			return hasRebooted || a.hasUnwrittenSector()
@@ -33,17 +36,17 @@ func (a *audit) excusePowerCut(fsys disk.FS) {
 	a.report.Problems, a.report.OK = []Problem{}, true
 }
 
-// hasRebooted reports whether the last writer is known to have run before the system's start.
-func (a *audit) hasRebooted(fsys disk.FS) bool {
+// hasRebooted reports whether the last writer ran before the system's start, and whether that is known.
+func (a *audit) hasRebooted(fsys disk.FS) (hasRebooted, isKnown bool) {
 	if len(a.cursorPage) != metafile.CursorSize {
-		return false
+		return false, false
 	}
 	then, now := metafile.DecodeSession(a.cursorPage).Boot, disk.BootID(fsys)
-	return then != [16]byte{} && now != [16]byte{} && then != now
+	isKnown = then != [16]byte{} && now != [16]byte{}
+	return isKnown && then != now, isKnown
 }
 
-// hasUnwrittenSector reports whether a journal has a sector of zeros between good frames. A volume can lose writes
-// while the system keeps running.
+// hasUnwrittenSector reports whether a journal has a sector of zeros between good frames, as a power cut leaves it.
 func (a *audit) hasUnwrittenSector() bool {
 	const sector = 512
 	return slices.ContainsFunc(a.journals, func(j *journalFile) bool {
