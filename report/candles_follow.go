@@ -47,6 +47,7 @@ type candleFollower struct {
 	*candleRun
 	since    *int64        // that the request has asked for; each round reads from a later time
 	withheld []fills.Doubt // those with which candles are written
+	uncut    int64         // the candles before this time are left out, because retention has cut their day
 	printed  int64         // the candles before this time are written
 	newest   int64         // the start of the newest interval seen
 	changed  int64         // the earliest time of a trade that the round's new amendments change
@@ -65,7 +66,8 @@ type candleBatch struct {
 }
 
 func (c *candleRun) follow(ctx context.Context) error {
-	f := &candleFollower{candleRun: c, since: c.period.since, printed: math.MinInt64, newest: math.MinInt64}
+	f := &candleFollower{candleRun: c, since: c.period.since,
+		uncut: math.MinInt64, printed: math.MinInt64, newest: math.MinInt64}
 	if c.args.has(printedParam.Name) {
 		f.printed, f.ends, _ = parsePrinted(c.args[printedParam.Name]) // Definition has checked it
 	}
@@ -111,8 +113,9 @@ func (f *candleFollower) amended(a query.Amendment) {
 func (f *candleFollower) candlesFrom(ctx context.Context, start int64) (*query.Query, iter.Seq[query.Candle], error) {
 	f.period.since = f.since
 	if start > math.MinInt64 && (f.since == nil || start > *f.since) {
-		f.period.since = &start
+		f.period.since = new(max(start, f.uncut))
 	}
+	hasSince := f.period.since != nil
 	where, err := f.parseWhere(ctx)
 	if err == nil && f.begun { // each view has its own repeats, and may have records that are no fills
 		f.net, err = f.own.Take(ctx, f.selected(where), fills.Trades)
@@ -123,6 +126,9 @@ func (f *candleFollower) candlesFrom(ctx context.Context, start int64) (*query.Q
 	f.amendments = f.own.NewLog()
 	f.amendments.OnAmendment, f.options.Amendments = f.amended, &f.amendments.AmendmentOptions
 	q, list, err := f.compute(ctx)
+	if !hasSince && f.period.since != nil { // see omitCutTotals
+		f.uncut = *f.period.since
+	}
 	if err == nil {
 		f.found, err = f.findDoubts(ctx, q)
 	}
@@ -255,7 +261,9 @@ func (f *candleFollower) rescueOpen(ctx context.Context) {
 	for _, snap := range f.view.Snapshots {
 		dropped = max(dropped, snap.RetainedAfter())
 	}
-	if !f.begun || dropped == math.MinInt64 || dropped < f.printed {
+	// Until running totals have a candle, each round begins like the first, and leaves out the day that is cut.
+	awaitsWholeDay := f.args.flag("running") && f.since == nil && max(f.newest, f.printed) == math.MinInt64
+	if !f.begun || awaitsWholeDay || dropped == math.MinInt64 || dropped < f.printed {
 		return
 	}
 	interval, unit := f.args.interval(), f.schema.Unit()

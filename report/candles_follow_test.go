@@ -51,3 +51,24 @@ func TestFollowedCandlesAfterTheirRecordsAreDropped(t *testing.T) {
 		t.Errorf("with a new trade in the cut interval: %q, %v; want %q and the gap", got, err, want)
 	}
 }
+
+func TestFollowedTotalsLeaveOutTheDayThatIsCut(t *testing.T) {
+	const second = int64(1e9)
+	trade := func(ts, qty int64) []shapes.Trade { return []shapes.Trade{{TS: ts, Sym: 1, Px: 1, Qty: qty}} }
+	feed := newTradeFeed(t, trade(1, 1), trade(2*second, 1), trade(3*second, 1), trade(oneDay, 2),
+		trade(oneDay+second, 4), trade(4*second, 1), trade(oneDay+2*second, 8))
+	err := errors.Join(feed.Wait(t.Context(), 0, 0), feed.Seal(), feed.Wait(t.Context(), 0, 0))
+	if _, failure := feed.Retain(retention.Policy{BeforeSeq: 1}, false); err != nil || failure != nil {
+		t.Fatal(err, failure)
+	}
+	var got Table
+	args := Args{"every": "1s", "follow": "1", "running": "1"}
+	err = Run(t.Context(), feed, Request{"candles", args}, &got, Options{})
+	var totals []string
+	for _, row := range got.Rows {
+		totals = append(totals, strings.TrimLeft(row[8], "0."))
+	}
+	if want := []string{"2", "6"}; !errors.Is(err, io.EOF) || !slices.Equal(slices.Compact(totals), want) {
+		t.Errorf("%q, %v; want %q", totals, err, want)
+	}
+}

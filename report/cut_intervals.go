@@ -25,14 +25,19 @@ type intervalCut struct {
 	cause       string
 }
 
+// omitsCutIntervals is false with the argument from, which says itself where the first interval begins.
+func (x *execution) omitsCutIntervals() bool {
+	return x.args.has("every") && !x.args.flag("partial") && !x.args.has("from")
+}
+
 func findCut(ctx context.Context, x *execution) (c intervalCut, ok bool) {
-	if !x.args.has("every") || x.args.flag("partial") {
+	if !x.omitsCutIntervals() {
 		return c, false
 	}
 	c = intervalCut{lastLacking: latestDropped(x), cause: "retention has dropped some of their records"}
 	since := x.period.since
 	isLater := since != nil && *since > c.lastLacking
-	if isLater && !x.args.has("from") && x.startsWithinInterval(ctx, *since) {
+	if isLater && x.startsWithinInterval(ctx, *since) {
 		c = intervalCut{lastLacking: *since, cause: "--since is within the last of them"}
 	}
 	return c, c.lastLacking != math.MinInt64
