@@ -232,18 +232,27 @@ func (b *binder) check(p Preset) error {
 
 // checkAmounts refuses a mapping that would store a price or a quantity of 0 in every record.
 func (b *binder) checkAmounts() error {
-	meanings := b.r.env.meanings()
 	for _, field := range b.r.unfilled {
-		for _, role := range []string{roles.Price, roles.Quantity} {
-			_, optional := b.r.versions.optional(field)
-			if !optional && b.r.versions.Current(field) == meanings.Field(role) {
-				return fmt.Errorf("no column is mapped to %[1]s, so every %[2]s would be 0: name its column with "+
-					"--map %[1]s=COLUMN, or give --set %[1]s=0; the file has %.2000[3]s", field, roles.Word(role),
-					strings.Join(b.columns, ", "))
-			}
+		_, optional := b.r.versions.optional(field)
+		if role := b.amountRole(b.r.versions.Current(field)); role != "" && !optional {
+			return fmt.Errorf("no column is mapped to %[1]s, so every %[2]s would be 0: name its column with "+
+				"--map %[1]s=COLUMN, or give --set %[1]s=0; the file has %.2000[3]s", field, roles.Word(role),
+				strings.Join(b.columns, ", "))
 		}
 	}
 	return nil
+}
+
+// amountRole returns roles.Price or roles.Quantity for a field that holds one, and otherwise "".
+func (b *binder) amountRole(field string) string {
+	meanings := b.r.env.meanings()
+	switch field {
+	case meanings.Field(roles.Price), b.r.versions.Current("bid_px"), b.r.versions.Current("ask_px"):
+		return roles.Price
+	case meanings.Field(roles.Quantity):
+		return roles.Quantity
+	}
+	return ""
 }
 
 // column returns the number of a column, −1 for none.
