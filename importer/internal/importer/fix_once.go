@@ -74,7 +74,7 @@ func (j *fixJudge) admit(ctx context.Context, r *inputReader, rec []byte) (bool,
 	}
 	if im.o.Rejects != nil { // otherwise checkRemoved refuses the whole log
 		if err := im.mayBeRemoved(schema.Time(rec)); err != nil {
-			return false, j.refuse(r, rec, &source.RowError{Err: err})
+			return false, j.refuseRemoved(r, rec, err)
 		}
 	}
 	im.count(r.in, rec)
@@ -87,6 +87,16 @@ func (j *fixJudge) refuse(r *inputReader, rec []byte, wrong *source.RowError) er
 		return err
 	}
 	return j.history.DoubtRejected(rec, r.FIXReport())
+}
+
+// refuseRemoved is refuse for a report that the stream may have had. One of the time of dropped records leaves no
+// doubt: the gap already fails the reads that need that time, and no later import could end the doubt.
+func (j *fixJudge) refuseRemoved(r *inputReader, rec []byte, cause error) error {
+	wrong := &source.RowError{Err: cause}
+	if j.im.removed.dropped.contains(schema.Time(rec)) {
+		return r.Refuse(wrong)
+	}
+	return j.refuse(r, rec, wrong)
 }
 
 // conflictOf returns the error of a report for fix.ErrOtherValues.
