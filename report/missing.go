@@ -72,10 +72,17 @@ func (x *execution) retained(ctx context.Context) (*query.Query, error) {
 		case slices.ContainsFunc(harmless, func(old stream.DroppedError) bool { return covers(old, *d) }):
 		case !hasRange && metafile.KindOf(d.Reason) == metafile.DropExpired: // only reading finds that prefix
 			x.gap(Gap{DroppedError: *d, Prefix: true})
+		case isTimeRange && x.hasExpiredBefore(d, since):
 		default:
 			x.lacks(d)
 		}
 	}), x.refusal
+}
+
+// hasExpiredBefore reports whether a gap has expired in the bucket, and all its records are older than since.
+func (x *execution) hasExpiredBefore(gap *stream.DroppedError, since int64) bool {
+	mayBeLater := func(snap *stream.Snapshot) bool { return !snap.GoneBefore(gap, since) }
+	return metafile.KindOf(gap.Reason) == metafile.DropExpired && !slices.ContainsFunc(x.view.Snapshots, mayBeLater)
 }
 
 // passes reports whether a query without a range may pass a gap that only stray times keep from being the stream's
