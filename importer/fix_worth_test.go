@@ -43,6 +43,12 @@ func TestFIXPositionsAreInMoney(t *testing.T) {
 			want: "ACME,100,50000"},
 		{name: "inverse", log: reports("231=10|31=1|381=1000", "231=10|31=1.1|381=1000"), want: "ACME,200,",
 			note: "GrossTradeAmt contradicts"},
+		{name: "inverse with the multiplier 1", log: reports("167=FUT|231=1|381=100"), want: "ACME,100,",
+			note: "not price times quantity"},
+		{name: "inverse in units", log: reports("231=10|854=0|381=100"), want: "ACME,100,",
+			note: "not price times quantity"},
+		{name: "a future in units", log: reports("167=FUT|231=10|854=0|381=1000"), want: "ACME,100,1000"},
+		{name: "the remedy", log: reports("231=5000|381=50000"), want: "ACME,100,", note: "with the multiplier as well"},
 		{name: "an option", log: reports("167=OPT|381=100000"), want: "ACME,100,", note: "no multiplier"},
 		{name: "a share with a fee", log: reports("381=1020"), want: "ACME,100,1000"},
 		{name: "divided", log: reports(bond+"231=1000|381=99500", bond+"55=B|231=0.01", "55=C|423=9|669=98"),
@@ -79,6 +85,17 @@ func TestFIXPositionsAreInMoney(t *testing.T) {
 				t.Errorf("positions %q with the notes %q, want %q and %q", rows, notes, c.want, c.note)
 			}
 		})
+	}
+}
+
+func TestFIXMultiplierIsNotDroppedByALineWithoutOne(t *testing.T) {
+	s := smallSite(t)
+	s.load(served, importer.Options{}, reports("231=5000|381=50000"))
+	for line, want := range map[string]string{"ACME,,0.01": "ACME,100,", "ACME,5000,0.01": "ACME,100,50000"} {
+		rows, notes := s.printedPositions(report.Args{"instruments": "symbol,multiplier,price_factor\n" + line + "\n"})
+		if rows != want || strings.Contains(notes, "--instruments omits") != strings.HasSuffix(want, ",") {
+			t.Errorf("%s: positions %q with the notes %q, want %q", line, rows, notes, want)
+		}
 	}
 }
 

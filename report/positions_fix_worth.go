@@ -47,7 +47,7 @@ func amountConflict(parts map[string][]string) string {
 	stated := parts[fixrecord.WorthMultiplier]
 	switch {
 	case len(stated) == 0 && len(parts[fixrecord.WorthDenied]) > 0:
-		return "no multiplier, and a GrossTradeAmt that is not price times quantity"
+		return "no multiplier that applies, and a GrossTradeAmt that is not price times quantity"
 	case len(stated) == 0:
 		return ""
 	case slices.Contains(parts[fixrecord.WorthDenied], stated[0]):
@@ -59,19 +59,26 @@ func amountConflict(parts map[string][]string) string {
 }
 
 // addInstruments adds the symbols that have no line in all, which may be nil. Only a symbol that is not worth its price
-// is a reason to print money.
+// is a reason to print money. A line that omits the multiplier of the fills gives no worth.
 func addInstruments(m *fills.FIXMemory, all instruments, names accountNames) instruments {
 	remembered := instruments{}
 	for symbol := range m.Worths {
 		found := rememberedInstrument(m, symbol, names)
 		isPlain := found.worth.Cmp(big.NewRat(1, 1)) == 0 && found.conflict == ""
-		if !isPlain && all.lineOf(symbol) == "" {
+		line, stated := all.lineOf(symbol), m.Worths[symbol][fixrecord.WorthMultiplier]
+		switch {
+		case line == "" && !isPlain:
+			remembered[symbol] = found
+		case line != "" && all[line].lacksMultiplier && len(stated) > 0:
+			found.worth, found.conflict = big.NewRat(1, 1), "the multiplier "+stated[0]+", which --instruments omits"
 			remembered[symbol] = found
 		}
 	}
 	if len(remembered) == 0 {
 		return all
 	}
-	maps.Copy(remembered, all)
-	return remembered
+	merged := instruments{}
+	maps.Copy(merged, all)
+	maps.Copy(merged, remembered)
+	return merged
 }

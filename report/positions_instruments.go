@@ -27,6 +27,8 @@ type instrument struct {
 	inPercent bool // the price factor is 0.01
 	inPence   bool // it turns a minor currency into its major one, and a FIX import has stored the fees in the minor
 
+	lacksMultiplier bool // its line in the argument instruments has none
+
 	isRemembered bool   // FIX fills have stated it, for this very symbol
 	conflict     string // what they have stated, if that gives no worth
 }
@@ -122,6 +124,7 @@ func (all instruments) add(r inputRow, names accountNames) error {
 		case err != nil:
 			return err
 		case n == nil:
+			read.lacksMultiplier = read.lacksMultiplier || column == "multiplier"
 		case n.Sign() <= 0:
 			return fmt.Errorf("%s: %.40q is not above 0", r.header[r.places[column]], r.text(column))
 		default:
@@ -289,7 +292,8 @@ func (r *positionsRun) checkListed(list iter.Seq[query.Position]) error {
 		listed, isListed := r.instruments[cmp.Or(r.instruments.lineOf(symbol), otherSymbols)]
 		if listed.conflict != "" {
 			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: moneyCells,
-				Reason: doubtf("the fills of %s state %s; give its line in --instruments", symbol, listed.conflict)})
+				Reason: doubtf("the fills of %s state %s; give its line in --instruments, with the multiplier as well "+
+					"as any price_factor", symbol, listed.conflict)})
 		}
 		if !isListed && r.args.has("instruments") {
 			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: moneyCells,

@@ -139,10 +139,13 @@ func judgeAmount(m *Message, form priceForm) amountVerdict {
 }
 
 // judgeOtherAmount is judgeAmount for an amount that is some times what the fill seems to be worth. The amount of a
-// share or a currency may include fees or be in another currency, so only a multiple shows a missing multiplier.
+// share or a currency may include fees or be in another currency, so only a multiple shows a missing multiplier. An
+// inverse future shows itself by a fraction, even if its quantity counts units.
 func judgeOtherAmount(m *Message, multiplier string, times float64) amountVerdict {
 	const leastMultiplier = 1.9
-	if multiplier != "" || lacksMultiplier(m) || times >= leastMultiplier {
+	hasLargeContracts := magnitude(m, contractMultiplier) > 1
+	isFraction := hasLargeContracts && times <= 1/leastMultiplier
+	if multiplier != "" || isContract(m) || times >= leastMultiplier || isFraction {
 		return amountDenies
 	}
 	return amountIsSilent
@@ -163,10 +166,14 @@ func magnitude(m *Message, s slot) float64 {
 
 // lacksMultiplier reports whether a report counts contracts, and does not say what one is worth.
 func lacksMultiplier(m *Message) bool {
+	return isContract(m) && isZero(m.value(contractMultiplier)) && m.char(qtyType) != '0'
+}
+
+// isContract reports whether a report is about a future or an option.
+func isContract(m *Message) bool {
 	kind := string(m.value(securityType))
-	isContract := kind == "FUT" || kind == "OPT" || kind == "OOF" || m.has(maturityMonthYear) || m.has(strikePrice) ||
-		namesContract(m.value(symbol), false)
-	return isContract && !isDebt(m) && isZero(m.value(contractMultiplier)) && m.char(qtyType) != '0'
+	hasTerms := m.has(maturityMonthYear) || m.has(strikePrice) || namesContract(m.value(symbol), false)
+	return (kind == "FUT" || kind == "OPT" || kind == "OOF" || hasTerms) && !isDebt(m)
 }
 
 // lacksUnitPrice reports whether the price is that of a spread, a yield or the like.
