@@ -88,15 +88,12 @@ func (q *Query) withoutSecondReports(ctx context.Context, keys []string, mode Am
 	if err := s.lookBack(ctx, mode); err != nil {
 		return nil, 0, err
 	}
-	if isUnique, err := s.idsRise(ctx); isUnique || err != nil {
-		return q, 0, err
+	s.among = s.candidates(ctx)
+	if s.among.isEmpty() {
+		return q, 0, nil
 	}
 	mem := q.budget.Step()
 	defer mem.Reset()
-	if s.lacksPairs(ctx, mem) {
-		return q, 0, nil
-	}
-	mem.Reset()
 	err := s.run(ctx, mem, 1)
 	for passes := 4; errors.Is(err, ErrMemory) && passes <= pairPassesMax; passes *= 4 {
 		mem.Reset()
@@ -169,6 +166,7 @@ type pairSearch struct {
 	account, order []int
 	side           codeColumn // its Field is empty if the sign of the quantity is the side
 
+	among   picks       // the records that may be of a pair
 	start   periodStart // the search also has some records before it: see lookBack
 	cut     *Interval   // of the query's rows; may be nil
 	current [2]int64    // the first and the last time of the interval that was needed last
@@ -258,7 +256,7 @@ func (s *pairSearch) run(ctx context.Context, mem *Budget, passes int) error {
 		keys := make([][]uint64, len(s.key)+1)
 		var taken []int
 		var ids [rowsWindow]uint32
-		err := s.q.eachRows(ctx, s.fields, func(rows *Rows) error {
+		err := new(*s.q).pick(s.among, 0).eachRows(ctx, s.fields, func(rows *Rows) error {
 			taken = s.share(rows, pass, passes, taken[:0], keys)
 			if err := table.Insert(keys, ids[:len(taken)]); err != nil {
 				return err
@@ -276,11 +274,27 @@ func (s *pairSearch) run(ctx context.Context, mem *Budget, passes int) error {
 			return err
 		}
 	}
+	if s.among != nil && len(s.paired)+len(s.unsure) > 0 {
+		if err := s.countSales(ctx); err != nil {
+			return err
+		}
+	}
 	if 2*(len(s.paired)+len(s.unsure)) > s.sales { // a venue reports most trades twice, and few exits keep the price
 		s.paired = append(s.paired, s.unsure...)
 	} else if len(s.unsure) > 0 {
 		s.restsOnOneAccount = true
 	}
+	return nil
+}
+
+// countSales counts the sales of the period, of which the passes have seen only some.
+func (s *pairSearch) countSales(ctx context.Context) error {
+	result, err := new(*s.q).Where(And(s.isSale(), Ge("ts", s.start.ts), Ge("seq", s.start.seq))).Run(ctx, Count())
+	if err != nil {
+		return err
+	}
+	sales, _ := result.At(0, 0).Int64()
+	s.sales = int(sales)
 	return nil
 }
 

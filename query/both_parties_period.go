@@ -54,7 +54,7 @@ func (q *Query) beforePeriod(ctx context.Context, seconds int64) (start periodSt
 // withEarlier returns a query of the amended records that q or another condition selects, or q if that selects none.
 func (q *Query) withEarlier(ctx context.Context, earlier Pred, mode AmendmentMode) (*Query, error) {
 	wide := *q
-	wide.pred, wide.edits, wide.watched, wide.env.Unselected = earlier, nil, nil, nil
+	wide.pred, wide.edits, wide.watched, wide.env.Unselected, wide.env.reports = earlier, nil, nil, nil, nil
 	if hasAny, err := wide.selectsAny(ctx); !hasAny {
 		return q, err
 	}

@@ -15,8 +15,8 @@ func TestOnePairAmongManyTrades(t *testing.T) {
 			own.add(trades, 1, 1, 2, 1, 10, 5)
 		}
 		q := From(own.snapshot(t)).oneBudget()
-		if lacks := q.newPairSearch(nil).lacksPairs(t.Context(), q.budget); lacks != (pairs == 0) {
-			t.Errorf("with %d pairs, lacksPairs is %v", pairs, lacks)
+		if collisions := orPanic(q.newPairSearch(nil).findCollisions(t.Context())); len(collisions) != pairs {
+			t.Errorf("with %d pairs, the collisions are %v", pairs, collisions)
 		}
 		once, found, err := q.OncePerTrade(t.Context())
 		volume, _ := orPanic(orPanic(once, err).Run(t.Context(), Sum("qty"))).At(0, 0).Int64()

@@ -30,6 +30,7 @@ type Environment struct {
 
 	pins    []stream.Seq // see Query.Pin
 	reports *reportEdits // see Query.NetReports
+	marks   markUse
 }
 
 // Environment returns the query's own, which the caller may change until the query runs.

@@ -177,13 +177,6 @@ func (p *namingProof) inOrders(t orderTraits) orderTraits {
 	return t
 }
 
-// bare returns a query of all records of some snapshots, with the meanings that q has.
-func (q *Query) bare(snapshots ...*stream.Snapshot) *Query {
-	all := From(snapshots...).withNames(q.env.Names)
-	all.env.Roles, all.env.Holds = q.env.Roles, q.env.Holds
-	return all
-}
-
 func (r *reading) add(ctx context.Context, orders *Query, field string, traits []string,
 	references map[int64]orderTraits) {
 	agrees := map[int64]bool{}

@@ -107,7 +107,7 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 	if err := r.passCheckpoints(ctx, fills); err != nil {
 		return nil, err
 	}
-	if err := r.prepare(ctx, fills); err != nil {
+	if err := r.bind(ctx, fills); err != nil {
 		return nil, err
 	}
 	if o.Doubts != nil {
@@ -169,28 +169,50 @@ func (r *orderRun) passCheckpoints(ctx context.Context, fills *Query) error {
 	return err
 }
 
-// prepare does all that precedes the passes.
+// prepare does all that precedes a replay of all records.
 func (r *orderRun) prepare(ctx context.Context, fills *Query) error {
-	if err := r.openSources(ctx, fills); err != nil {
-		return err
-	}
-	if err := r.bindSelection(ctx); err != nil {
+	if err := r.bind(ctx, fills); err != nil {
 		return err
 	}
 	return r.findSuspects(ctx)
 }
 
-// listAtOnce replays all orders, or those that may be selected. After an error, their memory is free again.
-func (r *orderRun) listAtOnce(ctx context.Context) (list *OrderList, err error) {
+// bind does all that precedes any replay.
+func (r *orderRun) bind(ctx context.Context, fills *Query) error {
+	if err := r.openSources(ctx, fills); err != nil {
+		return err
+	}
+	return r.bindSelection(ctx)
+}
+
+// listAtOnce replays the orders that may be selected, or else all. After an error, their memory is free again.
+func (r *orderRun) listAtOnce(ctx context.Context) (*OrderList, error) {
+	if f := r.replayMarked(ctx); f != nil {
+		return f.list(), nil
+	}
+	if f := r.replayLeads(ctx); f != nil {
+		return f.list(), nil
+	}
+	if err := r.findSuspects(ctx); err != nil {
+		return nil, err
+	}
+	f, err := r.replayAll(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r.beginOpenMarks(ctx, f)
+	return f.list(), nil
+}
+
+// replayAll returns a finished run of all records.
+func (r *orderRun) replayAll(ctx context.Context) (f *orderRun, err error) {
 	whole, q := *r, *r.q
 	q.budget = r.q.budget.Step()
 	whole.q, whole.prepared = &q, &whole
-	f := whole.replayLeads(ctx)
-	switch {
-	case f != nil:
-	case r.o.Open && r.o.Events == nil:
+	if r.o.Open && r.o.Events == nil {
+		whole.KeepsHistory = true
 		f, err = whole.findOpen(ctx)
-	default:
+	} else {
 		f, err = whole.pass(ctx, func(*orderRun) error { return nil })
 	}
 	if err == nil {
@@ -199,9 +221,8 @@ func (r *orderRun) listAtOnce(ctx context.Context) (list *OrderList, err error) 
 	if err != nil {
 		q.budget.Reset()
 		r.isUnordered = whole.isUnordered
-		return nil, err
 	}
-	return f.list(), nil
+	return f, err
 }
 
 func newOrderRun(q *Query, o *OrderOptions) *orderRun {
@@ -251,12 +272,14 @@ type orderRun struct {
 	tests        []orderTest
 	matches      recordSet         // the records that match the filter (nil means all); an order needs one to be selected
 	alternatives []recordSet       // the matching records of each condition that OR or NOT combines with a state test
-	leads        []*tree           // see leadsOf; only for execution reports
+	leads        []*tree           // see leadsOf
 	isDoubted    func(*Order) bool // see OrderOptions.Doubts; may be nil
 	eventPlaces  map[orders.Origin][]int
 	isSearch     bool // the run only groups records into orders, for Lifecycle
 	isUnordered  bool // a pass has failed with ErrUnordered, so later passes sort the records by time
 
+	isPrefiltered  bool          // the scan leaves out the records that the filter rules out by their symbol
+	among          picks         // the records that a check examines
 	opening        *orderOpening // may be nil
 	areGapsEarlier bool          // no missing record concerns the orders of OrderOptions.Events
 

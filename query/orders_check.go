@@ -58,7 +58,8 @@ func (q *Query) newCheck(ctx context.Context) (*orderRun, *tree, error) {
 		return nil, nil, err
 	}
 	all := From(q.snapshots()...).Workers(q.workers).Within(q.budget)
-	all.env = Environment{Names: q.env.Names, Roles: q.env.Roles, Holds: q.env.Holds, Others: q.env.Others}
+	all.env = Environment{Names: q.env.Names, Roles: q.env.Roles, Holds: q.env.Holds, Others: q.env.Others,
+		marks: q.env.marks}
 	if !all.holdsExecutions() && !all.resolver().HoldsStates() { // the totals are enough, whatever the statuses mean
 		all.env.Roles = roles.Stated{}
 		maps.Copy(all.env.Roles, q.env.Roles)
@@ -72,35 +73,6 @@ func (q *Query) newCheck(ctx context.Context) (*orderRun, *tree, error) {
 	r := newOrderRun(all, o)
 	r.isCheck = true
 	return r, p.where, r.openSources(ctx, nil)
-}
-
-// findReportEdits finds the repeats and busts in a stream of states with fills.
-func (q *Query) findReportEdits(ctx context.Context) (*reportEdits, error) {
-	r, where, err := q.newCheck(ctx)
-	if err != nil {
-		return nil, err
-	}
-	all := &reportEdits{doubted: map[string]bool{}}
-	examine := func(f *orderRun, sought map[string]bool) error {
-		for d := range f.table.Doubts(sought) {
-			all.doubted[f.names[orders.OrderIDs].KeyOf(d.ID)] = true
-		}
-		for _, at := range f.table.Edits.Omitted {
-			all.omitted = append(all.omitted, recordAt(at))
-		}
-		for _, b := range f.table.Edits.Busts {
-			all.busts = append(all.busts, reportedBust{bust: recordAt(b.At), fill: recordAt(b.Fill), left: b.Left})
-		}
-		return nil
-	}
-	fixed := r.scope // the fields that no record of an order changes
-	if r.own.names[2].words == 0 {
-		fixed = append(slices.Clip(fixed), roles.Order)
-	}
-	if err := r.examineSuspects(ctx, where.on(r.columnsOf(fixed)).pred(), examine); err != nil {
-		return nil, err
-	}
-	return all, r.readBustedFills(ctx, all.busts)
 }
 
 // FillDoubts returns the orders whose fills disagree with their totals, among those with a record that q may select.
@@ -128,6 +100,7 @@ func (q *Query) FillDoubts(ctx context.Context) (doubts []FillDoubt, err error) 
 	if r.IsReports {
 		concerned := And(r.concerns.pred(), Ge("ts", list.since))
 		if r.mayHaveTotals(ctx, concerned) {
+			r.among = r.markedSuspects(ctx, where)
 			err = r.examineSuspects(ctx, concerned, list.add)
 		}
 		if err == nil && len(list.found) > 0 {
@@ -139,6 +112,39 @@ func (q *Query) FillDoubts(ctx context.Context) (doubts []FillDoubt, err error) 
 	return slices.SortedFunc(maps.Values(list.found), func(a, b FillDoubt) int {
 		return cmp.Or(cmp.Compare(a.To, b.To), cmp.Compare(a.Order, b.Order), cmp.Compare(a.Account, b.Account))
 	}), err
+}
+
+// markedSuspects returns the executions that are linked to the suspects, or nil if there are no marks of those.
+func (r *orderRun) markedSuspects(ctx context.Context, where *tree) picks {
+	s, ok := r.markSearch("suspects")
+	if !ok || !r.q.mayHaveMarks() || s.tailOf(ctx, where).isSmall {
+		return nil
+	}
+	since, _ := where.times()
+	s.mayBegin = r.concerns == always && since == math.MinInt64
+	s.find = func(among picks, kept []mark) ([]mark, error) {
+		narrow, c := *r, orders.NewCandidates()
+		narrow.among = among
+		err := narrow.screen(ctx, Pred{}, func(id []uint64) error {
+			if !isZero(id) { // no doubt is about an order without an ID
+				c.Names[orders.OrderIDs][orders.Key(id)] = true
+			}
+			if c.Len() > s.few()/linkedShare {
+				return errTooManyLinked
+			}
+			return nil
+		})
+		if err != nil || c.Len() == 0 {
+			return kept, err
+		}
+		linked, err := s.among(among).toSelected(ctx, r.own.naming(c), s.few())
+		return append(kept, marksOf(linked.places(), markFound)...), err
+	}
+	marks, ok := r.q.marks(ctx, s)
+	if !ok {
+		return nil
+	}
+	return picksOf(len(r.q.snapshots()), placesOf(marks, markFound))
 }
 
 // mayHaveTotals reports whether an execution for which where holds may state what its order has filled. Those of a
@@ -234,26 +240,7 @@ func (r *orderRun) limitTo(ctx context.Context, c *orders.Candidates) error {
 		return err
 	}
 	r.own.q.Within(r.mem).Where(named)
-	return r.own.findAmendments(ctx, nil)
-}
-
-// readBustedFills loads the record of the fill that each bust refers to.
-func (r *orderRun) readBustedFills(ctx context.Context, busts []reportedBust) error {
-	qty := r.q.role(roles.Quantity)
-	for i := range busts {
-		b := &busts[i]
-		fill := From(r.q.snapshots()[b.fill.stream]).Seqs(b.fill.seq, b.fill.seq+1)
-		for rows, err := range fill.storedRows(ctx, "ts") {
-			if err == nil {
-				b.rec, err = rows.Record(nil, 0)
-			}
-			if err == nil && b.left != 0 {
-				err = r.q.s.PutBits(b.rec, qty.Index, b.left/r.own.states.lastQty.factor)
-			}
-			if err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	err := r.own.findAmendments(ctx, nil)
+	r.own.q.pick(r.among, 0) // only now, because a bound on seq would hide the later amendments
+	return err
 }

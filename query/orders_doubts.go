@@ -56,7 +56,8 @@ func (r *orderRun) findConcerned(ctx context.Context, named Pred) error {
 		return nil
 	}
 	r.concerned = map[orders.Place]bool{}
-	return r.upToEnd(r.q).Where(And(named, r.concerns.pred())).eachRows(ctx, []string{"seq"}, func(rows *Rows) error {
+	concerned := r.upToEnd(r.q).Where(And(named, r.concerns.pred())).pick(r.among, 0)
+	return concerned.eachRows(ctx, []string{"seq"}, func(rows *Rows) error {
 		for i := range rows.Len() {
 			r.concerned[placeIn(rows, i)] = true
 		}
@@ -88,19 +89,20 @@ func (l *doubtList) add(f *orderRun, sought map[string]bool) error {
 	return nil
 }
 
-// confirm finds the doubts of a list again in a replay of all execution reports. Where a sender uses its IDs again,
-// only that replay gives each report to its order. It forgets the closed orders, except those with the list's IDs.
+// confirm finds the doubts of a list again in a replay of all execution reports that are linked to them. Where a sender
+// uses its IDs again, only that replay gives each report to its order.
 func (r *orderRun) confirm(ctx context.Context, l *doubtList) error {
 	c := orders.NewCandidates()
 	c.Names[orders.OrderIDs] = l.ids
-	f, err := r.pass(ctx, func(f *orderRun) error {
-		f.table.EvictClosed(f.generation(), math.MaxUint32, l.ids, nil)
-		if err := f.findConcerned(ctx, f.own.naming(c)); err != nil {
-			return err
-		}
-		f.own.q.Within(f.mem)
-		return f.own.findAmendments(ctx, nil)
-	})
+	var linked picks
+	if all, ok := r.links(); ok {
+		linked, _ = all.among(r.among).toSelected(ctx, r.own.naming(c), all.few()) // without them, all are replayed
+	}
+	f, err := r.replayDoubted(ctx, c, linked)
+	if err == nil && linked != nil && !f.table.IsSelfContained() {
+		f.mem.Reset()
+		f, err = r.replayDoubted(ctx, c, nil)
+	}
 	defer f.mem.Reset()
 	if errors.Is(err, ErrMemory) { // the doubts stay, and no quantity rests on them
 		for first, d := range l.found {
@@ -114,6 +116,20 @@ func (r *orderRun) confirm(ctx context.Context, l *doubtList) error {
 	}
 	clear(l.found)
 	return l.add(f, maps.Clone(l.ids))
+}
+
+// replayDoubted replays some records. It forgets the closed orders, except those with the OrderIDs of c.
+func (r *orderRun) replayDoubted(ctx context.Context, c *orders.Candidates, among picks) (*orderRun, error) {
+	return r.pass(ctx, func(f *orderRun) error {
+		f.table.EvictClosed(f.generation(), math.MaxUint32, c.Names[orders.OrderIDs], nil)
+		if err := f.findConcerned(ctx, f.own.naming(c)); err != nil {
+			return err
+		}
+		f.own.q.Within(f.mem)
+		err := f.own.findAmendments(ctx, nil)
+		f.own.q.pick(among, 0)
+		return err
+	})
 }
 
 // storedKey returns an order's account or symbol as the records have it.

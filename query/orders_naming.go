@@ -87,15 +87,3 @@ func (s *orderSource) codesOf(n *nameColumn, keys []string) (codes []uint64) {
 	}
 	return codes
 }
-
-// inStored returns an In predicate for raw field values, which it converts to int64 if the field is signed.
-func inStored(field string, isSigned bool, values []uint64) Pred {
-	if !isSigned {
-		return In(field, values...)
-	}
-	signed := make([]int64, len(values))
-	for i, v := range values {
-		signed[i] = int64(v)
-	}
-	return In(field, signed...)
-}

@@ -69,14 +69,6 @@ func (r *orderRun) findOpenPatiently(ctx context.Context, mayDivide bool) (*orde
 	return found, err
 }
 
-// storedRecords returns the number of records in the query's snapshots, with those in any gaps.
-func (q *Query) storedRecords() (n int64) {
-	for _, v := range q.snapshots() {
-		n += int64(v.End() - v.Oldest())
-	}
-	return n
-}
-
 // findOpenIn implements findOpen, scanning in parallel the time ranges with the given start times. The bool is false if
 // some order had too many earlier IDs to follow them all (see searchesMax). onEviction may be nil: see
 // Table.DelayEvictions.

@@ -46,10 +46,8 @@ func (x *tableOf) delay(r *rand.Rand, percent int) {
 	}
 }
 
-func (x *tableOf) snapshot(t *testing.T) *stream.Snapshot {
+func (x *tableOf) encode() (*schema.Schema, []byte) {
 	s := orPanic(schema.New(schema.Nanosecond, x.fields...))
-	w := orPanic(stream.Create(t.TempDir(), stream.Options{Schema: s, Capacity: 256, Durability: stream.Os}))
-	t.Cleanup(func() { orPanic(0, w.Close()) })
 	rows := make([]byte, len(x.rows)*s.Width())
 	for i, row := range x.rows {
 		rec := rows[i*s.Width():]
@@ -63,6 +61,13 @@ func (x *tableOf) snapshot(t *testing.T) *stream.Snapshot {
 			}
 		}
 	}
+	return s, rows
+}
+
+func (x *tableOf) snapshot(t *testing.T) *stream.Snapshot {
+	s, rows := x.encode()
+	w := orPanic(stream.Create(t.TempDir(), stream.Options{Schema: s, Capacity: 256, Durability: stream.Os}))
+	t.Cleanup(func() { orPanic(0, w.Close()) })
 	for batch := range slices.Chunk(rows, 256*s.Width()) {
 		_, _, err := w.Append(batch)
 		orPanic(0, err)

@@ -67,7 +67,7 @@ func (r *orderRun) screenShard(ctx context.Context, where Pred, part shard, visi
 	mem := budget.New(r.q.budget, r.q.budget.Limit()/2)
 	defer mem.Reset()
 	x := r.newScreen(part, mem)
-	x.source.q.Where(where)
+	x.source.q.Where(where).pick(r.among, 0)
 	for rows, err := range x.source.rows(ctx, x.source.fields...) {
 		if err == nil {
 			err = x.take(rows, visit)

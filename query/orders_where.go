@@ -113,7 +113,9 @@ func (r *orderRun) bindSelection(ctx context.Context) error {
 		return err
 	}
 	if !r.IsReports && r.fills == nil { // filter early on fields, such as the symbol, that an order never changes
-		r.own.q.Where(p.where.on(r.columnsOf(r.scope)).pred())
+		ofScope := p.where.on(r.columnsOf(r.scope))
+		r.own.q.Where(ofScope.pred())
+		r.isPrefiltered = ofScope != always
 	}
 	terms := []*tree{p.where}
 	if p.where.op == opAnd {
@@ -134,9 +136,7 @@ func (r *orderRun) bindSelection(ctx context.Context) error {
 		}
 		r.tests = append(r.tests, test)
 	}
-	if r.IsReports {
-		r.leads = r.leadsOf(combine(opAnd, ofRow), combine(opAnd, ofRecords))
-	}
+	r.leads = r.leadsOf(combine(opAnd, ofRow), combine(opAnd, ofRecords))
 	if len(ofRecords) > 0 {
 		r.matches, err = r.findRecords(ctx, combine(opAnd, ofRecords))
 	}

@@ -162,6 +162,9 @@ func (q *Query) allPositions(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if a.fees != nil {
 		a.fees.memos = p.memoFees
 	}
+	if err := p.selectParties(ctx, a); err != nil {
+		return nil, err
+	}
 	if d := p.divide(ctx); d.shards > 1 {
 		list, err := p.bookShuffled(ctx, d, a)
 		if err == nil || ctx.Err() != nil {

@@ -2,6 +2,7 @@ package query
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"iter"
 
@@ -45,4 +46,35 @@ func ofAccounts(list iter.Seq[Position], selects func(account uint64) bool) iter
 			}
 		}
 	}
+}
+
+// selectParties narrows the fills to those in which PositionOptions.Accounts selects a party. The positions of the
+// other parties then lack fills, and ofAccounts leaves them out.
+func (p *positionRun) selectParties(ctx context.Context, a *accounts) error {
+	if p.o.Accounts == nil || a.maker < 0 {
+		return nil
+	}
+	var terms []Pred
+	for _, place := range []int{3, a.maker} {
+		field, fills := p.fields[place], p.all.ungrouped()
+		fills.nulls = nil
+		parties, err := fills.By(field).Run(ctx, Count())
+		if err != nil {
+			return ctx.Err() // all fills are booked then, which meets any error again
+		}
+		var selected []uint64
+		for i := range parties.Len() {
+			stored := parties.At(i, 0).num[0]
+			account := stored
+			if place == a.maker && a.makerCodes != nil {
+				account = a.makerCodes.of(stored)
+			}
+			if p.o.Accounts(account) {
+				selected = append(selected, stored)
+			}
+		}
+		terms = append(terms, inStored(field, parties.Columns[0].Kind.Signed(), selected))
+	}
+	p.all.Where(Or(terms...))
+	return nil
 }

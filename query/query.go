@@ -21,6 +21,7 @@ type Query struct {
 	v        *stream.Snapshot
 	several  []*stream.Snapshot // all of them, where there is more than one
 	after    []stream.Seq       // of several: where each begins, as far as it is given
+	picked   []picks            // of several: see pick
 	place    string             // which of several v is, for errors
 	s        *schema.Schema
 	pred     Pred

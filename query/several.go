@@ -29,6 +29,10 @@ func (q *Query) of(i int) *Query {
 	if i < len(q.after) {
 		one.Where(Ge("seq", q.after[i]))
 	}
+	one.picked = nil
+	for _, p := range q.picked {
+		one.Where(hasSeqIn(p[i]))
+	}
 	return &one
 }
 
@@ -89,4 +93,12 @@ func (g *groups) checkHomes(ids []uint32) (err error) {
 		}
 	}
 	return nil
+}
+
+// storedRecords returns the number of records in the query's snapshots, with those in any gaps.
+func (q *Query) storedRecords() (n int64) {
+	for _, v := range q.snapshots() {
+		n += int64(v.End() - v.Oldest())
+	}
+	return n
 }

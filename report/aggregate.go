@@ -211,7 +211,7 @@ func (r *aggregateRun) nullAbsentPrices(ctx context.Context, q *query.Query) err
 		ofJoined, err = j.stream.AbsentPrices(ctx, j.Right, use)
 		absent = append(absent, ofJoined...)
 	}
-	for _, field := range absent {
+	for _, field := range slices.DeleteFunc(absent, r.WeighsOut) {
 		q.Null(field, 0)
 		r.nulls[field] = 0
 	}

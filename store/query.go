@@ -133,7 +133,7 @@ func (s *Stream) query(ctx context.Context, r report.Request, w report.Writer, o
 		opened = append(opened, other)
 		return sourceOf(other), nil
 	}
-	err = report.Run(ctx, sourceOf(s), r, w, report.Options{Open: open, Progress: o.Progress})
+	err = report.Run(ctx, sourceOf(s), r, w, report.Options{Open: open, Progress: o.Progress, Books: s.store.books})
 	for _, other := range opened {
 		err = cmp.Or(err, other.Close())
 	}

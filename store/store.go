@@ -41,6 +41,7 @@ import (
 	"example.com/ledger/internal/format/compaction"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
+	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -50,6 +51,7 @@ type Store struct {
 	backend Backend
 	senders *sync.Map // its keys are the *sender of each open Producer
 	uses    *fieldUses
+	books   *report.BookCache
 
 	keepsFlags bool // messages name ledgerctl flags rather than Go fields: see flag_names.go
 }
@@ -58,7 +60,7 @@ type Store struct {
 //
 // Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 func New(b Backend) *Store {
-	return &Store{backend: b, senders: new(sync.Map), uses: new(fieldUses)}
+	return &Store{backend: b, senders: new(sync.Map), uses: new(fieldUses), books: new(report.BookCache)}
 }
 
 // Backend returns the backend that was passed to New. Only Ledger's own packages need it.

@@ -107,6 +107,18 @@ func (m *Summing) WeighAbsolutely(ctx context.Context, selected query.Pred) erro
 	return nil
 }
 
+// WeighsOut reports whether the absent prices in a field change no aggregate, because each has the weight 0. A query
+// without nulls is three times as fast.
+func (m *Summing) WeighsOut(field string) bool {
+	if m.Form != roles.Reports || field != m.Field(roles.Price) || slices.Contains(m.Keys, field) {
+		return false
+	}
+	return !slices.ContainsFunc(m.Outline.Calls, func(c query.Call) bool {
+		isWeighed := c.Typical == field && c.Weight == m.Field(roles.Quantity)
+		return slices.Contains(c.Fields, field) && !isWeighed
+	})
+}
+
 // TakeNet applies the busts, corrections and repeats to q, unless the aggregates are about those records themselves.
 func (m *Summing) TakeNet(ctx context.Context, q *query.Query, log *Log) error {
 	if m.edits != nil {

@@ -22,8 +22,9 @@ import (
 // tradingFiles are the upper part of package query: the questions that are built on the executor. Their methods are
 // on the same public type, so they cannot be a package of their own.
 var tradingFiles = []string{
-	"bars.go", "book*.go", "both_parties.go", "candles.go", "checkpoint*.go", "fill_naming.go", "gaps*.go", "latest*.go",
-	"lifecycle*.go", "opening.go", "order*.go", "positions*.go", "profile.go", "reconcile*.go", "unpriced.go",
+	"bars.go", "book*.go", "both_parties*.go", "candles.go", "checkpoint*.go", "fill_naming.go", "gaps*.go", "guard.go",
+	"latest*.go", "lifecycle*.go", "opening.go", "order*.go", "positions*.go", "profile.go", "reconcile*.go",
+	"unpriced.go",
 }
 
 // TestQueryPointsDown lets a reader of the executor skip the trading queries: no lower file uses one of their names.
@@ -48,7 +49,7 @@ func TestQueryPointsDown(t *testing.T) {
 		}
 	}
 	// Only a replay of the orders finds the repeats and busts among a program's reports.
-	delete(upward, "amend_reports.go uses findReportEdits of orders_check.go")
+	delete(upward, "amend_reports.go uses findReportEdits of orders_edits.go")
 	for _, use := range slices.Sorted(maps.Keys(upward)) {
 		t.Errorf("%s: move the name down, or its user up", use)
 	}

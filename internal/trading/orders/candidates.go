@@ -113,11 +113,6 @@ func (t *Table) AddBegunNames(c *Candidates, begins func(Place) bool) bool {
 	return c.addNames(t, func(s *orderState) bool { return begins(t.firsts[s.number]) })
 }
 
-// AddAllNames adds the IDs of all orders.
-func (t *Table) AddAllNames(c *Candidates) {
-	c.addNames(t, func(*orderState) bool { return true })
-}
-
 // IsSelfContained reports whether execution reports that share no ID with those of the table could change no row. They
 // can do so in two ways: by their day, and by making Settle compare the orders with one OrderID.
 func (t *Table) IsSelfContained() bool {
@@ -133,5 +128,23 @@ func (t *Table) SelectBegun(begins func(Place) bool) {
 	for s := range t.all {
 		s.isSelected = s.isSelected && begins(t.firsts[s.number])
 	}
-	t.strays, t.fillCounts = nil, fillCounts{}
+	t.ForgetStrays()
+}
+
+// ForgetStrays ends a replay of some orders, in which a fill may well lack its other order.
+func (t *Table) ForgetStrays() { t.strays, t.fillCounts = nil, fillCounts{} }
+
+// FillCounts returns the references from fills that have found their order, and those that have not.
+func (t *Table) FillCounts() (matched, strays int) {
+	return t.fillCounts.matched, t.fillCounts.strays + t.strayFills()
+}
+
+// OpenFirsts yields the first record of each selected order that may be open. The table must keep its history.
+func (t *Table) OpenFirsts(yield func(Place) bool) {
+	for s := range t.all {
+		_, open := t.statusOf(s)
+		if s.isSelected && open != 0 && !yield(t.firsts[s.number]) {
+			return
+		}
+	}
 }

@@ -50,8 +50,8 @@ type Counts struct {
 // Select narrows down the settled orders that All yields: to those that may be open, and to those that pass a test,
 // which may be nil.
 func (t *Table) Select(onlyOpen bool, test func(*Row) bool) Counts {
-	counts := Counts{Notes: map[string]int{}, Strays: t.fillCounts.strays + t.strayFills(),
-		Matched: t.fillCounts.matched}
+	counts := Counts{Notes: map[string]int{}}
+	counts.Matched, counts.Strays = t.FillCounts()
 	var row Row
 	for s := range t.all {
 		_, open := t.statusOf(s)

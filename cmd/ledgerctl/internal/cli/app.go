@@ -15,6 +15,7 @@ import (
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
 	"example.com/ledger/internal/base/logqueue"
+	"example.com/ledger/internal/base/memo"
 	"example.com/ledger/store"
 	"example.com/ledger/tier"
 )
@@ -71,6 +72,7 @@ func Main() int {
 	}
 	a.width = terminalWidth(os.Stdout, a.outTerminal)
 	tier.SetDefaultLogger(a.bucketLog())
+	memo.Process.UseDirectory(memo.UserDirectory())
 	code := a.run(ctx, os.Args[1:])
 	if a.diesOfInterrupt {
 		stop()

@@ -19,6 +19,7 @@ import (
 
 	"example.com/ledger/internal/base/descriptors"
 	"example.com/ledger/internal/base/errno"
+	"example.com/ledger/internal/base/memo"
 	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/server"
@@ -40,6 +41,7 @@ type door struct {
 
 // serve runs the server until ctx ends, then shuts it down in order.
 func (a *app) serve(ctx context.Context, root string, f *serveFlags) error {
+	memo.Process.UseDirectory("") // a server lives long enough to keep its marks in memory
 	s, err := a.newService(root, f)
 	if err != nil {
 		return err

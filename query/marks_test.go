@@ -1,0 +1,262 @@
+package query
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"example.com/ledger/internal/base/memo"
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/retention"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// A growingStream stores the rows of a history bit by bit, in one partition or two.
+type growingStream struct {
+	*testing.T
+	history
+	dir    string
+	parts  []*stream.Stream
+	stored int // rows of the history
+	copied int // of those, in the backup
+}
+
+func newGrowingStream(t *testing.T, h history, partitions int) *growingStream {
+	g := &growingStream{T: t, history: h, dir: t.TempDir()}
+	for i := range partitions {
+		g.parts = append(g.parts, orPanic(stream.Create(g.partDir(i), stream.Options{Schema: h.schema, Capacity: 64,
+			Durability: stream.Os, Meanings: h.meanings})))
+	}
+	t.Cleanup(g.close)
+	return g
+}
+
+func (g *growingStream) partDir(i int) string {
+	return filepath.Join(g.dir, "live", fmt.Sprint("part", i))
+}
+
+func (g *growingStream) close() {
+	for _, s := range g.parts {
+		orPanic(0, s.Close())
+	}
+}
+
+// offline changes the files while no stream is open.
+func (g *growingStream) offline(change func()) {
+	g.close()
+	change()
+	for i := range g.parts {
+		g.parts[i] = orPanic(stream.Open(g.partDir(i), stream.OpenOptions{}))
+	}
+}
+
+// growTo stores the rows up to a share of the history.
+func (g *growingStream) growTo(share float64) {
+	sym, _ := g.schema.Member("sym")
+	for ; float64(g.stored) < share*float64(len(g.rows)); g.stored++ {
+		row := g.rows[g.stored]
+		_, _, err := g.parts[int(sym.Bytes(row)[0])%len(g.parts)].Append(row)
+		orPanic(0, err)
+	}
+}
+
+func (g *growingStream) backUp() {
+	g.copied = g.stored
+	g.offline(func() { replaceDir(filepath.Join(g.dir, "backup"), filepath.Join(g.dir, "live")) })
+}
+
+// restore goes back to the backup. Two of the later rows then change places, so that only the content tells the two
+// histories apart.
+func (g *growingStream) restore(r *rand.Rand) {
+	if lost := g.rows[g.copied:g.stored]; len(lost) > 0 {
+		i, k := r.IntN(len(lost)), g.stored+r.IntN(len(g.rows)-g.stored)
+		lost[i], g.rows[k] = g.rows[k], lost[i]
+	}
+	g.stored = g.copied
+	g.offline(func() { replaceDir(filepath.Join(g.dir, "live"), filepath.Join(g.dir, "backup")) })
+}
+
+func replaceDir(to, from string) {
+	orPanic(0, os.RemoveAll(to))
+	orPanic(0, os.CopyFS(to, os.DirFS(from)))
+}
+
+func (g *growingStream) dropOldest() {
+	for _, s := range g.parts {
+		orPanic(s.Retain(retention.Policy{KeepRecords: uint64(g.stored / len(g.parts) / 2)}, false))
+	}
+}
+
+// changeMeanings makes a null of a value that many records have.
+func (g *growingStream) changeMeanings() {
+	m := g.meanings.Clone()
+	if m == nil {
+		m = &schema.Meanings{}
+	}
+	m.Null = map[string]int64{g.nullable: 1}
+	for _, s := range g.parts {
+		orPanic(s.Alter(stream.Change{Meanings: m}))
+	}
+}
+
+func (g *growingStream) snapshots() (all []*stream.Snapshot) {
+	for _, s := range g.parts {
+		all = append(all, orPanic(s.Snapshot()))
+	}
+	return all
+}
+
+// markedAnswers returns the result of each question that has marks. fills may be nil.
+func markedAnswers(ctx context.Context, h history, own, fills []*stream.Snapshot, use markUse) map[string]string {
+	from := func(snapshots []*stream.Snapshot) *Query {
+		q := unguarded(From(snapshots...)).Workers(1)
+		q.env.marks = use
+		return q
+	}
+	answers := map[string]string{}
+	for name, where := range map[string]Pred{"": {}, " of a symbol": Eq("sym", 1)} {
+		o := OrderOptions{Open: true, FillFields: h.fillFields, Amendments: h.amendments}
+		var ofFills *Query
+		if fills != nil {
+			ofFills = from(fills)
+		}
+		if list, err := Orders(ctx, from(own).Where(where), ofFills, o); err == nil {
+			rows := describeOpen(list)
+			if len(own) > 1 { // the merge of unsorted partitions depends on the records that are left out
+				slices.Sort(rows)
+			}
+			answers["orders"+name] = fmt.Sprint(rows, list.Notes, list.Unknown, list.Strays)
+		}
+		levels, err := from(own).Where(where).By("sym").VolumeAtPrice(ctx, LevelOptions{Amendments: h.amendments})
+		answers["levels"+name] = fmt.Sprint(levels, err)
+		doubts, err := from(own).Where(where).FillDoubts(ctx)
+		answers["doubts"+name] = fmt.Sprint(doubts, err)
+	}
+	return answers
+}
+
+func describeOpen(list *OrderList) (rows []string) {
+	for o := range list.All {
+		rows = append(rows, fmt.Sprintln(o.ID, string(o.IDText), string(o.ClientText), o.Account, o.Symbol, o.Price,
+			o.Quantity, o.Filled, o.Open, o.Average, o.Entry, o.Last, o.Status, o.Notes))
+	}
+	return rows
+}
+
+// cutAFile shortens one of the files of marks.
+func cutAFile(r *rand.Rand, dir string) {
+	if files, _ := filepath.Glob(filepath.Join(dir, "*")); files != nil {
+		file := files[r.IntN(len(files))]
+		orPanic(0, os.Truncate(file, r.Int64N(1+orPanic(os.Stat(file)).Size())))
+	}
+}
+
+func TestMarksChangeNoAnswer(t *testing.T) {
+	for seed := range longtest.Pick(3, 4, 40) * len(markedHistories) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			compareWithMarks(t, seed)
+		})
+	}
+}
+
+func compareWithMarks(t *testing.T, seed int) {
+	const steps = 24
+	r, round := rand.New(rand.NewPCG(uint64(seed), 182)), seed/len(markedHistories)
+	h, ofFills := markedHistories[seed%len(markedHistories)](r)
+	partitions := 1
+	if round%3 == 1 && ofFills.rows == nil {
+		partitions = 2
+	}
+	streams := []*growingStream{newGrowingStream(t, h, partitions)}
+	if ofFills.rows != nil {
+		streams = append(streams, newGrowingStream(t, ofFills, 1))
+	}
+	dir := t.TempDir()
+	for step := 1; step < steps; step++ {
+		var snapshots [2][]*stream.Snapshot
+		for i, g := range streams {
+			switch {
+			case step%6 == 2:
+				g.backUp()
+			case step%6 == 3 || step%12 == 11:
+				g.restore(r)
+			case step == 16 && round%3 == 2:
+				g.dropOldest()
+			case step == 19 && i == 0:
+				g.changeMeanings()
+			}
+			g.growTo((float64(step) + r.Float64()/2) / steps)
+			snapshots[i] = g.snapshots()
+		}
+		if r.IntN(8) == 0 {
+			cutAFile(r, dir)
+		}
+		use := markUse{memo: new(memo.Memo), isEager: true}
+		use.memo.UseDirectory(dir)
+		got := markedAnswers(t.Context(), h, snapshots[0], snapshots[1], use)
+		for name, want := range markedAnswers(t.Context(), h, snapshots[0], snapshots[1], markUse{isOff: true}) {
+			if got[name] != want {
+				t.Errorf("step %d, %s:\n got %s\nwant %s", step, name, got[name], want)
+			}
+		}
+		for _, v := range slices.Concat(snapshots[:]...) {
+			orPanic(0, v.Close())
+		}
+		if t.Failed() {
+			return
+		}
+	}
+	if len(orPanic(os.ReadDir(dir))) == 0 {
+		t.Error("no search has left marks")
+	}
+}
+
+// regularReports returns a stream in which each order has an entry and a fill, and the first fill is repeated.
+func regularReports(t *testing.T, orders int) *stream.Snapshot {
+	own := newTableOf("order:text sym side:code order_qty cum_qty last_px last_qty")
+	for n := 1; n <= orders; n++ {
+		own.add(n, n, 1, 0, 5, 0, 0, 0)
+		own.add(n, n, 1, 0, 5, 5, 10, 5)
+	}
+	own.add(orders+1, 1, 1, 0, 5, 5, 10, 5)
+	return own.snapshot(t)
+}
+
+func TestRepeatedAndNarrowSearchesReadFewSegments(t *testing.T) {
+	const orders = 9000
+	v, marks := regularReports(t, orders), new(memo.Memo)
+	reads := func(where Pred, use markUse) int {
+		q, before := From(v).Where(where), v.Stats().SegmentsRead
+		q.env.marks = use
+		if edits := orPanic(q.oneBudget().findReportEdits(t.Context())); len(edits.omitted) != 1 {
+			t.Errorf("the reports to omit are %v", edits.omitted)
+		}
+		return v.Stats().SegmentsRead - before
+	}
+	whole := reads(Pred{}, markUse{memo: marks, isEager: true})
+	again, narrow := reads(Pred{}, markUse{memo: marks, isEager: true}), reads(Ge("ts", orders+1), markUse{isOff: true})
+	if whole < 2*orders/256 || again > whole/8 || narrow > whole/4 {
+		t.Errorf("the first search reads %d segments, the second %d, and a narrow one %d", whole, again, narrow)
+	}
+}
+
+func FuzzDecodeMarks(f *testing.F) {
+	saved := savedMarks{prefixes: []markedPrefix{{End: 9}, {}}, marks: []mark{{at: recordPlace{0, 7}},
+		{at: recordPlace{1, 2}, kind: markBust, other: recordPlace{1, 1}, amount: -3}}}
+	if got := decodeMarks(saved.encode(), 2); got == nil || !slices.Equal(got.marks, saved.marks) {
+		f.Fatalf("got %v", got)
+	}
+	f.Add(saved.encode())
+	f.Fuzz(func(t *testing.T, b []byte) {
+		m := decodeMarks(b, 2)
+		if m != nil && !m.isCrowded && !slices.Equal(decodeMarks(m.encode(), 2).marks, m.marks) {
+			t.Errorf("%v changes", m)
+		}
+	})
+}
