@@ -53,18 +53,23 @@ def executions(n: int) -> Table:
     }
 
 
-def progress(n: int) -> Table:
-    """Return the events of orders with about three fills each, and the totals after each. A quarter stay open."""
+def progress(n: int, open_share: float = 0) -> Table:
+    """Return the events of orders with about three fills each, and the totals after each.
+
+    A quarter of the orders stay open, unless open_share gives another share.
+    """
     rng = np.random.default_rng(13)
     orders = n // 4
     filled = rng.integers(0, orders, n - orders)
+    if open_share:
+        filled[:orders] = np.arange(orders)
     event = np.argsort(np.concatenate([np.arange(orders), filled + 1 + rng.exponential(1000, len(filled))]))
     order = np.concatenate([np.arange(orders), filled])[event]
     last = np.where(event < orders, 0, day.sizes(rng, n))
     traded = np.bincount(order, last, orders).astype("i8")
     by_order, total = np.argsort(order, kind="stable"), np.zeros(n, "i8")
     total[by_order] = np.cumsum(last[by_order]) - (np.cumsum(traded) - traded)[order[by_order]]
-    rest = np.where((traded == 0) | (rng.random(orders) < 0.21), day.sizes(rng, orders), 0)
+    rest = np.where((traded == 0) | (rng.random(orders) < (open_share or 0.21)), day.sizes(rng, orders), 0)
     ts, sym = day.bursts(rng, n), day.skewed(rng, orders, day.SYMBOLS)[order]
     return {
         "ts": ts,
@@ -79,9 +84,9 @@ def progress(n: int) -> Table:
     }
 
 
-def program_reports(n: int) -> Table:
+def program_reports(n: int, open_share: float = 0) -> Table:
     """Return the reports of a program that embeds Ledger: each has the state of its order, and its last fill."""
-    p = progress(n)
+    p = progress(n, open_share)
     return {
         "ts": p["ts"],
         "order_id": ids(ORDER_PREFIX, p["order"]).astype("S24"),
@@ -96,9 +101,9 @@ def program_reports(n: int) -> Table:
     }
 
 
-def drop_copy(n: int) -> Table:
+def drop_copy(n: int, open_share: float = 0) -> Table:
     """Return executions as a FIX import stores them, with CumQty and LeavesQty in the field ref."""
-    p = progress(n)
+    p = progress(n, open_share)
     total, leaves = p["total"].astype("S12"), (p["size"] - p["total"]).astype("S12")
     return {
         "ts": p["ts"],

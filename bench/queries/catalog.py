@@ -45,6 +45,9 @@ class Query:
     suffix: str = "csv"
     status: int = 0  # ledgerctl's exit code
     url: str = ""  # if set, a warm Ledger is a server, which answers this path over HTTP
+    # A further row has an option, with which the peers do less. See with_variants.
+    option: str = ""
+    option_sql: str = ""
 
 
 def aggregate(
@@ -52,8 +55,6 @@ def aggregate(
 ) -> Query:
     """Describe a sorted aggregate. sql replaces select where SQL spells it differently."""
     args = ["query", "{data}/" + table, "--raw-values", "-s", select]
-    if table == "trades" and "px" in select and "sym" not in by:
-        args.append("--role=symbol=")  # the peers mix the prices of all symbols
     keys = []
     if every:
         args += ["--every", f"{every // SECOND}s"]
@@ -72,6 +73,27 @@ def aggregate(
 
 def extend(query: Query, *args: str, sql: str) -> Query:
     return replace(query, args=query.args + args, sql=sql)
+
+
+def by_symbol(query: Query) -> Query:
+    """Describe an aggregate of prices that Ledger groups by the symbol too, unless it is told to mix them."""
+    select, _, grouping = query.sql.partition(" GROUP BY ")
+    keys = [*filter(None, grouping.partition(" ORDER BY ")[0].split(", ")), "sym"]
+    columns = select.removeprefix("SELECT ").split(", ", len(keys) - 1)[-1]
+    sql = f"SELECT {', '.join(keys)}, {columns} GROUP BY {', '.join(keys)} ORDER BY {', '.join(keys)}"
+    return replace(query, sql=sql, option="--role=symbol=", option_sql=query.sql)
+
+
+def with_variants(queries: list[Query]) -> list[Query]:
+    """Add a row for each option. Its name says what differs, and no target counts it."""
+    suffixes = {"--role=symbol=": "-mixed", "--amendments=ignore": "-stored"}
+    rows = []
+    for q in queries:
+        rows.append(q)
+        if q.option:
+            variant = extend(q, q.option, sql=q.option_sql)
+            rows.append(replace(variant, name=q.name + suffixes[q.option], kind="variant"))
+    return rows
 
 
 def find(name: str, field: str, value: str) -> Query:
@@ -128,13 +150,13 @@ def on_executions(name: str, select: str, by: str = "", where: str = "", *, sql:
     return replace(aggregate(name, select, by, where, sql=sql, table="executions"), kind="broker")
 
 
-def on_stored(name: str, select: str, by: str = "", where: str = "", *, sql: str = "") -> Query:
-    return as_stored(on_executions(name, select, by, where, sql=sql))
+def on_net(name: str, select: str, by: str = "", where: str = "", *, sql: str = "") -> Query:
+    return net(on_executions(name, select, by, where, sql=sql))
 
 
-def as_stored(query: Query) -> Query:
-    """Describe a query of executions whose peers apply no busts."""
-    return extend(query, "--amendments=ignore", sql=query.sql)
+def net(query: Query) -> Query:
+    """Make the SQL of a query of executions apply the busts and corrections, as Ledger does."""
+    return replace(query, sql=NET_EXECUTIONS + query.sql, option="--amendments=ignore", option_sql=query.sql)
 
 
 def with_orders(name: str, where: str, new: str = f"kind == {NEW}") -> Query:
@@ -143,7 +165,7 @@ def with_orders(name: str, where: str, new: str = f"kind == {NEW}") -> Query:
     fills = f"(FROM executions WHERE {where.replace('&&', 'AND')})"
     orders = f"(FROM executions WHERE {new.replace('&&', 'AND')})"
     sql = f'SELECT count(), sum(f.px - o.px) FROM {fills} f JOIN {orders} o USING ("order")'
-    return as_stored(extend(query, "--asof=o={data}/executions", "--on=order", f"--asof-where={new}", sql=sql))
+    return net(extend(query, "--asof=o={data}/executions", "--on=order", f"--asof-where={new}", sql=sql))
 
 
 def on_table(name: str, kind: str, table: str, command: str, *args: str, compared: str, sql: str) -> Query:
@@ -182,21 +204,21 @@ def last_reports(name: str, account: int) -> Query:
     sql = f"""
 SELECT max(seq), arg_max(px, seq), arg_max(qty, seq) FROM executions WHERE account = {account}
 GROUP BY "order" ORDER BY 1"""
-    return as_stored(report(name, "latest", *args, compared="seq,px,qty", sql=sql))
+    return net(report(name, "latest", *args, compared="seq,px,qty", sql=sql))
 
 
 def busy_intervals(name: str, by: str, every: int) -> Query:
     """Describe a search for the few intervals in which an account has traded much."""
     query = aggregate(name, "sum(qty)", by, f"kind == {EXECUTE}", every=every, table="executions")
     sql = query.sql.replace(" ORDER BY", f" HAVING sum(qty) > {BUSY_QUANTITY} ORDER BY")
-    return as_stored(replace(extend(query, f"--having=sum(qty) > {BUSY_SHARES}", sql=sql), kind="broker"))
+    return net(replace(extend(query, f"--having=sum(qty) > {BUSY_SHARES}", sql=sql), kind="broker"))
 
 
 def odd_orders(name: str) -> Query:
     """Describe a search for the few orders that have many fills, or a large quantity."""
     query = on_executions(name, TOTALS, "client", f"kind == {EXECUTE}")
     sql = query.sql.replace(" ORDER BY", f" HAVING count() > {MANY_FILLS} OR sum(qty) > {BUSY_QUANTITY} ORDER BY")
-    return as_stored(extend(query, f"--having=count() > {MANY_FILLS} || sum(qty) > {BUSY_SHARES}", sql=sql))
+    return net(extend(query, f"--having=count() > {MANY_FILLS} || sum(qty) > {BUSY_SHARES}", sql=sql))
 
 
 def on_tickets(query: Query) -> Query:
@@ -212,7 +234,7 @@ def net_slippage(name: str) -> Query:
 SELECT f.account, sum((f.px - o.px)::HUGEINT * f.qty) / sum(f.qty)
 FROM {fills} f JOIN {orders} o USING (client) GROUP BY 1 ORDER BY 1"""
     join = ("--asof=o={data}/executions", "--on=client", f"--asof-where=kind == {NEW}")
-    return extend(query, "--amendments=apply", *join, sql=sql)
+    return extend(query, *join, sql=sql)
 
 
 def order_states(name: str, where: str, *args: str) -> Query:
@@ -265,7 +287,7 @@ def closing_turnover(name: str) -> Query:
     query = on_executions(name, f"{late}, {whole}", "account,sym", f"kind == {EXECUTE}")
     having = f"{late} / {whole} > 0.5"
     sql = query.sql.replace(" ORDER BY", f" HAVING {having} ORDER BY").replace("px * qty", "px::HUGEINT * qty")
-    return as_stored(extend(query, f"--having={having}", sql=sql))
+    return net(extend(query, f"--having={having}", sql=sql))
 
 
 def fill_delays(name: str) -> Query:
@@ -289,10 +311,17 @@ def typed(name: str, table: str, select: str, by: str, where: str, *, sql: str, 
 
 def typed_on_fills(name: str, select: str, by: str, where: str, *, sql: str) -> Query:
     in_words, in_codes = f'kind == "execute" && {where}', f"kind == {EXECUTE} && {where}"
-    return as_stored(typed(name, "executions", select, by, in_words, sql=sql, sql_where=in_codes))
+    return net(typed(name, "executions", select, by, in_words, sql=sql, sql_where=in_codes))
 
 
 TOTALS = "count(), sum(qty)"
+NET_EXECUTIONS = f"""
+WITH stored AS NOT MATERIALIZED (FROM executions), executions AS NOT MATERIALIZED (
+  SELECT f.* REPLACE (coalesce(a.px, f.px) AS px, coalesce(a.qty, f.qty) AS qty)
+  FROM (FROM stored WHERE kind = {EXECUTE} AND flags = 0) f LEFT JOIN (FROM stored WHERE flags != 0) a ON f.exec = a.ref
+  WHERE a.flags IS DISTINCT FROM {BUST}
+  UNION ALL FROM stored WHERE kind = {NEW})
+"""
 LATENCIES = "quantile(ts - venue_ts, 0.5), quantile(ts - venue_ts, 0.99), quantile(ts - venue_ts, 0.999)"
 LATENCIES_SQL = """
 SELECT venue, q[1], q[2], q[3]
@@ -328,8 +357,8 @@ SELECT DISTINCT ON (order_id, cum_qty) ts, sym, side, last_px, last_qty FROM pro
 
 FILLS_SQL = "SELECT seq, ts, px, qty, taker, maker, sym, side, flags FROM fills"
 
-QUERIES = [
-    aggregate("total", "sum(qty), min(px), max(px)"),
+WITH_DEFAULTS = [
+    by_symbol(aggregate("total", "sum(qty), min(px), max(px)")),
     aggregate("by-2-u8", TOTALS, "side"),
     aggregate("by-200-u16", TOTALS, "sym", table="fills"),
     aggregate("by-100k-u32", TOTALS, "contract"),
@@ -371,13 +400,15 @@ QUERIES = [
         "--having=count() > 10",
         sql=f"SELECT dense, {TOTALS} FROM trades GROUP BY 1 HAVING count() > 10 ORDER BY 1",
     ),
-    aggregate("median", "median(px)"),
+    by_symbol(aggregate("median", "median(px)")),
     aggregate("quantile-by-sym", "quantile(px, 0.99)", "sym", sql="quantile_cont(px, 0.99)"),
     extend(aggregate("twap-by-sym", "twap(px)", "sym"), sql=TWAP_SQL),
-    aggregate("latest-price", "latest(px)", sql="arg_max(px, ts)"),
-    aggregate("first-last-by-1m", "first(px), last(px)", "dense"),
-    aggregate("times-by-100k", "earliest(px), latest(qty)", "contract", sql="arg_min(px, ts), arg_max(qty, ts)"),
-    aggregate("median-by-100k", "median(px)", "contract"),
+    by_symbol(aggregate("latest-price", "latest(px)", sql="arg_max(px, ts)")),
+    by_symbol(aggregate("first-last-by-1m", "first(px), last(px)", "dense")),
+    by_symbol(
+        aggregate("times-by-100k", "earliest(px), latest(qty)", "contract", sql="arg_min(px, ts), arg_max(qty, ts)")
+    ),
+    by_symbol(aggregate("median-by-100k", "median(px)", "contract")),
     aggregate("distinct-by-1m", "distinct(sym)", "dense", sql="count(DISTINCT sym)"),
     aggregate("buys-by-sym", "sum(if(side == 0, qty, 0))", "sym"),
     aggregate("sum-absolute", "sum(abs(px - 1500000))"),
@@ -468,8 +499,7 @@ QUERIES = [
         "program_reports",
         "positions",
         compared="sym,quantity",
-        sql="SELECT sym, sum(if(side = 0, last_qty, -last_qty))"
-        f" FROM {REPORTED_FILLS} GROUP BY sym ORDER BY sym",
+        sql=f"SELECT sym, sum(if(side = 0, last_qty, -last_qty)) FROM {REPORTED_FILLS} GROUP BY sym ORDER BY sym",
     ),
     on_table(
         "program-candles",
@@ -508,7 +538,7 @@ QUERIES = [
     fill_delays("broker-fill-delays"),
     net_fills("broker-net-fills", "account == 40"),
     net_fills("broker-last-fills", RECENT),
-    on_stored(
+    on_net(
         "broker-bought-sold",
         "sum(if(side == 0, qty, 0)), sum(if(side == 1, qty, 0))",
         "account,sym",
@@ -516,15 +546,13 @@ QUERIES = [
     ),
     extend(
         on_executions("broker-net-median", "median(qty)", where=f"kind == {EXECUTE}"),
-        "--amendments=apply",
         sql=f"SELECT median(qty) FROM {amended('true', 'qty')}",
     ),
     extend(
         on_executions("broker-net-medians", "median(qty)", "sym", f"kind == {EXECUTE}"),
-        "--amendments=apply",
         sql=f"SELECT sym, median(qty) FROM {amended('true', 'sym', 'qty')} GROUP BY sym ORDER BY sym",
     ),
-    on_stored(
+    on_net(
         "broker-notionals",
         "sum(if(side == 0, px * qty, 0)), sum(px * qty)",
         "account,sym",
@@ -535,7 +563,7 @@ QUERIES = [
     busy_intervals("broker-busy-seconds", "account,side", 5 * SECOND),
     odd_orders("broker-odd-orders"),
     with_orders("broker-join-desk", f"kind == {EXECUTE} && account in [5, 6, 7]"),
-    on_stored(
+    on_net(
         "broker-morning-value",
         f"sum(if(ts < {UNTIL}, px * qty, 0))",
         "sym",
@@ -545,7 +573,6 @@ QUERIES = [
     report(
         "broker-blocks",
         "dump",
-        "--amendments=ignore",
         "--columns=seq,exec,account,px,qty",
         f"--where=qty > {BLOCK_SHARES}",
         compared="seq,exec,account,px,qty",
@@ -577,13 +604,15 @@ QUERIES = [
         url="executions/records?format=csv&raw=true&amendments=apply&columns=seq,exec,px,qty&where="
         + quote(f"kind == {EXECUTE} && side == 0"),
     ),
-    extend(
-        on_stored("broker-join-symbol", "count(), sum(px - o.px)", where=f"kind == {EXECUTE}"),
-        "--asof=o={data}/executions",
-        "--on=sym",
-        f"--asof-where=kind == {NEW}",
-        sql=f"SELECT count(), sum(f.px - o.px) FROM (FROM executions WHERE kind = {EXECUTE}) f"
-        f" ASOF LEFT JOIN (FROM executions WHERE kind = {NEW}) o USING (sym, ts)",
+    net(
+        extend(
+            on_executions("broker-join-symbol", "count(), sum(px - o.px)", where=f"kind == {EXECUTE}"),
+            "--asof=o={data}/executions",
+            "--on=sym",
+            f"--asof-where=kind == {NEW}",
+            sql=f"SELECT count(), sum(f.px - o.px) FROM (FROM executions WHERE kind = {EXECUTE}) f"
+            f" ASOF LEFT JOIN (FROM executions WHERE kind = {NEW}) o USING (sym, ts)",
+        )
     ),
     report(
         "broker-lifecycle",
@@ -610,14 +639,16 @@ QUERIES = [
         ("exec", "left_seq", "right_seq"),
         status=4,
     ),
-    on_stored("broker-by-order", TOTALS, "client", ALL_KINDS),
-    extend(
-        on_stored("broker-top-orders", "sum(qty)", "client", ALL_KINDS),
-        "--top=10",
-        sql="SELECT client, sum(qty) FROM executions GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 10",
+    on_net("broker-by-order", TOTALS, "client", ALL_KINDS),
+    net(
+        extend(
+            on_executions("broker-top-orders", "sum(qty)", "client", ALL_KINDS),
+            "--top=10",
+            sql="SELECT client, sum(qty) FROM executions GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 10",
+        )
     ),
-    on_stored("broker-distinct", "distinct(exec)", sql="count(DISTINCT exec)"),
-    on_stored("broker-account-orders", "distinct(client)", "account", sql="count(DISTINCT client)"),
+    on_net("broker-distinct", "distinct(exec)", sql="count(DISTINCT exec)"),
+    on_net("broker-account-orders", "distinct(client)", "account", sql="count(DISTINCT client)"),
     typed_on_fills("typed-volume", "sum(qty)", "sym", "flags == 0", sql="sum(qty) / 1e8"),
     typed_on_fills("typed-account", "count(), sum(qty)", "sym", "account == 40", sql="count(), sum(qty) / 1e8"),
     typed_on_fills("typed-highs", "max(px)", "sym", "flags == 0", sql="max(px) / 1e8"),
@@ -627,3 +658,5 @@ QUERIES = [
     typed("typed-nulls", "stated", "avg(paid)", "ticker", CHEAP, sql="avg(paid)", sql_where=f"paid != 0 && {CHEAP}"),
     typed("typed-absent", "stated", "count()", "ticker", "paid is null", sql="count()", sql_where="paid == 0"),
 ]
+
+QUERIES = with_variants(WITH_DEFAULTS)

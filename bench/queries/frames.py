@@ -1,6 +1,7 @@
 """The Polars version of each query in catalog.py, except those that replay fills or orders."""
 
 from collections.abc import Callable
+from typing import Literal
 
 import catalog
 import polars as pl
@@ -85,11 +86,22 @@ def with_orders(where: pl.Expr) -> Plan:
     return plan
 
 
-def amended(rows: pl.LazyFrame, *corrected: str) -> pl.LazyFrame:
+def amended(rows: pl.LazyFrame, *corrected: str, order: Literal["none", "left"] = "none") -> pl.LazyFrame:
     fills, amendments = rows.filter(FILL & (col.flags == 0)), rows.filter(col.flags != 0)
-    pairs = fills.join(amendments, left_on="exec", right_on="ref", how="left")
+    pairs = fills.join(amendments, left_on="exec", right_on="ref", how="left", maintain_order=order)
     kept = pairs.filter(col.flags_right.ne_missing(catalog.BUST))
     return kept.with_columns(pl.coalesce(f + "_right", f).alias(f) for f in corrected)
+
+
+def on_net(plan: Plan) -> Plan:
+    """Give a plan of executions the orders, and the fills after their amendments. Each kind stays in order."""
+
+    def net_plan(rows: pl.LazyFrame) -> pl.LazyFrame:
+        fields = rows.collect_schema().names()
+        fills = amended(rows, "px", "qty", order="left").select(fields)
+        return plan(pl.concat([fills, rows.filter(col.kind == catalog.NEW)]))
+
+    return net_plan
 
 
 def candles(rows: pl.LazyFrame) -> pl.LazyFrame:
@@ -114,7 +126,9 @@ def net_purchases(rows: pl.LazyFrame) -> pl.LazyFrame:
 
 
 def last_reports(where: pl.Expr) -> Plan:
-    return lambda rows: rows.filter(where).unique("order", keep="last").select("seq", "px", "qty").sort("seq")
+    return lambda rows: (
+        rows.filter(where).sort("seq").unique("order", keep="last").select("seq", "px", "qty").sort("seq")
+    )
 
 
 def busy_intervals(every: int, *keys: str) -> Plan:
@@ -163,7 +177,8 @@ def against_statement(rows: pl.LazyFrame, statement: pl.LazyFrame) -> pl.LazyFra
 
 
 PLANS: dict[str, Plan] = {
-    "total": aggregate(qty.sum(), px.min(), px.max()),
+    "total": aggregate(qty.sum(), px.min(), px.max(), by="sym"),
+    "total-mixed": aggregate(qty.sum(), px.min(), px.max()),
     "by-2-u8": aggregate(*TOTALS, by="side"),
     "by-200-u16": aggregate(*TOTALS, by="sym"),
     "by-100k-u32": aggregate(*TOTALS, by="contract"),
@@ -197,13 +212,18 @@ PLANS: dict[str, Plan] = {
     "where-fields": aggregate(*TOTALS, where=col.taker_acct == col.maker_acct),
     "where-bits": aggregate(*TOTALS, where=(col.flags & 4) != 0),
     "having": lambda rows: rows.group_by("dense").agg(TOTALS).filter(col("len") > 10).sort("dense"),
-    "median": aggregate(px.median()),
+    "median": aggregate(px.median(), by="sym"),
+    "median-mixed": aggregate(px.median()),
     "quantile-by-sym": aggregate(px.quantile(0.99, "linear"), by="sym"),
     "twap-by-sym": aggregate((px.cast(pl.Float64) * HELD).sum() / (ts.last() - ts.first()), by="sym"),
-    "latest-price": aggregate(px.max_by(ts)),
-    "first-last-by-1m": aggregate(px.first(), px.last(), by="dense"),
-    "times-by-100k": aggregate(px.min_by(ts), qty.max_by(ts), by="contract"),
-    "median-by-100k": aggregate(px.median(), by="contract"),
+    "latest-price": aggregate(px.max_by(ts), by="sym"),
+    "latest-price-mixed": aggregate(px.max_by(ts)),
+    "first-last-by-1m": aggregate(px.first(), px.last(), by="dense,sym"),
+    "first-last-by-1m-mixed": aggregate(px.first(), px.last(), by="dense"),
+    "times-by-100k": aggregate(px.min_by(ts), qty.max_by(ts), by="contract,sym"),
+    "times-by-100k-mixed": aggregate(px.min_by(ts), qty.max_by(ts), by="contract"),
+    "median-by-100k": aggregate(px.median(), by="contract,sym"),
+    "median-by-100k-mixed": aggregate(px.median(), by="contract"),
     "distinct-by-1m": aggregate(col.sym.n_unique(), by="dense"),
     "buys-by-sym": aggregate(quantity_of(0), by="sym"),
     "sum-absolute": aggregate((px - 1_500_000).abs().sum()),
@@ -283,3 +303,8 @@ PLANS: dict[str, Plan] = {
     "typed-nulls": aggregate(col.paid.mean(), by="ticker", where=(col.paid != 0) & (col.paid < catalog.CHEAP_PRICE)),
     "typed-absent": aggregate(pl.len(), by="ticker", where=col.paid == 0),
 }
+
+for query in catalog.WITH_DEFAULTS:
+    if query.option == "--amendments=ignore":
+        PLANS[query.name + "-stored"] = PLANS[query.name]
+        PLANS[query.name] = on_net(PLANS[query.name])

@@ -22,6 +22,7 @@ SYMBOLS = 200
 LIMIT, CANCEL = 1, 3  # shapes.Kind
 SCHEMAS = {
     "fills": ["--shape=fill"],
+    "matches": ["--shape=fill", "--role=taker_seq=taker,maker_seq=maker"],
     "orders": ["--shape=order"],
     "executions": ["--shape=execution"],
     "drop_copy": ["--shape=execution"],
@@ -156,11 +157,15 @@ def record_bytes(table: Table) -> memoryview:
     return rows.view("u1").data
 
 
-def store_ledger(ledgerctl: str, layout: str, name: str, table: Table, path: Path) -> None:
+def create_stream(ledgerctl: str, layout: str, name: str, table: Table, path: Path) -> None:
     fields = [f"--field={f}:{kind(v)}" for f, v in table.items() if f != "ts"]
     schema = SCHEMAS.get(name, fields) + MEANINGS.get(name, [])
+    subprocess.run([ledgerctl, "create", path, "-q", "--durability=os", f"--layout={layout}", *schema], check=True)
+
+
+def store_ledger(ledgerctl: str, layout: str, name: str, table: Table, path: Path) -> None:
+    create_stream(ledgerctl, layout, name, table, path)
     run = partial(subprocess.run, check=True, stdout=subprocess.DEVNULL)
-    run([ledgerctl, "create", path, "-q", "--durability=os", f"--layout={layout}", *schema])
     append = [ledgerctl, "append", str(path), "-q", "--batch=65536"]
     if name in STRINGS:
         run([*append, f"--learn={STRINGS[name]}"], input=frame(name, table).drop("seq").write_csv().encode())

@@ -8,8 +8,8 @@ import socket
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable, Iterable
-from contextlib import closing
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass
 from http.client import HTTPConnection
 from pathlib import Path
@@ -44,10 +44,10 @@ def command(ledgerctl: str, query: Query, data: Path, out: Path) -> list[str]:
     return [ledgerctl, *(arg.format(data=data, out=out) for arg in query.args)]
 
 
-def process(args: list[str], stdout: Path, expected: int = 0) -> Cost:
-    """Return what a new process uses from its start to its end."""
-    with open(stdout, "wb") as out, tempfile.TemporaryFile("w+") as log:
-        env = {**os.environ, "GOMAXPROCS": str(threads())}
+def process(args: list[str], stdout: Path, expected: int = 0, cache: Path | None = None) -> Cost:
+    """Return what a new process uses from its start to its end. Without a cache, it finds no marks of earlier ones."""
+    with open(stdout, "wb") as out, tempfile.TemporaryFile("w+") as log, tempfile.TemporaryDirectory() as empty:
+        env = {**os.environ, "GOMAXPROCS": str(threads()), "XDG_CACHE_HOME": str(cache or empty)}
         start = time.monotonic()
         child = subprocess.Popen(args, stdin=subprocess.DEVNULL, stdout=out, stderr=log, env=env)
         _, status, used = os.wait4(child.pid, 0)
@@ -99,23 +99,38 @@ def download(port: int, path: str, out: Path) -> None:
         shutil.copyfileobj(response, file, 1 << 18)
 
 
-def ledger_http(ledgerctl: str, query: Query, data: Path, out: Path, runs: int) -> Cost:
+@dataclass(frozen=True)
+class Server:
+    port: int
+    pid: int
+
+
+@contextmanager
+def serving(ledgerctl: str, data: Path) -> Iterator[Server]:
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]
     args = [ledgerctl, "serve", str(data), "--read-only", "--no-auth", f"--http=127.0.0.1:{port}", "--wire=127.0.0.1:0"]
     env = {**os.environ, "GOMAXPROCS": str(threads())}
     with subprocess.Popen(args, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=env) as server:
         try:
-            for _ in range(100):
-                try:
-                    download(port, query.url, out)  # verifies the checksums
-                except ConnectionRefusedError:
-                    time.sleep(0.1)
-                    continue
-                return best(runs, out, lambda: timed(lambda: download(port, query.url, out), 0, server.pid))
-            raise RuntimeError("the server has not started")
+            await_port(port)
+            yield Server(port, server.pid)
         finally:
             server.terminate()
+
+
+def await_port(port: int) -> None:
+    for _ in range(100):
+        with suppress(ConnectionRefusedError), socket.create_connection(("127.0.0.1", port)):
+            return
+        time.sleep(0.1)
+    raise RuntimeError("the server has not started")
+
+
+def ledger_http(ledgerctl: str, query: Query, data: Path, out: Path, runs: int) -> Cost:
+    with serving(ledgerctl, data) as server:
+        download(server.port, query.url, out)  # verifies the checksums
+        return best(runs, out, lambda: timed(lambda: download(server.port, query.url, out), 0, server.pid))
 
 
 def peak_mib(pid: int = 0) -> float:

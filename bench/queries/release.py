@@ -67,11 +67,11 @@ def main() -> None:
         o.data = (o.data or Path(scratch)) / str(o.records)
         tables = sorted({table for query in o.queries for table in query.tables})
         isolated("generate", "generate", o.data, o.records, tables, ["columns"], str(o.checkout / "ledgerctl"))
-        print(f"{'CPU ms on one thread':30}{'release':>9}{'now':>9}{'ratio':>7}")
+        print(f"{'CPU ms on one thread':38}{'release':>9}{'now':>9}{'ratio':>7}")
         for query in o.queries:
             for mode in o.modes:
                 filecmp.clear_cache()
-                print(f"{query.name:25}{mode:5}{compare(o, mode, query, Path(scratch))}".rstrip(), flush=True)
+                print(f"{query.name:33}{mode:5}{compare(o, mode, query, Path(scratch))}".rstrip(), flush=True)
 
 
 if __name__ == "__main__":

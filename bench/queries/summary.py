@@ -61,11 +61,11 @@ def print_header(stores: list[str]) -> None:
     clock = "CPU time" if threads() == 1 else f"elapsed time on {threads()} threads"
     print(f"ms: {clock}. MiB: peak resident memory. xD, xP: DuckDB's and Polars' time divided by Ledger's.\n")
     cells = (f"{s + ' ms':>16}{'MiB':>6}" + ("" if s in OTHERS else f"{'xD':>7}{'xP':>7}") for s in stores)
-    print(f"{'query':24}" + "".join(cells), flush=True)
+    print(f"{'query':32}" + "".join(cells), flush=True)
 
 
 def print_row(query: Query, stores: list[str], costs: dict[str, Cost | None]) -> None:
-    line = f"{query.name:24}"
+    line = f"{query.name:32}"
     for store in stores:
         cost = costs.get(store)
         line += f"{cost.ms:16.0f}{cost.mib:6.0f}" if cost else f"{'FAILED' if store in costs else '-':>16}{'-':>6}"
@@ -80,7 +80,8 @@ def ratios(target: Target, variant: str, results: Results) -> dict[str, float]:
     found = {}
     rivals = [rival(p, variant) for p in target.peers]
     for query, costs in results.items():
-        if target.kind in ("", query.kind) and all(p in costs for p in rivals):
+        is_counted = target.kind in ("", query.kind) and query.kind != "variant"
+        if is_counted and all(p in costs for p in rivals):
             own, peers = costs[variant], [costs[p] for p in rivals]
             found[query.name] = min(target.cost(p) / target.cost(own) if p and own else 0 for p in peers)
     return found

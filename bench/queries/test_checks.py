@@ -40,6 +40,11 @@ class Checks(unittest.TestCase):
                     files[s].write_text(f"n\n{value}\n")
                 self.assertEqual(set(differences(QUERIES[0], files)), {s for s in values if values[s] != 1})
 
+    def test_only_a_variant_turns_a_check_off(self) -> None:
+        for query in QUERIES:
+            has_option = any(arg.startswith(("--amendments=ignore", "--role", "--holds")) for arg in query.args)
+            self.assertEqual(has_option, query.kind == "variant", query.name)
+
     def test_target_uses_the_faster_peer(self) -> None:
         for own, want in [(Cost(20, 1), "met"), (Cost(21, 1), "MISSED"), (None, "MISSED")]:
             results = {QUERIES[0]: {"duckdb": Cost(90, 1), "polars": Cost(30, 1), "columns": own}}
