@@ -41,7 +41,8 @@ func (s *pairSearch) markedCandidates(ctx context.Context, trade linkField) pick
 	}
 	search := markSearch{links: links{[]linkedStream{newLinkedStream(s.q, trade)}, s.q.budget},
 		rules: fmt.Sprint("pairs", s.side.Values)}
-	search.mayBegin = !slices.ContainsFunc(p.where.columns(nil), func(id int) bool { return !slices.Contains(ofFill, id) })
+	others := slices.DeleteFunc(p.where.columns(nil), func(id int) bool { return slices.Contains(ofFill, id) })
+	search.mayBegin = s.q.selectsAllBy(p.where.on(others))
 	search.find = func(among picks, kept []mark) ([]mark, error) {
 		l := search.among(among)
 		linked, err := l.streams[0].q.newPairSearch(nil).collide(ctx, l)

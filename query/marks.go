@@ -38,7 +38,7 @@ const (
 	markFound     markKind = iota
 	markDoubted            // the first record of an order whose fills disagree with its totals
 	markBust               // other is the fill, and amount is what is left of it
-	markAmended            // a fill with a bust or a correction
+	markAmended            // an amendment, or its fill
 	markUnordered          // of no record: the reports are not stored by time
 )
 
@@ -47,6 +47,8 @@ type markSearch struct {
 	links
 	// rules has all that find depends on, besides the records, the schemas and the meanings.
 	rules string
+	// state, which may be nil, returns further rules. They change often or take time, so the key lacks them.
+	state func() (string, error)
 	// find searches some records, among which are all that are linked to any of them. It returns their marks together
 	// with kept, which has the marks of the other records and all those of a leaf.
 	find func(among picks, kept []mark) ([]mark, error)
@@ -83,7 +85,7 @@ func (q *Query) marks(ctx context.Context, s markSearch) (_ []mark, ok bool) {
 	if err != nil || (old == nil && !s.mayBegin) || old.isStillCrowded(snapshots) {
 		return nil, false
 	}
-	now, isOldValid, err := describePrefixes(snapshots, old)
+	now, isOldValid, err := s.describe(old)
 	switch {
 	case err != nil:
 		return nil, false
@@ -107,6 +109,17 @@ func (q *Query) marks(ctx context.Context, s markSearch) (_ []mark, ok bool) {
 		kept.Save(key, now.encode())
 	}
 	return now.marks, err == nil
+}
+
+// describe returns marks of no record yet, and reports whether those of old, which may be nil, can be continued.
+func (s markSearch) describe(old *savedMarks) (now *savedMarks, isOldValid bool, err error) {
+	now, isOldValid, err = describePrefixes(s.snapshots(), old)
+	if err != nil || s.state == nil {
+		return now, isOldValid, err
+	}
+	state, err := s.state()
+	now.state = sha256.Sum256([]byte(state))
+	return now, isOldValid && old.state == now.state, err
 }
 
 // key names the streams, what their records mean, and the search.

@@ -78,8 +78,11 @@ func oddExecutions(r *rand.Rand) (own, fills history) {
 		if len(trades) > 0 && r.IntN(25) == 0 {
 			bust := trades[r.IntN(len(trades))]
 			bust.TS, bust.Ref, bust.Exec, bust.Flags = int64(ts), bust.Exec, id40("B%d", ts), shapes.FlagBust
-			if r.IntN(2) == 0 {
+			switch r.IntN(4) {
+			case 0, 1:
 				bust.Order, bust.Client = [40]byte{}, [40]byte{}
+			case 2:
+				bust.Ref = id40("LOST%d", ts)
 			}
 			list = append(list, bust)
 		}

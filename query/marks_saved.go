@@ -16,8 +16,9 @@ import (
 // encoding is no format.
 type savedMarks struct {
 	prefixes  []markedPrefix
-	marks     []mark // by place
-	isCrowded bool   // the search finds too many records for marks to save time
+	state     [sha256.Size]byte // a hash of markSearch.state
+	marks     []mark            // by place
+	isCrowded bool              // the search finds too many records for marks to save time
 }
 
 // A markedPrefix names the records before End by their content.
@@ -124,9 +125,10 @@ func (p *markedPrefix) addRows(v *stream.Snapshot, end stream.Seq) error {
 	return nil
 }
 
-// encode writes the prefixes, a byte that is 1 if the search is crowded, and then the marks as varints.
+// encode writes the prefixes, the state, a byte that is 1 if the search is crowded, and then the marks as varints.
 func (m *savedMarks) encode() []byte {
 	b, _ := binary.Append(nil, binary.LittleEndian, m.prefixes) // the type has a fixed size
+	b = append(b, m.state[:]...)
 	if m.isCrowded {
 		return append(b, 1)
 	}
@@ -147,6 +149,7 @@ func (m *savedMarks) encode() []byte {
 func decodeMarks(b []byte, n int) *savedMarks {
 	m := &savedMarks{prefixes: make([]markedPrefix, n)}
 	size, err := binary.Decode(b, binary.LittleEndian, m.prefixes)
+	size += copy(m.state[:], b[size:])
 	if err != nil || size == len(b) {
 		return nil
 	}

@@ -29,7 +29,7 @@ type growingStream struct {
 func newGrowingStream(t *testing.T, h history, partitions int) *growingStream {
 	g := &growingStream{T: t, history: h, dir: t.TempDir()}
 	for i := range partitions {
-		g.parts = append(g.parts, orPanic(stream.Create(g.partDir(i), stream.Options{Schema: h.schema, Capacity: 64,
+		g.parts = append(g.parts, orPanic(stream.Create(g.partDir(i), stream.Options{Schema: h.schema, Capacity: 32,
 			Durability: stream.Os, Meanings: h.meanings})))
 	}
 	t.Cleanup(g.close)
@@ -70,12 +70,15 @@ func (g *growingStream) backUp() {
 	g.offline(func() { replaceDir(filepath.Join(g.dir, "backup"), filepath.Join(g.dir, "live")) })
 }
 
-// restore goes back to the backup. Two of the later rows then change places, so that only the content tells the two
-// histories apart.
+// restore goes back to the backup. Some of the lost rows then change places with later ones, but not their times, so
+// that only the content tells the two histories apart.
 func (g *growingStream) restore(r *rand.Rand) {
-	if lost := g.rows[g.copied:g.stored]; len(lost) > 0 {
-		i, k := r.IntN(len(lost)), g.stored+r.IntN(len(g.rows)-g.stored)
-		lost[i], g.rows[k] = g.rows[k], lost[i]
+	for range min(3, g.stored-g.copied) {
+		i, k := g.copied+r.IntN(g.stored-g.copied), g.stored+r.IntN(len(g.rows)-g.stored)
+		early, late := schema.Time(g.rows[i]), schema.Time(g.rows[k])
+		g.rows[i], g.rows[k] = g.rows[k], g.rows[i]
+		schema.PutTime(g.rows[i], early)
+		schema.PutTime(g.rows[k], late)
 	}
 	g.stored = g.copied
 	g.offline(func() { replaceDir(filepath.Join(g.dir, "live"), filepath.Join(g.dir, "backup")) })
@@ -121,6 +124,7 @@ func markedAnswers(ctx context.Context, h history, own, fills []*stream.Snapshot
 	answers := map[string]string{}
 	for name, where := range map[string]Pred{"": {}, " of a symbol": Eq("sym", 1)} {
 		o := OrderOptions{Open: true, FillFields: h.fillFields, Amendments: h.amendments}
+		doubtNamedOrders(&o, own)
 		var ofFills *Query
 		if fills != nil {
 			ofFills = from(fills)
@@ -138,6 +142,21 @@ func markedAnswers(ctx context.Context, h history, own, fills []*stream.Snapshot
 		answers["doubts"+name] = fmt.Sprint(doubts, err)
 	}
 	return answers
+}
+
+// doubtNamedOrders selects each FIX order that an amendment in doubt names, as the command orders does.
+func doubtNamedOrders(o *OrderOptions, own []*stream.Snapshot) {
+	if !From(own...).holdsExecutions() {
+		return
+	}
+	order, _ := own[0].Schema().Member("order")
+	named := map[string]bool{}
+	o.Amendments = &AmendmentOptions{OnAmendment: func(a Amendment) {
+		if a.Doubt(false) != "" {
+			named[string(order.AppendID(nil, order.Bytes(orPanic(own[a.Stream].Get(nil, a.Seq)))))] = true
+		}
+	}}
+	o.Doubts = func() func(*Order) bool { return func(o *Order) bool { return named[string(o.IDText)] } }
 }
 
 func describeOpen(list *OrderList) (rows []string) {
@@ -215,6 +234,29 @@ func compareWithMarks(t *testing.T, seed int) {
 	if len(orPanic(os.ReadDir(dir))) == 0 {
 		t.Error("no search has left marks")
 	}
+}
+
+func TestKeyOfMarksHasAllRules(t *testing.T) {
+	h, _ := oddTrades(rand.New(rand.NewPCG(1, 182)))
+	g, keys := newGrowingStream(t, h, 1), map[memo.Key]string{}
+	add := func(name, rules string, g *growingStream, env Environment) {
+		v := g.snapshots()[0]
+		defer v.Close()
+		q := From(v)
+		q.env = env
+		key := orPanic(markSearch{links: links{streams: []linkedStream{{q: q}}}, rules: rules}.key())
+		if keys[key] != "" {
+			t.Errorf("%s has the key of %s", name, keys[key])
+		}
+		keys[key] = name
+	}
+	add("the first search", "", g, Environment{})
+	add("another search", "other", g, Environment{})
+	add("another stream", "", newGrowingStream(t, h, 1), Environment{})
+	add("a role", "", g, Environment{Roles: map[string]string{"sym": "account"}})
+	add("a declaration", "", g, Environment{Holds: schema.HoldsFills})
+	g.changeMeanings()
+	add("a null", "", g, Environment{})
 }
 
 // regularReports returns a stream in which each order has an entry and a fill, and the first fill is repeated.

@@ -15,7 +15,8 @@ import (
 // seqSpace has the sequence numbers by which fills name orders. The other spaces are those of package orders.
 const seqSpace = 2
 
-// links returns the links among the records of the run. ok is false if equal IDs are not stored as equal values.
+// links returns the links among the records of the run. ok is false if other records may matter too, or if equal IDs
+// are not stored as equal values.
 func (r *orderRun) links() (_ links, ok bool) {
 	own := newLinkedStream(r.q)
 	ok = r.opening == nil
@@ -43,7 +44,12 @@ func (r *orderRun) links() (_ links, ok bool) {
 	if r.BySeq {
 		own.fields = append(own.fields, linkField{seqMember, 1, seqSpace, true})
 	}
-	return links{[]linkedStream{own, fills}, r.q.budget}, ok
+	l := links{[]linkedStream{own, fills}, r.q.budget}
+	// Unless both streams are sorted, the place of a fill among the requests depends on all records before it.
+	return l, ok && !slices.ContainsFunc(l.snapshots(), func(v *stream.Snapshot) bool {
+		isSorted, _ := TimesSorted(v) // false after an error
+		return !isSorted
+	})
 }
 
 // hasAllRecords reports whether no record of the run's streams was dropped or compacted.

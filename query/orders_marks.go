@@ -53,13 +53,13 @@ func (s *orderSource) symbolRules() (translated [][]uint64) {
 
 // openSearch returns the search for open orders. whole, which may be nil, is a finished replay of all records.
 func (r *orderRun) openSearch(ctx context.Context, whole *orderRun) (s markSearch, ok bool) {
-	if !r.o.Open || r.o.Events != nil || r.isDoubted != nil || !r.hasAllRecords() || !r.q.mayHaveMarks() {
+	mayDoubtAny := r.isDoubted != nil && !r.q.env.ChecksFills // a named query doubts only what an amendment names
+	if !r.o.Open || r.o.Events != nil || mayDoubtAny || !r.hasAllRecords() || !r.q.mayHaveMarks() {
 		return s, false
 	}
 	s, ok = r.markSearch("open")
-	if ok && r.IsReports {
-		sessions, err := r.sessionRules(ctx)
-		s.rules, ok = s.rules+sessions, err == nil
+	if r.IsReports {
+		s.state = func() (string, error) { return r.sessionRules(ctx) }
 	}
 	s.mayBegin = whole != nil
 	s.changed = func(old *savedMarks) ([]recordPlace, error) {
@@ -74,7 +74,7 @@ func (r *orderRun) openSearch(ctx context.Context, whole *orderRun) (s markSearc
 			return r.markOpen(ctx, s.links, whole, nil, nil)
 		}
 		all := *r
-		all.tests, all.matches, all.alternatives = nil, nil, nil
+		all.tests, all.matches, all.alternatives, all.isDoubted = nil, nil, nil, nil
 		all.own = r.own.fork(&all)
 		all.own.q = r.upToEnd(r.q)
 		all.isUnordered = len(placesOf(kept, markUnordered)) > 0
@@ -118,14 +118,19 @@ func (r *orderRun) markOpen(ctx context.Context, l links, f *orderRun, among pic
 	return slices.Concat(kept, marksOf(linked.places(), markFound), marksOf(amended, markAmended)), err
 }
 
-// amendedPlaces returns the fills that have a bust or a correction, as the links of the run number their snapshots.
-func (r *orderRun) amendedPlaces() (places []recordPlace) {
+// amendedPlaces returns the fills that have a bust or a correction, and the amendments that the caller has heard of.
+// It numbers the snapshots as the links of the run do.
+func (r *orderRun) amendedPlaces() []recordPlace {
+	places := slices.Clone(r.own.reported)
 	for at := range r.own.amended {
 		places = append(places, recordAt(at))
 	}
+	places = slices.DeleteFunc(places, func(at recordPlace) bool { return at.stream >= len(r.q.snapshots()) })
 	if r.fills != nil {
 		for at := range r.fills.amended {
-			places = append(places, recordPlace{len(r.q.snapshots()) + at.Stream, stream.Seq(at.Seq)})
+			if at.Stream < len(r.fills.q.snapshots()) {
+				places = append(places, recordPlace{len(r.q.snapshots()) + at.Stream, stream.Seq(at.Seq)})
+			}
 		}
 	}
 	return places

@@ -36,6 +36,7 @@ type orderSource struct {
 	qtyFactor  int64        // the multiplier that converts a quantity to the result's decimal scale
 	amends     bool
 	amended    map[orders.Place]*orders.NetFill
+	reported   []recordPlace               // the amendments that AmendmentOptions.OnAmendment has got
 	amendedIDs []string                    // the stored OrderID of each bust in executions
 	byExec     map[dayExec]*orders.NetFill // amended fills by day and ExecID, so that a re-sent fill is amended too
 
@@ -177,6 +178,7 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 	if options.OnAmendment != nil {
 		options.OnAmendment = func(m Amendment) {
 			if counts(m) {
+				s.reported = append(s.reported, recordPlace{m.Stream, m.Seq})
 				o.OnAmendment(m)
 			}
 		}

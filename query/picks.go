@@ -91,3 +91,13 @@ func (q *Query) bare(snapshots ...*stream.Snapshot) *Query {
 func comparePlaces(a, b recordPlace) int {
 	return cmp.Or(cmp.Compare(a.stream, b.stream), cmp.Compare(a.seq, b.seq))
 }
+
+// selectsAllBy reports whether a condition is absent, or only bounds seq by the end of the query's records.
+func (q *Query) selectsAllBy(where *tree) bool {
+	if where.op != opIn || where.col != colSeq {
+		return where == always
+	}
+	return !slices.ContainsFunc(q.snapshots(), func(v *stream.Snapshot) bool {
+		return v.End() > 0 && where.set.against(span{uint64(v.Oldest()), uint64(v.End() - 1)}) != all
+	})
+}

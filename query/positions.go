@@ -165,6 +165,15 @@ func (q *Query) allPositions(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if err := p.selectParties(ctx, a); err != nil {
 		return nil, err
 	}
+	if p.takesTotals(ctx, a) {
+		times, ok, err := p.bookTotals(ctx, a)
+		if err != nil {
+			return nil, err
+		}
+		if ok {
+			return p.positionsByTime(ctx, a, times)
+		}
+	}
 	if d := p.divide(ctx); d.shards > 1 {
 		list, err := p.bookShuffled(ctx, d, a)
 		if err == nil || ctx.Err() != nil {
@@ -177,11 +186,19 @@ func (q *Query) allPositions(ctx context.Context, o PositionOptions) (iter.Seq[P
 // bookAll adds all fills to a, with one worker.
 func (p *positionRun) bookAll(ctx context.Context, a *accounts) (iter.Seq[Position], error) {
 	times, err := p.bookStored(ctx, p.all, a)
-	if err == nil && p.o.ByTime {
-		a, err = p.inTimeOrder(ctx, a, times)
-	}
 	if err != nil {
 		return nil, err
+	}
+	return p.positionsByTime(ctx, a, times)
+}
+
+// positionsByTime returns the positions of a, which has all fills in their stored order.
+func (p *positionRun) positionsByTime(ctx context.Context, a *accounts, times selectedTimes) (
+	_ iter.Seq[Position], err error) {
+	if p.o.ByTime {
+		if a, err = p.inTimeOrder(ctx, a, times); err != nil {
+			return nil, err
+		}
 	}
 	return a.positions(p.o.Lots)
 }

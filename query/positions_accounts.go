@@ -56,9 +56,11 @@ func (p *positionRun) selectParties(ctx context.Context, a *accounts) error {
 	}
 	var terms []Pred
 	for _, place := range []int{3, a.maker} {
-		field, fills := p.fields[place], p.all.ungrouped()
-		fills.nulls = nil
-		parties, err := fills.By(field).Run(ctx, Count())
+		field := p.fields[place]
+		if _, hasNull := p.all.nulls[field]; hasNull {
+			return nil
+		}
+		parties, err := p.all.ungrouped().By(field).Run(ctx, Count())
 		if err != nil {
 			return ctx.Err() // all fills are booked then, which meets any error again
 		}
