@@ -54,7 +54,7 @@ func (o Options) inferAndRun(ctx context.Context, db *store.Store, name string,
 		}
 	}
 	resolved.Inferred = &engine.Inferred{Field: importing.MemoryField, Remember: plan.Remember[consent],
-		AsBefore: plan.AsBefore, IsAccepted: consent == importing.Accepted}
+		AsBefore: plan.AsBefore, IsAccepted: consent == importing.Accepted, IsChecked: plan.Table != nil}
 	r, err := engine.Into(ctx, db, name, resolved)
 	if plan.Table != nil { // a note has named them
 		r.Unused = nil

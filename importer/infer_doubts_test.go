@@ -65,7 +65,7 @@ func TestDoubtsStopTheImport(t *testing.T) {
 	}
 	for _, c := range []struct{ file, doubt string }{
 		{two("Each", "0.1", "0.3"), `"Price" is "Qty" times "Each"`},
-		{two("Coins vor Gebühr", "10", "3.333"), `"Qty" is "Price" times "Coins vor Gebühr"`},
+		{two("Coins vor Gebühr", "10", "3.333"), `"Qty" is "Coins vor Gebühr" times "Price"`},
 		{two("Amount", "1000", "48000"), `only some of its amounts in "Amount"`},
 		{two("Amount", "700", "300"), `differs from "Amount"`},
 		{two("Currency", "GBX", "EUR"), "--map sym=Symbol:text:plus=Currency"},
@@ -210,8 +210,8 @@ func TestRememberedSumOfFees(t *testing.T) {
 		row, stored, doubt string
 	}{
 		{true, proves, "", "--map fee=Fee:8"},
-		{true, provesNothing, "", "confirm or correct it"},
-		{false, proves, "", "the net amount shows that it is Fee"},
+		{true, provesNothing, "", "the fee is the remembered sum"},
+		{false, proves, "", "the net amount shows that the fee is Fee"},
 		{false, provesNothing, "B 12.5", ""},
 	} {
 		s := emptySite(t)
@@ -234,7 +234,7 @@ func TestRememberedSumOfFees(t *testing.T) {
 func TestBothLegsOfRoundTrips(t *testing.T) {
 	const file = "Time,Symbol,Side,Qty,Price,Close Time,Close Price\n" + tradedAt + ",A,buy,1,10,2026-10-14T15:00:00Z,12"
 	s := emptySite(t)
-	wantDoubt(t, file, s.doubts(importer.Options{}, file), "&& ledgerctl import s ")
+	wantDoubt(t, file, s.doubts(importer.Options{}, file), "then run: ledgerctl import s ")
 	wantDoubt(t, file, s.doubts(importer.Options{Accept: []string{"leg=Close Price"}}, file), "")
 	o := importer.Options{Again: true, TimeColumn: "Close Time", Map: []string{"px=Close Price", "side=Side:{buy=sell}"}}
 	wantDoubt(t, file, s.doubts(o, file), "")

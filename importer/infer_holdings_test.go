@@ -196,7 +196,7 @@ func TestChangesOfAHolding(t *testing.T) {
 	wantDoubt(t, opens, fmt.Sprint(err), "line 4: the row closes more than its account holds")
 	s := emptySite(t)
 	must(s.infer(direct, importer.Options{}, opens))
-	wantDoubt(t, expires, s.doubts(importer.Options{}, expires), "ledgerctl alter s --null px=min && ledgerctl import")
+	wantDoubt(t, expires, s.doubts(importer.Options{}, expires), "first run: ledgerctl alter s --null px=min")
 }
 
 func TestSkipCoversOnlyTheKindsThatWereSeen(t *testing.T) {

@@ -181,9 +181,9 @@ func TestInferenceJudgesEveryColumn(t *testing.T) {
 		{file: two("Until", "2026-03-20", "2026-06-19"), question: `differ in "Until"`},
 		{file: two("X", "Call", "Put"), question: `differ in "X"`},
 		{file: two("Trade ID", "7", "7"), question: `repeats the ID "7"`},
-		{file: two("ExecType", "F", "4"), question: "--only ExecType=VALUES"},
-		{file: two("Note", "", "Cancelled by user"), question: "--only Note=VALUES"},
-		{file: two("Total,X", "1000,ja", ",nej"), question: `"Total" is less than price times quantity`},
+		{file: two("ExecType", "F", "4"), question: `in "ExecType" look like trades`},
+		{file: two("Note", "", "Cancelled by user"), question: `in "Note" look like trades`},
+		{file: two("Total,X", "1000,ja", "480,ja") + "\n2026-03-16,ACME,Sell,1,12,,nej", question: `no amount in "Total"`},
 		{file: two("Status", "Pending", "Pending"), question: "no row looks like a trade"},
 		{file: "Date,Name,Side,Qty,Price,Munt\n2026-03-16,Ada,Buy,2,3000,ACME\n2026-03-17,Ada,Sell,2,40,BOLT",
 			question: "--map sym=COLUMN"},
@@ -193,13 +193,13 @@ func TestInferenceJudgesEveryColumn(t *testing.T) {
 		{file: fmt.Sprintf(head+",Cash"+newestFirst, "4100", "2900", "4000"), question: "newest first"},
 		{file: "Date,Price" + strings.Repeat(",x", 16000) + "\n2026-03-16" + strings.Repeat(",1", 16001),
 			question: "at most 2000"},
-		{file: two("X", "Zrealizowane", "Anulowane"), question: "--only X=VALUES"},
-		{file: two("Category", "Spot", "Funding"), question: "--only Category=VALUES"},
-		{file: two("Clearing", "Completed", "Open"), question: "--only Clearing=VALUES"},
-		{file: two("Strategy", "Trade", "Dividend"), question: "--only Strategy=VALUES"},
-		{file: two("Remark", "", "Trade cancelled by exchange"), question: "--only Remark=VALUES"},
+		{file: two("X", "Zrealizowane", "Anulowane"), question: `in "X" look like trades`},
+		{file: two("Category", "Spot", "Funding"), question: `in "Category" look like trades`},
+		{file: two("Clearing", "Completed", "Open"), question: `in "Clearing" look like trades`},
+		{file: two("Strategy", "Trade", "Dividend"), question: `in "Strategy" look like trades`},
+		{file: two("Remark", "", "Trade cancelled by exchange"), question: `in "Remark" look like trades`},
 		{file: "Date,Symbol,Side,Coins,Level,Total" + strings.Repeat(fixedLots, 3), question: "the quantity"},
-		{file: "Date,Name,Side,Qty,Price,FY" + twoYears, question: "--map sym=COLUMN"},
+		{file: "Date,Name,Side,Qty,Price,FY" + twoYears},
 		{file: head + ",FY" + twoYears},
 		{file: two("Quarter,Capacity,Holding", "Q1,P,0:15", "Q2,C,1:20")},
 		{file: two("Account,Trade ID", "north,7", "south,7")},
@@ -289,7 +289,7 @@ func TestInferenceKeepsOddAccountsAndBadTrades(t *testing.T) {
 		t.Errorf("%v, want the column of accounts", err)
 	}
 	_, err = emptySite(t).infer(direct, importer.Options{}, usualHeader+tradedAt+",A,Buy,3,1\n"+tradedAt+",A,Buy,3,1x")
-	if row, ok := errors.AsType[importing.RowFailure](err); !ok || strings.Contains(row.RowAdvice(), "--rejects") {
-		t.Errorf("%v has no advice, or that of --rejects", err)
+	if row, ok := errors.AsType[importing.RowFailure](err); !ok || !strings.Contains(row.RowAdvice(), "--accept rejects") {
+		t.Errorf("%v has no advice that works for trades", err)
 	}
 }

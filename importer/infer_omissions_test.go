@@ -36,7 +36,7 @@ func TestScriptsStopForWhatIsLeftOut(t *testing.T) {
 			`the table "Transfers"`},
 		{head + ",Result" + at + "Buy,10,40,Filled" + at + "Buy,10,39,Cancelled", "", ""},
 
-		{head + at + "Buy,10,40" + at + "Dividend,0.1,41" + at + "Dividend,10,0.4", reinvests, "line 4 would be stored"},
+		{head + at + "Buy,10,40" + at + "Dividend,0.1,41" + at + "Dividend,10,0.4", reinvests, "line 4 pays far less"},
 		{head + at + "Buy,10,40" + at + "Dividend,0.1,41\n2026-03-17,CASH,Dividend,12.34,1", reinvests, ""},
 
 		{head + ",Sell Price" + at + "Buy,10,40,41", "", `"Sell Price"`},
@@ -45,9 +45,9 @@ func TestScriptsStopForWhatIsLeftOut(t *testing.T) {
 		{head + ",Close Price,Limit Price" + at + "Buy,10,40,41,42", "", ""},
 		{head + ",Sell Price" + at + "Buy,10,40,40.00", "", ""},
 
-		{coins + "TINY" + sale + "USD", "", `the units "TINY", "USD"`},
-		{coins + "BNB" + sale + "USD", "", `the units "BNB", "USD"`},
-		{coins + "TINY", "", `the units "TINY"`},
+		{coins + "TINY" + sale + "USD", "", `is in "TINY"`},
+		{coins + "BNB" + sale + "USD", "", ""},
+		{coins + "TINY", "", `is in "TINY"`},
 		{"Time,Symbol,Side,Qty,Price,X,Fee\n" + tradedAt + ",BTC-USD,buy,1,80000,BTC,80\n" +
 			tradedAt + ",ETH-USD,buy,2,2000,ETH,4", "", ""},
 		{coins + "USD" + sale + "USD", "", ""},
@@ -68,15 +68,15 @@ func TestScriptsStopForWhatIsLeftOut(t *testing.T) {
 }
 
 func TestUnusedColumnsAreWatched(t *testing.T) {
-	const head = "Time,Symbol,Side,Qty,Price,Fees & Comm,Desk,Settle Date,Remark"
+	const head = "Time,Symbol,Side,Qty,Price,Fees & Comm,Trader,Settle Date,Remark"
 	s := emptySite(t)
 	for i, step := range []struct{ first, second, accept, doubt string }{
 		{",7,2026-10-14,", ",7,2026-10-14,", "", ""},
 		{"0.00,7,2026-10-15,c", ",7,2026-10-15,d", "", ""},
-		{",7,2026-10-16,", ",8,2026-10-16,", "", `"Desk" is not kept, and had one other value in earlier files`},
-		{",7,2026-10-16,", ",8,2026-10-16,", "column=Desk", ""},
+		{",8,2026-10-16,", ",8,2026-10-16,", "", `"Trader" is not kept, and had one other value in earlier files`},
+		{",7,2026-10-16,", ",8,2026-10-16,", "accounts=Trader", ""},
 		{",9,2026-10-17,", ",8,2026-10-17,", "", ""},
-		{",7,2026-10-18,", "6.95,7,2026-10-18,", "", "command: ledgerctl alter s --add fee:i64:8 && ledgerctl import"},
+		{",7,2026-10-18,", "6.95,7,2026-10-18,", "", "first run: ledgerctl alter s --add fee:i64:8"},
 		{",7,2026-10-19,", "6.95,7,2026-10-19,", "", `"Fees & Comm" is not kept`},
 	} {
 		trade := "\n2026-10-0" + string(rune('1'+i)) + "T15:00:00Z,ACME,Buy,3,10.5,"

@@ -21,7 +21,7 @@ func TestRowsAboveTheHeader(t *testing.T) {
 	const trade = tradedAt + ",ACME,Buy,3,10.5\n"
 	for above, doubt := range map[string]string{
 		"Stocks\n" + usualHeader + trade: `line 2 begins the table "Time"`,
-		trade:                            "import s FILE_WITH_ONE_TABLE",
+		trade:                            "save each table as a file of its own",
 		"Stocks\nDate,Ticker,Shares\n":   "",
 		"Account,12345\nPeriod,2026\n":   "",
 	} {

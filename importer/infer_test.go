@@ -141,13 +141,13 @@ func TestInferredTables(t *testing.T) {
 func TestUndecidedTablesStoreNothing(t *testing.T) {
 	trade := tradedAt + ",ACME,Buy,3,10.5"
 	for file, flags := range map[string]string{
-		usualHeader + "02/03/2026 10:00,ACME,Buy,3,10.5\n04/03/2026 10:00,ACME,XQ,3,10.5": "--map " +
-			"'side=Side:{XQ=SIDE}' --time-format FORMAT --tz ZONE",
+		usualHeader + "02/03/2026 10:00,ACME,Buy,3,10.5\n04/03/2026 10:00,ACME,XQ,3,10.5": "(--map " +
+			"'side=Side:{XQ=SIDE}' | --skip Side=XQ | --change Side=XQ:DIRECTION) --time-format FORMAT --tz ZONE",
 		usualHeader + trade + "\n" + tradedAt + ",ACME,Buy (Ca.),3,10.5":                  "'side=Side:{Buy (Ca.)=SIDE}'",
 		usualHeader + tradedAt + ",ACME,1,3,10.5":                                         "'side=Side:{1=SIDE}'",
 		usualHeader + tradedAt + `,ACME,Buy,"1,000",10`:                                   "--decimal SIGN",
-		usualHeader + tradedAt + ",ZN,Buy,1,110'165":                                      "--thousands SIGN",
-		usualHeader + tradedAt + ",1INCHEUR,Buy,51INCH,2":                                 "--skip Symbol=SYMBOL",
+		usualHeader + tradedAt + ",ZN,Buy,1,110'165":                                      "(--thousands",
+		usualHeader + tradedAt + ",1INCHEUR,Buy,51INCH,2":                                 "--skip Symbol=1INCHEUR",
 		usualHeader + tradedAt + ",ACME,Buy,3,0.33333333333333331":                        "--round",
 		"Time,Symbol,Side,Qty,Price A,Price B\n" + trade + ",10.4":                        "--map px=COLUMN",
 		"Time,Symbol,Side,Qty,Limit Price\n" + trade:                                      "--map px=COLUMN",
@@ -155,33 +155,35 @@ func TestUndecidedTablesStoreNothing(t *testing.T) {
 		"Time,Symbol,Side,Order Qty,Avg Price\n" + trade:                                  "--map qty=COLUMN",
 		"Time,Symbol,Side,Amount,Price\n" + trade:                                         "--map qty=COLUMN",
 		"Time,Symbol,Side,Qty,Total,Fee\n" + trade + ",1":                                 "--map px=COLUMN:per=Qty",
-		"Time,Symbol,Side,Qty,Avg Price,Status\n" + trade + ",Partially filled":           "--only Status=VALUES",
-		"Time,Symbol,Side,Qty,Price,Type\n" + trade + ",trade\n" + trade + ",delivery":    "--only Type=VALUES",
+		"Time,Symbol,Side,Qty,Avg Price,Status\n" + trade + ",Partially filled":           "--skip 'Status=Partially filled'",
+		"Time,Symbol,Side,Qty,Price,Type\n" + trade + ",trade\n" + trade + ",delivery":    "--only Type=trade,delivery",
 		"Time,Symbol,Side,Qty,Price,Strike\n" + trade + ",\n" + trade + ",50":             "--map sym=Symbol:text:plus=Strike",
 		"Created At,Symbol,Side,Qty,Price,Updated At\n" + trade + ",2026-10-14T09:00:00Z": "--time-column COLUMN",
-		"Time,Symbol,Side,Qty,Price,Type\n" + trade + ",Fixed income":                     "--only Type=VALUES",
-		"Time,Symbol,Side,Qty,Price,Is Cancelled\n" + trade + ",true":                     "--only 'Is Cancelled=VALUES'",
+		"Time,Symbol,Side,Qty,Price,Type\n" + trade + ",Fixed income":                     "--only 'Type=Fixed income'",
+		"Time,Symbol,Side,Qty,Price,Is Cancelled\n" + trade + ",true":                     "--only 'Is Cancelled=true'",
 		"Time,Symbol,Side,Qty,Price,Put/Call\n" + trade + ",P\n" + trade + ",C":           "--map sym=Symbol:text:plus=Put/Call",
 		"Time,Product,Side,Qty,Price,Name\n" + trade + ",A\n" + trade + ",B":              "--map sym=COLUMN",
 		"Time,Symbol,Side,Qty,Price,Remaining\n" + trade + ",2":                           "--map qty=COLUMN",
 		usualHeader + tradedAt + ",A,Sell,2,1\n" + tradedAt + ",A,Sell,-2,1":              "--accept signs=Qty",
-		"Time,Bid\n" + tradedAt + ",10.25\n" + tradedAt + ",1O.5":                         "--map bid=Bid:TYPE",
-		"Time,Mid\n" + tradedAt + ",10.25\n" + tradedAt + ",1O.5":                         "--map mid=Mid:TYPE",
-		"Time,NAV\n" + tradedAt + ",10.25\n" + tradedAt + ",1O.5":                         "--map nav=NAV:TYPE",
-		"Time,px\n" + tradedAt + ",10.25\n" + tradedAt + ",ten":                           "--map px=px:TYPE",
+		"Time,Bid\n" + tradedAt + ",10.25\n" + tradedAt + ",1O.5":                         "--map bid=Bid:text",
+		"Time,Mid\n" + tradedAt + ",10.25\n" + tradedAt + ",1O.5":                         "--map mid=Mid:text",
+		"Time,NAV\n" + tradedAt + ",10.25\n" + tradedAt + ",1O.5":                         "--map nav=NAV:text",
+		"Time,px\n" + tradedAt + ",10.25\n" + tradedAt + ",ten":                           "--map px=px:text",
 		"\x00\x13D" + strings.Repeat("\x00", 18):                                          "--preset itch",
 		"1672531436,90.54,90.56\n":                                                        "Kraken's trades",
 	} {
 		s := emptySite(t)
 		_, err := s.infer(direct, importer.Options{}, file)
-		if !errors.Is(err, importer.ErrUndecided) || !strings.HasSuffix(err.Error(), flags) {
-			t.Errorf("%s\ngives %v\nwant a question that ends in %s", file, err, flags)
+		if !errors.Is(err, importer.ErrUndecided) || !strings.Contains(lastLine(err), flags) {
+			t.Errorf("%s\ngives %v\nwant a question whose last line has %s", file, err, flags)
 		}
 		if left := must(os.ReadDir(s.root)); len(left) > 0 {
 			t.Errorf("%s\nleaves %v", file, left)
 		}
 	}
 }
+
+func lastLine(err error) string { return err.Error()[strings.LastIndex(err.Error(), "\n")+1:] }
 
 // A row that may be a damaged trade must not pass for a deposit or a footnote.
 func TestInferenceHidesNoBadTrade(t *testing.T) {

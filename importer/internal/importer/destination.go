@@ -99,6 +99,14 @@ func (im *importer) newMeanings(inputs []input) (err error) {
 	} else {
 		im.meanings, err = im.o.Preset.MeaningsFor(filesOf(inputs), im.schema)
 	}
+	if err != nil {
+		return err
+	}
+	reading := roles.Read(roles.Resolve(schema.NewHistory(im.schema).WithMeanings(im.meanings), im.schema, nil, nil))
+	im.hasStringsAsSide = reading.IsTable && im.o.Preset.TakesText(roles.Side)
+	if inferred := im.o.Inferred; inferred != nil && inferred.IsChecked {
+		err = im.ruleOut(reading.Undecided())
+	}
 	if im.meanings.IsRequired() {
 		im.versions = source.Versions{History: schema.NewHistory(im.schema).WithMeanings(im.meanings)}
 	}

@@ -93,16 +93,19 @@ type importer struct {
 	schema   *schema.Schema
 	versions source.Versions
 	meanings *schema.Meanings // of a stream that is made
-	width    int
-	dict     *dictionary.Dictionary
-	texts    map[string]int   // how many the dictionary on disk had of each field
-	end      stream.Seq       // of the stream when the dictionary was read
-	known    *known           // the stream's keys; nil if there are none, or no key
-	local    *stream.Snapshot // may be nil; see openLocal
-	report   Report
-	stats    stats
-	spool    *spool
-	rows     []byte // records read and not yet appended
+	// hasStringsAsSide says that this stream is a plain table, whose field side has words such as debit.
+	hasStringsAsSide bool
+
+	width  int
+	dict   *dictionary.Dictionary
+	texts  map[string]int   // how many the dictionary on disk had of each field
+	end    stream.Seq       // of the stream when the dictionary was read
+	known  *known           // the stream's keys; nil if there are none, or no key
+	local  *stream.Snapshot // may be nil; see openLocal
+	report Report
+	stats  stats
+	spool  *spool
+	rows   []byte // records read and not yet appended
 
 	compared []stream.Seq // by partition: --dedupe knows the records below
 	deduper  deduper

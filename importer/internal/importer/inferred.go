@@ -20,6 +20,8 @@ type Inferred struct {
 	// because they list the words of all the files that are imported together.
 	AsBefore   bool
 	IsAccepted bool // the user has confirmed the mapping
+	// IsChecked says that inference has asked about each column that may have a role, so no spare field has one.
+	IsChecked bool
 
 	// Show, if not nil, gets the first record of a dry run, and the first one with another value in the field Side.
 	Show  func([]importing.Cell)
@@ -29,8 +31,32 @@ type Inferred struct {
 	ShowSkipped func([]importing.SkippedRows)
 }
 
+// ruleOut makes a new stream state that none of its fields has one of some roles, so that no query asks.
+func (im *importer) ruleOut(undecided []string) (err error) {
+	if len(undecided) == 0 {
+		return nil
+	}
+	stated := im.meanings.Clone()
+	var flags []string
+	for _, role := range undecided {
+		if role == roles.Kind {
+			stated.Holds = schema.HoldsFills
+			flags = append(flags, "--holds "+schema.HoldsFills)
+		} else {
+			stated.Roles[role] = ""
+			flags = append(flags, "--role "+roles.Word(role)+"=")
+		}
+	}
+	im.o.Note("no further field has a role, so the new stream states %s", strings.Join(flags, " "))
+	im.meanings, err = roles.State(schema.NewHistory(im.schema), stated)
+	return err
+}
+
 // addEntries puts into a dictionary what the options add to it. That is stored before the first record.
 func (im *importer) addEntries(d *dictionary.Dictionary) error {
+	if im.hasStringsAsSide {
+		d.Declare(roles.Side)
+	}
 	if inferred := im.o.Inferred; inferred != nil {
 		for _, text := range inferred.Remember {
 			if _, err := d.Assign(inferred.Field, text); err != nil {

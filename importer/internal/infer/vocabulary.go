@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/format/sideword"
 	"example.com/ledger/internal/text/textio"
@@ -102,7 +103,7 @@ var (
 	otherQuantity = containing(`cum leaves remain unfilled order open clos position balance fee comm tax quote total net
 		gross dividend display disclos lotsize ticksize contractsize bid ask orig cancel ` + currencies)
 	isFilled      = containing(`fill exec ausgef eseguit`)
-	orderQuantity = containing(`(order ordered total orig original)(` + quantities + " " + amounts + `) remaining unfilled`)
+	orderQuantity = containing(`(order ordered total orig original)(` + quantities + " " + amounts + `)`)
 
 	money        = containing(monies + ` quoteqty size(` + currencies + `)`)
 	plainMoney   = phrase(monies, fillers+" "+currencies+" "+executed+" "+monies+` net gross quote brutto netto kurs`)
@@ -144,7 +145,7 @@ var (
 	bothSides  = oneOf(`bs kv cv av kauf(er)?verkauf(er)? achatvente compraven[dt]a koopverkoop kopsalj`)
 	voidFlag   = oneOf(`(is)?(cancell?ed busted void(ed)? reversed storn(o iert))(flag indicator)?`)
 	closing    = containing(`^(clos exit)`)
-	remainder  = containing(`remain unfilled leaves`)
+	remainder  = phrase(`remain(ing der)? unfilled leaves`, quantities+" "+amounts+` order`)
 	cumulative = containing(`^cum`)
 	otherSide  = containing(`maker position posside liquidity contra counterparty`)
 	kindName   = phrase(`type typ tipo art kind action activity event operation transaction transaktion code`,
@@ -226,6 +227,18 @@ func symbolRank(c *column) int {
 		return 2
 	}
 	return 0
+}
+
+func namesTradeID(c *column) bool {
+	return tradeName.names(c) || slices.Contains([]string{roles.Trade, roles.Exec}, roles.Of(c.title))
+}
+
+var aroundNoun = lazyregexp.New(`^sub|(name|` + strings.ReplaceAll(ids, " ", "|") + `)$`)
+
+// namesCustomers is true of an account, and of the nouns that package roles has for the party of a trade.
+func namesCustomers(c *column) bool {
+	noun := aroundNoun.ReplaceAllString(c.key, "")
+	return accountName.names(c) || noun == roles.Client || roles.OfParty("taker_"+noun) == roles.Taker
 }
 
 func wordsOf(cell string) []string {

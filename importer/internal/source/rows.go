@@ -388,7 +388,7 @@ func (e *RowError) RowAdvice() string {
 	}
 	advice := "correct the row, or skip bad rows with --rejects FILE"
 	if e.AmongTrades {
-		advice = "correct the row, since positions would be wrong without a trade"
+		advice = "correct the row, or skip bad rows with --rejects FILE --accept rejects, so that positions lack them"
 	}
 	if e.MayBeOtherKind {
 		return advice + "; if it is no trade, select rows with --only COLUMN=VALUE or --skip COLUMN=VALUE, or " +

@@ -49,6 +49,11 @@ func (p Preset) MeaningsFor(files []*File, s *schema.Schema) (*schema.Meanings, 
 	return m, nil
 }
 
+// TakesText reports whether a mapping gives a field the type text.
+func (p Preset) TakesText(field string) bool {
+	return slices.ContainsFunc(p.Rules, func(r Rule) bool { return r.To == field && r.As.about == Text().about })
+}
+
 func (p Preset) convertsSides() bool {
 	return p.SignedQty || slices.ContainsFunc(p.Rules, func(r Rule) bool { return r.To == roles.Side && r.As.sides })
 }

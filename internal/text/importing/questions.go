@@ -2,43 +2,62 @@ package importing
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
-// A Question is something that the files of an import do not decide.
+// A Question is something that the files of an import do not decide. A script and a terminal get the same answers.
 type Question struct {
-	Text string
-	// Roles are the parts of a trade for which the user must choose columns, with ts for the time. If there are Answers
-	// too, only the first of those leads to that choice.
-	Roles   []string
+	Text    string
 	Answers []Answer
-	// Template is a flag and a value that settle it. Placeholder is the part of that value which the user must supply.
-	// Both may be empty.
-	Template    []string
-	Placeholder string
+	// First, if not nil, is this question about only one of its values, which a terminal asks in its place.
+	First *Question
 }
 
 // An Answer is one way to settle a question.
 type Answer struct {
-	Label string
+	Label string   // what the import then stores; it may be empty for the only answer
 	Flags []string // as words of a command; each flag with a value is followed by it. Without any, all stays as it is.
+	// Placeholder, unless it is empty, is the part of the flags that the user supplies.
+	Placeholder string
+	Values      []Value  // the usual ones for the placeholder
+	Roles       []string // for which the placeholder is a column, with ts for the time
+
+	Before, After []string // the commands that the answer needs besides this import
+	IsManual      bool     // the user must change the file or the command
 }
 
-// Choose sets Roles.
-func (q *Question) Choose(roles ...string) { q.Roles = roles }
-
-// Offer adds an answer.
-func (q *Question) Offer(label string, flags ...string) {
-	q.Answers = append(q.Answers, Answer{label, flags})
+// A Value can take the place of a placeholder.
+type Value struct {
+	Text  string
+	Label string // what it means; may be empty
 }
 
-// OfferValue adds the answer that has a value in place of the placeholder.
-func (q *Question) OfferValue(label, value string) { q.Offer(label, q.With(value)...) }
+// With returns the flags with a value in place of the placeholder, which is in each repetition of the last flag.
+func (a Answer) With(value string) []string {
+	flags := slices.Clone(a.Flags)
+	last := flags[len(flags)-2]
+	for i := len(flags) - 1; i > 0 && flags[i-1] == last; i -= 2 {
+		if before, after, ok := strings.CutLast(flags[i], a.Placeholder); ok {
+			flags[i] = before + value + after
+		}
+	}
+	return flags
+}
 
-// With returns the template with a value in place of the placeholder.
-func (q *Question) With(value string) []string {
-	before, after, _ := strings.CutLast(q.Template[1], q.Placeholder)
-	return []string{q.Template[0], before + value + after}
+// Steps returns a line for each further command.
+func (a Answer) Steps() (lines []string) {
+	for _, command := range a.Before {
+		lines = append(lines, "first run: "+command)
+	}
+	for _, command := range a.After {
+		if a.IsManual {
+			lines = append(lines, "run: "+command)
+		} else {
+			lines = append(lines, "then run: "+command)
+		}
+	}
+	return lines
 }
 
 // A Table has what a user can choose from.
@@ -60,10 +79,11 @@ type Column struct {
 type QuestionsError struct {
 	Questions []*Question
 	Table     Table
-	Err       error // names them all
+	Err       error
+	Lines     []string // follow the message of Err: the questions, their answers, and the command to complete
 }
 
-func (e *QuestionsError) Error() string { return e.Err.Error() }
+func (e *QuestionsError) Error() string { return e.Err.Error() + "\n" + strings.Join(e.Lines, "\n") }
 
 // Unwrap returns the cause.
 func (e *QuestionsError) Unwrap() error { return e.Err }

@@ -22,6 +22,7 @@ the whole file. A terminal shows a new mapping. If anything is left out, it
 waits for you to accept or change that, but not with -q or --map, and at most
 30 seconds for the first key. A doubt stops the import before anything is
 stored: a terminal asks, and a script gets an error with a command to complete.
+That command has the answers to choose from in parentheses, with | between them.
 A flag overrides its part of the mapping, which the stream remembers for the
 next file with that header. --dry-run also shows the first records.
 

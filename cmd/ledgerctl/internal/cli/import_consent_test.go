@@ -28,7 +28,7 @@ func TestImportShowsAndTogglesWhatIsLeftOut(t *testing.T) {
 		"price": 70}]}`
 	for name, c := range map[string]struct{ file, lines, flags, shown, columns, stored string }{
 		"groups":       {plan, "\n", "", `8) skip 2 with Side "Dividend" 1791903601 | OIL | Dividend`, "px", "70"},
-		"split":        {plan + "1791903604,OIL,Split,10,,\n", "1\n\n", "", "they add to the holding", "qty", "10 10"},
+		"split":        {plan + "1791903604,OIL,Split,10,,\n", "1\n\n", "", "without a price: they add", "qty", "10 10"},
 		"empty column": {plan, "\n", "", "Remark (empty)", "px", "70"},
 		"stored":       {plan, "8\n1\n1\n\n", "", `9) store 2 with Side "Dividend"`, "side,px", "0,70 0,1 0,2"},
 		"and back":     {plan, "8\n1\n1\n9\n\n", "", "", "px", "70"},

@@ -53,6 +53,9 @@ func (a *app) importAsking(ctx context.Context, db *store.Store, name string,
 	}
 	f.Note = d.importNote
 	for {
+		if err := f.openRejects(); err != nil { // an answer may have named the file
+			return importing.Report{}, err
+		}
 		bar := a.importBar(f.Files)
 		f.more.Progress = bar.add
 		r, err := imports.Import(ctx, db, name, f.Options, f.more)
@@ -92,12 +95,12 @@ func (d *dialogue) importNote(note string) {
 // settle asks the first open question. It returns errChanged, or the refusal if the user gives no answer.
 func (d *dialogue) settle(ctx context.Context, open *importing.QuestionsError) error {
 	for _, q := range open.Questions {
-		if len(q.Answers) == 0 && len(q.Roles) == 0 && q.Placeholder == "" { // the file must change first
+		if !slices.ContainsFunc(q.Answers, needsOnlyFlags) {
 			return open
 		}
 	}
 	for i := 0; i < len(open.Questions); {
-		q := open.Questions[i]
+		q := cmp.Or(open.Questions[i].First, open.Questions[i])
 		if slices.Contains(d.dismissed, q.Text) {
 			i++
 			continue
@@ -118,27 +121,25 @@ func (d *dialogue) settle(ctx context.Context, open *importing.QuestionsError) e
 	return open
 }
 
+// needsOnlyFlags is false of an answer for which the user must leave the dialogue.
+func needsOnlyFlags(a importing.Answer) bool { return !a.IsManual && len(a.Before) == 0 }
+
 // answer returns the flags that settle a question, which may be none.
 func (d *dialogue) answer(ctx context.Context, q *importing.Question, t importing.Table) (flags []string, _ error) {
-	if len(q.Answers) > 0 || len(q.Roles) == 0 {
-		m := menu{hint: "a number"}
-		for _, answer := range q.Answers {
-			m.labels = append(m.labels, answer.Label)
-		}
-		if q.Placeholder != "" {
-			m.free = "the " + q.Placeholder + " of " + strings.Join(q.Template, " ")
-		}
-		picks, typed, err := d.choose(ctx, m)
-		switch {
-		case err != nil:
+	chosen := q.Answers[0]
+	if len(q.Answers) > 1 || len(chosen.Roles) == 0 {
+		var err error
+		if chosen, err = d.chooseAnswer(ctx, q); err != nil {
 			return nil, err
-		case typed != "":
-			return q.With(typed), nil
-		case len(q.Roles) == 0 || picks[0].index > 0: // with roles, the first answer is yes
-			return q.Answers[picks[0].index].Flags, nil
 		}
 	}
-	for _, role := range q.Roles {
+	for _, step := range chosen.Steps() {
+		fmt.Fprintln(d.errs, terminal.OneLine(step))
+	}
+	if len(chosen.Roles) == 0 {
+		return chosen.Flags, nil
+	}
+	for _, role := range chosen.Roles {
 		more, err := d.chooseField(ctx, role, t)
 		if err != nil {
 			return nil, err
@@ -146,6 +147,49 @@ func (d *dialogue) answer(ctx context.Context, q *importing.Question, t importin
 		flags = append(flags, more...)
 	}
 	return flags, nil
+}
+
+// chooseAnswer lists each answer, and each usual value of a placeholder. Other text fills the first placeholder.
+func (d *dialogue) chooseAnswer(ctx context.Context, q *importing.Question) (importing.Answer, error) {
+	m := menu{hint: "a number"}
+	var choices []importing.Answer
+	var free importing.Answer
+	for _, a := range q.Answers {
+		switch {
+		case !needsOnlyFlags(a):
+			d.say("", "Enter alone stops the import, so that you can "+a.Label+".")
+		case a.Placeholder == "" || len(a.Roles) > 0:
+			choices = append(choices, a)
+		default:
+			for _, v := range a.Values {
+				label := strings.TrimPrefix(a.Label+": "+cmp.Or(v.Label, v.Text), ": ")
+				choices = append(choices, importing.Answer{Label: label, Flags: a.With(v.Text)})
+			}
+			if m.free == "" {
+				free, m.free = a, "the "+a.Placeholder+" of "+strings.Join(a.Flags[len(a.Flags)-2:], " ")
+			}
+		}
+	}
+	for _, a := range choices {
+		m.labels = append(m.labels, a.Label)
+	}
+	picks, typed, err := d.choose(ctx, m)
+	switch {
+	case err != nil:
+		return importing.Answer{}, err
+	case typed != "":
+		return importing.Answer{Flags: free.With(typed)}, nil
+	}
+	return choices[picks[0].index], nil
+}
+
+// showRefusal prints each question on a line of its own.
+func (a *app) showRefusal(open *importing.QuestionsError) error {
+	a.complain(open.Err, "")
+	for _, line := range open.Lines {
+		fmt.Fprintln(a.errs, terminal.OneLine(line))
+	}
+	return errShown
 }
 
 // A menu is a numbered list, and the answers that it takes.

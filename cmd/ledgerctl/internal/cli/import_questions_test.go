@@ -37,7 +37,7 @@ func TestImportAsksOnATerminal(t *testing.T) {
 		"questions": {file: unclear, lines: "9\n6\n1\n2\n1\nNowhere\nAsia/Tokyo\n\n", shown: "is 2 March 2026",
 			columns: "ts,side,px", stored: "2026-03-02T01:00:00.000000000Z,0,10.4 2026-03-04T01:00:00.000000000Z,1,11.4"},
 		"no answer":       {file: unclear, lines: "6\n\n", shown: "px=Price B"},
-		"nobody answers":  {file: unclear, shown: "Nothing was stored"},
+		"nobody answers":  {file: unclear, shown: "nothing of a.csv was stored"},
 		"accepted":        {file: futures, lines: "\n", shown: "sour | sweet", columns: "sym", stored: "OIL OIL"},
 		"nobody confirms": {file: futures, shown: "columns that are not kept:", columns: "sym", stored: "OIL OIL"},
 		"stopped":         {file: futures, lines: "q\n", shown: asked},

@@ -50,8 +50,7 @@ func (d *dialogue) confirm(ctx context.Context, r *importing.Review, hasMap bool
 		return nil
 	}
 	if outside, ok := errors.AsType[*schema.RangeError](trial.Err); ok && outside.TooFine && !d.flags.Round {
-		var q importing.Question
-		q.Offer("round them", "--round")
+		q := importing.Question{Answers: []importing.Answer{{Label: "round them", Flags: []string{"--round"}}}}
 		d.say("\n", "Some numbers have more decimals than their field.")
 		flags, err := d.answer(ctx, &q, r.Table)
 		if errors.Is(err, terminal.ErrAbsent) {
@@ -131,7 +130,7 @@ func (d *dialogue) toggle(ctx context.Context, r *importing.Review, rows importi
 		return nil, errDeclined
 	}
 	flags := q.Answers[0].Flags
-	if len(q.Answers) > 1 {
+	if q.Answers[0].Placeholder != "" {
 		var err error
 		if flags, err = d.answer(ctx, q, r.Table); err != nil {
 			return nil, err
@@ -222,15 +221,18 @@ func (d *dialogue) chooseField(ctx context.Context, part string, t importing.Tab
 // chooseSides asks how a column shows the side. spec maps that column.
 func (d *dialogue) chooseSides(ctx context.Context, spec string, c importing.Column) ([]string, error) {
 	var q importing.Question
+	offer := func(label string, flags ...string) {
+		q.Answers = append(q.Answers, importing.Answer{Label: label, Flags: flags})
+	}
 	if len(c.Values) == 2 {
 		for i, word := range c.Values {
-			q.Offer(fmt.Sprintf("%q is a purchase, and %q a sale", word, c.Values[1-i]),
+			offer(fmt.Sprintf("%q is a purchase, and %q a sale", word, c.Values[1-i]),
 				"--map", fmt.Sprintf("%s:{%s=buy,%s=sell}", spec, word, c.Values[1-i]))
 		}
 	}
 	if c.HasNumbers {
-		q.Offer("a negative number is a sale", "--map", spec+":sign")
-		q.Offer("a negative number is a purchase", "--map", spec+":cash")
+		offer("a negative number is a sale", "--map", spec+":sign")
+		offer("a negative number is a purchase", "--map", spec+":cash")
 	}
 	if len(q.Answers) == 0 { // the import asks about each word that it does not know
 		return []string{"--map", spec}, nil

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -74,18 +75,14 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (e
 	}
 	reportDrops := a.watchDrops(args[0])
 	defer reportDrops()
-	if f.rejects != "" {
-		file, rerr := newRejects(f.rejects, args[0], f.Files)
-		if rerr != nil {
-			return rerr
-		}
-		defer func() {
-			if cerr := file.Close(); err == nil {
-				err = cerr
-			}
-		}()
-		f.Rejects = file
+	if err := f.openRejects(); err != nil {
+		return err
 	}
+	defer func() {
+		if file, isOpen := f.Rejects.(*rejects); isOpen {
+			err = cmp.Or(err, file.Close())
+		}
+	}()
 	r, err := a.importAsking(ctx, db, name, f)
 	if err != nil {
 		return a.importFailed(err, r)
@@ -118,6 +115,18 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (e
 	return nil
 }
 
+// openRejects prepares the file of --rejects, unless there is none or it is prepared.
+func (f *importFlags) openRejects() error {
+	if f.rejects == "" || f.Rejects != nil {
+		return nil
+	}
+	file, err := newRejects(f.rejects, f.more.Location, f.Files)
+	if err == nil {
+		f.Rejects = file
+	}
+	return err
+}
+
 // composedNote is said where a text isn't kept byte by byte.
 const composedNote = "strings in decomposed Unicode were normalized to NFC"
 
@@ -134,8 +143,11 @@ func named(columns []string) []string {
 
 // importFailed adds to an error how far the import came.
 func (a *app) importFailed(err error, r importing.Report) error {
+	if open, ok := errors.AsType[*importing.QuestionsError](err); ok {
+		return a.showRefusal(open)
+	}
 	if errors.Is(err, importer.ErrUndecided) || errors.Is(err, errDeclined) {
-		return err // the first may end with a command to copy
+		return err
 	}
 	text := "nothing was appended"
 	if r.Appended > 0 {

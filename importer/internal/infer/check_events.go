@@ -1,0 +1,127 @@
+package infer
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// These checks find stored rows that are events of orders, and no trades.
+
+// doubtFailures finds a stored row with a word such as Rejected in a column that has not sorted the rows. The filled
+// part of a larger order is a trade, whatever became of the rest.
+func (ck *checker) doubtFailures() {
+	quantities := ck.columnsNamed(anyQuantity)
+	isPartOfOrder := func(r *row) bool {
+		return ck.showsFills() && slices.ContainsFunc(quantities, func(c *column) bool {
+			isOther := c != ck.qty && c != ck.amount && (remainder.names(c) || ck.quantityRank(c) > 0 || orderQuantity.names(c))
+			return isOther && ck.approximate(r, c) != 0 && r.cell(c) != r.cell(ck.qty)
+		})
+	}
+	trades := where(ck.sure, func(r *row) bool { return r.change == "" })
+	for _, c := range ck.dropped {
+		if symbolRank(c) > 0 || accountName.names(c) || orderTerm.names(c) || ck.isSelectedBy(c) {
+			continue
+		}
+		words := where(c.valuesIn(trades), namesFailure)
+		if len(words) == 0 {
+			continue
+		}
+		rows := where(trades, func(r *row) bool { return slices.Contains(words, r.cell(c)) && !isPartOfOrder(r) })
+		if len(rows) > 0 {
+			words = c.valuesIn(rows)
+			ck.doubt(aboutRows, c.name+"="+strings.Join(words, ","), fmt.Sprintf("rows with %s in %q may be no trades, the "+
+				"first on line %d", listed(words), c.name, rows[0].line), "store them as trades", leavingOut(c, words...))
+		}
+	}
+}
+
+// doubtEvents finds a column whose unknown words may tell an order's events apart, as A, C and T do. A --skip of that
+// column shows which words are trades, and the stream remembers those.
+func (ck *checker) doubtEvents() {
+	trades := where(ck.sure, func(r *row) bool { return r.change == "" })
+	identifies := func(c *column) bool {
+		return (c == ck.trade || ck.holdsTradeIDs(c)) && all(trades, func(r *row) bool { return isID(r.cell(c)) })
+	}
+	if !ck.hasPositions() || slices.ContainsFunc(ck.table.columns, identifies) {
+		return
+	}
+	for _, c := range ck.table.columns {
+		if c == ck.side || ck.isSelectedBy(c) || ck.isAccepted(aboutEvents, c.name) {
+			continue
+		}
+		isAccepted := func(word string) bool { return ck.isAccepted(aboutEvents, c.name+"="+word) }
+		words := c.valuesIn(trades)
+		skipped := where(ck.excluded, func(r *row) bool { return r.filter.column == c && !r.misfit })
+		rows := slices.SortedFunc(slices.Values(slices.Concat(trades, skipped)), inOrderOfFiles)
+		if !ck.holdsEvents(c, rows) {
+			continue
+		}
+		if slices.ContainsFunc(skipped, func(r *row) bool { return r.filter.isGiven }) {
+			for _, word := range words {
+				ck.accept(aboutEvents, c.name+"="+word)
+			}
+		}
+		if open := where(words, func(word string) bool { return !isAccepted(word) }); len(open) > 0 {
+			ck.doubt(aboutEvents, c.name, fmt.Sprintf("%s in %q may be events of orders, and not all of them trades",
+				listed(open), c.name), eachIsATrade, withValue("leave out the events that are no trades, with commas "+
+				"between them", "--skip", c.name+"=VALUES", "VALUES", valuesOf(open...)...))
+		}
+	}
+}
+
+func inOrderOfFiles(a, b *row) int { return cmp.Or(a.file-b.file, a.line-b.line) }
+
+// holdsEvents needs one of three proofs: a column such as "type" differs within an order, or it has single letters in
+// a table without orders, or every order begins with a word of its own.
+func (ck *checker) holdsEvents(c *column, rows []*row) bool {
+	const wordsMax = 12
+	words := c.valuesIn(rows)
+	isKnown := func(word string) bool {
+		isNeutral := isWord(word) && neutralWord.hasWord(word)
+		return isNeutral || tradeWord.hasWord(word) || isDone(word) || (len(word) > 1 && verdictOf(word).isSide())
+	}
+	if len(words) < 2 || len(words) > wordsMax || otherSide.names(c) || all(words, isKnown) {
+		return false
+	}
+	side := func(r *row) string { return strconv.FormatBool(ck.direction(r) > 0) }
+	repeatsSide := len(words) == 2 && len(ck.excluded) == 0 && variesWithin(rows, c, side) == "" &&
+		slices.ContainsFunc(rows, func(r *row) bool { return side(r) != side(rows[0]) })
+	isKind := kindName.names(c) && c.key != "code"
+	order := cmp.Or(ck.order, firstOf(ck.columnsNamed(orderName)))
+	switch {
+	case repeatsSide:
+		return false
+	case order == nil:
+		return isKind && all(words, func(word string) bool { return len(word) == 1 })
+	case isKind:
+		return variesWithin(rows, order, c.in) != ""
+	}
+	return all(words, isWord) && ck.beginsOrders(c, order, rows)
+}
+
+// beginsOrders reports whether the first row of every order has one word, which no later row has. No later row has a
+// larger quantity either.
+func (ck *checker) beginsOrders(c, order *column, rows []*row) bool {
+	const laterMin = 4
+	first, later := map[string]*row{}, 0
+	opening := rows[0].cell(c)
+	for _, r := range where(rows, func(r *row) bool { return isID(r.cell(order)) }) {
+		entry := first[r.cell(order)]
+		if (entry == nil) != (r.cell(c) == opening) {
+			return false
+		}
+		if entry == nil {
+			first[r.cell(order)] = r
+			continue
+		}
+		if math.Abs(ck.bought(r)) > math.Abs(ck.bought(entry)) {
+			return false
+		}
+		later++
+	}
+	return later >= laterMin
+}

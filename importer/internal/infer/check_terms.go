@@ -1,0 +1,186 @@
+package infer
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"example.com/ledger/internal/format/roles"
+)
+
+// A term, such as a currency, an expiry or the leg of a hedge, divides the fills of one symbol into positions.
+
+const (
+	termsMark    = "(terms)"
+	termsInEntry = 8
+	termKeySize  = 16 // of the digest of a symbol and a column, which that of the value follows
+)
+
+const asOnePosition = "make them one position"
+
+// knownTerms returns the digests of the values that symbols have had, by termKey.
+func (ck *checker) knownTerms() map[string]string {
+	known := map[string]string{}
+	for _, entry := range slices.Concat(ck.dest.Memory, ck.termEntries()) {
+		if rest, ok := strings.CutPrefix(entry, termsMark); ok {
+			for _, term := range where(strings.Fields(rest), func(term string) bool { return len(term) > termKeySize }) {
+				known[term[:termKeySize]] = term[termKeySize:]
+			}
+		}
+	}
+	return known
+}
+func termKey(symbol, term string) string { return digest(symbol + "\n" + term) }
+
+// checkTerms asks about the terms that differ within a symbol, in some records or from earlier files. The stream
+// remembers the first value of each symbol's terms.
+func (ck *checker) checkTerms(terms []*column, records []*row) {
+	known, currencies := ck.knownTerms(), ck.currencyColumns()
+	var splitting []*column
+	symbol := ""
+	for _, c := range where(terms, func(c *column) bool { return !ck.isAccepted(aboutInstruments, c.name) }) {
+		hasCurrencies := slices.Contains(currencies, c)
+		for _, r := range records {
+			name, value := r.cell(ck.sym), r.cell(c)
+			lacksTerm := value == "" && (hasCurrencies || r.change != "")
+			if name == "" || lacksTerm {
+				continue
+			}
+			key, own := termKey(name, c.memoryName()), digest(value)[:8]
+			if known[key] == "" {
+				known[key], ck.newTerms = own, append(ck.newTerms, key+own)
+			} else if known[key] != own {
+				splitting, symbol = append(splitting, c), name
+				break
+			}
+		}
+	}
+	if len(splitting) > 0 {
+		ck.askAboutTerms(symbol, splitting)
+	}
+}
+
+// currencyColumns returns the columns that may have the currency of the price. One beside the price excludes the
+// others, which have the currency of a fee or of a total.
+func (ck *checker) currencyColumns() []*column {
+	beside := where(ck.table.columns, func(c *column) bool {
+		isBeside := ck.px != nil && (c.index == ck.px.index+1 || c.index == ck.px.index-1)
+		hasValues := len(c.valuesIn(ck.records)) > 0
+		return isBeside && hasValues && (currency.names(c) || holdsCodes(c, ck.records))
+	})
+	if len(beside) > 0 {
+		return beside
+	}
+	return ck.columnsNamed(currency)
+}
+
+func (ck *checker) askAboutTerms(symbol string, terms []*column) {
+	ck.hasSplitSymbol = true
+	merge := with(asOnePosition)
+	for _, c := range terms {
+		merge.Flags = append(merge.Flags, "--accept", aboutInstruments+"="+c.name)
+	}
+	isCurrency := func(c *column) bool { return slices.Contains(ck.currencyColumns(), c) }
+	what := "instruments"
+	if all(terms, isCurrency) {
+		what = "currencies"
+	}
+	// A currency that some trades lack would part those from the other trades of their symbol.
+	names := namesOf(terms)
+	if slices.ContainsFunc(terms, func(c *column) bool { return isCurrency(c) && c.hasGapsIn(ck.trades()) }) {
+		names = nil
+	}
+	answers := []answer{ck.joining(names), merge}
+	if what == "currencies" && names != nil && !ck.dest.HasRecords && ck.areMarkets(terms) {
+		answers = answers[:1]
+	}
+	ck.ask(fmt.Sprintf("%.40q in %q may stand for several %s, which differ in %s", symbol, ck.sym.name, what,
+		listed(namesOf(terms))), answers...)
+}
+
+// areMarkets reports whether each currency of a symbol has prices at a level of its own, and sells no more than it
+// buys. One position would then only add up prices that cannot be compared.
+func (ck *checker) areMarkets(currencies []*column) bool {
+	joined := *ck.sym
+	joined.terms = slices.Concat(joined.terms, currencies)
+	held := map[string]float64{}
+	for _, r := range ck.records {
+		held[r.cell(&joined)] += ck.bought(r)
+	}
+	return ck.isSteadier(&joined, ck.sym) && slices.Min(slices.Collect(maps.Values(held))) >= 0
+}
+
+// joining returns the answer that adds some columns to the symbol. Without any, the user names one.
+func (ck *checker) joining(terms []string) answer {
+	start := slices.Concat([]string{ck.field(roles.Symbol) + "=" + ck.sym.name + ":text"}, namesOf(ck.sym.terms))
+	join := with("keep them apart", "--map", strings.Join(append(start, terms...), ":plus="))
+	if len(terms) == 0 {
+		join = withColumn("keep them apart by a column that every trade has", "--map", join.Flags[1]+":plus=COLUMN",
+			roles.Symbol)
+	}
+	if ck.dest.HasRecords { // those would keep their shorter symbols, and so be other positions
+		return ck.inNewStream(join)
+	}
+	return join
+}
+
+func (ck *checker) termEntries() (entries []string) {
+	for some := range slices.Chunk(ck.newTerms, termsInEntry) {
+		entries = append(entries, termsMark+" "+strings.Join(some, " "))
+	}
+	return entries
+}
+
+// holdsLegs reports whether a column only says to which leg of a hedge a fill belongs.
+func (ck *checker) holdsLegs(c *column) bool {
+	texts := c.valuesIn(ck.records)
+	isLeg := func(text string) bool { return fold(text) == "long" || fold(text) == "short" }
+	others := where(texts, func(text string) bool { return !isLeg(text) })
+	return len(others) < len(texts) && len(others) <= 1 && !ofJournal.names(c) && !tax.names(c) && symbolRank(c) == 0
+}
+
+// doubtOpenLegs finds a long and a short position that are open at once, where the leg is a part of another word, or
+// the table has no symbol to add it to. The legs then need accounts of their own.
+func (ck *checker) doubtOpenLegs() {
+	for _, c := range ck.table.columns {
+		texts := c.valuesIn(ck.records)
+		isSplit := c == ck.statedColumn(roles.Account) || (ck.sym != nil && ck.holdsLegs(c))
+		if isSplit || !most(texts, func(text string) bool { return legOf(text) != "" }) || !ck.opensBothLegs(c) {
+			continue
+		}
+		var pairs []string
+		for _, text := range texts {
+			pairs = append(pairs, fmt.Sprint(text, "=", map[string]int{"long": 1, "short": 2}[legOf(text)]))
+		}
+		accounts := ck.field(roles.Account) + "=" + c.name + ":{" + strings.Join(pairs, ",") + "}"
+		ck.doubt(aboutInstruments, c.name, fmt.Sprintf("%q shows a long and a short position at once", c.name),
+			"let them close each other", with("keep them apart, as the accounts 1 and 2", "--map", accounts))
+	}
+}
+
+// opensBothLegs reads the first rows, between which the sample has no gaps.
+func (ck *checker) opensBothLegs(c *column) bool {
+	const noise = 1e-9
+	rows := slices.Clone(ck.records[:min(len(ck.records), firstRows)])
+	if times := ck.times.values; times != nil && times[0] > times[len(rows)-1] {
+		slices.Reverse(rows)
+	}
+	account := firstOf(ck.columnsNamed(accountName))
+	held := map[[2]string]float64{}
+	for _, r := range rows {
+		position, leg := r.cell(account)+"\n"+r.cell(ck.sym), legOf(r.cell(c))
+		long, short := [2]string{position, "long"}, [2]string{position, "short"}
+		// A leg that was open before the file ends at 0. Any other word, as for a reversal, ends both legs.
+		held[long], held[short] = math.Max(0, held[long]), math.Min(0, held[short])
+		if leg == "" {
+			held[long], held[short] = 0, 0
+		}
+		held[[2]string{position, leg}] += ck.bought(r)
+		if held[long] > noise && held[short] < -noise {
+			return true
+		}
+	}
+	return false
+}

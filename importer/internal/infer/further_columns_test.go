@@ -1,0 +1,127 @@
+package infer
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/testkit/longtest"
+)
+
+// A fill is a row of a right file.
+type fill struct {
+	number int
+	at     time.Time
+	symbol string
+	isSale bool
+	qty    int
+	px     float64
+}
+
+// A further column changes no holding. It has one of its usual names, or a name that says nothing.
+type further struct {
+	names []string
+	cell  func(fill) string
+}
+
+func oneOfThese[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }
+
+func furtherColumns(r *rand.Rand) []further {
+	words := func(choices ...string) func(fill) string {
+		return func(fill) string { return oneOfThese(r, choices...) }
+	}
+	decimal := func(v float64) string { return strconv.FormatFloat(v, 'f', 2, 64) }
+	start, step := 1+r.IntN(9000), 1+r.IntN(500)
+	return []further{
+		{[]string{"Row", "No", "Line"}, func(f fill) string { return strconv.Itoa(f.number + 100) }},
+		{[]string{"Ticket", "Trade ID", "id"}, func(f fill) string { return strconv.Itoa(f.number + 101) }},
+		{[]string{"seq", "Match", "Order ID"}, func(f fill) string { return strconv.Itoa(start + f.number/2*step) }},
+		{[]string{"Nonce", "Block"}, func(fill) string { return strconv.Itoa(r.IntN(1 << 30)) }},
+		{[]string{"Hash", "Reference"}, func(fill) string { return fmt.Sprintf("%016x", r.Uint64()) }},
+		{[]string{"Leverage", "Tier", "Remaining Days"}, words("1", "2", "5", "10", "20")},
+		{[]string{"PnL", "Balance", "Cash", "Remaining Cash"}, func(fill) string { return decimal(r.Float64() * 1e5) }},
+		{[]string{"Mark Price", "Close Price", "Local Price"}, func(f fill) string { return decimal(f.px + r.Float64()) }},
+		{[]string{"Exchange Rate", "Vekslingskurs"}, words("", "", "", "0.68")},
+		{[]string{"Total", "Amount"}, func(f fill) string { return decimal(f.px * float64(f.qty)) }},
+		{[]string{"Commission"}, func(fill) string { return decimal(1 + r.Float64()) }},
+		{[]string{"Venue", "Exchange", "Route"}, words("NYSE", "ARCA", "BATS")},
+		{[]string{"Liquidity", "Code"}, words("M", "T")},
+		{[]string{"Order Type", "Type"}, words("Limit", "Market")},
+		{[]string{"Desk", "Tag"}, words("K1", "K2", "H1", "Q3")},
+		{[]string{"Is Maker", "Auto"}, words("true", "false")},
+		{[]string{"Note", "Comment"}, words("", "", "hedge 2 of 3", "as planned", "see mail")},
+		{[]string{"Name", "Description"}, func(f fill) string { return f.symbol + " Holdings" }},
+		{[]string{"Settlement Date", "Booked"}, func(f fill) string { return f.at.AddDate(0, 0, 2).Format(time.DateOnly) }},
+		{[]string{"Invoice"}, func(f fill) string {
+			return f.at.AddDate(0, 0, -f.at.Day()+1).AddDate(0, 1, -1).Format(time.DateOnly)
+		}},
+		{[]string{"Period"}, func(f fill) string { return f.at.Format("2006-01") }},
+		{[]string{"Updated"}, func(f fill) string {
+			return f.at.Add(time.Duration(r.IntN(1e4)) * time.Second).Format(time.RFC3339)
+		}},
+	}
+}
+
+// rightFile returns a list of trades with up to six further columns, all in any order.
+func rightFile(r *rand.Rand) string {
+	layout := oneOfThese(r, time.RFC3339, time.RFC3339, time.DateOnly)
+	columns := []further{
+		{[]string{"Trade Time"}, func(f fill) string { return f.at.Format(layout) }},
+		{[]string{"Symbol"}, func(f fill) string { return f.symbol }},
+		{[]string{"Side"}, func(f fill) string { return map[bool]string{false: "Buy", true: "Sell"}[f.isSale] }},
+		{[]string{"Qty"}, func(f fill) string { return strconv.Itoa(f.qty) }},
+		{[]string{"Price"}, func(f fill) string { return strconv.FormatFloat(f.px, 'f', 2, 64) }},
+	}
+	others := furtherColumns(r)
+	for n, i := range r.Perm(len(others))[:1+r.IntN(6)] {
+		c := others[i]
+		if r.IntN(3) == 0 {
+			c.names = []string{fmt.Sprintf("Zq%c", 'k'+n)}
+		}
+		columns = append(columns, c)
+	}
+	r.Shuffle(len(columns), func(i, j int) { columns[i], columns[j] = columns[j], columns[i] })
+	line := func(cell func(further) string) string {
+		var cells []string
+		for _, c := range columns {
+			cells = append(cells, cell(c))
+		}
+		return strings.Join(cells, ",")
+	}
+	lines := []string{line(func(c further) string { return oneOfThese(r, c.names...) })}
+	at, symbols := time.Date(2026, 3, 2, 9, 0, 0, 0, time.UTC), 1+r.IntN(3)
+	for i := range oneOfThese(r, 4, 8, 20, 60) {
+		at = at.Add(time.Duration(1+r.IntN(4000)) * time.Minute)
+		k := r.IntN(symbols)
+		f := fill{number: i, at: at, symbol: []string{"ACME", "BOLT", "CRUX"}[k], isSale: i > 2 && r.IntN(2) == 0,
+			qty: 2 + r.IntN(400), px: []float64{41, 185, 9}[k] + float64(r.IntN(100))/100}
+		lines = append(lines, line(func(c further) string { return c.cell(f) }))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// No doubt may rest on what a further column has by chance.
+func TestFurtherColumnsRaiseNoQuestion(t *testing.T) {
+	var given source.Settings
+	given.Values.Zone = "UTC"
+	for seed := range longtest.Pick[uint64](60, 1500, 20000) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			file := rightFile(rand.New(rand.NewPCG(seed, 184)))
+			m, questions := propose(t.Context(), profiled(t, file, given))
+			questions = append(questions, check(t.Context(), m).questions...)
+			if len(questions) > 0 {
+				t.Fatalf("%.400s\ngives %s", file, questions[0].Text)
+			}
+			chosen := namesOf([]*column{m.time, m.sym, m.side, m.qty, m.px})
+			isRight := slices.Equal(chosen, []string{"Trade Time", "Symbol", "Side", "Qty", "Price"})
+			if !isRight || len(m.records) != strings.Count(file, "\n") {
+				t.Errorf("%.400s\ngives %q, and %d records", file, chosen, len(m.records))
+			}
+		})
+	}
+}

@@ -1,0 +1,133 @@
+package infer
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+const feeField = "fee"
+
+var newFeeField = fmt.Sprint(feeField, ":i64:", usualScale)
+
+// A charge is a column of fees, and the sign with which it counts.
+type charge struct {
+	*column
+	sign float64
+}
+
+// sumOf returns the charges as --map spells them, such as Commission:neg:minus=Tax.
+func sumOf(charges []charge) string {
+	var spec strings.Builder
+	spec.WriteString(charges[0].name)
+	if charges[0].sign < 0 {
+		spec.WriteString(":neg")
+	}
+	for _, c := range charges[1:] {
+		spec.WriteString(map[float64]string{1: ":plus=", -1: ":minus="}[c.sign] + c.name)
+	}
+	return spec.String()
+}
+
+// feeColumns returns the columns that have a fee in some of the rows.
+func (mp *mapping) feeColumns(rows []*row) []*column {
+	return where(mp.columnsNamed(fee), func(c *column) bool {
+		isCharged := func(r *row) bool { return mp.approximate(r, c) != 0 }
+		return !notFee.names(c) && c != mp.px && c != mp.qty && slices.ContainsFunc(rows, isCharged)
+	})
+}
+
+// reasonForNoFee returns why the columns that are named like fees are not kept without a flag, or "".
+func (mp *mapping) reasonForNoFee(fees []*column) string {
+	if len(fees) > 1 {
+		return "no fee is kept, because there are several: " + listed(namesOf(fees))
+	}
+	if len(fees) == 1 && mp.flawOfFee(fees[0]) != "" {
+		return fmt.Sprintf("the fee in %q is not kept, because %s", fees[0].name, mp.flawOfFee(fees[0]))
+	}
+	return ""
+}
+
+func (mp *mapping) flawOfFee(c *column) string {
+	charged := mp.filledIn(c)
+	unitIn, currencies := mp.unitsOfFee(c), mp.columnsNamed(currency)
+	hasRate := slices.ContainsFunc(mp.columnsNamed(exchangeRate), func(rate *column) bool {
+		return mp.anyRecord(func(r *row) bool { return !slices.Contains([]float64{0, 1}, mp.approximate(r, rate)) })
+	})
+	isForeign := func(r *row) bool {
+		unit := unitIn(r)
+		isSign := utf8.RuneCountInString(unit) <= 1
+		isQuote := strings.HasSuffix(r.cell(mp.sym), unit) && r.cell(mp.sym) != unit
+		isListed := slices.ContainsFunc(currencies, func(c *column) bool { return r.cell(c) == unit })
+		return !isSign && !isQuote && !isListed && unit != cmp.Or(unitOf(r.cell(mp.px)), unitInName(mp.px))
+	}
+	isOdd := func(text string) bool {
+		plain, _, ok := mp.plain(text)
+		_, fraction, _ := strings.Cut(withoutNoise(plain), ".")
+		return !ok || len(fraction) > usualScale+2*spareDigits
+	}
+	switch {
+	case slices.ContainsFunc(c.valuesIn(mp.records), isOdd):
+		return "some values are no numbers, or have too many decimals"
+	case mp.isAroundRecords(c):
+		return "it would count once for each element of the list"
+	case strings.Contains(c.title, "%"):
+		return "it is a rate"
+	case hasRate, slices.ContainsFunc(charged, isForeign):
+		return "it may be in another currency than the price"
+	case most(charged, func(r *row) bool { return mp.isNegative(r, c) }):
+		return "it is negative, which Ledger takes for a rebate"
+	}
+	return ""
+}
+
+// unitsOfFee returns the function that gives the unit of a row's fee, or "". The unit may be in a neighbouring column
+// of any name, as with TINY for a purchase of TINY-USD and USD for a sale.
+func (mp *mapping) unitsOfFee(c *column) func(*row) string {
+	columns := mp.columnsNamed(feeCurrency)
+	if len(columns) == 0 && !slices.Contains(mp.known.Accept, aboutFeeUnits+"="+c.name) {
+		neighbours := mp.table.columns[max(0, c.index-1):min(len(mp.table.columns), c.index+2)]
+		columns = where(neighbours, func(unit *column) bool { return mp.showsOtherUnits(unit, c, mp.filledIn(c)) })
+	}
+	if len(columns) > 0 {
+		return columns[0].in
+	}
+	inName := unitInName(c)
+	return func(r *row) string { return cmp.Or(unitOf(r.cell(c)), inName) }
+}
+
+// showsOtherUnits reports whether a column gives some fees another unit than that of the price. Makers and venues vary
+// beside a fee too, so one value must be a currency, or the traded coin with a fee that is a usual share of the
+// quantity. A single value counts only if it is that coin, and follows the fee.
+func (mp *mapping) showsOtherUnits(unit, fees *column, charged []*row) bool {
+	texts := unit.valuesIn(charged)
+	isNamed := currency.names(unit) || feeCurrency.names(unit) || symbolRank(unit) > 2
+	if mp.kept[unit] || isNamed || slices.ContainsFunc(texts, isFigure) {
+		return false
+	}
+	var hasCurrency, hasForeign, hasCoin bool
+	for _, r := range charged {
+		symbol, text := fold(r.cell(mp.sym)), fold(r.cell(unit))
+		isForeign := !strings.HasSuffix(symbol, text)
+		hasCurrency = hasCurrency || currencyCode.matches(text) || (len(text) > 1 && !isForeign)
+		hasForeign = hasForeign || isForeign
+		hasCoin = hasCoin || mp.paysInCoin(r, fees, text)
+	}
+	if len(texts) == 1 {
+		return hasCoin && unit.index > fees.index
+	}
+	return hasCoin || (hasCurrency && hasForeign)
+}
+
+// paysInCoin reports whether a fee has the unit of what is traded, and is a usual share of the quantity.
+func (mp *mapping) paysInCoin(r *row, fees *column, unit string) bool {
+	const shareMin, shareMax = 1e-5, 0.05
+	symbol, coin := fold(cmp.Or(r.cell(mp.sym), mp.given.Symbol)), fold(unit)
+	isBase := strings.HasPrefix(symbol, coin) || (strings.Contains(symbol, coin) && !strings.HasSuffix(symbol, coin))
+	isTraded := isBase || coin == fold(unitOf(r.cell(mp.qty)))
+	share := math.Abs(mp.approximate(r, fees) / mp.approximate(r, mp.qty))
+	return len(coin) > 1 && isTraded && share > shareMin && share < shareMax
+}

@@ -1,0 +1,153 @@
+package infer
+
+import (
+	"slices"
+	"strings"
+
+	"example.com/ledger/internal/format/roles"
+)
+
+// The symbol of a trade, and the fields that a trade can do without.
+
+const currencyField = "currency"
+
+func (pr *proposer) hasSymbolOfFile() bool {
+	return pr.given.Symbol != "" || strings.Contains(pr.Settings.FileName, "{symbol}")
+}
+
+func (pr *proposer) mapSymbol() {
+	if pr.hasSymbolOfFile() {
+		return
+	}
+	pr.sym = pr.statedColumn(roles.Symbol)
+	if !pr.isStated(roles.Symbol) {
+		pr.chooseSymbol()
+	}
+	if pr.sym == nil {
+		return
+	}
+	field := pr.field(roles.Symbol)
+	pr.mapColumn(field, pr.sym, pr.labelConversion(field, "text"))
+	if terms := pr.termsOf(pr.stated[field]); terms != nil {
+		joined := *pr.sym
+		joined.terms = terms
+		pr.sym = &joined
+	}
+}
+
+func (pr *proposer) chooseSymbol() {
+	candidates := where(pr.table.columns, func(c *column) bool {
+		return symbolRank(c) > 0 && len(c.valuesIn(pr.records)) > 0
+	})
+	complete := where(candidates, func(c *column) bool { return symbolRank(c) > 1 && !c.hasGapsIn(pr.records) })
+	if len(complete) > 0 {
+		candidates = complete
+	}
+	best := highest(candidates, symbolRank)
+	if len(best) == 0 && len(pr.columnsNamed(quoteCurrency)) > 0 {
+		best = pr.columnsNamed(baseCurrency)
+	}
+	if len(best) == 0 && len(pr.records) > 0 {
+		best = where(pr.unexplained(), func(c *column) bool {
+			return !c.sorts && !pr.anyRecord(func(r *row) bool { return !currencyPair.matches(r.cell(c)) })
+		})
+	}
+	if c := pr.symbolByPrices(best); c != nil {
+		best = []*column{c}
+	}
+	if len(best) == 0 {
+		_, isNeeded := pr.member(pr.field(roles.Symbol))
+		hasCandidates := pr.dest.History == nil && len(pr.unexplained()) > 0
+		if isNeeded || hasCandidates {
+			pr.ask("no column is known to have the symbol", pr.naming("name its column", roles.Symbol),
+				withValue("give all rows one symbol", "--symbol", "SYMBOL", "SYMBOL"))
+		}
+		return
+	}
+	// Of a product and its contract, or a market and a name, the finer one is the instrument.
+	for _, c := range best {
+		isFiner := func(other *column) bool { return variesWithin(pr.records, c, other.in) != "" }
+		if !slices.ContainsFunc(best, isFiner) {
+			pr.sym = c
+			return
+		}
+	}
+	pr.askColumn(roles.Symbol, "the symbol may be in any of "+listed(namesOf(best)))
+}
+
+// symbolByPrices returns the only column of codes that sorts the prices, unless a good name has the symbol.
+func (pr *proposer) symbolByPrices(named []*column) *column {
+	var symbol *column
+	if len(named) > 0 {
+		symbol = named[0]
+		if symbolRank(symbol) != 1 || len(symbol.valuesIn(pr.records)) > 1 {
+			return nil
+		}
+	}
+	sorters := where(pr.unexplained(), func(c *column) bool { return pr.sortsPrices(c, symbol) })
+	if len(sorters) != 1 || !pr.repeats(sorters[0]) || !pr.holdsTickers(sorters[0]) {
+		return nil
+	}
+	if symbol != nil && !pr.alternates(sorters[0]) {
+		return nil
+	}
+	return sorters[0]
+}
+
+// mapLabels keeps the account, the currency and the IDs, where one column has each.
+func (pr *proposer) mapLabels() {
+	for _, label := range []struct {
+		role   string
+		names  *pattern
+		isID   bool
+		column **column // gets the choice
+	}{
+		{roles.Account, accountName, false, &pr.account}, {currencyField, currency, false, new(*column)},
+		{roles.Trade, tradeName, true, &pr.trade}, {roles.Order, orderName, true, &pr.order},
+		{roles.Client, clientName, true, new(*column)},
+	} {
+		candidates := highest(pr.table.columns, func(c *column) int {
+			isUsual := roles.Of(c.title) == label.role && c.key != roles.Client // a customer, in a file
+			texts := c.valuesIn(pr.records)
+			// Without its accounts, a file gives wrong positions. So the import must rather name an odd value.
+			isOdd := label.role != roles.Account && !fitsString(texts)
+			switch {
+			case pr.kept[c], len(texts) == 0, c.name != c.plain, isOdd, label.isID && idKind(texts) == "":
+				return 0
+			case isUsual:
+				return 3
+			case label.names.names(c):
+				return 2
+			case label.role == roles.Trade && c.key == "id":
+				return 1
+			}
+			return 0
+		})
+		c := pr.statedColumn(label.role)
+		if pr.isOpen(label.role) && len(candidates) > 0 {
+			// An account's number tells more accounts apart than its name.
+			c = highest(candidates, func(c *column) int { return len(c.valuesIn(pr.records)) })[0]
+		}
+		if c == nil {
+			continue
+		}
+		*label.column = c
+		conversion := "text"
+		if label.isID {
+			conversion = idKind(c.valuesIn(pr.records))
+		}
+		pr.mapColumn(pr.field(label.role), c, pr.labelConversion(pr.field(label.role), conversion))
+	}
+}
+
+// labelConversion leaves the meaning of a value to the field, if that is an ID or may hold numbers.
+func (pr *proposer) labelConversion(field, proposed string) string {
+	m, exists := pr.member(field)
+	switch {
+	case exists && m.Kind.IsID() && strings.HasPrefix(m.Kind.String(), "char"):
+		return m.Kind.String()
+	case exists && m.Kind.IsID(), exists && proposed != "text", pr.holdsNumbers(field):
+		return ""
+	}
+	return proposed
+}
