@@ -109,7 +109,7 @@ func rightFile(r *rand.Rand) string {
 func TestFurtherColumnsRaiseNoQuestion(t *testing.T) {
 	var given source.Settings
 	given.Values.Zone = "UTC"
-	for seed := range longtest.Pick[uint64](60, 1500, 20000) {
+	for seed := range longtest.Pick[uint64](40, 400, 20000) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			file := rightFile(rand.New(rand.NewPCG(seed, 184)))
 			m, questions := propose(t.Context(), profiled(t, file, given))

@@ -59,7 +59,7 @@ func TestProfileKeepsWhatIsNew(t *testing.T) {
 		"ACME,Buy,5":               "misfit",
 		"ACME,Buy,5,10.5,T35001":   "repeats line 2502",
 		"ACME,Buy,5,10.5,T10001":   "repeats line 2",
-		"BOLT,Buy,5,10.5,T35001":   "",
+		"BOLT,Buy,5,10.5,T35001":   "kept",
 		"ACME,Buy,5,10.5,T90001\n\nSymbol,Open,Today\nACME,60.00,40.00": "summary",
 	} {
 		sample := profiled(t, long.String()+"\n"+tradedAt+","+last, source.Settings{})

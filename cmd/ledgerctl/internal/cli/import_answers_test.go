@@ -96,7 +96,7 @@ type way struct{ promise, flags string }
 var (
 	answerLine   = regexp.MustCompile(`^    --[^:]*: ([^;]*)`)
 	usualValues  = regexp.MustCompile(`; ([A-Z]+) may be (.*)`)
-	choicePart   = regexp.MustCompile(`\(([^()]*)\)|--tz ZONE`)
+	choicePart   = regexp.MustCompile(`\(([^()]*)\)|--tz ZONE|--round`)
 	explanations = regexp.MustCompile(` \([^()]*\)`)
 )
 
@@ -119,7 +119,7 @@ func offeredWays(t *testing.T, refusal string) (questions []string, ways [][]way
 			open = strings.Split(strings.Trim(choices[len(questions)], "()"), " | ")
 			questions, ways = append(questions, line), append(ways, nil)
 			if !strings.HasPrefix(choices[len(questions)-1], "(") {
-				label = []string{"", "zone"}
+				label = []string{"", cells{"--round": "round them", "--tz ZONE": "zone"}[open[0]]}
 			}
 		}
 		if label == nil {
