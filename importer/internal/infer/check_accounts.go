@@ -35,20 +35,19 @@ func (ck *checker) checkAccounts() {
 func (ck *checker) doubtAccounts(c *column, text string) {
 	field := cmp.Or(ck.field(roles.Account), roles.Account)
 	remedy := with("give each its own positions", "--map", field+"="+c.name)
-	switch {
-	case ck.recalled && ck.dest.HasRecords && !ck.wasEmpty(c): // the stored records would lack their accounts
-		remedy = ck.inNewStream(remedy)
-	case !ck.hasField(field):
+	if !ck.hasField(field) {
 		remedy.Flags[1] += ":text" // the earlier records have the code of no string
 		remedy.Before = []string{ck.alterCommand("--add", field+":u32")}
-		if ck.field(roles.Account) == "" { // the stream states that it has no accounts
-			remedy.Before = append(remedy.Before, ck.alterCommand("--role", field+"="+field))
-		}
+	}
+	if ck.field(roles.Account) == "" { // the stream states that it has no accounts
+		remedy.Before = append(remedy.Before, ck.alterCommand("--role", field+"="+field))
+	}
+	wasEmpty := ck.unused.Has(c.memoryName()) && !c.wasConstant
+	if ck.recalled && ck.dest.HasRecords && !wasEmpty { // the stored records lack their accounts
+		remedy = ck.inNewStream(remedy)
 	}
 	ck.doubt(aboutAccounts, c.name, text, "store all trades in one account", remedy)
 }
-
-func (ck *checker) wasEmpty(c *column) bool { return ck.unused.Has(c.memoryName()) && !c.wasConstant }
 
 var address = lazyregexp.New(`^(0x[[:xdigit:]]{40}|\S+@\S+\.\pL+)$`)
 

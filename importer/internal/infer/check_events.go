@@ -11,6 +11,11 @@ import (
 
 // These checks find stored rows that are events of orders, and no trades.
 
+// isSettled reports whether the user has listed the words of trades in a column, or a question asks for those.
+func (ck *checker) isSettled(c *column) bool {
+	return ck.isSelectedBy(c) || slices.Contains(ck.unclear, c)
+}
+
 // doubtFailures finds a stored row with a word such as Rejected in a column that has not sorted the rows. The filled
 // part of a larger order is a trade, whatever became of the rest.
 func (ck *checker) doubtFailures() {
@@ -21,9 +26,9 @@ func (ck *checker) doubtFailures() {
 			return isOther && ck.approximate(r, c) != 0 && r.cell(c) != r.cell(ck.qty)
 		})
 	}
-	trades := where(ck.sure, func(r *row) bool { return r.change == "" })
+	trades := ck.trades()
 	for _, c := range ck.dropped {
-		if symbolRank(c) > 0 || accountName.names(c) || orderTerm.names(c) || ck.isSelectedBy(c) {
+		if symbolRank(c) > 0 || accountName.names(c) || orderTerm.names(c) || ck.isSettled(c) {
 			continue
 		}
 		words := where(c.valuesIn(trades), namesFailure)
@@ -42,7 +47,7 @@ func (ck *checker) doubtFailures() {
 // doubtEvents finds a column whose unknown words may tell an order's events apart, as A, C and T do. A --skip of that
 // column shows which words are trades, and the stream remembers those.
 func (ck *checker) doubtEvents() {
-	trades := where(ck.sure, func(r *row) bool { return r.change == "" })
+	trades := ck.trades()
 	identifies := func(c *column) bool {
 		return (c == ck.trade || ck.holdsTradeIDs(c)) && all(trades, func(r *row) bool { return isID(r.cell(c)) })
 	}
@@ -50,7 +55,7 @@ func (ck *checker) doubtEvents() {
 		return
 	}
 	for _, c := range ck.table.columns {
-		if c == ck.side || ck.isSelectedBy(c) || ck.isAccepted(aboutEvents, c.name) {
+		if c == ck.side || ck.isSettled(c) || ck.isAccepted(aboutEvents, c.name) {
 			continue
 		}
 		isAccepted := func(word string) bool { return ck.isAccepted(aboutEvents, c.name+"="+word) }

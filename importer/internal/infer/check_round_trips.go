@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -40,7 +41,7 @@ func (ck *checker) otherSides() []string {
 	if ck.side != nil {
 		var pairs []string
 		for _, word := range ck.side.valuesIn(ck.trades()) {
-			pairs = append(pairs, word+"="+string(map[verdict]verdict{buy: sell, sell: buy}[ck.sideWords[word]]))
+			pairs = append(pairs, word+"="+cmp.Or(map[verdict]string{buy: "sell", sell: "buy"}[ck.sideWords[word]], "SIDE"))
 		}
 		return []string{"--map", field + "=" + ck.side.name + ":{" + strings.Join(pairs, ",") + "}"}
 	}
@@ -73,7 +74,7 @@ func (ck *checker) holdsOtherLeg(c *column, times []*column) bool {
 	case otherPrice.names(c), ck.hasFillPrice() && ck.listsOrders():
 		return false
 	}
-	isProfit := func(profit *column) bool { return ck.isProfitBetween(profit, c) }
+	isProfit := func(profit *column) bool { return !idName.names(profit) && ck.isProfitBetween(profit, c) }
 	return (hasOwnTime && isNear) || (len(times) > 0 && slices.ContainsFunc(ck.dropped, isProfit))
 }
 

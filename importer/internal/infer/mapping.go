@@ -23,11 +23,12 @@ type mapping struct {
 	hasTrades    bool     // otherwise the table keeps its own columns
 	lackingRoles []string // without which the table is not read as trades
 
-	records    []*row // the rows to store, and those whose words are in question
-	sure       []*row // the former alone
-	leftOut    []*row // they are no trades
-	broken     []*row // they may be damaged trades, which the import reports
-	unfiltered *row   // it is no trade, and no filter excludes it; may be nil
+	records    []*row    // the rows to store, and those whose words are in question
+	sure       []*row    // the former alone
+	unclear    []*column // that have those words
+	leftOut    []*row    // they are no trades
+	broken     []*row    // they may be damaged trades, which the import reports
+	unfiltered *row      // it is no trade, and no filter excludes it; may be nil
 
 	// Each column may be nil.
 	time, side, px, qty, sym *column

@@ -23,7 +23,10 @@ func (pr *proposer) selectTrades() {
 	pr.sure, pr.leftOut, pr.broken = byFate[stored], byFate[leftOut], byFate[broken]
 	pr.records = slices.Concat(pr.sure, byFate[doubtful]) // the other questions concern the doubtful rows too
 	for _, c := range pr.table.columns {
-		pr.askAboutWords(c, unclear[c])
+		if len(unclear[c]) > 0 {
+			pr.unclear = append(pr.unclear, c)
+			pr.askAboutWords(c, unclear[c])
+		}
 	}
 	pr.leaveOut(pr.leftOut, slices.Concat(pr.records, pr.broken), j.reasons)
 }

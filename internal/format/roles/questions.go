@@ -72,6 +72,9 @@ func (g Reading) isKnownName(field string) bool {
 	if role := cmp.Or(Of(field), Of(original)); role != "" {
 		return g.explains(role)
 	}
+	if field == "currency" && g.has("import_map") && len(g.SymbolFields()) > 0 { // an import keeps that of the price
+		return true
+	}
 	isOfShape := func(name string) bool {
 		shape, _ := shapes.ByName(name)
 		_, ok := shape.Member(original)
