@@ -33,20 +33,29 @@ func (ck *checker) checkAccounts() {
 }
 
 func (ck *checker) doubtAccounts(c *column, text string) {
+	spec := c.name
+	if !ck.hasField(ck.field(roles.Account)) {
+		spec += ":text" // in a field that is added, the earlier records have the code of no string
+	}
+	ck.doubt(aboutAccounts, c.name, text, "store all trades in one account",
+		ck.asAccounts("give each its own positions", c, spec))
+}
+
+// asAccounts returns the answer that fills the field of the account from a column, as spec says.
+func (ck *checker) asAccounts(label string, c *column, spec string) answer {
 	field := cmp.Or(ck.field(roles.Account), roles.Account)
-	remedy := with("give each its own positions", "--map", field+"="+c.name)
-	if !ck.hasField(field) {
-		remedy.Flags[1] += ":text" // the earlier records have the code of no string
-		remedy.Before = []string{ck.alterCommand("--add", field+":u32")}
-	}
-	if ck.field(roles.Account) == "" { // the stream states that it has no accounts
-		remedy.Before = append(remedy.Before, ck.alterCommand("--role", field+"="+field))
-	}
+	a := with(label, "--map", field+"="+spec)
 	wasEmpty := ck.unused.Has(c.memoryName()) && !c.wasConstant
 	if ck.recalled && ck.dest.HasRecords && !wasEmpty { // the stored records lack their accounts
-		remedy = ck.inNewStream(remedy)
+		return ck.inNewStream(a)
 	}
-	ck.doubt(aboutAccounts, c.name, text, "store all trades in one account", remedy)
+	if !ck.hasField(field) {
+		a.Before = []string{ck.alterCommand("--add", field+":u32")}
+	}
+	if ck.field(roles.Account) == "" { // the stream states that it has no accounts
+		a.Before = append(a.Before, ck.alterCommand("--role", field+"="+field))
+	}
+	return a
 }
 
 var address = lazyregexp.New(`^(0x[[:xdigit:]]{40}|\S+@\S+\.\pL+)$`)

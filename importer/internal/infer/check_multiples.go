@@ -113,7 +113,7 @@ func (ck *checker) askAboutMixedMultiples(symbol string, amount *column) {
 	}
 	ck.hasSplitSymbol = true
 	ck.doubt(aboutInstruments, amount.name, fmt.Sprintf("%.40q may stand for several instruments, because only some of "+
-		"its amounts in %q show a multiplier", symbol, amount.name), asOnePosition, ck.joining(nil))
+		"its amounts in %q show a multiplier", symbol, amount.name), asOnePosition, ck.joining(byFurtherColumn, nil))
 }
 
 // multiple returns how many times an amount has price times quantity, or 0. It allows for the fees and for a rate of

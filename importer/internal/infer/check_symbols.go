@@ -36,7 +36,7 @@ func (ck *checker) doubtSpellings(role string, c *column) {
 		spellings[looks(name)] = name
 	}
 	for _, text := range c.valuesIn(ck.records) {
-		name := textio.Comparable(text)
+		name := norm.NFC.String(textio.Comparable(text)) // as the import stores it
 		other, isSeen := spellings[looks(name)]
 		if !isSeen {
 			spellings[looks(name)] = name

@@ -18,7 +18,10 @@ const (
 	termKeySize  = 16 // of the digest of a symbol and a column, which that of the value follows
 )
 
-const asOnePosition = "make them one position"
+const (
+	asOnePosition   = "make them one position"
+	byFurtherColumn = "keep them apart by a column that every trade has"
+)
 
 // knownTerms returns the digests of the values that symbols have had, by termKey.
 func (ck *checker) knownTerms() map[string]string {
@@ -87,38 +90,38 @@ func (ck *checker) askAboutTerms(symbol string, terms []*column) {
 	if all(terms, isCurrency) {
 		what = "currencies"
 	}
+	joined := *ck.sym
+	joined.terms = slices.Concat(joined.terms, terms)
+	own := joined.valuesIn(where(ck.records, func(r *row) bool { return r.cell(ck.sym) == symbol }))
+	answers := []answer{ck.joining("keep them apart, as "+listed(own[:min(len(own), 2)]), terms), merge}
+	switch {
 	// A currency that some trades lack would part those from the other trades of their symbol.
-	names := namesOf(terms)
-	if slices.ContainsFunc(terms, func(c *column) bool { return isCurrency(c) && c.hasGapsIn(ck.trades()) }) {
-		names = nil
-	}
-	answers := []answer{ck.joining(names), merge}
-	if what == "currencies" && names != nil && !ck.dest.HasRecords && ck.areMarkets(terms) {
+	case slices.ContainsFunc(terms, func(c *column) bool { return isCurrency(c) && c.hasGapsIn(ck.trades()) }):
+		answers[0] = ck.joining(byFurtherColumn, nil)
+	case what == "currencies" && !ck.dest.HasRecords && ck.areMarkets(&joined):
 		answers = answers[:1]
 	}
 	ck.ask(fmt.Sprintf("%.40q in %q may stand for several %s, which differ in %s", symbol, ck.sym.name, what,
 		listed(namesOf(terms))), answers...)
 }
 
-// areMarkets reports whether each currency of a symbol has prices at a level of its own, and sells no more than it
+// areMarkets reports whether each symbol with its currency has prices at a level of its own, and sells no more than it
 // buys. One position would then only add up prices that cannot be compared.
-func (ck *checker) areMarkets(currencies []*column) bool {
-	joined := *ck.sym
-	joined.terms = slices.Concat(joined.terms, currencies)
+func (ck *checker) areMarkets(joined *column) bool {
 	held := map[string]float64{}
 	for _, r := range ck.records {
-		held[r.cell(&joined)] += ck.bought(r)
+		held[r.cell(joined)] += ck.bought(r)
 	}
-	return ck.isSteadier(&joined, ck.sym) && slices.Min(slices.Collect(maps.Values(held))) >= 0
+	return ck.isSteadier(joined, ck.sym) && slices.Min(slices.Collect(maps.Values(held))) >= 0
 }
 
 // joining returns the answer that adds some columns to the symbol. Without any, the user names one.
-func (ck *checker) joining(terms []string) answer {
-	start := slices.Concat([]string{ck.field(roles.Symbol) + "=" + ck.sym.name + ":text"}, namesOf(ck.sym.terms))
-	join := with("keep them apart", "--map", strings.Join(append(start, terms...), ":plus="))
+func (ck *checker) joining(label string, terms []*column) answer {
+	start := ck.field(roles.Symbol) + "=" + ck.sym.name + ":text"
+	spec := strings.Join(append([]string{start}, namesOf(slices.Concat(ck.sym.terms, terms))...), ":plus=")
+	join := with(label, "--map", spec)
 	if len(terms) == 0 {
-		join = withColumn("keep them apart by a column that every trade has", "--map", join.Flags[1]+":plus=COLUMN",
-			roles.Symbol)
+		join = withColumn(label, "--map", spec+":plus=COLUMN", roles.Symbol)
 	}
 	if ck.dest.HasRecords { // those would keep their shorter symbols, and so be other positions
 		return ck.inNewStream(join)
@@ -154,9 +157,9 @@ func (ck *checker) doubtOpenLegs() {
 		for _, text := range texts {
 			pairs = append(pairs, fmt.Sprint(text, "=", map[string]int{"long": 1, "short": 2}[legOf(text)]))
 		}
-		accounts := ck.field(roles.Account) + "=" + c.name + ":{" + strings.Join(pairs, ",") + "}"
+		apart := ck.asAccounts("keep them apart, as the accounts 1 and 2", c, c.name+":{"+strings.Join(pairs, ",")+"}")
 		ck.doubt(aboutInstruments, c.name, fmt.Sprintf("%q shows a long and a short position at once", c.name),
-			"let them close each other", with("keep them apart, as the accounts 1 and 2", "--map", accounts))
+			"let them close each other", apart)
 	}
 }
 

@@ -118,7 +118,7 @@ func TestProposedMappings(t *testing.T) {
 	}
 }
 
-// checked returns the names of the doubts about a file, whose mapping must be clear.
+// checked returns the value of the last answer to each doubt about a file, whose mapping must be clear.
 func checked(t *testing.T, content string, given source.Settings) string {
 	t.Helper()
 	m, questions := propose(t.Context(), profiled(t, content, given))
@@ -177,7 +177,10 @@ func TestChecksOfAMapping(t *testing.T) {
 		{file: trades(",seq", "A,Buy,5,10,7001", "A,Buy,5,10,7001", "A,Sell,4,11,7420", "A,Sell,6,11,7420")},
 		{file: trades(",X", "A,Buy,5,10,Z6", "A,Sell,4,11,H7"), doubts: "instruments=X"},
 		{file: trades(",X", "A,Buy,5,10,K1", "A,Sell,4,11,K2")},
+		{file: trades(",Currency", "A,Buy,5,30,SEK", "A,Buy,5,3,EUR"), doubts: "sym=Symbol:text:plus=Currency"},
+		{file: trades(",Currency", "A,Buy,5,30,SEK", "A,Sell,5,3,EUR"), doubts: "instruments=Currency"},
 		{file: trades(",Currency,Result,Currency", "A,Buy,5,10,USD,0,EUR", "A,Sell,5,11,USD,5,SEK")},
+		{file: trades("", "Soci\u00e9t\u00e9,Buy,5,10", "Socie\u0301te\u0301,Sell,5,11")},
 		{file: trades(",Amount,Note", "ES,Buy,1,10,500,bought 1 lot", "ES,Sell,2,11,1100,sold 2 lots")},
 		{file: trades(",Amount,Note", "ES,Buy,1,10,500,ESM6", "ES,Sell,2,11,1100,ESU6"), doubts: "instruments=Note"},
 		{file: trades(",Cost,Proceeds", "A,Buy,5,10,50,", "A,Sell,4,11,,44")},

@@ -24,7 +24,7 @@ type puzzle struct {
 type cells = map[string]string
 
 var plainRow = cells{"Action": "Buy", "Qty": "5", "Price": "10", "Status": "Filled", "Currency": "USD",
-	"user_id": "ada", "Fee": "0.5", "Fee Coin": "USD", "event": "T", "Expiry": "", "Trade ID": ""}
+	"user_id": "ada", "Fee": "0.5", "Fee Coin": "USD", "event": "T", "Trade ID": ""}
 
 const (
 	unpriced  = "store them without a price "
@@ -35,7 +35,8 @@ var puzzles = []puzzle{
 	{"COPY", []cells{{"Trade ID": "T1"}, {"Trade ID": "T1"}}, "repeats the ID", cells{
 		"leave out the copies": "COPY +5", "store each row as a trade": "COPY +5, COPY +5"}},
 	{"FX", []cells{{}, {"Action": "Sell", "Currency": "EUR"}}, "several currencies", cells{
-		"keep them apart": "FX EUR -5, FX USD +5", "make them one position": "FX +5, FX -5"}},
+		`keep them apart, as "FX USD", "FX EUR"`: "FX EUR -5, FX USD +5",
+		"make them one position":                 "FX +5, FX -5"}},
 	{"USER", []cells{{}, {"Action": "Sell", "user_id": "bob"}}, "may be accounts", cells{
 		"give each its own positions": "USER +5 ada, USER -5 bob", "store all trades in one account": "USER +5, USER -5"}},
 	{"SPLIT", []cells{{}, {"Action": "Split", "Qty": "2", "Price": ""}, {"Action": "Expired", "Qty": "1", "Price": ""}},
@@ -58,6 +59,8 @@ var puzzles = []puzzle{
 		"store the quantities before fees": "COINUSD +5"}},
 	{"SIGN", []cells{{"Action": "Sell"}, {"Action": "Sell", "Qty": "-2"}}, "both signs", cells{
 		"store all of them as sales": "SIGN -2, SIGN -5"}},
+	{"MINUS", []cells{{"Price": "-3"}}, "negative values", cells{
+		"drop their signs": "MINUS +5 at 3", "store negative prices": "MINUS +5 at -3"}},
 	{"ODD", []cells{{"Qty": "1.123456789012345678"}}, "decimals", cells{"round them": "ODD +1.12345679"}},
 }
 
@@ -164,6 +167,9 @@ func storedTrades(dump, symbol string) string {
 			record["account"] = ""
 		}
 		text := record["sym"] + " " + cells{"0": "+", "1": "-"}[record["side"]] + record["qty"] + " " + record["account"]
+		if symbol == "MINUS" {
+			text += "at " + record["px"]
+		}
 		records = append(records, strings.TrimSpace(text))
 	}
 	slices.Sort(records)
