@@ -33,7 +33,7 @@ type findings struct {
 
 // check stops early if ctx ends.
 func check(ctx context.Context, m mapping) findings {
-	c := &checker{mapping: m, inquiry: inquiry{accepted: m.known.Accept}}
+	c := &checker{mapping: m, accepted: m.known.Accept}
 	c.dropped = where(m.table.columns, func(column *column) bool { return !m.kept[column] && column.title != "" })
 	steps := []func(){c.checkOwnColumns}
 	if m.hasTrades {

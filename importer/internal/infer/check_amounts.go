@@ -176,7 +176,7 @@ func (ck *checker) followsWorth(rows []*row, amount *column) bool {
 			isNear = append(isNear, math.Abs(ratio/earlier-1) < tolerance)
 		}
 	}
-	return len(isNear) > 0 && !slices.Contains(isNear, false)
+	return len(isNear) > 0 && !cashBalance.names(amount) && !slices.Contains(isNear, false)
 }
 
 // checkListOfRecords finds the quantity or the price of an order beside the list of its fills.

@@ -80,7 +80,10 @@ func (ck *checker) namesMonthOfTrade(c *column) bool {
 func (ck *checker) holdsExpiries(c *column) bool {
 	const day, settlement = int64(24 * time.Hour), int64(10 * 24 * time.Hour)
 	isDate := func(text string) bool { return writtenDate.MatchString(text) || len(text) == len("20261218") }
-	if ck.times.values == nil || !isDate(c.valuesIn(ck.records)[0]) || ck.hasClock(c) {
+	// The trades of one contract share its expiry, if there are enough to show that.
+	dates, rows := c.valuesIn(ck.records), len(ck.filledIn(c))
+	areShared := rows < 4 || 4*len(dates) < 3*rows
+	if ck.times.values == nil || !isDate(dates[0]) || !areShared || ck.hasClock(c) {
 		return false
 	}
 	return slices.ContainsFunc(ck.readings(c, nil, ""), func(r reading) bool {

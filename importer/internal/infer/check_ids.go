@@ -22,13 +22,14 @@ func (ck *checker) doubtRepeatedIDs() {
 	owners := map[string]*row{}
 	text, areCopies := "", true
 	for _, r := range where(ck.trades(), func(r *row) bool { return isID(r.cell(id)) }) {
-		key := strconv.Itoa(r.file)
+		var key strings.Builder
+		key.WriteString(strconv.Itoa(r.file))
 		for _, c := range identifying {
-			key += "\n" + r.cell(c)
+			key.WriteString("\n" + r.cell(c))
 		}
-		owner, line := owners[key], r.firstLine
+		owner, line := owners[key.String()], r.firstLine
 		if owner == nil {
-			owners[key] = r
+			owners[key.String()] = r
 		} else {
 			line = owner.line
 			differs := func(c *column) bool { return ck.kept[c] && r.cell(c) != owner.cell(c) }

@@ -109,7 +109,7 @@ func (ck *checker) describeOrder(rows []*row, ids []*column) string {
 
 // clockFallsEachDay reports whether an unused column has times on the days of the trades that fall within each.
 func (ck *checker) clockFallsEachDay(rows []*row, c *column) bool {
-	if ck.kept[c] || otherTime.names(c) || !ck.holdsTimes(c) || !ck.hasClock(c) {
+	if ck.kept[c] || otherTime.names(c) || ofStatement.names(c) || !ck.holdsTimes(c) || !ck.hasClock(c) {
 		return false
 	}
 	times, falls := ck.read(c, nil, ck.readings(c, nil, "")[0].format, rows).values, false

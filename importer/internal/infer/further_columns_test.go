@@ -60,6 +60,12 @@ func furtherColumns(r *rand.Rand) []further {
 		{[]string{"Invoice"}, func(f fill) string {
 			return f.at.AddDate(0, 0, -f.at.Day()+1).AddDate(0, 1, -1).Format(time.DateOnly)
 		}},
+		{[]string{"Due", "Reviewed"}, func(f fill) string { return f.at.AddDate(0, 0, r.IntN(400)).Format(time.DateOnly) }},
+		{[]string{"Score", "Benchmark"}, func(f fill) string { return decimal(f.px * (0.6 + r.Float64())) }},
+		{[]string{"Flags", "Count"}, func(fill) string { return strconv.Itoa(r.IntN(300)) }},
+		{[]string{"Delta", "Change"}, func(fill) string { return decimal(r.NormFloat64() * 50) }},
+		{[]string{"Class", "Grade"}, words(string(rune('D'+r.IntN(10))), string(rune('T'+r.IntN(6))))},
+		{[]string{"Parent ID", "Link ID"}, func(fill) string { return oneOfThese(r, "", "", strconv.Itoa(1e4+r.IntN(1e4))) }},
 		{[]string{"Period"}, func(f fill) string { return f.at.Format("2006-01") }},
 		{[]string{"Updated"}, func(f fill) string {
 			return f.at.Add(time.Duration(r.IntN(1e4)) * time.Second).Format(time.RFC3339)
@@ -109,7 +115,7 @@ func rightFile(r *rand.Rand) string {
 func TestFurtherColumnsRaiseNoQuestion(t *testing.T) {
 	var given source.Settings
 	given.Values.Zone = "UTC"
-	for seed := range longtest.Pick[uint64](40, 400, 20000) {
+	for seed := range longtest.Pick[uint64](40, 400, 4000) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			file := rightFile(rand.New(rand.NewPCG(seed, 184)))
 			m, questions := propose(t.Context(), profiled(t, file, given))

@@ -7,7 +7,7 @@ import (
 	"example.com/ledger/internal/text/importing"
 )
 
-// A memoryUse says whether a stream remembers a mapping.
+// A memoryUse is what a stream does with a mapping.
 type memoryUse uint8
 
 const (

@@ -27,6 +27,9 @@ type profile struct {
 	tables   []part  // above the header
 }
 
+// errRestart means that the survey must begin again, because the table has gained columns or needs a record of its IDs.
+var errRestart = errors.New("the survey must begin again")
+
 // profileOf reads the files of a table.
 func profileOf(ctx context.Context, t *table, asked request) (profile, error) {
 	const columnsMax = 2000 // the time of some steps grows with the square of the columns
@@ -38,8 +41,8 @@ func profileOf(ctx context.Context, t *table, asked request) (profile, error) {
 	if t.keys != nil {
 		p.chooseList()
 	}
-	err := errNewKeys
-	for errors.Is(err, errNewKeys) {
+	err := errRestart
+	for errors.Is(err, errRestart) {
 		p.recall(t.headerID())
 		err = p.survey(ctx)
 	}
@@ -60,7 +63,7 @@ func (pf *profile) survey(ctx context.Context) error {
 	if pf.changes, err = pf.statedChanges(); err != nil {
 		return err
 	}
-	s := &sampler{of: pf, seed: maphash.MakeSeed(), seen: map[uint64]bool{}}
+	s := &sampler{of: pf, seed: maphash.MakeSeed(), seen: map[uint64]bool{}, ids: pf.tradeIDs()}
 	for _, c := range pf.table.columns {
 		isStated := c == pf.statedColumn(roles.Symbol) || c == pf.statedColumn(roles.Account)
 		c.wasConstant = pf.unused.Get(c.memoryName()) != ""

@@ -3,7 +3,6 @@ package infer
 import (
 	"bytes"
 	"encoding/json/jsontext"
-	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -19,9 +18,6 @@ const (
 	keysMax     = 512
 	restartsMax = 32
 )
-
-// errNewKeys means that the table has gained columns, so that its survey must begin again.
-var errNewKeys = errors.New("an object has a new key")
 
 // jsonKeys are the paths that the objects of a file have shown so far.
 type jsonKeys struct {
@@ -211,7 +207,7 @@ func (t *table) useKeys() {
 	}
 }
 
-// watchKeys returns errNewKeys if the current object has a member that the first ones lacked.
+// watchKeys returns errRestart if the current object has a member that the first ones lacked.
 func (t *table) watchKeys(cells *source.Cells) error {
 	if t.keys == nil {
 		return nil
@@ -225,7 +221,7 @@ func (t *table) watchKeys(cells *source.Cells) error {
 	t.keys.restarts++
 	t.keys.learn(cells.Document())
 	t.useKeys()
-	return errNewKeys
+	return errRestart
 }
 
 // unreadLists returns the lists of JSON that are no columns, with their keys as values.

@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"hash/maphash"
@@ -66,6 +67,7 @@ func (s *sampler) read(ctx context.Context, f *source.File, filters statedFilter
 	// first rows whole: an order in one of those and in a new file raises a doubt.
 	isJudged := s.of.recalled && slices.Contains(s.of.dest.Files, f.Name)
 	var r row
+	var order idOrder
 	s.inSummary = false
 	for n := 0; ; n++ {
 		if isJudged && n >= firstRows && s.started {
@@ -93,6 +95,12 @@ func (s *sampler) read(ctx context.Context, f *source.File, filters statedFilter
 			s.keepExcluded(r, cells.Line())
 			continue
 		}
+		if t := s.of.table; !t.hasUnsortedIDs && !r.misfit && !order.admits(r.cell(firstOf(s.ids))) {
+			t.hasUnsortedIDs = true
+			if s.started {
+				return errRestart
+			}
+		}
 		r.firstLine = s.firstLineOf(&r, s.file, cells.Line())
 		if !s.isNew(&r) && r.firstLine == 0 {
 			continue
@@ -113,10 +121,29 @@ func (s *sampler) markSummary(r *row) {
 	r.isSummary = s.inSummary && !slices.ContainsFunc(r.cells, mayBeOfTrade)
 }
 
+// An idOrder shows that IDs only rise or only fall. No ID of such a file repeats, which spares a record of them.
+type idOrder struct {
+	last      []byte
+	direction int
+}
+
+// admits reports whether the next ID continues the order.
+func (o *idOrder) admits(id string) bool {
+	if id == "" {
+		return true
+	}
+	step := cmp.Or(cmp.Compare(len(id), len(o.last)), strings.Compare(id, string(o.last)))
+	if len(o.last) > 0 && o.direction == 0 {
+		o.direction = step
+	}
+	o.last = append(o.last[:0], id...)
+	return step != 0 && step != -o.direction
+}
+
 // firstLineOf returns the line of an earlier row of the file with the same kind, names and IDs, or 0.
 func (s *sampler) firstLineOf(r *row, file, line int) int {
-	hasID := slices.ContainsFunc(s.ids, func(c *column) bool { return isID(r.cell(c)) })
-	if r.misfit || !hasID || s.repeats == repeatsMax {
+	isRecorded := s.started && s.of.table.hasUnsortedIDs && !r.misfit && s.repeats < repeatsMax
+	if !isRecorded || !slices.ContainsFunc(s.ids, func(c *column) bool { return isID(r.cell(c)) }) {
 		return 0
 	}
 	key := s.hashCells(s.hashCells(uint64(file), r, s.sorting), r, s.ids)
@@ -212,7 +239,6 @@ func (s *sampler) start() {
 	s.currency = append(s.currency, where(p.table.columns, func(c *column) bool { return holdsCodes(c, p.rows) })...)
 	s.hasTerms = len(s.currency) > 0 || len(p.columnsNamed(plainMoney)) > 0
 	s.spellings = make([]int, len(p.table.columns))
-	s.ids = p.tradeIDs()
 	for _, r := range p.rows {
 		s.firstLineOf(r, r.file, r.line) // the sample has these rows, so they need no mark
 	}

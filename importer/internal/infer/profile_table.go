@@ -23,6 +23,7 @@ type table struct {
 	semicolons bool      // its delimiter suggests a country in which points group digits
 
 	hasOtherEncoding bool // its header is not valid UTF-8
+	hasUnsortedIDs   bool // so only a record of the trades' IDs shows a repeated one
 }
 
 type column struct {

@@ -23,8 +23,8 @@ type proposer struct {
 // propose returns a mapping, and the questions about what has several readings. The mapping then has the likeliest
 // reading or none, so that check can ask its questions at the same time. propose stops early if ctx ends.
 func propose(ctx context.Context, sample profile) (mapping, []*importing.Question) {
-	p := proposer{mapping: mapping{profile: sample, Settings: sample.known, decisions: sample.known,
-		kept: map[*column]bool{}}}
+	p := proposer{profile: sample, Settings: sample.known, decisions: sample.known,
+		kept: map[*column]bool{}}
 	if c := sample.section; c != nil {
 		p.Settings.Only = append(p.Settings.Only, c.name+"="+c.name)
 	}

@@ -81,6 +81,20 @@ func TestProfileKeepsWhatIsNew(t *testing.T) {
 	}
 }
 
+func TestProfileFindsARepeatAmongUnsortedIDs(t *testing.T) {
+	var rows []string
+	for i := range 2 * firstRows {
+		rows = append(rows, fmt.Sprintf("ACME,Buy,5,10.5,T%d1", 10000+i*7919%(2*firstRows)))
+	}
+	if got := checked(t, trades(",Trade ID", rows...), source.Settings{}); got != "" {
+		t.Errorf("without a repeat: %s", got)
+	}
+	rows = append(rows, rows[firstRows+500])
+	if got := checked(t, trades(",Trade ID", rows...), source.Settings{}); got != "repeats=Trade ID" {
+		t.Errorf("with a repeat: %q", got)
+	}
+}
+
 func TestProposedMappings(t *testing.T) {
 	const at = "\n" + tradedAt
 	for _, c := range []struct{ file, maps, question string }{
