@@ -82,6 +82,8 @@ type OrderList struct {
 	// Next, if not nil, ends this part of a list, and returns the next. It needs the snapshots. The counts above are
 	// those of one part, and Strays is 0. See OrderOptions.InParts.
 	Next func(context.Context) (*OrderList, error)
+
+	run *orderRun // see LiveOrders
 }
 
 // Orders returns the state of each order after its replacements, busts and corrections. fills may be nil, and must be

@@ -14,7 +14,7 @@ func (r *orderRun) list() *OrderList {
 		test = r.selects
 	}
 	counts := r.table.Select(r.o.Open, test)
-	l := &OrderList{Notes: counts.Notes, Unknown: counts.Unknown}
+	l := &OrderList{Notes: counts.Notes, Unknown: counts.Unknown, run: r}
 	selectsAll := !r.o.Open && test == nil && r.matches == nil
 	if r.opening == nil && (selectsAll || counts.Matched == 0) { // an opening lacks the closed orders
 		l.Strays = counts.Strays

@@ -8,6 +8,7 @@ import (
 	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/format/fixrecord"
+	"example.com/ledger/internal/trading/lots"
 )
 
 // finish books what is pending, and returns the holdings by key.
@@ -68,17 +69,20 @@ func positionsOf(rows []uint32, withLots bool, find func(row uint32) (*accounts,
 	}
 }
 
-func (a *accounts) position(id uint32, withLots bool) Position {
-	key := a.holdings.Keys().Key(id)
-	t := a.holdings.TotalsOf(id)
-	p := Position{
-		Account: key[0], Instrument: key[1], Trades: t.Trades,
+func (a *accounts) positionOf(account, instrument uint64, t lots.Totals) Position {
+	return Position{
+		Account: account, Instrument: instrument, Trades: t.Trades,
 		Quantity: intValue(t.Quantity, a.qty),
 		Cost:     intValue(t.Cost, a.px+a.qty),
 		Realised: intValue(t.Realised, a.px+a.qty),
 		Bought:   intValue(t.Bought, a.qty),
 		Sold:     intValue(t.Sold, a.qty),
 	}
+}
+
+func (a *accounts) position(id uint32, withLots bool) Position {
+	key := a.holdings.Keys().Key(id)
+	p := a.positionOf(key[0], key[1], a.holdings.TotalsOf(id))
 	if withLots {
 		for l := range a.holdings.LotsOf(id) {
 			p.Lots = append(p.Lots, Lot{intValue(exact.Of(l.Px), a.px), intValue(exact.Of(l.Qty), a.qty)})

@@ -176,6 +176,18 @@ func ParseValue(s string) (Value, error) {
 	if !digits(whole) || point && !digits(frac) || len(whole)+len(frac) > exact.DigitsMax {
 		return Value{}, syntax.BadAt(0, "%s is not a number of up to %d digits", strconv.Quote(s), exact.DigitsMax)
 	}
+	if len(whole)+len(frac) <= 18 { // an int64 has room, and is ten times as fast
+		n := int64(0)
+		for i := range len(abs) {
+			if abs[i] != '.' {
+				n = 10*n + int64(abs[i]-'0')
+			}
+		}
+		if neg {
+			n = -n
+		}
+		return intValue(exact.Of(n), uint8(len(frac))), nil
+	}
 	z, _ := new(big.Int).SetString(whole+frac, 10)
 	if neg {
 		z.Neg(z)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 
 	"example.com/ledger/internal/fills"
@@ -35,8 +36,11 @@ of the order's records.
 
 --save keeps all open orders in a file, whatever the filters select. --opening
 continues from that file, even if the older records have been dropped. The list
-then lacks the orders that were closed by then.`,
+then lacks the orders that were closed by then.
+
+` + followRowsHelp,
 	Example: `  ledgerctl orders data/executions --open
+  ledgerctl orders data/executions --open --follow
   ledgerctl orders data/orders data/fills --where account==7
   ledgerctl orders data/executions --where status==cancelled
   ledgerctl orders data/executions --open --opening mon.json --save tue.json`,
@@ -47,7 +51,7 @@ then lacks the orders that were closed by then.`,
 			Help: "print at most `n` orders (0: all)"},
 		{Name: "opening", Type: Input, Help: "begin with the open orders in this `file`"},
 		{Name: "save", Type: Output, Help: "also write all open orders to this `file`"},
-		amendmentsParam, partialParam, rawParam,
+		accountParam, followRowsParam, amendmentsParam, partialParam, rawParam,
 	}, RangeParams()...),
 	check: checkOrderArgs,
 }
@@ -68,6 +72,9 @@ type foundOrders struct {
 
 func orders(ctx context.Context, x *execution) error {
 	x.named = roleNamesOf(x.roles(), true)
+	if err := x.takeNamedOrders(); err != nil {
+		return err
+	}
 	q, err := openOrderQuery(ctx, x)
 	if err != nil {
 		return err
@@ -224,6 +231,9 @@ func (q *orderQuery) print(ctx context.Context, events []query.Event) error {
 	if err != nil {
 		return err
 	}
+	if q.o.onOrders != nil {
+		return q.o.onOrders(ctx, q, found)
+	}
 	columns := q.orderColumns()
 	if events != nil {
 		columns = append(columns, textColumn("events"))
@@ -234,7 +244,7 @@ func (q *orderQuery) print(ctx context.Context, events []query.Event) error {
 // writeOrders prints a list. withEvents adds the column events.
 func (q *orderQuery) writeOrders(list *query.OrderList, columns []printing.ResultColumn, amended orderDoubts,
 	withEvents bool) error {
-	q.nulls = map[string]int64{q.roles().Field(roles.Account): 0, q.sym: 0}
+	q.nulls = q.absentKeys()
 	_, keys := q.symbolColumn()
 	begin := q.begin
 	if list.Next != nil {
@@ -263,6 +273,11 @@ func (q *orderQuery) writeOrders(list *query.OrderList, columns []printing.Resul
 		}
 	}
 	return nil
+}
+
+// absentKeys returns the codes that stand for no account and no symbol.
+func (q *orderQuery) absentKeys() map[string]int64 {
+	return map[string]int64{q.roles().Field(roles.Account): 0, q.sym: 0}
 }
 
 // ordersOf yields the orders of a list and of its further parts. It takes a scan slot for each of those.
@@ -301,6 +316,9 @@ func (q *orderQuery) checkOrderMeanings(ctx context.Context) error {
 	lacks := func(role string) bool { return !q.hasField(r.Field(role)) && r.Field(role) != "" }
 	if !r.HoldsStates() {
 		if lacks(roles.Kind) && r.HasUnknownStatuses() {
+			if slices.Max(q.view.ends()) == 0 { // the first record will bring the first word
+				return nil
+			}
 			return invalid("the statuses are not understood; %s", q.own.Remedy(ctx, r.Codes(roles.Status)))
 		}
 		if lacks(roles.Kind) {

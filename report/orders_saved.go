@@ -27,7 +27,7 @@ func checkOrderArgs(a Args) error {
 	case a.has("opening") && (a.has("from") || mentionsField(a["where"], "seq")):
 		return invalid("--opening begins where its file ends: leave out --from, and seq in --where")
 	}
-	return nil
+	return checkFollowedRows(a)
 }
 
 // bindSavedOrders sets the options for the arguments opening and save. The result gets the orders to be saved.

@@ -60,9 +60,12 @@ root, such as MES, stands for all its contracts, and * for all other symbols.
 The multiplier of a FIX log applies without it, if GrossTradeAmt agrees.
 
 --fees adds the columns fees, open_fees and net_realised. A fee stays with the
-lot that its fill opens, and reduces the profit when that lot is closed.`,
+lot that its fill opens, and reduces the profit when that lot is closed.
+
+` + followRowsHelp,
 	Example: `  ledgerctl positions data/trades
   ledgerctl positions data/trades --method average --where sym==3
+  ledgerctl positions data/trades --account alice --follow
   ledgerctl positions data/trades --day 2026-10-13
   ledgerctl positions data/trades --instruments instruments.csv --fees fee
   ledgerctl positions fills --day 2026-10-13 --opening mon.json --save tue.json`,
@@ -83,7 +86,7 @@ lot that its fill opens, and reduces the profit when that lot is closed.`,
 		{Name: "marks_stream", Flag: "marks-stream", Type: Stream,
 			Help: "the same at the last prices of this `stream`, which --marks also takes"},
 		{Name: "changes", Type: Bool, Help: "add the revised and the skipped profit since --opening"},
-		offsetParam,
+		offsetParam, accountParam, symbolParam, followRowsParam,
 		{Name: "lots", Type: Bool, Help: "print a row for each open lot"},
 		{Name: "save", Type: Output, Help: "write the positions to this `file`, too"},
 	}, notationParams, RangeParams(), []Param{amendmentsParam, partialParam, rawParam}),
@@ -127,7 +130,7 @@ func checkPositionArgs(a Args) error {
 	case a.flag("save") && a.has("since") && a.flag("flat"):
 		return invalid("--save needs the positions before --since: leave out --flat")
 	}
-	return nil
+	return checkFollowedRows(a)
 }
 
 // A positionsRun is a query of positions. It reads the opening before it binds the condition, which may name a holding
@@ -216,6 +219,9 @@ func (r *positionsRun) bindFields(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	if err := r.takeNamedPosition(); err != nil {
+		return err
+	}
 	if _, r.feeScale, err = query.FeeFields(r.schema, r.args["fees"]); err != nil {
 		return invalid("%s; --fees names another field", bare(err))
 	}
@@ -285,6 +291,9 @@ func (r *positionsRun) run(ctx context.Context) error {
 	if err := r.review(ctx, list); err != nil {
 		return err
 	}
+	if r.o.onPositions != nil {
+		return r.o.onPositions(ctx, r, list)
+	}
 	r.hasNotes = r.hasDoubts(list)
 	columns, keys, err := r.positionColumns()
 	if err != nil {
@@ -306,7 +315,7 @@ func feeFields(sum string) []string { return feeField.FindAllString(sum, -1) }
 func (r *positionsRun) describeRules() {
 	o := &r.options
 	*o = query.PositionOptions{Taker: r.taker, Maker: r.maker, Fee: r.args["fees"],
-		Lots: r.args.flag("save") || r.args.flag("lots"), ByTime: r.args["order"] != "seq",
+		Lots: r.args.flag("save") || r.args.flag("lots") || r.o.onPositions != nil, ByTime: r.args["order"] != "seq",
 		Unpriced: true, Order: new(query.FillOrder), Amendments: &r.amendments.AmendmentOptions}
 	if r.hasField(r.side) {
 		o.Side = r.side

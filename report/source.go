@@ -2,6 +2,7 @@ package report
 
 import (
 	"context"
+	"iter"
 	"slices"
 
 	"example.com/ledger/dictionary"
@@ -85,8 +86,14 @@ type Options struct {
 	SharedMemory *query.Budget
 	// Books lets order book queries continue from earlier ones. It may be nil.
 	Books *BookCache
+	// Live answers the requests for one account's positions or open orders from memory. It may be nil.
+	Live *LiveViews
 	// Progress, if not nil, is called from another goroutine with an estimate in records.
 	Progress func(done, total int64)
+
+	// If one of these is not nil, it takes the query's result for a live view, and nothing is printed.
+	onOrders    func(context.Context, *orderQuery, foundOrders) error
+	onPositions func(context.Context, *positionsRun, iter.Seq[query.Position]) error
 }
 
 // A KeyedSource is a Source that knows how records are routed to its partitions. Without that

@@ -112,6 +112,7 @@ type Registry struct {
 	memory    *query.Budget
 	requests  *budget.Shares // see request_memory.go
 	books     report.BookCache
+	live      report.LiveViews
 	upkeep    *upkeep    // nil where the Registry does no background work
 	creating  sync.Mutex // so that the second of two clients gets ErrExists, not ErrLocked
 	verifying sync.Mutex // held by the one verification that runs

@@ -117,7 +117,7 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 		return err
 	}
 	others := &otherStreams{Writer: w, d: s.d}
-	o := report.Options{Open: others.open, Books: &s.d.r.books,
+	o := report.Options{Open: others.open, Books: &s.d.r.books, Live: &s.d.r.live,
 		Admit:     s.d.r.scans.admission(s.d.who.Name(), r.Follows()),
 		MaxMemory: s.d.r.o.QueryMemory, SharedMemory: s.d.r.memory}
 	err = s.d.r.mode.whileFresh(ctx, s.bound(r.Follows()), func(ctx context.Context) error {

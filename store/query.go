@@ -121,6 +121,10 @@ func (s *Stream) query(ctx context.Context, r report.Request, w report.Writer, o
 	if remote {
 		return backend.Query(ctx, r, w)
 	}
+	live := s.store.live
+	if _, downloads := sourceOf(s).(executor); downloads || s.store.keepsFlags { // a command ends after one answer
+		live = nil
+	}
 	var opened []*Stream
 	open := func(ctx context.Context, name string) (report.Source, error) {
 		if other := given[name]; other != nil {
@@ -133,7 +137,8 @@ func (s *Stream) query(ctx context.Context, r report.Request, w report.Writer, o
 		opened = append(opened, other)
 		return sourceOf(other), nil
 	}
-	err = report.Run(ctx, sourceOf(s), r, w, report.Options{Open: open, Progress: o.Progress, Books: s.store.books})
+	err = report.Run(ctx, sourceOf(s), r, w,
+		report.Options{Open: open, Progress: o.Progress, Books: s.store.books, Live: live})
 	for _, other := range opened {
 		err = cmp.Or(err, other.Close())
 	}

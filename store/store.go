@@ -52,6 +52,7 @@ type Store struct {
 	senders *sync.Map // its keys are the *sender of each open Producer
 	uses    *fieldUses
 	books   *report.BookCache
+	live    *report.LiveViews
 
 	keepsFlags bool // messages name ledgerctl flags rather than Go fields: see flag_names.go
 }
@@ -60,7 +61,8 @@ type Store struct {
 //
 // Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 func New(b Backend) *Store {
-	return &Store{backend: b, senders: new(sync.Map), uses: new(fieldUses), books: new(report.BookCache)}
+	return &Store{backend: b, senders: new(sync.Map), uses: new(fieldUses), books: new(report.BookCache),
+		live: new(report.LiveViews)}
 }
 
 // Backend returns the backend that was passed to New. Only Ledger's own packages need it.

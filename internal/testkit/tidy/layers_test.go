@@ -28,7 +28,7 @@ var layers = []struct{ name, packages string }{
 	{"locations", `cluster/... server client/... store/connect store/local internal/remote/address`},
 	{"front ends", `cmd/... server/httpapi server/web importer/... examples/... python libledger/...`},
 	{"test helpers", `internal/testkit/... cluster/internal/sim cmd/ledgerctl/internal/compat
-		cmd/ledgerctl/internal/conformance store/internal/everywhere store/internal/restart
+		cmd/ledgerctl/internal/conformance store/internal/everywhere store/internal/restart store/internal/views
 		stream/internal/schemachange`},
 }
 

@@ -25,9 +25,7 @@ func (hs *Holdings) Open(account, instrument uint64, t Totals, open []Lot) (id u
 		return 0, false, err
 	}
 	h, pool := hs.holding(ids[0])
-	h.quantity, h.cost, h.paid, h.trades = t.Quantity, t.Cost, t.Realised.Neg(), max(t.Trades, 0)
-	h.paid.Add(t.Cost)
-	h.traded = [2]tradedTotal{{t.Bought[0], t.Bought[1]}, {t.Sold[0], t.Sold[1]}}
+	h.setTotals(t)
 	ok = h.traded[shapes.Buy].wide() == t.Bought && h.traded[shapes.Sell].wide() == t.Sold
 	if !hs.rules.IsFIFO {
 		return ids[0], ok, nil
@@ -62,10 +60,7 @@ func (hs *Holdings) Finish(lotBytes int64) error {
 // TotalsOf returns the totals of a holding, after Finish.
 func (hs *Holdings) TotalsOf(id uint32) Totals {
 	h, _ := hs.holding(id)
-	t := Totals{Quantity: h.quantity, Cost: h.cost, Realised: h.paid.Neg(), Trades: h.trades,
-		Bought: h.traded[shapes.Buy].wide(), Sold: h.traded[shapes.Sell].wide()}
-	t.Realised.Add(h.cost)
-	return t
+	return h.totals()
 }
 
 // LotsOf yields the open lots of a holding, oldest first, after Finish.
@@ -80,4 +75,17 @@ func (hs *Holdings) LotsOf(id uint32) iter.Seq[Lot] {
 func (hs *Holdings) Prefetch(id uint32) uint64 {
 	h, _ := hs.holding(id)
 	return hs.keys.Key(id)[0] + h.quantity[0] + uint64(h.trades)
+}
+
+func (h *holding) setTotals(t Totals) {
+	h.quantity, h.cost, h.paid, h.trades = t.Quantity, t.Cost, t.Realised.Neg(), max(t.Trades, 0)
+	h.paid.Add(t.Cost)
+	h.traded = [2]tradedTotal{{t.Bought[0], t.Bought[1]}, {t.Sold[0], t.Sold[1]}}
+}
+
+func (h *holding) totals() Totals {
+	t := Totals{Quantity: h.quantity, Cost: h.cost, Realised: h.paid.Neg(), Trades: h.trades,
+		Bought: h.traded[shapes.Buy].wide(), Sold: h.traded[shapes.Sell].wide()}
+	t.Realised.Add(h.cost)
+	return t
 }

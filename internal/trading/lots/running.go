@@ -1,0 +1,62 @@
+package lots
+
+// A Running is one holding whose totals can be read after each trade. Holdings are faster, because they add up the
+// cost of the open lots only once, at the end.
+type Running struct {
+	holding
+	isFIFO bool
+	open   []Lot // oldest first
+}
+
+// Resume returns a holding with an earlier position. With FIFO, the position needs its open lots.
+func Resume(isFIFO bool, t Totals, open []Lot) *Running {
+	r := &Running{isFIFO: isFIFO, open: open}
+	r.setTotals(t)
+	return r
+}
+
+// Trade books one party's side of a trade. qty is negative for a sale.
+func (r *Running) Trade(px, qty int64) {
+	if r.isFIFO {
+		r.tradeFIFO(px, qty)
+	} else {
+		r.tradeAverage(px, qty)
+	}
+	r.count(px, qty)
+}
+
+func (r *Running) tradeFIFO(px, qty int64) {
+	sign := int64(1)
+	if qty < 0 {
+		sign = -1
+	}
+	closes, opens := r.split(qty)
+	for closes > 0 {
+		oldest := &r.open[0]
+		taken := min(closes, oldest.Qty)
+		r.cost.AddProduct(oldest.Px, sign*taken)
+		closes, oldest.Qty = closes-taken, oldest.Qty-taken
+		if oldest.Qty == 0 {
+			r.open = r.open[1:]
+		}
+	}
+	if opens > 0 {
+		r.open = append(r.open, Lot{px, opens})
+		r.cost.AddProduct(px, sign*opens)
+	}
+}
+
+// Totals returns what the holding has done so far.
+func (r *Running) Totals() Totals { return r.totals() }
+
+// Lots returns the number of open lots.
+func (r *Running) Lots() int { return len(r.open) }
+
+// TakeTrades passes the added trades to visit, instead of booking them.
+func (hs *Holdings) TakeTrades(visit func(account, instrument uint64, px, qty int64)) {
+	b := &hs.legs
+	for i := range b.n {
+		visit(b.account[i], b.instrument[i], b.px[i], b.qty[i])
+	}
+	b.n = 0
+}

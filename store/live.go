@@ -1,0 +1,212 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/query"
+	"example.com/ledger/report"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+// Live answers questions about the present of one account, usually in microseconds. Each answer is that of the query
+// positions or orders, and includes every append that has returned. The first call of a method reads the whole stream.
+//
+// The state is in the program's Store or, for a remote location, in the server. A Live needs no Close, lasts as long as
+// its streams are open, and is safe for concurrent use.
+type Live struct {
+	orders, fills *Stream // they may be the same
+	method        string
+	// What the stream of the orders, and that of the fills, lacks.
+	ordersLackAccounts, fillsLackAccounts, lacksSymbols bool
+}
+
+// LiveOptions are the settings of LiveWith.
+type LiveOptions struct {
+	// Fills has the trades of a stream of requests. Positions then come from Fills, and open orders from both streams.
+	Fills *Stream
+	// Method is the cost method, fifo or average. "" means fifo.
+	Method string
+}
+
+// A Position is a row of the query positions. A value that the records do not decide is null, and Note says why.
+type Position struct {
+	Quantity     query.Value // below 0 if short
+	Cost         query.Value // of the open quantity
+	Realised     query.Value
+	Bought, Sold query.Value
+	Trades       int64 // 0 if the records do not decide it
+	Note         string
+}
+
+// An OpenOrder is a row of the query orders. A value that the records do not give is null, empty or the zero time.
+type OpenOrder struct {
+	ID, Client, Symbol            string
+	Side                          string // such as buy or sell
+	Price, Quantity, Filled, Open query.Value
+	AveragePrice                  query.Value
+	Status                        string // pending, open, partial or unknown
+	Entry, FirstFill, Last        time.Time
+	Note                          string
+}
+
+// Live returns the live view of a stream of reports, states or fills.
+//
+//	live, err := reports.Stream().Live(ctx)
+//	position, err := live.Position(ctx, "alice", "ACME")
+func (s *Stream) Live(ctx context.Context) (*Live, error) { return s.LiveWith(ctx, LiveOptions{}) }
+
+// LiveWith is Live with options. An unknown method is a *report.ArgumentError.
+func (s *Stream) LiveWith(ctx context.Context, o LiveOptions) (*Live, error) {
+	l := &Live{orders: s, fills: cmp.Or(o.Fills, s), method: o.Method}
+	_, err := report.Request{Name: "positions", Args: report.Args{"method": o.Method}}.Definition()
+	if err := cmp.Or(s.usable(ctx), l.fills.usable(ctx), err); err != nil {
+		return nil, s.store.reworded(err, queryNames)
+	}
+	ofFills := roles.Resolve(l.fills.Versions(), l.fills.Schema(), nil, nil)
+	l.ordersLackAccounts = !roles.Resolve(s.Versions(), s.Schema(), nil, nil).Has(roles.Account)
+	l.fillsLackAccounts, l.lacksSymbols = ofFills.IsOneAccount(), !ofFills.Has(roles.Symbol)
+	return l, nil
+}
+
+// Position returns an account's position in a symbol. Its values are 0 if the account has not traded the symbol. Give
+// "" for the account or the symbol if the stream has no such field, and a number in decimal digits.
+//
+// The errors are those of Stream.Query. With report.ErrUndecided, the position has the values that are known.
+func (l *Live) Position(ctx context.Context, account, symbol string) (Position, error) {
+	if symbol == "" && !l.lacksSymbols {
+		return Position{}, fmt.Errorf("%w: %s has symbols, so a position needs one", stream.ErrOption, l.fills.Name())
+	}
+	t, err := l.ask(ctx, l.fills, report.Lookup{Account: account, Symbol: symbol, Method: l.method}, l.fillsLackAccounts)
+	if err != nil && !errors.Is(err, report.ErrUndecided) {
+		return Position{}, err
+	}
+	if len(t.Rows) == 0 {
+		zero := query.WholeValue(0)
+		return Position{Quantity: zero, Cost: zero, Realised: zero, Bought: zero, Sold: zero}, err
+	}
+	var p Position
+	var bad error
+	for i, cell := range t.Rows[0] {
+		bad = cmp.Or(bad, p.set(t.Columns[i].Name, cell))
+	}
+	return p, cmp.Or(bad, err)
+}
+
+// OpenOrders returns an account's orders that can still trade, or may, oldest first. The account is as in Position.
+//
+// The errors are those of Stream.Query. With report.ErrUndecided, the list is complete, and some values are unknown.
+func (l *Live) OpenOrders(ctx context.Context, account string) ([]OpenOrder, error) {
+	t, err := l.ask(ctx, l.orders, report.Lookup{IsOfOrders: true, Account: account}, l.ordersLackAccounts)
+	if err != nil && !errors.Is(err, report.ErrUndecided) {
+		return nil, err
+	}
+	list := make([]OpenOrder, len(t.Rows))
+	for k, cells := range t.Rows {
+		for i, cell := range cells {
+			if bad := list[k].set(t.Columns[i].Name, cell); bad != nil {
+				return nil, bad
+			}
+		}
+	}
+	return list, err
+}
+
+// ask returns the result of a query. In this process it tries the view first, which spares the checks of a request.
+func (l *Live) ask(ctx context.Context, s *Stream, q report.Lookup, lacksAccounts bool) (t report.Table, _ error) {
+	if q.Account == "" && !lacksAccounts {
+		return t, fmt.Errorf("%w: %s has accounts, so name one", stream.ErrOption, s.Name())
+	}
+	if err := cmp.Or(s.usable(ctx), l.fills.usable(ctx)); err != nil {
+		return t, err
+	}
+	q.Account = cmp.Or(q.Account, "0")
+	source := s.Source()
+	_, isRemote := source.(executor)
+	if s != l.fills {
+		q.Fills = l.fills.Source()
+		_, areFillsRemote := q.Fills.(executor)
+		isRemote = isRemote || areFillsRemote
+	}
+	if !isRemote {
+		if t, ok := s.store.live.Answer(ctx, source, q, report.Options{}); ok {
+			return t, nil
+		}
+	}
+	r := report.Request{Name: "positions", Args: report.Args{"account": q.Account, "symbol": q.Symbol, "method": q.Method}}
+	var o QueryOptions
+	if q.IsOfOrders {
+		r = report.Request{Name: "orders", Args: report.Args{"account": q.Account, "open": "true"}}
+	}
+	if s != l.fills {
+		o.Streams = map[string]*Stream{"fills": l.fills}
+	}
+	err := s.QueryWith(ctx, r, &t, o)
+	return t, err
+}
+
+func (p *Position) set(column, cell string) (err error) {
+	switch column {
+	case "quantity":
+		p.Quantity, err = query.ParseValue(cell)
+	case "cost":
+		p.Cost, err = query.ParseValue(cell)
+	case "realised":
+		p.Realised, err = query.ParseValue(cell)
+	case "bought":
+		p.Bought, err = query.ParseValue(cell)
+	case "sold":
+		p.Sold, err = query.ParseValue(cell)
+	case "trades":
+		p.Trades, err = strconv.ParseInt(cmp.Or(cell, "0"), 10, 64)
+	case "note":
+		p.Note = cell
+	}
+	return err
+}
+
+func (o *OpenOrder) set(column, cell string) (err error) {
+	if cell == "" {
+		return nil
+	}
+	switch column {
+	case "order":
+		o.ID = cell
+	case "client":
+		o.Client = cell
+	case "sym":
+		o.Symbol = cell
+	case "side":
+		o.Side = cell
+		if code, notCode := strconv.ParseUint(cell, 10, 8); notCode == nil { // the standard one
+			o.Side = shapes.Side(code).String()
+		}
+	case "px":
+		o.Price, err = query.ParseValue(cell)
+	case "qty":
+		o.Quantity, err = query.ParseValue(cell)
+	case "filled":
+		o.Filled, err = query.ParseValue(cell)
+	case "open":
+		o.Open, err = query.ParseValue(cell)
+	case "avg_px":
+		o.AveragePrice, err = query.ParseValue(cell)
+	case "status":
+		o.Status = cell
+	case "entry_ts":
+		o.Entry, err = time.Parse(time.RFC3339, cell)
+	case "first_fill_ts":
+		o.FirstFill, err = time.Parse(time.RFC3339, cell)
+	case "last_ts":
+		o.Last, err = time.Parse(time.RFC3339, cell)
+	case "note":
+		o.Note = cell
+	}
+	return err
+}
