@@ -3,7 +3,7 @@
 import base64
 import contextlib
 import json
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from datetime import date, datetime, timedelta
 from decimal import Decimal
 from functools import cached_property
@@ -16,12 +16,14 @@ lazy import pyarrow
 from . import _arrow, _call
 from ._call import Item
 from ._connection import Connection
-from ._errors import GapError, IncompleteError
+from ._errors import GapError, IncompleteError, LedgerError
 from ._meanings import Codes
 from ._notes import Note
 from ._portable import portable_table
 from ._printed import PrintedRows
 from ._schema import Field, Schema
+from ._session import Nodes, Retry
+from ._target import Target
 from ._time import Timestamp, epoch_ns, parse_rfc3339
 from ._to_frames import ToFrames
 from ._values import to_integer
@@ -140,6 +142,49 @@ def run(c: Connection, call: dict[str, Any], schema: Schema, raw: bool) -> Query
         result._undecided = e
     result.columns, result._raw = [head["Name"] for head in result._heads], raw
     return result
+
+
+def follow(nodes: Nodes, target: Target, name: str, args: dict[str, str]) -> Generator[QueryResult]:
+    """Yields the rows up to each point from which another connection can continue."""
+    raw = args.get("raw") in ("true", "1")
+    with nodes.borrow() as session:
+        retry = Retry(session)
+        while True:
+            call = target.call("query", nodes.max_staleness, query={"name": name, "args": args})
+            try:
+                with contextlib.closing(_rounds(session.connection(), call, target.schema, retry)) as rounds:
+                    for result, resume in rounds:
+                        result._raw, args = raw, resume
+                        yield result
+                        retry.progress()
+                return
+            except LedgerError as e:
+                if not session.is_transient(e):
+                    raise
+                retry.pause(e)
+
+
+def _rounds(
+    c: Connection, call: dict[str, Any], schema: Schema, retry: Retry
+) -> Generator[tuple[QueryResult, dict[str, str]]]:
+    result = QueryResult(schema)
+    heads: list[dict[str, Any]] = []
+
+    def take_rows(pending: bytearray) -> None:
+        result._printed.take(pending)
+
+    with contextlib.closing(_call.items(c, call, take_rows)) as items:
+        for kind, content in items:
+            if kind == Item.COLUMNS:
+                heads = json.loads(content)
+            elif kind == Item.IDLE and heads:  # silence is all that a quiet stream has
+                retry.progress()
+            elif kind == Item.EVENT and "resume" in (event := json.loads(content)):
+                result._heads, result.columns = heads, [head["Name"] for head in heads]
+                yield result, event["resume"]
+                result = QueryResult(schema)
+            elif kind == Item.EVENT:
+                _add_event(result, event)
 
 
 def _add_event(result: QueryResult, event: dict[str, Any]) -> None:

@@ -4,7 +4,7 @@ import contextlib
 import functools
 import sys
 import uuid
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from datetime import date, timedelta
 from typing import Any
 
@@ -306,17 +306,10 @@ class Stream:
         If dropped records are missing from the result, it raises GapError, unless on_gap or partial is given.
         If the records do not decide some cells, it raises IncompleteError, which has the result, unless partial is.
         """
-        if arguments.get("params") is not None:
-            arguments["where"] = fill(str(arguments.get("where") or ""), arguments.pop("params"))
-        for bound in arguments.keys() & {"since", "until"}:
-            if arguments.get("tz") and is_day(arguments[bound]):  # it begins at that zone's midnight
-                continue
-            with contextlib.suppress(ValueError):  # the server has more forms, such as an age
-                arguments[bound] = parse_bound(arguments[bound])
-        args = {k.removesuffix("_"): _query.format_argument(k, v) for k, v in arguments.items() if v is not None}
+        args = _query_args(arguments)
         follow, raw, partial = (args.get(flag) in ("true", "1") for flag in ("follow", "raw", "partial"))
         if follow:
-            raise UnsupportedError("a query returns one complete result and cannot follow: use tail()")
+            raise UnsupportedError("query returns one complete result: use follow()")
         try:
             result = self._run_query(name, args, raw)
         except GapError:
@@ -338,6 +331,19 @@ class Stream:
             error.result, result._undecided = result, None
             raise error
         return result
+
+    def follow(self, name: str, /, **arguments: object) -> Generator[QueryResult]:
+        """Follows the query "positions", "orders" or "candles". It yields all rows, and then those that have changed.
+
+        The arguments are as for query. A row's column note says why a cell is undecided. It continues across
+        reconnects, and ends when it is closed. See docs/live.md.
+        """
+        args = _query_args(arguments | {"follow": True})
+        for result in _query.follow(self._nodes, self._target, name, args):
+            result._codes = functools.partial(self._codes_in, name, args)
+            for note in result._notes:
+                note.give(self.name)
+            yield result
 
     def _run_query(self, name: str, args: dict[str, str], raw: bool) -> QueryResult:
         call = self._target.call("query", self._nodes.max_staleness, query={"name": name, "args": args})
@@ -394,3 +400,14 @@ class Stream:
         if resume and filters.get("amendments") == "apply" and (ends := amendments_of(resume)):
             filters["amendments_to"] = ends
         return Scan(self._target, follow, start, end, last, filters, cursor, with_dictionary=not raw)
+
+
+def _query_args(arguments: dict[str, object]) -> dict[str, str]:
+    if arguments.get("params") is not None:
+        arguments["where"] = fill(str(arguments.get("where") or ""), arguments.pop("params"))
+    for bound in arguments.keys() & {"since", "until"}:
+        if arguments.get("tz") and is_day(arguments[bound]):  # it begins at that zone's midnight
+            continue
+        with contextlib.suppress(ValueError):  # the server has more forms, such as an age
+            arguments[bound] = parse_bound(arguments[bound])
+    return {k.removesuffix("_"): _query.format_argument(k, v) for k, v in arguments.items() if v is not None}

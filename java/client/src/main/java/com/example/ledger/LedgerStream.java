@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * A plain stream, a partition set or one partition. This object keeps the schema version with which it was opened. It
@@ -308,5 +309,16 @@ public final class LedgerStream<T> {
      */
     public QueryResult query(String name, Map<String, String> arguments) {
         return QueryResult.run(nodes, target, name, arguments);
+    }
+
+    /**
+     * Follows a query on the server, across reconnects. A row's column note says why a cell is undecided.
+     *
+     * @param name positions, orders or candles
+     * @param arguments as for {@link #query}
+     * @param each gets all rows, and then those that have changed. The call ends when it returns false.
+     */
+    public void follow(String name, Map<String, String> arguments, Predicate<QueryResult> each) {
+        QueryResult.follow(nodes, target, name, arguments, each);
     }
 }

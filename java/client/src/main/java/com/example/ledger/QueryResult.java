@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /** The result of {@link LedgerStream#query}. It is immutable. */
 public final class QueryResult {
@@ -43,6 +44,71 @@ public final class QueryResult {
             throw new IncompleteException(result.undecided, result);
         }
         return result;
+    }
+
+    /** Passes on the rows up to each point from which another connection can continue, until each returns false. */
+    static void follow(
+            Nodes nodes, Target target, String name, Map<String, String> arguments, Predicate<QueryResult> each) {
+        Map<String, String> args = new LinkedHashMap<>(Map.copyOf(arguments));
+        args.put("follow", "true");
+        args.putIfAbsent("allow_unknown", "true");
+        Session session = nodes.borrow();
+        Retry retry = new Retry(session);
+        session.lock.lock();
+        try {
+            while (true) {
+                Map<String, Object> request = target.read("query", nodes.maxStaleness);
+                request.put("query", Json.object("name", name, "args", args));
+                boolean isCallers = false; // a failure of the caller's own requests must not repeat this one
+                try (Call call = session.connection().call(request)) {
+                    call.wording = Wording.ARGUMENTS;
+                    QueryResult r = nextRound(call, List.of(), args);
+                    for (; r != null; r = nextRound(call, r.head, args)) {
+                        retry.progress();
+                        r.notes.forEach(note -> Wording.ARGUMENTS.log(target.name, note));
+                        isCallers = true;
+                        if (!each.test(r)) {
+                            break;
+                        }
+                        isCallers = false;
+                    }
+                    return;
+                } catch (LedgerException e) {
+                    if (isCallers || !session.isTransient(e)) {
+                        throw e;
+                    }
+                    retry.pause(e);
+                }
+            }
+        } finally {
+            session.lock.unlock();
+            nodes.giveBack(session);
+        }
+    }
+
+    /** Returns null at the end of the response. It replaces args by those that continue after the round. */
+    private static QueryResult nextRound(Call call, List<Json> head, Map<String, String> args) {
+        QueryResult result = new QueryResult();
+        result.head = head;
+        long never = Waits.after(Waits.FOREVER);
+        for (int kind = call.next(never); kind != Call.DONE; kind = call.next(never)) {
+            switch (kind) {
+                case Call.COLUMNS -> result.head = call.json().items();
+                case Call.ROW -> result.addRow(call.data);
+                case Call.EVENT -> {
+                    Json event = call.json();
+                    Json resume = event.get("resume");
+                    if (resume.exists()) {
+                        args.clear();
+                        resume.names().forEach(arg -> args.put(arg, resume.get(arg).text()));
+                        return result;
+                    }
+                    result.addEvent(event);
+                }
+                default -> {} // progress
+            }
+        }
+        return null;
     }
 
     /** Accepts the spellings that the server does. */

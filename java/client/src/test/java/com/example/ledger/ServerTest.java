@@ -298,6 +298,22 @@ class ServerTest {
     }
 
     @Test
+    void followedPositionsHaveTheChangedRows() throws IOException, InterruptedException {
+        ctl("create", "followed", "--field account:u32 --field px:i64 --field qty:i64");
+        LedgerStream<Map<String, Object>> fills = ledger.open("followed");
+        fills.append(List.of(
+                Map.of("ts", 1L, "account", 7, "px", 5, "qty", -10),
+                Map.of("ts", 2L, "account", 8, "px", 5, "qty", 10)));
+        List<String> rounds = new ArrayList<>();
+        fills.follow("positions", Map.of(), changed -> {
+            rounds.add(changed.rows().stream().map(row -> row.get("quantity")).toList().toString());
+            fills.append(List.of(Map.of("ts", 3L, "account", 8, "px", 5, "qty", 1)));
+            return rounds.size() < 2;
+        });
+        assertEquals(List.of("[-10, 10]", "[11]"), rounds);
+    }
+
+    @Test
     void cursorOfEveryRecord() {
         LedgerStream<Tick> s = ledger.ensure("cursors", Tick.class, UNSYNCED.partitions(3, "n"));
         assertEquals(12, s.appendByKey(ticks(0, 12)).stream().mapToInt(Appended::count).sum());
