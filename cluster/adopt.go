@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/partition"
@@ -76,6 +77,10 @@ func planAdoption(fsys disk.FS, root, name string) (p adoption, err error) {
 }
 
 func (p *adoption) add(fsys disk.FS, root, name string) error {
+	if dir := partition.Path(root, name); statefile.HasOpenings(fsys, dir) {
+		return fmt.Errorf("%w: a cluster cannot carry the positions and orders that %s keeps; write them to files with "+
+			"--save, and erase them with ledgerctl alter DIR --no-state", stream.ErrOption, dir)
+	}
 	info, err := stream.ReadInfoOn(fsys, partition.Path(root, name))
 	if err != nil {
 		return err

@@ -18,6 +18,7 @@ import (
 	"errors"
 	"time"
 
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/retention"
@@ -51,10 +52,13 @@ const (
 // A request is a JSON object and a line end, and asks for one thing.
 type request struct {
 	Version int              `json:"v"`
-	Do      string           `json:"do"` // hello, sync, seal, retain, compact, alter or stats
+	Do      string           `json:"do"` // hello, sync, seal, retain, compact, alter, keep or stats
 	Policy  retention.Policy `json:"policy,omitzero"`
 	DryRun  bool             `json:"dry_run,omitempty"`
 	Change  stream.Change    `json:"change,omitzero"`
+	// Size is that of state, whose bytes follow the line.
+	Size  int64 `json:"size,omitempty"`
+	state []byte
 }
 
 const version = 1
@@ -89,6 +93,8 @@ func carryOut(s *stream.Stream, r request) (a answer, err error) {
 		var info stream.Info
 		info, err = s.Alter(r.Change)
 		a.Info = &info
+	case r.Do == "keep":
+		err = stream.Internal(access.Key{}).Keep(s, r.state)
 	case r.Do == "stats":
 		var stats stream.Stats
 		stats, err = s.Stats()

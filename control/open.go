@@ -148,6 +148,9 @@ func (s *Stream) ask(r request) (a answer, err error) {
 	// A writer that refuses who asks doesn't wait for the request, so sending it may fail
 	// although there is an answer.
 	sent := json.NewEncoder(c).Encode(r)
+	if sent == nil && r.Size > 0 {
+		_, sent = c.Write(r.state)
+	}
 	line, err := bufio.NewReader(io.LimitReader(c, answerMax)).ReadBytes('\n')
 	if err != nil && sent != nil {
 		err = sent
@@ -217,5 +220,13 @@ func (s *Stream) Compact(ctx context.Context) (stream.CompactReport, error) {
 // Sync is stream.Stream.Sync.
 func (s *Stream) Sync() error {
 	_, err := s.do(request{Do: "sync"})
+	return err
+}
+
+// Keep adds checkpoints to the stream's kept.json. state has the format of that file.
+//
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+func (s *Stream) Keep(state []byte) error {
+	_, err := s.do(request{Do: "keep", Size: int64(len(state)), state: state})
 	return err
 }

@@ -17,6 +17,7 @@ import (
 
 	"example.com/ledger/internal/base/descriptors/sockets"
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/stream"
 )
@@ -166,7 +167,8 @@ func (v *server) receive(c *net.UnixConn) (r request, err error) {
 
 // readRequest reads a request. What ends before its line does is none: errSilent.
 func readRequest(from io.Reader) (r request, err error) {
-	line, err := bufio.NewReader(io.LimitReader(from, requestMax)).ReadBytes('\n')
+	start := bufio.NewReader(io.LimitReader(from, requestMax))
+	line, err := start.ReadBytes('\n')
 	if errors.Is(err, io.EOF) && len(line) == requestMax {
 		return r, fmt.Errorf("ledger: a request has more than %d bytes", requestMax)
 	}
@@ -175,6 +177,10 @@ func readRequest(from io.Reader) (r request, err error) {
 	}
 	if err := json.Unmarshal(line, &r); err != nil {
 		return r, fmt.Errorf("ledger: not a request: %w", err)
+	}
+	r.state, err = io.ReadAll(io.LimitReader(io.MultiReader(start, from), min(r.Size, metafile.SidecarMax)))
+	if err != nil || int64(len(r.state)) != r.Size {
+		return r, errSilent
 	}
 	return r, nil
 }

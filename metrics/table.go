@@ -88,6 +88,8 @@ var written = []metric{
 		func(f figures) float64 { return float64(f.Rolls) }),
 	ofStream("seals_total", counter, "Segments sealed.",
 		func(f figures) float64 { return float64(f.Seals) }),
+	ofStream("state_failures_total", counter, "Failed attempts to carry positions and orders past retention.",
+		func(f figures) float64 { return float64(f.StateErrors) }),
 	ofStream("seal_failures_total", counter, "Failed attempts to seal a segment.",
 		func(f figures) float64 { return float64(f.SealErrors) }),
 	ofStream("seal_backlog_segments", gauge,

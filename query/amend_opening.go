@@ -11,6 +11,24 @@ import (
 // opening includes, or may include. Use an earlier opening, or none.
 var ErrOpeningAmended = errors.New("query: the opening is out of date")
 
+// An Outdated is a record after an Opening that changes what the opening includes.
+type Outdated struct {
+	Amendment        // only its Stream and Seq are set for a late fill, and for the bust of a report
+	Fill      []byte // the record that such a bust amends
+
+	IsLate              bool
+	Account, Instrument uint64 // of the late fill's position
+}
+
+// outdated reports a record to Environment.OnOutdated, or else returns its error.
+func (q *Query) outdated(o Outdated, err error) error {
+	if q.env.OnOutdated == nil {
+		return err
+	}
+	q.env.OnOutdated(o)
+	return nil
+}
+
 // openingEnds has the first sequence number of each snapshot that an opening does not include. It is nil without an
 // opening, and may be shorter than the list of snapshots.
 type openingEnds []stream.Seq
@@ -26,6 +44,13 @@ func (a *amender) inOpening(r *tradeRecord) bool { return r.seq < a.opening.end(
 
 // checkOpening fails if an amendment after the opening invalidates it.
 func (a *amender) checkOpening(m Amendment, trade *tradeRecord) error {
+	if err := a.amendsOpening(m, trade); err != nil {
+		return a.q.outdated(Outdated{Amendment: m}, err)
+	}
+	return nil
+}
+
+func (a *amender) amendsOpening(m Amendment, trade *tradeRecord) error {
 	if trade != nil && m.Selected && a.inOpening(trade) {
 		return fmt.Errorf("%w: record %d amends trade %s of record %d",
 			ErrOpeningAmended, m.Seq, m.tradeName(), trade.seq)
@@ -58,7 +83,10 @@ func (c *executionChains) checkOpened(ends map[*chainLink]chainEnd) error {
 	for _, l := range c.amendments {
 		was, now := before[l].fill, ends[l].fill
 		if c.inOpening(&l.tradeRecord) && was != now && (was != nil || c.inOpening(&now.tradeRecord)) {
-			return fmt.Errorf("%w: newer records change the fill that record %d amends", ErrOpeningAmended, l.seq)
+			err := fmt.Errorf("%w: newer records change the fill that record %d amends", ErrOpeningAmended, l.seq)
+			if err := c.q.outdated(Outdated{Stream: l.stream, Seq: l.seq}, err); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

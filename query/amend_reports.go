@@ -14,6 +14,8 @@ type reportEdits struct {
 	omitted []recordPlace // repeated reports, and busts
 	busts   []reportedBust
 	doubted map[string]bool // the IDs of the orders whose fills still disagree with their totals
+	// substituted has the ends of the saved records that the replay has read in place of dropped ones.
+	substituted openingEnds
 }
 
 // A reportedBust is what a bust has done to one fill.
@@ -57,7 +59,10 @@ func (a *amender) amendReports(ctx context.Context, _ []string) error {
 			continue
 		}
 		if isOpened(b.fill) && !isOpened(b.bust) {
-			return fmt.Errorf("%w: record %d amends the fill of record %d", ErrOpeningAmended, b.bust.seq, b.fill.seq)
+			err := fmt.Errorf("%w: record %d amends the fill of record %d", ErrOpeningAmended, b.bust.seq, b.fill.seq)
+			if err := a.q.outdated(Outdated{Stream: b.bust.stream, Seq: b.bust.seq, Fill: b.rec}, err); err != nil {
+				return err
+			}
 		}
 		edited[b.fill] = nil
 		if b.left != 0 {
@@ -65,7 +70,9 @@ func (a *amender) amendReports(ctx context.Context, _ []string) error {
 		}
 	}
 	for at, rec := range edited {
-		a.edit(&tradeRecord{stream: at.stream, seq: at.seq}, rec)
+		if at.seq >= reports.substituted.end(at.stream) {
+			a.edit(&tradeRecord{stream: at.stream, seq: at.seq}, rec)
+		}
 	}
 	return nil
 }

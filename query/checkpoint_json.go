@@ -19,7 +19,7 @@ const (
 	checkpointFormat = "ledger-book"
 	// A file has the lowest version that can hold its books, so that earlier releases read it.
 	versionWithVenues = 2
-	checkpointVersion = 3 // has texts, or unclear records
+	checkpointVersion = 3 // has texts, unclear records or replaced orders
 )
 
 // checkpointFile is the JSON form of a BookCheckpoint.
@@ -33,7 +33,8 @@ type checkpointFile struct {
 	ByVenue  bool        `json:"by_venue,omitempty"` // venues were kept apart
 	Books    []byte      `json:"books"`              // see bookState.encode; from version 2 on each follows its venue
 	Texts    *savedTexts `json:"texts,omitempty"`
-	Unclear  []int64     `json:"unclear,omitempty"` // of each book
+	Unclear  []int64     `json:"unclear,omitempty"`  // of each book
+	Replaced [][]uint64  `json:"replaced,omitempty"` // of each book: see book.Book.ReplacedIDs
 	Checksum uint32      `json:"checksum"`
 }
 
@@ -66,6 +67,9 @@ func (f *checkpointFile) checksum() uint32 {
 		more, _ := json.Marshal([]any{f.Texts, f.Unclear}) // they have only bytes and integers
 		head = append(head, more...)
 	}
+	for _, ids := range f.Replaced {
+		head = appendUvarints(appendUvarints(head, uint64(len(ids))), ids...)
+	}
 	return crc32.Update(crc32.ChecksumIEEE(head), crc32.IEEETable, f.Books)
 }
 
@@ -76,7 +80,8 @@ func (c BookCheckpoint) MarshalJSON() ([]byte, error) {
 		f.Version = versionWithVenues
 	}
 	hasUnclear := slices.ContainsFunc(c.books, func(s *bookState) bool { return s.Unclear > 0 })
-	if hasUnclear || c.texts != nil {
+	hasReplaced := slices.ContainsFunc(c.books, func(s *bookState) bool { return len(s.ReplacedIDs()) > 0 })
+	if hasUnclear || hasReplaced || c.texts != nil {
 		f.Version, f.Texts = checkpointVersion, c.texts
 	}
 	for i, p := range c.next {
@@ -91,6 +96,9 @@ func (c BookCheckpoint) MarshalJSON() ([]byte, error) {
 		}
 		if hasUnclear {
 			f.Unclear = append(f.Unclear, s.Unclear)
+		}
+		if hasReplaced {
+			f.Replaced = append(f.Replaced, s.ReplacedIDs())
 		}
 		f.Books = s.encode(f.Books)
 	}
@@ -144,6 +152,9 @@ func ParseBookCheckpoint(data []byte, mem *Budget) (*BookCheckpoint, error) {
 		s.venue = venue
 		if len(c.books) < len(f.Unclear) {
 			s.Unclear = f.Unclear[len(c.books)]
+		}
+		if len(c.books) < len(f.Replaced) {
+			s.RestoreReplacedIDs(f.Replaced[len(c.books)])
 		}
 		d.require(len(c.books) == 0 || compareInstruments(c.books[len(c.books)-1], s) < 0, "instruments out of order")
 		if d.err != nil {

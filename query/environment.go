@@ -25,6 +25,11 @@ type Environment struct {
 	// amendment or its trade.
 	Unselected   *Filter
 	OnUnselected func(Amendment)
+	// History, if not nil, has the dropped records of the orders that an Opening has left open.
+	History *OrderHistory
+	// OnOutdated, if not nil, takes the place of ErrOpeningLate and ErrOpeningAmended. The position of such a record is
+	// then wrong. Several workers may call it at once.
+	OnOutdated func(Outdated)
 	// OnLostFee gets each memo whose fee Positions can give to no fill.
 	OnLostFee func(stream.Seq)
 

@@ -38,8 +38,13 @@ type OrderOptions struct {
 	// From, if not nil, stands for the records before it, which may have been dropped. The list then lacks the orders
 	// that were closed by then. The snapshots are changed for that, as by stream.Snapshot.Substitute.
 	From *OrderCheckpoint
-	// OnEnd, if not nil, gets all open orders, whatever the filter selects. With Until, it causes ErrInvalid.
+	// OnEnd, if not nil, gets all open orders, whatever the filter selects. With Until, it needs Cut.
 	OnEnd func(*OrderCheckpoint)
+	// Cut, if not nil, is where the checkpoint of OnEnd lies, unless From ends later.
+	Cut *OrderCut
+	// Withholds, if not nil, tells the orders that are in doubt by their amendments, after Doubts was called. The
+	// checkpoint keeps them unknown, because the records that show the doubt may be dropped.
+	Withholds func(*Order) bool
 
 	// stateTerms are the conditions of a parsed filter that test the status, or the filled or open quantity.
 	stateTerms []*node
@@ -106,7 +111,8 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 		return nil, err
 	}
 	r.areGapsEarlier = o.Events != nil && gapsPrecede(r.q, fills, o.Events)
-	if err := r.passCheckpoints(ctx, fills); err != nil {
+	ends, err := r.beginCheckpoints(ctx, fills)
+	if err != nil {
 		return nil, err
 	}
 	if err := r.bind(ctx, fills); err != nil {
@@ -114,6 +120,9 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 	}
 	if o.Doubts != nil {
 		r.isDoubted = o.Doubts()
+	}
+	if err := r.endCheckpoints(ctx, fills, ends); err != nil {
+		return nil, err
 	}
 	list, err := r.listAtOnce(ctx)
 	if errors.Is(err, ErrMemory) && o.InParts && o.Events == nil {
@@ -137,38 +146,6 @@ func (r *orderRun) learnNaming(ctx context.Context, fills *Query) error {
 		return fmt.Errorf("fills: %w", err)
 	}
 	return nil
-}
-
-// passCheckpoints takes OrderOptions.From, and calls OrderOptions.OnEnd.
-func (r *orderRun) passCheckpoints(ctx context.Context, fills *Query) error {
-	if r.o.From == nil && r.o.OnEnd == nil {
-		return nil
-	}
-	if r.o.Events != nil || (r.o.OnEnd != nil && r.o.Until != nil) {
-		return fmt.Errorf("%w: checkpoints cannot be combined with Events, nor OnEnd with Until", ErrInvalid)
-	}
-	ends, err := r.describeEnds(ctx, fills)
-	if err != nil {
-		return err
-	}
-	if from := r.o.From; from != nil {
-		if err := r.checkOpening(fills, ends); err != nil {
-			return err
-		}
-		if err := r.resume(fills); err != nil {
-			return err
-		}
-		ends.Latest = max(ends.Latest, from.saved.Latest)
-		ends.Partial, ends.LacksStarts = from.saved.Partial, from.saved.LacksStarts
-	}
-	if r.o.OnEnd == nil {
-		return nil
-	}
-	c, err := r.checkpoint(ctx, fills, ends)
-	if err == nil {
-		r.o.OnEnd(c)
-	}
-	return err
 }
 
 // prepare does all that precedes a replay of all records.
@@ -319,7 +296,7 @@ func (r *orderRun) mark(e *orders.Event) (m orders.Marks) {
 	if r.opening != nil {
 		var use recordUse
 		m.Opening, use = r.opening.sideOf(e.Origin)
-		m.HasGap, m.HasStray = use == ofUnsure, use == ofContradicted
+		m.HasGap, m.HasStray = use == ofUnsure || (!e.IsFill && r.opening.unsure[e.Place]), use == ofContradicted
 		m.IsPunctual = use == asPunctualFill || use == asContext
 	}
 	m.IsExcluded = !isMatch

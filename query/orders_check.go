@@ -50,6 +50,19 @@ func (q *Query) NetReports(ctx context.Context) (func(*Query), error) {
 	return func(other *Query) { other.env.reports = edits }, err
 }
 
+// forTotals returns a query of all records of q's snapshots, with the roles that a comparison with totals needs.
+func (q *Query) forTotals() *Query {
+	all := From(q.snapshots()...).Workers(q.workers).Within(q.budget)
+	all.env = Environment{Names: q.env.Names, Roles: q.env.Roles, Holds: q.env.Holds, Others: q.env.Others,
+		History: q.env.History, marks: q.env.marks}
+	if !all.holdsExecutions() && !all.resolver().HoldsStates() { // the totals are enough, whatever the statuses mean
+		all.env.Roles = roles.Stated{}
+		maps.Copy(all.env.Roles, q.env.Roles)
+		all.env.Roles[roles.Status], all.env.Roles[roles.Kind] = "", ""
+	}
+	return all
+}
+
 // newCheck prepares a run on all records of q's snapshots, and returns the condition of q too. Of that condition, only
 // an upper bound on seq hides records from the run. Dropped records are skipped: the caller's own query reports them.
 func (q *Query) newCheck(ctx context.Context) (*orderRun, *tree, error) {
@@ -57,14 +70,7 @@ func (q *Query) newCheck(ctx context.Context) (*orderRun, *tree, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	all := From(q.snapshots()...).Workers(q.workers).Within(q.budget)
-	all.env = Environment{Names: q.env.Names, Roles: q.env.Roles, Holds: q.env.Holds, Others: q.env.Others,
-		marks: q.env.marks}
-	if !all.holdsExecutions() && !all.resolver().HoldsStates() { // the totals are enough, whatever the statuses mean
-		all.env.Roles = roles.Stated{}
-		maps.Copy(all.env.Roles, q.env.Roles)
-		all.env.Roles[roles.Status], all.env.Roles[roles.Kind] = "", ""
-	}
+	all := q.env.History.continued(q.forTotals())
 	o := &OrderOptions{OrderDictionary: q.env.Names, OnMissing: func(*stream.DroppedError) {},
 		Amendments: &AmendmentOptions{Mode: IgnoreAmendments}} // each batch finds the amendments of its own orders
 	if _, to := p.seqs(); to < math.MaxUint64 && q.several == nil {

@@ -24,7 +24,8 @@ import (
 // OrderOptions.From. docs/spec/format.md describes its JSON.
 type OrderCheckpoint struct{ saved savedOrders }
 
-const savedOrdersVersion = 1
+// The versions of savedOrders. A file gets the lowest that can hold it.
+const savedOrdersVersion, savedIDsVersion = 1, 2
 
 type savedOrders struct {
 	Version int          `json:"orders_version"`
@@ -37,7 +38,8 @@ type savedOrders struct {
 	LacksStarts bool        `json:"lacks_starts,omitempty"`
 	Orders      []savedPart `json:"orders"` // by partition
 	Fills       []savedPart `json:"fills,omitempty"`
-	Checksum    uint32      `json:"checksum"` // a CRC-32 of the JSON in which it is 0
+	IDs         *savedIDs   `json:"ids,omitempty"` // for reports and states; version 2 adds it
+	Checksum    uint32      `json:"checksum"`      // a CRC-32 of the JSON in which it is 0
 }
 
 // A savedPart has what one partition contributes.
@@ -56,6 +58,7 @@ type recordUse = byte
 
 const (
 	asContext      recordUse = 'c' // it shows something about the stream, or its order may still come or come back
+	ofContinued    recordUse = 'l' // its order has later records, which were stored when the checkpoint was saved
 	asPunctualFill recordUse = 'n' // its order is open and is not newer, so a later order with its ID is another
 	ofOpen         recordUse = 'o'
 	ofUnsure       recordUse = 'u' // its order may have lost records
@@ -65,6 +68,9 @@ const (
 // MarshalJSON returns the form that ParseOrderCheckpoint reads.
 func (c *OrderCheckpoint) MarshalJSON() ([]byte, error) {
 	saved := c.saved
+	if saved.IDs != nil {
+		saved.Version = savedIDsVersion
+	}
 	saved.Checksum = saved.checksum()
 	return json.Marshal(saved)
 }
@@ -86,7 +92,7 @@ func ParseOrderCheckpoint(text []byte) (*OrderCheckpoint, error) {
 	switch err := json.Unmarshal(text, &saved); {
 	case err != nil:
 		return nil, fmt.Errorf("%w: it is not a file of orders: %w", ErrCheckpoint, err)
-	case saved.Version != savedOrdersVersion:
+	case saved.Version < savedOrdersVersion || saved.Version > savedIDsVersion:
 		return nil, fmt.Errorf("%w: it is not a file of orders, or of a later release", ErrCheckpoint)
 	case saved.Checksum != saved.checksum():
 		return nil, fmt.Errorf("%w: it is corrupt: its checksum does not match", ErrCheckpoint)
@@ -148,7 +154,7 @@ func (r *orderRun) endsOf(q *Query) (parts []savedPart) {
 func (r *orderRun) lastTime(ctx context.Context, q *Query) (int64, error) {
 	latest := int64(math.MinInt64)
 	for _, v := range q.snapshots() {
-		last := From(v).Seqs(0, *cmp.Or(r.o.To, new(v.End()))).Reverse().Limit(1)
+		last := r.stored(v, 0, v.End()).Reverse().Limit(1)
 		err := last.eachRows(ctx, []string{"ts"}, func(rows *Rows) error {
 			latest = max(latest, rows.Bits(0)[0])
 			return nil
@@ -160,11 +166,13 @@ func (r *orderRun) lastTime(ctx context.Context, q *Query) (int64, error) {
 	return latest, nil
 }
 
-// checkpoint completes s with the records of all open orders, whatever the run selects.
-func (r *orderRun) checkpoint(ctx context.Context, fills *Query, s savedOrders) (*OrderCheckpoint, error) {
-	o := OrderOptions{FillFields: r.o.FillFields, OrderDictionary: r.o.OrderDictionary, To: r.o.To, Open: true,
-		FillDictionary: r.o.FillDictionary, Amendments: &AmendmentOptions{Mode: cmp.Or(r.o.Amendments,
-			new(AmendmentOptions)).Mode}}
+// usesAtEnd returns the records of all open orders, whatever the run selects, and completes s except for its records.
+// later is the result of earliestAfter.
+func (r *orderRun) usesAtEnd(ctx context.Context, fills *Query, s *savedOrders,
+	later int64) (map[orders.Origin]recordUse, error) {
+	o := OrderOptions{FillFields: r.o.FillFields, OrderDictionary: r.o.OrderDictionary, Open: true,
+		FillDictionary: r.o.FillDictionary, Withholds: r.o.Withholds, Amendments: &AmendmentOptions{
+			Mode: cmp.Or(r.o.Amendments, new(AmendmentOptions)).Mode}}
 	if r.o.OnMissing != nil {
 		o.OnMissing = func(*stream.DroppedError) { s.Partial = true }
 	}
@@ -174,10 +182,14 @@ func (r *orderRun) checkpoint(ctx context.Context, fills *Query, s savedOrders) 
 	all := newOrderRun(&q, &o)
 	all.BySeq, all.SidesAgree, all.KeepsRecords = r.BySeq, r.SidesAgree, true
 	all.opening, all.HasOpening, all.IsOpeningWhole = r.opening, r.HasOpening, r.IsOpeningWhole
+	all.areGapsEarlier = r.areGapsEarlier
+	if r.IsReports { // only the bust of an execution reopens an order
+		all.isDoubted = o.Withholds
+	}
 	if err := all.prepare(ctx, fills); err != nil {
 		return nil, err
 	}
-	if err := all.keepUnsettled(ctx); err != nil {
+	if err := all.keepUnsettled(ctx, later); err != nil {
 		return nil, err
 	}
 	f, err := all.findOpen(ctx)
@@ -187,21 +199,18 @@ func (r *orderRun) checkpoint(ctx context.Context, fills *Query, s savedOrders) 
 	if err != nil {
 		return nil, err
 	}
-	uses := f.usesOfOpen(&s)
-	if err := f.addContext(ctx, uses); err != nil {
-		return nil, err
-	}
 	if r.BySeq {
 		s.Naming = roles.BySeq
 	} else if r.SidesAgree {
 		s.Naming = roles.ByID
 	}
-	return &OrderCheckpoint{s}, r.copyRecords(fills, &s, uses)
+	uses := f.usesOfOpen(s)
+	return uses, f.addContext(ctx, uses, later)
 }
 
 // keepUnsettled keeps the closed orders whose requests or decisions may not all be stored yet. The two streams do not
-// end at one moment, so those are the orders with an event since the earlier end.
-func (r *orderRun) keepUnsettled(ctx context.Context) error {
+// end at one moment, so those are the orders with an event since the earlier end, or since a later record.
+func (r *orderRun) keepUnsettled(ctx context.Context, later int64) error {
 	if !r.HasDecisions || r.HoldsStates {
 		return nil
 	}
@@ -210,13 +219,14 @@ func (r *orderRun) keepUnsettled(ctx context.Context) error {
 		return err
 	}
 	answered, err := r.lastTime(ctx, r.fills.q)
-	r.UnsettledSince = new(min(asked, answered))
+	r.UnsettledSince = new(min(asked, answered, later))
 	return err
 }
 
 // usesOfOpen returns the records of the orders that may be open.
 func (r *orderRun) usesOfOpen(saved *savedOrders) map[orders.Origin]recordUse {
 	uses := map[orders.Origin]recordUse{}
+	var described Order
 	for order := range r.table.OpenRecords {
 		use := ofOpen
 		if order.IsClosed && !order.HasEarlyFill {
@@ -225,7 +235,7 @@ func (r *orderRun) usesOfOpen(saved *savedOrders) map[orders.Origin]recordUse {
 		if order.HasGap {
 			use = ofUnsure
 		}
-		if order.HasStray {
+		if order.HasStray || (r.o.Withholds != nil && r.o.Withholds(r.describe(&described, order.Row))) {
 			use = ofContradicted
 		}
 		saved.LacksStarts = saved.LacksStarts || (!order.HasStart && !order.IsClosed)
@@ -246,7 +256,7 @@ func (r *orderRun) usesOfOpen(saved *savedOrders) map[orders.Origin]recordUse {
 
 // addContext adds a trade, which shows that the stream of orders reports those. It also adds the fills that are not
 // older than the last order. The two streams do not end at one moment, so such a fill's order may be stored later.
-func (r *orderRun) addContext(ctx context.Context, uses map[orders.Origin]recordUse) error {
+func (r *orderRun) addContext(ctx context.Context, uses map[orders.Origin]recordUse, later int64) error {
 	add := func(q *Query, isFill bool) error {
 		return q.eachRows(ctx, []string{"seq"}, func(rows *Rows) error {
 			for i := range rows.Len() {
@@ -268,7 +278,7 @@ func (r *orderRun) addContext(ctx context.Context, uses map[orders.Origin]record
 	if err != nil {
 		return err
 	}
-	return add(From(r.fills.q.snapshots()...).Where(Ge("ts", latest)), true)
+	return add(From(r.fills.q.snapshots()...).Where(Ge("ts", min(latest, later))), true)
 }
 
 func (r *orderRun) copyRecords(fills *Query, s *savedOrders, uses map[orders.Origin]recordUse) (err error) {

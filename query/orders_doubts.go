@@ -10,15 +10,14 @@ import (
 	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/trading/orders"
-	"example.com/ledger/stream"
 )
 
 // A doubtList collects the doubts that concern the condition of a query. A missing fill has no record to test, so the
 // condition is applied to the other records of its order, without the parts that concern one fill's own values.
 type doubtList struct {
-	since, until int64 // the first and the last time that the condition allows
-	isOfOrders   bool  // the condition selects all fills of an order or none, apart from their times
-	hasDropped   bool
+	since, until int64                      // the first and the last time that the condition allows
+	isOfOrders   bool                       // the condition selects all fills of an order or none, apart from their times
+	hasDropped   bool                       // and no saved orders stand for those records
 	ids          map[string]bool            // the OrderIDs of those found
 	found        map[orders.Place]FillDoubt // by the order's first record
 }
@@ -45,7 +44,8 @@ func (r *orderRun) newDoubtList(where *tree) *doubtList {
 	})
 	ofOrder := columnsOf(roles.Account, roles.Symbol, roles.Side, "session")
 	l.isOfOrders = !slices.ContainsFunc(where.columns(nil), func(id int) bool { return !slices.Contains(ofOrder, id) })
-	l.hasDropped = slices.ContainsFunc(r.q.snapshots(), func(v *stream.Snapshot) bool { return len(v.Dropped()) > 0 })
+	history := r.q.env.History
+	l.hasDropped = hasGaps(r.q.snapshots()) || (history != nil && history.ends.Partial)
 	return l
 }
 
@@ -68,7 +68,7 @@ func (r *orderRun) findConcerned(ctx context.Context, named Pred) error {
 // add is an examiner.
 func (l *doubtList) add(f *orderRun, sought map[string]bool) error {
 	for found := range f.table.Doubts(sought) {
-		if !found.IsSelected {
+		if !found.IsSelected || f.q.env.History.isRemnant(f.q.snapshots()[found.First.Stream], found.First.Seq) {
 			continue
 		}
 		d := FillDoubt{Order: f.nameOfOrder(found.ID), Reason: found.Reason, Side: found.Side, From: found.Entry,
@@ -76,7 +76,7 @@ func (l *doubtList) add(f *orderRun, sought map[string]bool) error {
 		if found.Lacking > 0 && !found.HasStart {
 			d.From, d.MayPrecede = math.MinInt64, true
 		}
-		mayBeDropped := d.MayPrecede && l.hasDropped // the query refuses such a gap, or has an opening for it
+		mayBeDropped := d.MayPrecede && l.hasDropped // the query refuses such a gap, or a statement stands for it
 		if mayBeDropped || d.To < l.since || d.From > l.until {
 			continue
 		}

@@ -1,7 +1,9 @@
 package query
 
 import (
+	"context"
 	"fmt"
+	"math"
 	"slices"
 
 	"example.com/ledger/internal/format/roles"
@@ -13,6 +15,7 @@ import (
 // all other orders that had begun by then are known to be closed.
 type orderOpening struct {
 	orders, fills []carriedPart
+	unsure        map[orders.Place]bool // see findUnsure
 }
 
 // A carriedPart maps the records of a snapshot to those of a savedPart.
@@ -108,17 +111,25 @@ func (p *savedPart) fits(v *stream.Snapshot) bool {
 	return len(p.Rows) == len(p.Seqs)*v.Versions().Version(p.Schema).Schema.Width()
 }
 
+// keepsStored reports whether a late report or a bust may concern an order that was closed. Such a run reads the
+// stored records before its opening too.
+func (r *orderRun) keepsStored() bool { return r.IsReports || r.HoldsStates }
+
 // resume puts the records of OrderOptions.From into the snapshots.
-func (r *orderRun) resume(fills *Query) (err error) {
-	had := &r.o.From.saved
-	// A late report or a bust may concern an order that was closed, so reports keep their stored history.
-	keepsStored := r.IsReports || r.HoldsStates
-	r.opening, r.HasOpening = new(orderOpening), true
-	r.IsOpeningWhole = !keepsStored && !had.Partial && !had.LacksStarts
-	if r.opening.orders, err = substitute(r.q, had.Orders, keepsStored); err != nil || fills == nil {
-		return err
+func (r *orderRun) resume(ctx context.Context, fills *Query) (err error) {
+	had, goneUntil := &r.o.From.saved, int64(math.MinInt64)
+	for _, v := range r.q.snapshots() {
+		goneUntil = max(goneUntil, v.GoneUntil(0))
 	}
-	r.opening.fills, err = substitute(fills, had.Fills, keepsStored)
+	r.opening, r.HasOpening = new(orderOpening), true
+	r.IsOpeningWhole = !r.keepsStored() && !had.Partial && !had.LacksStarts
+	r.opening.orders, err = substitute(r.q, had.Orders, r.keepsStored())
+	if err == nil && fills != nil {
+		r.opening.fills, err = substitute(fills, had.Fills, r.keepsStored())
+	}
+	if err == nil && had.IDs != nil && goneUntil > math.MinInt64 {
+		r.opening.unsure, err = r.findUnsure(ctx, had.IDs, goneUntil)
+	}
 	return err
 }
 
@@ -156,12 +167,18 @@ func (o *orderOpening) sideOf(at orders.Origin) (orders.OpeningSides, recordUse)
 	if p == nil || stream.Seq(at.Seq) >= p.End {
 		return orders.AfterOpening, 0
 	}
-	i, isSaved := slices.BinarySearch(p.Seqs, stream.Seq(p.original(at.Seq)))
+	use := p.useOf(at.Seq)
+	if use <= asContext {
+		return orders.BeforeOpening, use
+	}
+	return orders.BeforeOpening | orders.InOpening, use
+}
+
+// useOf returns why a record was saved, or 0.
+func (p *carriedPart) useOf(seq uint64) recordUse {
+	i, isSaved := slices.BinarySearch(p.Seqs, stream.Seq(p.original(seq)))
 	if !isSaved {
-		return orders.BeforeOpening, 0
+		return 0
 	}
-	if p.Uses[i] == asContext {
-		return orders.BeforeOpening, asContext
-	}
-	return orders.BeforeOpening | orders.InOpening, p.Uses[i]
+	return p.Uses[i]
 }

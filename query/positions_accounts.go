@@ -55,6 +55,7 @@ func (p *positionRun) selectParties(ctx context.Context, a *accounts) error {
 		return nil
 	}
 	var terms []Pred
+	hasParty := false
 	for _, place := range []int{3, a.maker} {
 		field := p.fields[place]
 		if _, hasNull := p.all.nulls[field]; hasNull {
@@ -72,11 +73,13 @@ func (p *positionRun) selectParties(ctx context.Context, a *accounts) error {
 				account = a.makerCodes.of(stored)
 			}
 			if p.o.Accounts(account) {
-				selected = append(selected, stored)
+				selected, hasParty = append(selected, stored), true
 			}
 		}
 		terms = append(terms, inStored(field, parties.Columns[0].Kind.Signed(), selected))
 	}
-	p.all.Where(Or(terms...))
+	if hasParty || p.o.Opening == nil { // a condition that never holds would lose the bound at the opening
+		p.all.Where(Or(terms...))
+	}
 	return nil
 }

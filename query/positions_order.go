@@ -155,32 +155,44 @@ func (r *reordering) readOpening(ctx context.Context, a *accounts) (overlaps boo
 		return false, nil
 	}
 	withinTolerance := uint64(o.Latest-earliest) <= r.tolerance && !r.line.anyFalling()
-	harmless := withinTolerance || o.Latest == earliest
+	harmless, goneUntil := withinTolerance || o.Latest == earliest, int64(math.MinInt64)
 	for i, v := range r.q.snapshots() {
-		included := func(p Pred) *Query {
-			return From(v).Workers(r.q.workers).Within(a.mem).Seqs(0, o.ends().end(i)).Where(And(r.q.pred, p)).
-				OnMissing(func(*stream.DroppedError) {})
-		}
-		err := included(later).eachRows(ctx, r.fields, func(run *Rows) error {
+		included := From(v).Workers(r.q.workers).Within(a.mem).Seqs(0, o.ends().end(i)).Where(And(r.q.pred, later))
+		err := included.OnMissing(func(*stream.DroppedError) {}).eachRows(ctx, r.fields, func(run *Rows) error {
 			overlaps = true
 			return r.timedLegs(a, run, func(int) int { return i }, r.noteOpened)
 		})
-		if err == nil && o.Latest != 0 && !harmless && v.Oldest() > v.First() {
-			err = checkSurvives(ctx, included(Le("ts", earliest)))
-		}
 		if err != nil {
 			return false, err
 		}
+		if o.Latest != 0 && !harmless {
+			goneUntil = max(goneUntil, min(o.Latest, v.GoneUntil(0)))
+		}
 	}
-	return overlaps, nil
+	if goneUntil <= earliest {
+		return overlaps, nil
+	}
+	return true, r.noteDropped(a, goneUntil)
 }
 
-// checkSurvives fails if q selects nothing, because the dropped records may then be later too.
-func checkSurvives(ctx context.Context, q *Query) error {
-	for _, err := range q.Reverse().Limit(1).Rows(ctx, "ts") {
-		return err
+// noteDropped lets each position of the opening that has traded end with a fill at the last time of the dropped records.
+func (r *reordering) noteDropped(a *accounts, goneUntil int64) error {
+	for _, p := range r.o.Opening.Positions {
+		if p.Trades == 0 {
+			continue
+		}
+		if a.makerOnly(p.Account) {
+			p.Account = a.makerCodes.of(p.Account - MakerAccounts)
+		}
+		h, _, err := r.holding(timedLeg{account: int64(p.Account), instrument: int64(p.Instrument)})
+		if err != nil {
+			return err
+		}
+		if !h.hasOpened || h.lastOpened < goneUntil {
+			h.lastOpened, h.hasOpened = goneUntil, true
+		}
 	}
-	return fmt.Errorf("%w, and their records have been dropped", ErrOpeningLate)
+	return nil
 }
 
 func (r *reordering) noteOpened(_ stream.Seq, l timedLeg) error {
@@ -244,7 +256,12 @@ func (r *reordering) check(seq stream.Seq, l timedLeg) error {
 	precedesOwn := own.inOpening && l.compare(own.opened) < 0
 	precedesOthers := h.hasOpened && l.ts < h.lastOpened
 	if precedesOwn || precedesOthers {
-		return fmt.Errorf("%w of the same position than record %d", ErrOpeningLate, seq)
+		late := Outdated{Stream: int(l.snapshot), Seq: seq, IsLate: true, Account: uint64(l.account),
+			Instrument: uint64(l.instrument)}
+		err := fmt.Errorf("%w of the same position than record %d", ErrOpeningLate, seq)
+		if err := r.q.outdated(late, err); err != nil {
+			return err
+		}
 	}
 	if h.hasPrevious && l.compare(h.previous) < 0 {
 		if !h.unsorted {

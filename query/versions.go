@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 	"strings"
 
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -16,12 +17,15 @@ var tradingFields = []string{
 // FieldChanges lists the fields that books and positions find by name, and that a snapshot has gained or
 // lost since version 1 of its schema, as in "+venue -flags". A saved state can be continued only while
 // this stays the same, because the earlier records would now count differently.
-func FieldChanges(v *stream.Snapshot) string {
-	first := v.Versions().Version(1).Schema
+func FieldChanges(v *stream.Snapshot) string { return FieldChangesIn(v.Versions(), v.Schema()) }
+
+// FieldChangesIn is FieldChanges for one version of a history.
+func FieldChangesIn(h *schema.History, s *schema.Schema) string {
+	first := h.Version(1).Schema
 	var changes []string
 	for _, name := range tradingFields {
 		had := hasField(first, name)
-		switch has := hasField(v.Schema(), name); {
+		switch has := hasField(s, name); {
 		case has && !had:
 			changes = append(changes, "+"+name)
 		case had && !has:

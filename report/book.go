@@ -44,6 +44,8 @@ of one order have different venues, use --ignore-venue.
 If a venue's events refer to orders from before the stream began, the book is
 incomplete, and ends with an empty row whose note says so.
 
+After --keep, retention keeps the book, so it needs no dropped record.
+
 --save writes all resting orders to a file, and --opening continues from that
 file with the newer records, even if the older ones have been dropped. Both runs
 need the same streams, --where, --records and --ignore-venue, but --where may
@@ -77,10 +79,6 @@ orders --save, with any --where.`,
 			return invalid("a book needs all records before it: --from and --since are for --quotes")
 		case starts && a.has("opening"):
 			return invalid("quotes begin where --opening ends: leave out --from and --since")
-		case savesTwoStreamsEarly(a):
-			return invalid(saveAtTheEnd)
-		case a.flag("save") && a.has("until"):
-			return invalid("--save keeps the book before a record: choose it by --to, not by time")
 		case a.flag("save") && a.flag("quotes"):
 			return invalid("--save cannot be combined with --quotes")
 		}
@@ -109,6 +107,9 @@ func book(ctx context.Context, x *execution) error {
 		needed = needed[:1]
 	}
 	if err := x.ask(ctx, needed...); err != nil {
+		return err
+	}
+	if err := b.useKeptBook(ctx); err != nil {
 		return err
 	}
 	isReplayAsked := x.args.flag("quotes") || b.options.Records == query.Requests || b.options.IgnoreVenue
@@ -190,7 +191,7 @@ func (b *bookRun) replayLevels(ctx context.Context) error {
 	o, gaps, events := b.options, len(b.gaps), len(b.events)
 	useCheckpoints(b.execution, &o)
 	var final *query.BookCheckpoint
-	if b.args.flag("save") {
+	if b.args.flag("save") && b.period.until == nil {
 		o.OnEnd = func(c *query.BookCheckpoint) { final = c }
 	}
 	books, err := q.Books(ctx, o)
@@ -201,6 +202,9 @@ func (b *bookRun) replayLevels(ctx context.Context) error {
 	if err == nil && b.canSum() && b.mayHaveMisread(ctx, books) {
 		b.gaps, b.events = b.gaps[:gaps], b.events[:events] // the list of orders finds the gaps again
 		return b.sumOpenOrders(ctx, true)
+	}
+	if err == nil && b.args.flag("save") && b.period.until != nil {
+		final, err = b.bookAtCut(ctx)
 	}
 	if final != nil {
 		err = saveBook(b.execution, final)
@@ -301,15 +305,6 @@ func (b *bookRun) writeDoubts(p *printing.Results, book query.Book, columns int,
 	}
 	p.Row.Text(b.doubts.cell(doubts...))
 	return p.End(b.w.Write)
-}
-
-func saveBook(x *execution, c *query.BookCheckpoint) error {
-	if err := x.memory.Reserve(int64(c.Size())); err != nil { // about what encoding takes
-		return err
-	}
-	state, err := c.MarshalJSON()
-	x.events = append(x.events, Event{State: append(state, '\n')})
-	return err
 }
 
 // useCheckpoints lets the query start from a cached book and add to the cache. The key includes

@@ -76,6 +76,9 @@ func parseLeniently(ctx context.Context, text string, v *View, load loader) quer
 
 // checkPeriod checks the times of the request's period, and tells why it is empty.
 func (x *execution) checkPeriod(ctx context.Context) error {
+	if x.kept.isCarrying { // its time is that of a record
+		return nil
+	}
 	if err := x.checkTimes(ctx, x.period.inTimes(query.And()), x.view); err != nil {
 		return err
 	}

@@ -56,9 +56,9 @@ func (x *execution) read(source Source, v *View) *fills.Stream {
 		OnApplied:  func(count int) { x.events = append(x.events, Event{Stats: &Stats{AmendmentsApplied: count}}) },
 	})
 	if x.streams == nil {
-		x.streams = map[*View]*fills.Stream{}
+		x.streams, x.sources = map[*View]*fills.Stream{}, map[*View]Source{}
 	}
-	x.streams[v] = s
+	x.streams[v], x.sources[v] = s, source
 	return s
 }
 

@@ -34,6 +34,9 @@ orders. In --where, account, sym, side, px, qty, status, filled and open are
 those of the row, and status == open is --open. Other fields must match in one
 of the order's records.
 
+Retention keeps the open orders of reports and states. --keep asks for those of
+any other stream, or of ORDERS with FILLS. With --opening, it adopts that file.
+
 --save keeps all open orders in a file, whatever the filters select. --opening
 continues from that file, even if the older records have been dropped. The list
 then lacks the orders that were closed by then.
@@ -188,7 +191,7 @@ func (q *orderQuery) list(ctx context.Context, onlyOpen bool, events []query.Eve
 		return found, err
 	}
 	selected := q.from(q.view).Where(holds).Where(query.Ge("seq", q.args.number("from")))
-	saved, err := q.bindSavedOrders(&o)
+	saved, err := q.bindSavedOrders(ctx, &o)
 	if err != nil {
 		return found, err
 	}
@@ -201,11 +204,18 @@ func (q *orderQuery) list(ctx context.Context, onlyOpen bool, events []query.Eve
 	}
 	if events == nil {
 		o.Doubts = func() func(*query.Order) bool {
-			narrow, err := q.amendments.OfSelectedOrders(ctx, holds)
+			ofOrders := holds
+			if o.OnEnd != nil { // all open orders are saved, each with its doubts
+				ofOrders = query.And()
+			}
+			narrow, err := q.amendments.OfSelectedOrders(ctx, ofOrders)
 			q.refuse(err)
 			found.doubts, err = doubtsOfOrders(narrow, stored)
 			q.refuse(err)
 			return found.doubts.selection(o.Open)
+		}
+		o.Withholds = func(order *query.Order) bool {
+			return orderDoubts{byID: found.doubts.byID, trades: found.doubts.trades}.causeOf(order) != ""
 		}
 	}
 	if found.OrderList, err = query.Orders(ctx, selected, ofFills, o); err != nil {
@@ -222,7 +232,7 @@ func (q *orderQuery) list(ctx context.Context, onlyOpen bool, events []query.Eve
 			return found, err
 		}
 	}
-	return found, saved.write(q.execution, found.doubts)
+	return found, saved.write(q.execution)
 }
 
 // print prints all selected orders, or those of a lifecycle if events is not nil.

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -9,32 +10,21 @@ import (
 	"example.com/ledger/stream"
 )
 
-// savesTwoStreamsEarly reports whether the arguments ask to save two streams before their ends. No one sequence number
-// marks a point in both, and a saved file cannot end at a time.
-func savesTwoStreamsEarly(a Args) bool {
-	return a.flag("save") && a.has("fills") && (a.has("until") || a.has("to"))
-}
-
-const saveAtTheEnd = "with a stream of fills, --save keeps the orders at the end of both streams: leave out --until " +
-	"and --to"
-
 func checkOrderArgs(a Args) error {
-	switch {
-	case savesTwoStreamsEarly(a):
-		return invalid(saveAtTheEnd)
-	case a.flag("save") && a.has("until"):
-		return invalid("--save keeps the orders before a record: choose it by --to, not by time")
-	case a.has("opening") && (a.has("from") || mentionsField(a["where"], "seq")):
+	if a.has("opening") && (a.has("from") || mentionsField(a["where"], "seq")) {
 		return invalid("--opening begins where its file ends: leave out --from, and seq in --where")
 	}
 	return checkFollowedRows(a)
 }
 
 // bindSavedOrders sets the options for the arguments opening and save. The result gets the orders to be saved.
-func (q *orderQuery) bindSavedOrders(o *query.OrderOptions) (*savedOrders, error) {
+func (q *orderQuery) bindSavedOrders(ctx context.Context, o *query.OrderOptions) (*savedOrders, error) {
 	saved := &savedOrders{}
 	if q.args.flag("save") {
 		o.OnEnd = func(c *query.OrderCheckpoint) { saved.checkpoint = c }
+	}
+	if err := errors.Join(q.useKeptOrders(ctx, o), q.bindCut(ctx, o)); err != nil {
+		return nil, err
 	}
 	if !q.args.has("opening") {
 		return saved, nil
@@ -48,16 +38,38 @@ func (q *orderQuery) bindSavedOrders(o *query.OrderOptions) (*savedOrders, error
 	return saved, explainCheckpoint(err)
 }
 
+// useKeptOrders makes a checkpoint the opening, if the query needs one. No checkpoint has the closed orders.
+func (q *orderQuery) useKeptOrders(ctx context.Context, o *query.OrderOptions) error {
+	if o.Events != nil || (q.name == bookQuery.Name && !o.Open) {
+		return nil
+	}
+	var obstacle string
+	if !o.Open {
+		obstacle = "it has only the open orders, which --open lists"
+	} else if mentionsField(q.args["where"], "seq") {
+		obstacle = "it cannot be combined with seq in --where"
+	}
+	return q.useKept(ctx, q.fills, obstacle, ordersQuery.Name)
+}
+
+// bindCut lets orders that are saved with the argument until end at that time.
+func (q *orderQuery) bindCut(ctx context.Context, o *query.OrderOptions) (err error) {
+	if o.OnEnd == nil || o.Until == nil {
+		return nil
+	}
+	o.Cut = new(query.OrderCut)
+	if o.Cut.Orders, err = q.view.cutAt(ctx, *o.Until); err == nil && q.fills != nil {
+		o.Cut.Fills, err = q.fills.cutAt(ctx, *o.Until)
+	}
+	return err
+}
+
 type savedOrders struct{ checkpoint *query.OrderCheckpoint }
 
 // write passes the saved orders to the client, if it has asked for them.
-func (s *savedOrders) write(x *execution, amended orderDoubts) error {
+func (s *savedOrders) write(x *execution) error {
 	if s.checkpoint == nil {
 		return nil
-	}
-	if len(amended.byID)+len(amended.trades) > 0 && !x.args.flag("partial") {
-		return invalid("an unclear bust or correction leaves in doubt which orders are open, and --save would forget " +
-			"that; run the query without --save to see those orders, and accept them with --partial")
 	}
 	state, err := s.checkpoint.MarshalJSON()
 	x.events = append(x.events, Event{State: append(state, '\n')})
@@ -75,7 +87,7 @@ func explainCheckpoint(err error) error {
 // explainOrders adds the remedy for dropped records.
 func (q *orderQuery) explainOrders(err error) error {
 	_, canOpen := q.args["opening"]
-	if canOpen && !q.args.has("opening") && errors.Is(err, stream.ErrDropped) {
+	if canOpen && !q.args.has("opening") && q.kept.unfit == nil && errors.Is(err, stream.ErrDropped) {
 		return fmt.Errorf("%w; --opening continues from a file that --save has written before the drop", err)
 	}
 	return explainCheckpoint(err)

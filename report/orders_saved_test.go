@@ -253,12 +253,11 @@ func TestOpeningOfOrdersIsChecked(t *testing.T) {
 	}
 	saved := string(first.State)
 	for want, args := range map[string]Args{
-		"checksum":           {"opening": strings.Replace(saved, `"uses":"o`, `"uses":"c`, 1)},
-		"not a file of":      {"opening": `{"version":1}`},
-		"other fields":       {"opening": saved, "fill_field": "maker"},
-		"from --until on":    {"opening": saved, "until": "1970-01-01T00:00:10Z"},
-		"leave out --from":   {"opening": saved, "from": "3"},
-		"at the end of both": {"save": "true", "until": "1970-01-02"},
+		"checksum":         {"opening": strings.Replace(saved, `"uses":"o`, `"uses":"c`, 1)},
+		"not a file of":    {"opening": `{"version":1}`},
+		"other fields":     {"opening": saved, "fill_field": "maker"},
+		"from --until on":  {"opening": saved, "until": "1970-01-01T00:00:10Z"},
+		"leave out --from": {"opening": saved, "from": "3"},
 	} {
 		if _, err := v.ask(1, "orders", args); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

@@ -44,9 +44,12 @@ negative quantity is a sale.
 trades of that day. A record without a field day counts by --tz and --offset,
 which --save keeps. A day that begins at noon or later has the next date.
 
+Retention keeps the positions of a firm's own fills. --keep asks for those of
+another stream or with --fees, and with --opening it adopts that file for good.
+
 --save keeps the positions in a file, and --opening continues from them, even if
 the older records have been dropped. If a newer record changes an earlier day,
-its position is computed again, which needs those records. --opening also takes
+its position is computed again, or is empty without those. --opening also takes
 the result of --lots, or a custodian's CSV with the columns account, symbol,
 quantity and cost, which is the total. That holds at the start of the period,
 or with --day at the end of the date in its column as_of.
@@ -125,8 +128,6 @@ func checkPositionArgs(a Args) error {
 		return invalid("--decimal and --thousands need a CSV as --opening or --instruments")
 	case !hasValidSeparators(a):
 		return invalid("--decimal and --thousands must be different single characters, and no part of a number")
-	case a.flag("save") && a.has("until"):
-		return invalid("--save keeps the positions before a record: choose it by --to, not by time")
 	case a.flag("save") && a.has("since") && a.flag("flat"):
 		return invalid("--save needs the positions before --since: leave out --flat")
 	}
@@ -170,6 +171,7 @@ type positionsRun struct {
 	revised, skipped map[positionKey]change
 	changed          map[positionKey]query.Position // those of both
 
+	onOutdated   func(query.Outdated) // nil until the opening is known to be out of date for good
 	doubted      map[positionKey][]positionDoubt
 	missingFills map[positionKey][2]*big.Rat // the quantity by side, where only the totals of orders show it
 	hasNotes     bool                        // the result has the column note
@@ -178,6 +180,9 @@ type positionsRun struct {
 func positions(ctx context.Context, x *execution) error {
 	x.named = roleNamesOf(x.roles(), false)
 	r := &positionsRun{execution: x, amendments: x.own.NewLog(), day: x.args["day"]}
+	if err := x.useKept(ctx, nil, "", positionsQuery.Name); err != nil {
+		return err
+	}
 	if err := r.bindFields(ctx); err != nil {
 		return err
 	}
@@ -204,6 +209,9 @@ func positions(ctx context.Context, x *execution) error {
 		return err
 	}
 	if err := r.bindAccountTerms(); err != nil {
+		return err
+	}
+	if err := r.continueOrders(ctx); err != nil {
 		return err
 	}
 	if err := r.takeFills(ctx); err != nil {
@@ -344,6 +352,7 @@ func (r *positionsRun) describeRules() {
 
 func (r *positionsRun) informQuery(ctx context.Context, q *query.Query) {
 	r.useFileEnds(ctx, q)
+	q.Environment().OnOutdated = r.onOutdated
 	q.Environment().OnLostFee = func(seq stream.Seq) { r.lostFees = append(r.lostFees, seq) }
 }
 
@@ -380,6 +389,11 @@ func (r *positionsRun) computeEither(ctx context.Context,
 		r.amendments.Reset()
 	}
 	s, err := r.roll(ctx)
+	if r.mayDoubtOutdated(err) {
+		r.amendments.Reset()
+		r.onOutdated = r.doubtOutdated()
+		s, err = r.roll(ctx)
+	}
 	isRefused := isOutdated(err) || errors.Is(err, ErrState) || errors.Is(err, query.ErrIncomplete)
 	if isRefused && r.statement != nil && r.period.since != nil {
 		return nil, nil, invalid("--opening cannot be continued from its end: %s; remove its columns day and end if "+
@@ -420,6 +434,7 @@ func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], e
 	if err := r.doubtOrders(ctx); err != nil {
 		return nil, err
 	}
+	r.doubtUnsureFills(ctx)
 	r.doubtOddFills(ctx)
 	r.doubtFIXRecords(ctx, whole)
 	r.doubtMissingFees(ctx, whole)
@@ -433,6 +448,9 @@ func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], e
 	}
 	r.state.Latest, r.state.Names = r.options.Order.Latest, r.names.added
 	r.state.Basis = r.basisOf(whole)
+	if r.state.Basis.Orders, err = r.ordersToSave(ctx); err != nil {
+		return nil, err
+	}
 	return list, savePositions(r.execution, r.state, whole)
 }
 

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -24,6 +25,8 @@ type positionsBasis struct {
 	Chain []opening `json:"chain,omitempty"`
 	// Doubts is nil in older files, whose records nobody has checked.
 	Doubts []positionDoubt `json:"doubts"`
+	// Orders is a query.OrderCheckpoint, if the fills are compared with the totals of their orders.
+	Orders json.RawMessage `json:"orders,omitempty"`
 }
 
 // A savedLineage is text, because programs that edit JSON round large numbers.

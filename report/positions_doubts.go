@@ -134,6 +134,9 @@ func (r *positionsRun) counted() query.Pred {
 	if r.saved == nil || r.saved.Basis == nil || r.saved.Basis.Doubts == nil || len(r.saved.Basis.Doubts) > 0 {
 		return all
 	}
+	if r.kept.isInUse { // it ends where the records begin, and a bound would hide the quantity of a missing fill
+		return all
+	}
 	first := slices.Min(ends(&r.saved.Opening))
 	if r.saved.End != nil && len(r.saved.End.Next) > 0 {
 		first = slices.Min(r.saved.End.Next)
@@ -164,6 +167,9 @@ func (r *positionsRun) doubtOrders(ctx context.Context) error {
 			continue
 		}
 		d := positionDoubt{Account: o.Account, Symbol: o.Symbol, Cells: allCells, Reason: doubt(o.Note()), Since: o.From}
+		if r.end.Until != nil && o.To >= *r.end.Until { // the order is saved too, so the missing fill may yet end this
+			d.Since = math.MaxInt64
+		}
 		isWhole := isByAccount || r.names.taker == ""
 		if r.names.taker == "" {
 			d.Account = 0

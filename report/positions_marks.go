@@ -85,7 +85,7 @@ func (r *positionsRun) markEnd(ctx context.Context) (err error) {
 	if m.Next, err = r.firstFills(ctx, r.end); err != nil {
 		return err
 	}
-	if r.end.Day != 0 {
+	if r.end != (cut{}) {
 		r.state.End = &m
 	}
 	first := &r.chain[0].mark

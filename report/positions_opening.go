@@ -2,6 +2,7 @@ package report
 
 import (
 	"context"
+	"errors"
 	"math"
 
 	"example.com/ledger/query"
@@ -19,7 +20,11 @@ func (r *positionsRun) readOpening() (err error) {
 		r.statement, err = r.readStatement(r.names, r.instruments)
 		return err
 	}
-	if r.saved, err = loadOpening(r.execution, r.state); err != nil {
+	now := r.state
+	if r.kept.isInUse { // see selectKept
+		now.Where = ""
+	}
+	if r.saved, err = loadOpening(r.execution, now); err != nil {
 		return err
 	}
 	if err := r.saved.checkPeriod(r.since); err != nil {
@@ -58,6 +63,9 @@ func (r *positionsRun) useSaved(ctx context.Context, q *query.Query) {
 func (r *positionsRun) bindOpening(ctx context.Context) (err error) {
 	r.fillFilter = r.onlyFills(r.where.pred)
 	if r.saved != nil {
+		if err := errors.Join(r.selectKept(), r.checkKeptDay()); err != nil {
+			return err
+		}
 		err = r.saved.checkRules(ctx, r.execution, r.options, r.names.accountNames)
 		r.options.Opening = &r.saved.Opening
 		return err

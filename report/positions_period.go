@@ -93,7 +93,7 @@ func (r *positionsRun) selectPositions(ctx context.Context) (*query.Query, error
 
 // hasPeriod reports whether the totals of a position are those of only some of its fills.
 func (r *positionsRun) hasPeriod() bool {
-	return r.carried != nil || r.start != (cut{}) || r.args.has("opening")
+	return r.carried != nil || r.start != (cut{}) || r.hasOwnOpening() || r.kept.isAdopted
 }
 
 // inPeriod reduces the totals of the positions of q, which are in list, to those of the period. It leaves out the

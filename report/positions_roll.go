@@ -58,7 +58,7 @@ func (r *positionsRun) rolls() bool {
 	case r.day != "":
 		return true
 	case r.saved != nil:
-		return r.saved.End != nil || r.chain[0].Day > 0
+		return r.saved.End != nil || r.chain[0].Day > 0 || r.end.Until != nil
 	case r.statement == nil || r.statement.mark == nil:
 		return false
 	}
@@ -190,7 +190,8 @@ var errIncludesPeriod = fmt.Errorf("%w includes fills of the period", ErrState)
 func (r *positionsRun) checkPrecedes(ctx context.Context, o opening) error {
 	byDay := r.start.Day > 0 && o.Day > r.start.Day
 	byTime := r.start.Until != nil && o.Latest >= *r.start.Until
-	if byDay || byTime {
+	isAfterEnd := r.end.Until != nil && o.Latest >= *r.end.Until && r.view.hasGaps()
+	if byDay || byTime || isAfterEnd {
 		return errIncludesPeriod
 	}
 	q := r.from(r.view).Where(query.And(r.fillFilter, r.isFill(), r.before(o.cut), query.Not(r.earlier())))

@@ -262,8 +262,8 @@ func savePositions(x *execution, saved savedPositions, list iter.Seq[query.Posit
 func (r *positionsRun) explainOpening(err error) error {
 	switch {
 	case errors.Is(err, query.ErrOpeningAmended):
-		return fmt.Errorf("%w is out of date%s; use an earlier --opening, or --partial if the "+
-			"trade was dropped", ErrState, wording.Detail(err, query.ErrOpeningAmended))
+		return fmt.Errorf("%w is out of date%s; use an earlier --opening or none", ErrState,
+			wording.Detail(err, query.ErrOpeningAmended))
 	case errors.Is(err, query.ErrIncomplete) && r.carried != nil && !r.args.has("opening"):
 		return fmt.Errorf("%w; --opening gives the earlier positions, and --flat starts without them", err)
 	case errors.Is(err, errIncludesPeriod):

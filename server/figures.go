@@ -95,6 +95,9 @@ func (r *Registry) Monitored(ctx context.Context) (names []string, closed map[st
 			closed[name] = f
 		}
 	}
+	if r.upkeep != nil {
+		r.upkeep.addStateErrors(closed)
+	}
 	names = append(names, open...)
 	slices.Sort(names)
 	return names, closed

@@ -173,6 +173,7 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	if o.Stream.Logger == nil {
 		o.Stream.OnEvent = host.LoggingDrops(o.Logger, o.Stream.OnEvent)
 	}
+	o.Stream.Carrier = host.Carrier{}
 	r := &Registry{
 		root: root, o: o, log: o.Logger, began: time.Now(), memory: query.SharedBudget(o.TotalQueryMemory),
 		slots: make(chan struct{}, opensTogether), own: stream.Open, leaderTimeout: leaderTimeout,

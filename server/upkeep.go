@@ -49,6 +49,8 @@ type upkept struct {
 	working, shipping atomic.Bool // a job is queued or running
 	stale             atomic.Bool // inspect the stream again, even if its files look the same
 
+	stateErrors atomic.Uint64 // of the brief writers, whose own counters end with them
+
 	// Only the goroutine that looks uses these.
 	settings fileStamp
 	found    inspection

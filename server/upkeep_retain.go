@@ -24,6 +24,8 @@ func (u *upkeep) openAndClose(k *upkept, recovering bool) {
 	err := u.r.withBriefWriter(k.name, nil, func(s *stream.Stream) error {
 		if info := s.Info(); info.Tier == "" { // again, to learn of a failure
 			_, err := s.Retain(info.Retention, false)
+			stats, _ := s.Stats() // its counters need no file
+			k.stateErrors.Add(stats.StateErrors)
 			return err
 		}
 		return nil
@@ -131,4 +133,16 @@ func (r *Registry) withBriefWriter(name string, withTier func(*stream.Stream, st
 		return err
 	}
 	return errors.Join(f(s), s.Close())
+}
+
+// addStateErrors adds to the figures of closed streams how often their state could not be carried forward.
+func (u *upkeep) addStateErrors(closed map[string]Figures) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for name, f := range closed {
+		if k := u.streams[name]; k != nil {
+			f.stats.StateErrors = k.stateErrors.Load()
+			closed[name] = f
+		}
+	}
 }

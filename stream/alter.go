@@ -32,6 +32,8 @@ type Change struct {
 	Meanings *schema.Meanings `json:",omitempty"`
 	// Evidence permanently enables tamper evidence, whose log must exist. Use evidence.Enable.
 	Evidence bool `json:",omitzero"`
+	// NoState erases the positions and orders that retention has carried forward, and keeps it from carrying any.
+	NoState bool `json:",omitzero"`
 }
 
 // Alter changes the settings of a stream that nobody has open for writing: it opens the
@@ -67,6 +69,9 @@ func (s *Stream) Alter(c Change) (Info, error) {
 	s.alters.Lock()
 	defer s.alters.Unlock()
 	old := s.newestInfo()
+	if err := s.alterState(old, c); err != nil {
+		return Info{}, fmt.Errorf("ledger: alter %s: %w", s.dir, err)
+	}
 	if c.Retention != nil || c.Tier != nil {
 		resume := s.retainer.suspend()
 		defer resume()

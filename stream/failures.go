@@ -16,6 +16,7 @@ const (
 	jobSeal    jobName = "sealing"
 	jobJournal jobName = "preparing a write-ahead log"
 	jobRetain  jobName = "retention"
+	jobState   jobName = "carrying the state"
 	jobCompact jobName = "compaction"
 	jobIndex   jobName = "indexing"
 	jobKeys    jobName = "merging the saved keys"

@@ -15,6 +15,7 @@ type jobs struct {
 	retainer      retainer
 	obsoleteFiles obsoleteFiles
 	keys          keySaver
+	state         stateKeeper
 	compactor     compactor
 	cataloguer    cataloguer
 	indexer       indexer
@@ -24,6 +25,7 @@ type jobs struct {
 func (all *jobs) initJobs(s *Stream, o OpenOptions) {
 	all.closing = make(chan struct{})
 	all.retainer.maintenance = o.Maintenance
+	all.state.carrier = o.Carrier
 	for _, j := range []*job{&all.syncTicker.job, &all.retainer.job, &all.obsoleteFiles.job, &all.keys.job,
 		&all.compactor.job, &all.cataloguer.job, &all.indexer.job} {
 		j.s, j.due, j.closing = s, make(chan struct{}, 1), all.closing

@@ -170,6 +170,10 @@ type OpenOptions struct {
 	// The signer calls signed after each checkpoint, which lets retention run, and failed to report an EventEvidence.
 	Evidence func(s *Stream, signed func(), failed func(error)) (Evidence, error)
 
+	// Carrier, if not nil, stores positions and open orders before retention drops their records. Package store sets
+	// it. Without it, retention drops nothing of a stream that has such checkpoints.
+	Carrier Carrier
+
 	// Maintenance keeps the writer from applying the stored retention policy by itself, so that an operator can
 	// correct a wrong policy before it deletes records.
 	Maintenance bool

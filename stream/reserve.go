@@ -18,11 +18,12 @@ const reserveSize = 64 << 10
 // reservePerKey is the reserve for each unique key of a segment: its place in a run, and in the run's table.
 const reservePerKey = 32
 
-// keepReserve makes the reserve if it is not there, or too small for the keys that a drop must save. A disk on which
-// it doesn't fit does without.
+// keepReserve makes the reserve if it is not there, or too small for the keys and the state that a drop must save.
+// A disk on which it doesn't fit does without.
 func (s *Stream) keepReserve() {
 	path := filepath.Join(s.dir, metafile.Reserve)
 	size := reserveSize + s.keys.rules.Load()*int64(s.Info().Capacity)*reservePerKey
+	size += s.state.size.Load() * 5 / 4 // a drop first writes the next kept.json, which may be larger
 	e, err := s.fsys.Stat(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return

@@ -39,6 +39,11 @@ func (s *Stream) Retain(p retention.Policy, dryRun bool) ([]retention.Dropped, e
 	if s.Info().Tier != "" {
 		return s.retainTiered(p, dryRun)
 	}
+	if !dryRun {
+		if err := s.state.carry(s, p); err != nil {
+			return nil, err
+		}
+	}
 	return s.retain(p, dryRun, nil)
 }
 
@@ -88,7 +93,7 @@ func (s *Stream) retainInTurn(p retention.Policy, dryRun bool, sure []retention.
 		return nil, err
 	}
 	if !dryRun {
-		chosen = s.confirmed(chosen, sure)
+		chosen = s.state.covered(s, s.confirmed(chosen, sure))
 	}
 	if dryRun || len(chosen) == 0 {
 		return chosen, nil
@@ -277,6 +282,9 @@ func (s *Stream) applyPolicyLocked(isAwaited bool) {
 	}
 	s.compactor.wake()
 	if !signed {
+		if isAwaited && !s.retainer.maintenance { // the sealer leaves that to the retainer's job
+			_ = s.state.carry(s, s.retainer.ownPolicy()) // a failure is an event
+		}
 		s.retainer.applyUnasked(s, how)
 	} else if e := s.attached.signer.current.Load(); e != nil {
 		(*e).Sealed() // it applies the policy after its checkpoint, so the sealer does not wait for that

@@ -17,6 +17,8 @@ import (
 const (
 	retainInterval = 5 * time.Second
 	retainRetry    = time.Minute
+	// After a checkpoint, the job sleeps carryRest times as long as that took. So one serves several quick seals.
+	carryRest = 4
 )
 
 // A retainer is the job that applies the stored retention policy. Where a method takes a handle, the audit log
@@ -51,8 +53,15 @@ func (r *retainer) run() {
 			continue
 		}
 		due, err := s.Droppable(info.Retention)
+		var carrying time.Duration
 		if len(due) > 0 {
-			err = r.retain(s, unlinkLater)
+			began := time.Now()
+			if s.state.carry(s, r.ownPolicy()) != nil { // which has reported it
+				timer.Reset(retainRetry)
+				carrying = retainInterval // each seal would wake the job for another try
+			} else {
+				carrying, err = time.Since(began), r.retain(s, unlinkLater)
+			}
 		}
 		if errors.Is(err, ErrClosed) || errors.Is(err, ErrPoisoned) {
 			return
@@ -60,6 +69,9 @@ func (r *retainer) run() {
 		s.noteOutcome(jobRetain, failure(EventRetained, "retention failed and will be retried", err))
 		if err != nil {
 			timer.Reset(retainRetry)
+		}
+		if r.sleep(min(carryRest*carrying, retainInterval)) != nil {
+			return
 		}
 	}
 }
@@ -112,6 +124,9 @@ const (
 func (r *retainer) apply(s *Stream, how unlinking) {
 	if r.ownPolicy().IsZero() { // return early, so that the sealer does not wait needlessly for obsoleteFiles.using
 		return
+	}
+	if how == unlinkAside {
+		_ = s.state.carry(s, r.ownPolicy()) // a failure is an event
 	}
 	if err := r.retain(s, how); !errors.Is(err, ErrClosed) {
 		s.noteOutcome(jobRetain, failure(EventRetained, "retention failed and will be retried after the next seal", err))

@@ -68,6 +68,8 @@ type SinceOpen struct {
 	Rolls      uint64 // segments begun
 	Seals      uint64 // segments sealed
 	SealErrors uint64 // failed tries to seal one
+
+	StateErrors uint64 `json:",omitempty"` // failed tries to carry positions and orders past a drop
 }
 
 // Lag is that of the consumer that is furthest from the end, in records; 0 without one.
@@ -96,7 +98,7 @@ func (s *Stream) Stats() (Stats, error) {
 	st := Stats{NextSeq: Seq(s.appended), DurableSeq: Seq(s.durable), Poisoned: s.fail != nil,
 		SinceOpen: SinceOpen{Appends: c.appends, Appended: c.records, Syncs: c.syncs, Waits: c.waits,
 			ConsumerWaits: c.consumerWaits, Unread: c.unread, Rolls: c.rolls, Seals: c.seals,
-			SealErrors: c.sealErrors}}
+			SealErrors: c.sealErrors, StateErrors: c.stateErrors}}
 	for _, m := range s.live {
 		if m.ended {
 			st.Sealing++

@@ -111,7 +111,7 @@ type engine struct {
 type counters struct {
 	appends, records, syncs, waits, rolls, seals uint64
 	consumerWaits, unread                        uint64
-	sealErrors                                   uint64
+	sealErrors, stateErrors                      uint64
 }
 
 // Schema returns the version of the stream's schema in which this handle appends and reads.

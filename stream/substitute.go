@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"cmp"
 	"fmt"
 
 	"example.com/ledger/schema"
@@ -77,4 +78,19 @@ func (s *substitutes) uncovered(gaps []DroppedError) []DroppedError {
 		}
 	}
 	return rest
+}
+
+// Prefix returns another snapshot with the records before end, and with the same substitutes. end must not be below
+// theirs. Close the result before snap.
+//
+// Not public: a prefix may end within a batch, which no other snapshot does.
+func (internalAPI) Prefix(snap *Snapshot, end Seq) *Snapshot {
+	v := cmp.Or(snap.base, snap.v)
+	v.refs.Add(1)
+	p := newSnapshot(v, snap.s, min(uint64(end), snap.end), snap.gone, ReadOptions{Recheck: snap.base != nil})
+	p.assumed, p.named, p.substitutes = snap.assumed, snap.named, snap.substitutes
+	p.first = min(snap.first, p.end)
+	p.remote.source, p.remote.ctx = snap.remote.source, snap.remote.ctx
+	p.versions.Store(snap.versions.Load())
+	return p
 }

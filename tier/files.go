@@ -55,8 +55,10 @@ func (t *Tier) readFiles() (*smallFiles, error) {
 			Numbered: info.Numbered, Width: info.Versions().Newest().Stored.Width()}
 		return files.UpTo(end)
 	}
-	if err := f.read(t, metafile.ImportsFile); err != nil {
-		return nil, err
+	for _, name := range []string{metafile.ImportsFile, metafile.StateFile} {
+		if err := f.read(t, name); err != nil {
+			return nil, err
+		}
 	}
 	entries, err := t.fsys.ReadDir(filepath.Join(t.dir, metafile.Consumers))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -130,7 +132,8 @@ func isConsumerFile(name string) bool { return strings.HasPrefix(name, metafile.
 
 // settings are the files whose change is worth a root without a new segment, as is that of a consumer.
 // drops.json tells a thin restore which segments had left the disk.
-var settings = []string{metafile.StreamFile, metafile.DictionaryFile, metafile.ImportsFile, metafile.DropsFile}
+var settings = []string{metafile.StreamFile, metafile.DictionaryFile, metafile.ImportsFile, metafile.DropsFile,
+	metafile.StateFile}
 
 // news reports whether the stream's settings or consumers aren't those of a root.
 func (f *smallFiles) news(r *manifest) bool {

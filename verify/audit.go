@@ -45,6 +45,7 @@ func auditDir(d *dirState) *audit {
 	a.auditSchemas()
 	a.auditSidecars()
 	a.auditKeys()
+	a.auditState()
 	a.auditLostDictionary()
 	a.auditQuarantined()
 	a.auditEvidence()

@@ -98,6 +98,7 @@ const (
 	FileDictionary = "dictionary" // what numbers in records stand for
 	FileImports    = "imports"    // how far imports have come
 	FileKeys       = "keys"       // the unique keys of dropped records
+	FileState      = "state"      // the checkpoints of positions and orders
 	FileOwners     = "owners"     // which instances of producers are fenced
 )
 
@@ -154,7 +155,7 @@ func inspectOn(fsys disk.FS, path string) (*FileMap, error) {
 		if b, err = src.all(producer.SizeMax); err == nil {
 			l.Ranges = describeProducers(b)
 		}
-	case FileConsumer, FileDictionary, FileImports, FileOwners, FileKeys:
+	case FileConsumer, FileDictionary, FileImports, FileOwners, FileKeys, FileState:
 		var b []byte
 		if b, err = src.all(metafile.SidecarMax); err == nil {
 			l.Ranges = describeSidecar(l.Kind, path, b)

@@ -155,6 +155,7 @@ var without = map[string]string{
 		"there is one",
 	metafile.ImportsFile: "a file that is imported again is appended again, from its beginning",
 	metafile.KeysFile:    "a batch is refused if its window of unique keys has dropped records",
+	metafile.StateFile:   "positions and open orders lack the dropped records, until an opening is adopted",
 	metafile.OwnersFile:  "a producer instance that was taken over can connect again",
 }
 

@@ -67,6 +67,8 @@ func (a *audit) recoverSidecar(path string, other []byte) (added bool) {
 		for _, field := range conflicts {
 			a.note(path, "intact, but codes of field %s now have other values; older records may be mislabeled", field)
 		}
+	} else if name == metafile.StateFile {
+		merged = a.fittingState(current, other)
 	} else {
 		merged = mergeImports(current, other)
 	}
@@ -86,6 +88,11 @@ func (r *planner) restoreSidecars() error {
 	}
 	if b, ok := r.dirState.sidecars[metafile.ImportsFile]; ok && !r.intact(b) { // its absence could be deliberate
 		if err := r.recoverFromBackup(metafile.ImportsFile); err != nil {
+			return err
+		}
+	}
+	if !r.intact(r.dirState.sidecars[metafile.StateFile]) {
+		if err := r.recoverFromBackup(metafile.StateFile); err != nil {
 			return err
 		}
 	}

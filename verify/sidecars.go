@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/internal/format/dictfile"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/format/statefile"
 )
 
 // sidecarKind returns by its name which kind of file next to the engine's own a file
@@ -23,6 +24,8 @@ func sidecarKind(path string) string {
 		return FileImports
 	case base == metafile.KeysFile:
 		return FileKeys
+	case base == metafile.StateFile:
+		return FileState
 	case base == metafile.OwnersFile:
 		return FileOwners
 	case filepath.Base(filepath.Dir(path)) == metafile.Consumers && strings.HasSuffix(base, ".json"):
@@ -34,6 +37,8 @@ func sidecarKind(path string) string {
 // sidecarKindOf returns the same by a file's first bytes, which begin an object.
 func sidecarKindOf(head string) string {
 	switch {
+	case strings.Contains(head, `"stream"`) && strings.Contains(head, `"checkpoints"`):
+		return FileState
 	case strings.Contains(head, `"stream"`) && strings.Contains(head, `"inherited"`):
 		return FileKeys
 	case strings.Contains(head, `"stream"`) && strings.Contains(head, `"imports"`):
@@ -74,6 +79,10 @@ func sidecarSummary(kind, path string, b []byte) (string, error) {
 	}
 	if _, err := metafile.ParseID(m.Stream); err != nil {
 		return "", err
+	}
+	if kind == FileState {
+		state, err := statefile.Decode(path, b, m.Stream)
+		return fmt.Sprintf("checkpoints: %d", len(state.Checkpoints)), err
 	}
 	if kind == FileKeys {
 		return fmt.Sprintf("windows of unique keys: %d", len(m.Rules)), nil

@@ -100,6 +100,7 @@ var scenarios = []struct {
 	{"closed reader", "LedgerUnreadable", func(s *told, _ int) { *s = told{err: errors.New("closed")} }},
 	{"damaged file", "LedgerUnreadable", func(s *told, _ int) { s.FilesErr = errors.New("damage") }},
 	{"seals fail", "LedgerSealFailing", func(s *told, n int) { s.SealErrors = uint64(n / 10) }},
+	{"the state fails", "LedgerStateFailing", func(s *told, n int) { s.StateErrors = uint64(n / 10) }},
 	{"a seal failed long ago", "", func(s *told, n int) { s.SealErrors = uint64(min(n, 1)) }},
 	{"appends wait", "LedgerAppendsWait", func(s *told, n int) { s.Waits, s.Sealing = uint64(n), 2 }},
 	{"a seal under way", "", func(s *told, n int) { s.Waits, s.Sealing = uint64(n), 1 }},

@@ -113,6 +113,14 @@ groups:
           summary: "Segments of stream {{ $labels.stream }} can't be sealed"
           description: "Mostly a full disk. Nothing is lost; appends wait once two segments do."
 
+      - alert: LedgerStateFailing
+        expr: increase(ledger_state_failures_total[10m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "The positions and orders of stream {{ $labels.stream }} can't be carried forward"
+          description: "Nothing is lost, but retention drops nothing, so the disk fills. The log names the cause."
+
       - alert: LedgerAppendsWait
         expr: rate(ledger_append_waits_total[5m]) > 0 and ledger_seal_backlog_segments >= 2
         for: 2m

@@ -91,7 +91,8 @@ type backup struct {
 	damaged []error // what is told when all else has been copied
 	report  CopyReport
 
-	strings metafile.Strings // as of the dictionary that is copied
+	earlierState []byte           // kept.json from before the snapshot; may be nil
+	strings      metafile.Strings // as of the dictionary that is copied
 }
 
 func (b *backup) run(dir string) error {
@@ -127,6 +128,9 @@ func (b *backup) run(dir string) error {
 	}
 	imports, err := readSidecar(b.fsys, dir, metafile.ImportsFile)
 	if err != nil {
+		return err
+	}
+	if b.earlierState, err = readSidecar(b.fsys, dir, metafile.StateFile); err != nil {
 		return err
 	}
 	positions := b.readConsumers()
@@ -398,6 +402,9 @@ func (b *backup) finish(n *snapshot, held journal.Ranges) error {
 		b.report.FirstSeq = held[0].From
 	}
 	drops := b.drops(n, held)
+	if err := b.state(drops, n.End); err != nil {
+		return err
+	}
 	if err := b.writeDrops(drops); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ package backup
 // backup continues, and would need disk space for that log.
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,6 +15,7 @@ import (
 	"example.com/ledger/internal/backup/backuplog"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
@@ -91,7 +93,12 @@ func pruneLimit(fsys disk.FS, dir string, settings metafile.Stream, source *meta
 		first, _ := segment.ParseName(e.Name)
 		limit = max(limit, first)
 	}
-	if err != nil || !dropsNeedWriter(fsys, dir, settings) {
+	id, _ := metafile.ParseID(settings.ID) // reading the settings has checked it
+	state, errState := statefile.Read(fsys, dir, id)
+	if covered, hasState := state.Covered(); hasState && len(settings.Tier) == 0 { // only a writer advances checkpoints
+		limit = min(limit, covered)
+	}
+	if err = cmp.Or(err, errState); err != nil || !dropsNeedWriter(fsys, dir, settings) {
 		return limit, err
 	}
 	if source == nil {

@@ -53,6 +53,8 @@ type Stream struct {
 	Request
 	// From and To limit the sequence numbers that the request reads.
 	From, To stream.Seq
+	// Orders, if not nil, has the dropped records of the orders of saved positions.
+	Orders *query.OrderHistory
 
 	snapshots []*stream.Snapshot
 	edits     func(*query.Query) // nil until the repeats and busts of reports are found
@@ -76,6 +78,7 @@ func (s *Stream) Query() *query.Query {
 func (s *Stream) Prepare(q *query.Query) *query.Query {
 	env := q.Environment()
 	env.Names, env.Roles, env.Holds, env.ChecksFills = s.Dictionary, s.Stated, s.HoldsFlag, true
+	env.History = s.Orders
 	return q
 }
 

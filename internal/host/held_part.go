@@ -163,7 +163,7 @@ func (l *member) maintain(ctx context.Context, f func(*control.Stream) error) er
 	if _, err := l.current(); err != nil {
 		return err
 	}
-	o := stream.OpenOptions{Tier: l.d.backend.tiering.Attend()}
+	o := stream.OpenOptions{Tier: l.d.backend.tiering.Attend(), Carrier: Carrier{}}
 	if own := l.d.backend.o.Stream; own.Evidence != nil {
 		o.Evidence, o.OnEvent = own.Evidence, own.OnEvent
 	}

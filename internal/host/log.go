@@ -190,7 +190,7 @@ func (l log) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([]ret
 		if err != nil {
 			return nil, err
 		}
-		if backup.IsCopy(disk.OS(), dir) {
+		if backup.IsCopy(disk.OS(), dir) && !dropsNeedCarrier(l.d.Settings(l.index)) {
 			return l.pruneBackup(ctx, dir, p, dryRun)
 		}
 	}

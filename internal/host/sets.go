@@ -72,7 +72,7 @@ func (d *Driver) AlterSet(ctx context.Context, dir string, c stream.Change) erro
 		if index == 0 && reflect.DeepEqual(step, *c.Schema) {
 			return alter(index, c)
 		}
-		return alter(index, stream.Change{Schema: &step})
+		return alter(index, stream.Change{Schema: &step, NoState: c.NoState})
 	})
 	if err != nil || settings == (stream.Change{}) {
 		return err

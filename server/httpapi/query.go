@@ -30,7 +30,8 @@ func queryRoutes() (routes []route) {
 		for _, p := range d.Params {
 			// A table of instruments or positions fits a URL. The state of a book does not.
 			isState := p.Type == report.Output || p.Type == report.Input && d.Name != "positions"
-			if !isState && !slices.Contains(pathParams(r.path), p.Name) {
+			isChange := p.Name == "keep" // a GET request changes nothing
+			if !isState && !isChange && !slices.Contains(pathParams(r.path), p.Name) {
 				r.params = append(r.params, paramOf(p))
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -287,6 +288,16 @@ func (m *migration) writeConsumers(list []metafile.Consumer, end uint64) error {
 		if err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// checkNoState refuses a stream with checkpoints, which have the old fields and codes. The new stream would lack the
+// positions of the dropped records.
+func checkNoState(fsys disk.FS, dir string) error {
+	if statefile.HasOpenings(fsys, dir) {
+		return fmt.Errorf("%w: a migration cannot convert the positions and orders that %s keeps; %s", stream.ErrOption,
+			dir, statefile.Remedy)
 	}
 	return nil
 }

@@ -213,6 +213,9 @@ func makeDir(fsys disk.FS, dir string) error {
 }
 
 func (m *migration) run(r *stream.Reader) error {
+	if err := checkNoState(m.fsys, m.dir); err != nil {
+		return err
+	}
 	if err := m.settle(); err != nil {
 		return err
 	}

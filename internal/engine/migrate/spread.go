@@ -62,6 +62,9 @@ func spreadOn(ctx context.Context, fsys disk.FS, from, to []string, by Rule, o O
 		if !r.Info().Compaction.IsZero() {
 			return nil, fmt.Errorf("%s: %w", dir, errSpreadCompacted)
 		}
+		if err := checkNoState(fsys, dir); err != nil {
+			return nil, err
+		}
 		if err := o.checkEvidence(r.Info()); err != nil {
 			return nil, fmt.Errorf("%s: %w", dir, err)
 		}

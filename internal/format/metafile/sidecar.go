@@ -25,6 +25,9 @@ const (
 // KeysFile has the form of a sidecar, but retention writes it: see package savedkeys.
 const KeysFile = "keys.json"
 
+// StateFile has the checkpoints of positions and orders, in the form of a sidecar: see package statefile.
+const StateFile = "kept.json"
+
 // SidecarMax bounds a sidecar, in bytes.
 const SidecarMax = 1 << 30
 
@@ -44,7 +47,7 @@ const (
 const UnfinishedBackup = ".unfinished"
 
 // Sidecars has the names of all files of that form.
-var Sidecars = []string{DictionaryFile, ImportsFile, OwnersFile, KeysFile}
+var Sidecars = []string{DictionaryFile, ImportsFile, OwnersFile, KeysFile, StateFile}
 
 // Sidecar reports whether a file next to a stream is one of them, by its name.
 func Sidecar(name string) bool { return slices.Contains(Sidecars, name) }

@@ -55,9 +55,14 @@ func (b *Book) KnownIDs(yield func(uint64) bool) {
 }
 
 // TradedIDs returns the resting orders of which a part has traded, in ascending order.
-func (b *Book) TradedIDs() (ids []uint64) {
+func (b *Book) TradedIDs() []uint64 { return b.markedIDs(tradedBit) }
+
+// ReplacedIDs returns the resting orders whose last record is a replacement, which a rejection may take back.
+func (b *Book) ReplacedIDs() []uint64 { return b.markedIDs(replacedBit) }
+
+func (b *Book) markedIDs(bit uint64) (ids []uint64) {
 	for r := range b.orders.All {
-		if r.Value.stamp&tradedBit != 0 {
+		if r.Value.stamp&bit != 0 {
 			ids = append(ids, r.ID)
 		}
 	}
@@ -66,11 +71,16 @@ func (b *Book) TradedIDs() (ids []uint64) {
 }
 
 // RestoreTradedIDs gives a book the result of TradedIDs, after its orders. It ignores an ID that does not rest.
-func (b *Book) RestoreTradedIDs(ids []uint64) {
+func (b *Book) RestoreTradedIDs(ids []uint64) { b.mark(ids, tradedBit) }
+
+// RestoreReplacedIDs is the same for ReplacedIDs.
+func (b *Book) RestoreReplacedIDs(ids []uint64) { b.mark(ids, replacedBit) }
+
+func (b *Book) mark(ids []uint64, bit uint64) {
 	for _, id := range ids {
 		if b.Rests(id) {
 			r, _ := b.orders.Find(id)
-			r.Value.stamp |= tradedBit
+			r.Value.stamp |= bit
 		}
 	}
 }

@@ -88,6 +88,7 @@ func (t *Table) All(yield func(*Row) bool) {
 // OrderRecords are the records of one order.
 type OrderRecords struct {
 	Places       []Origin // also those of its busts and corrections
+	Row          *Row     // only from OpenRecords
 	Source       int64
 	HasStart     bool
 	HasGap       bool
@@ -98,15 +99,26 @@ type OrderRecords struct {
 
 // OpenRecords yields the records of each order that may be open, now or later, if the table has kept them.
 func (t *Table) OpenRecords(yield func(OrderRecords) bool) {
+	var row Row
 	for s := range t.all {
 		_, open := t.statusOf(s)
-		isClosed := open == 0 || t.isHidden(s)
+		isClosed := (open == 0 && !t.isDoubted(s)) || t.isHidden(s)
 		if !s.isSelected || (isClosed && !t.isUnsettled(s)) {
 			continue
 		}
 		records := OrderRecords{Places: s.more.records, Source: s.source, HasStart: s.hasStart, IsClosed: isClosed,
-			HasGap: s.notes&noteGap != 0, HasStray: s.unsure&unsureByFill != 0, HasEarlyFill: s.hasEarlyFill}
+			HasGap: s.notes&noteGap != 0, HasStray: s.unsure&unsureByFill != 0, HasEarlyFill: s.hasEarlyFill,
+			Row: t.describe(&row, s)}
 		if !yield(records) {
+			return
+		}
+	}
+}
+
+// AllRecords yields the records of each order, if the table has kept them. The orders need not be settled.
+func (t *Table) AllRecords(yield func(OrderRecords) bool) {
+	for s := range t.all {
+		if s.more != nil && !yield(OrderRecords{Places: s.more.records, Source: s.source, HasGap: s.notes&noteGap != 0}) {
 			return
 		}
 	}

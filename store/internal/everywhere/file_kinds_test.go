@@ -109,6 +109,7 @@ func (w *kindWriter) work() error {
 	return errors.Join(append(errs, err,
 		must(s.Consumer(ctx, "risk")).Reset(ctx, stream.Seq(5+w.rounds)),
 		errorOf(s.Alter(ctx, stream.Change{Schema: &schema.Change{Add: []schema.NewField{added}}})),
+		errorOf(s.Alter(ctx, stream.Change{NoState: true})),
 		errorOf(s.Retain(ctx, retention.Policy{BeforeSeq: uint64(2 * w.rounds)}, false)))...)
 }
 

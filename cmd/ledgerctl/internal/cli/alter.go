@@ -23,6 +23,7 @@ type alterFlags struct {
 	syncEvery  *flagValue[time.Duration]
 	policy     policyFlags
 	keepAll    bool
+	noState    bool
 	yes        bool
 	partitions int
 	backlog    backlogFlags
@@ -42,6 +43,8 @@ syncs all existing records.
 Retention flags replace the whole policy, so give every rule that should apply.
 The command drops nothing, and says what the next writer will. If one is
 running, it asks for confirmation on a terminal unless you pass --yes.
+Before a drop, retention keeps the positions and open orders of a firm's own
+trading, and what a query has asked for with --keep.
 On a cluster, the durability, layout and sync settings cannot change.
 
 --add, --change, --rename and --drop create a new schema version. No record is
@@ -81,6 +84,7 @@ new records of such a key. If the command is interrupted, run it again.
 	flags.Var(f.syncEvery, "sync-every", "sync interval for the modes sealed and os, as in 100ms; 0 disables it")
 	f.policy.add(cmd)
 	flags.BoolVar(&f.keepAll, "keep-all", false, "remove the retention policy")
+	flags.BoolVar(&f.noState, "no-state", false, "erase the kept positions and orders, and keep none from now on")
 	flags.BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation")
 	flags.IntVar(&f.partitions, "partitions", 0, "increase the partition count to `n`; stop a local writer first")
 	f.backlog.add(cmd)
@@ -155,7 +159,7 @@ func parseCapacity(s string) (int, error) {
 
 // change is what the flags ask for.
 func (f *alterFlags) change(a *app, u schema.Unit) (stream.Change, error) {
-	var c stream.Change
+	c := stream.Change{NoState: f.noState}
 	if fields, err := f.fields.parse(); err != nil {
 		return c, err
 	} else if !fields.IsZero() {

@@ -112,13 +112,13 @@ func TestEngineLifecycleOfAnUnknownAccount(t *testing.T) {
 	}
 }
 
-func TestEngineIsSavedOnlyAtItsEnd(t *testing.T) {
-	newSmallEngine(t).store("R1,1,a,7,buy,limit,9,5,gtc")
+func TestEngineIsSavedAtATime(t *testing.T) {
+	newSmallEngine(t).store("R1,1,a,7,buy,limit,9,5,gtc R2,2,b,7,sell,ioc,9,2,gtc W2,2,1,7,sell,execute,9,2")
 	for _, query := range []string{"book", "orders"} {
-		for _, end := range []string{"--to=1", "--until=2026-10-13"} {
-			wantRefusal(t, "leave out --until and --to", query, "R", "W", end, "--save", "s.json")
-		}
-		succeeds(t, query+" R W --save s.json")
+		wantRefusal(t, "use --until, not --to", query, "R", "W", "--to=1", "--save", "s.json")
+		succeeds(t, query+" R W --until 2026-10-12T14:30:02Z --save s.json")
+		hasRows(t, "orders R W --open --opening s.json --until 2026-10-12T14:30:02Z", "order open", "1 5")
+		hasRows(t, "orders R W --open --opening s.json", "order open", "1 3")
 	}
 }
 

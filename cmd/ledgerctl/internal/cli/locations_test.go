@@ -30,7 +30,7 @@ var flagClasses = map[string]string{
 		"compact-by tombstone tombstone-lifetime role values null holds " +
 		"partitions key max-lag max-lag-wait" + policyFlagNames + signingFlagNames,
 	"alter": "yes durability capacity layout journals sync-every keep-all partitions max-lag max-lag-wait" +
-		" add drop rename change role values null holds" + policyFlagNames + signingFlagNames,
+		" add drop rename change role values null holds no-state" + policyFlagNames + signingFlagNames,
 	"append": "batch linger acks at# defaults learn raw delimiter schema-version" + valueFlagNames + listingFlagNames +
 		signingFlagNames,
 	"import": "preset list-presets dry-run tick rejects/ again dedupe key shape unit px-scale qty-scale " +
@@ -47,14 +47,14 @@ var flagClasses = map[string]string{
 	"levels":  "stats memory amendments price quantity tick sides role holds by partial output/" + rangeFlagNames,
 	"positions": "stats memory amendments method order taker maker opening/ save/ partial output/ carry flat instruments/" +
 		" role holds day map opening-account fees lots marks/ marks-stream changes offset decimal thousands" +
-		" account symbol follow" + rangeFlagNames,
+		" keep account symbol follow" + rangeFlagNames,
 	"book": "memory amendments role holds fill-field levels quotes records ignore-venue opening/ save/ partial output/" +
-		rangeFlagNames,
+		" keep" + rangeFlagNames,
 	"bars": "stats memory amendments role holds order ticks volume price quantity by partial output/" + rangeFlagNames,
 	"lifecycle": "schema-version memory amendments where partial output/ max-staleness order-field fill-field" +
 		" stats role holds tz exec history state param" + listingFlagNames,
 	"orders": "stats memory amendments role holds fill-field open limit opening/ save/ partial output/" +
-		" account follow" + rangeFlagNames,
+		" keep account follow" + rangeFlagNames,
 	"latest": "stats amendments memory by having order columns null limit reverse save/ partial output/" +
 		rangeFlagNames,
 	"gaps": "memory field by resets partial output/" + rangeFlagNames,

@@ -11,9 +11,12 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/units"
+	"example.com/ledger/report"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
@@ -30,6 +33,9 @@ func (a *app) confirmPolicy(ctx context.Context, s *store.Stream, location strin
 		return nil
 	}
 	a.noteRemovedRules(ctx, s, *c.Retention)
+	if !c.NoState {
+		a.noteKeptState(ctx, s)
+	}
 	plan, tiered, err := planChange(ctx, s, location, c)
 	if errors.Is(err, stream.ErrOption) {
 		return nil // the change itself is refused
@@ -54,6 +60,28 @@ func (a *app) confirmPolicy(ctx context.Context, s *store.Stream, location strin
 		return errDeclined
 	}
 	return nil
+}
+
+// noteKeptState says what a policy does to the positions and orders of a stream.
+func (a *app) noteKeptState(ctx context.Context, s *store.Stream) {
+	described, err := s.Describe(ctx)
+	if err != nil || described[0].Config.Tier != "" { // the change reports the error, and a bucket has the records
+		return
+	}
+	h, reports := s.Versions(), report.Internal(access.Key{})
+	hasDefaults := len(reports.KeptByDefault(h)) > 0
+	reading := roles.Read(roles.Resolve(h, h.Newest().Schema, nil, nil))
+	hasOrders := !reading.IsTable && reading.Has(roles.Order)
+	kept, isKnown := reports.KeptQueries(ctx, s.Source())
+	switch {
+	case !hasDefaults && !hasOrders && kept == nil:
+	case described[0].Config.Durability == stream.Replicated:
+		a.note("ledgerctl: a cluster keeps no positions or open orders: --save them before their records are dropped")
+	case kept != nil:
+		a.note("ledgerctl: retention keeps the state of %s", strings.Join(kept, " and "))
+	case isKnown || !hasDefaults:
+		a.note("ledgerctl: a drop ends positions, orders and book, unless the query was run with --keep")
+	}
 }
 
 // noteRemovedRules names the rules that a stream has and its new policy lacks.

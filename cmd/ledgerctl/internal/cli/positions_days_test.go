@@ -56,14 +56,14 @@ func TestRollAfterRetention(t *testing.T) {
 	}
 	succeeds(t, "positions s --day 2026-10-12 --save monday.json")
 	succeeds(t, "retain s --before-seq 1 --yes")
-	failsWith(t, "positions s --day 2026-10-13", "--partial")
+	failsWith(t, "positions s --day 2026-10-12", "--partial")
 	writeInput(t, "custodian.csv", "account,symbol,quantity,cost\nA,X,10,50\n")
 	for _, file := range []string{"custodian.csv", "monday.json"} {
 		prints(t, "positions s --day 2026-10-13 --save tuesday.json --opening "+file, "A,X,6,30,8,0,4,1")
 	}
 	add(on(14, "E3,E2,512,O2,A,X,sell,7,4,0"))
 	const next = "positions s --day 2026-10-14 --opening "
-	failsWith(t, next+"tuesday.json", "use an earlier --opening")
+	failsWith(t, next+"tuesday.json", "record 2 amends a fill")
 	prints(t, next+"monday.json", "A,X,10,50,0,0,0,0")
 	succeeds(t, "retain s --before-seq 2 --yes")
 	for _, file := range []string{"monday.json", "tuesday.json"} {

@@ -211,7 +211,10 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 
 // explain adds what the user can do about the error of a query on the named streams.
 func (q *queryCommand) explain(names []string, err error) error {
+	unserved, isUnserved := errors.AsType[report.UnservedError](err)
 	switch gap, dropped := errors.AsType[*stream.DroppedError](err); {
+	case dropped && isUnserved:
+		return &hintedError{lackError{gap}, unserved.Error() + "; --partial leaves the records out"}
 	case dropped && errors.Is(err, query.ErrIncomplete) && q.Name == "positions" && q.stateIn != "":
 		return &hintedError{lackError{gap}, "the result depends on them; --partial leaves them out, " +
 			"and a CSV as --opening replaces those before --day or --since"}
@@ -232,7 +235,7 @@ func (q *queryCommand) explain(names []string, err error) error {
 	case errors.Is(err, query.ErrTooMany):
 		return &hintedError{errors.New(wording.WithoutPrefix(err, "query: ")),
 			"use longer intervals or a shorter range, or group by fewer fields"}
-	case errors.Is(err, report.ErrState):
+	case errors.Is(err, report.ErrState) && q.stateIn != "":
 		return errors.New(wording.Replace(err, report.ErrState.Error(), q.stateIn))
 	}
 	return err

@@ -1,0 +1,31 @@
+package backup
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/statefile"
+)
+
+// state copies the checkpoints of positions and orders. They must include the records that the copy lacks, and must not
+// have seen any beyond its end. So call it after copying the segments, and before writing the copy's drops. If retention
+// has replaced the file meanwhile, the newer one is taken if it fits, and otherwise b.earlierState.
+func (b *backup) state(drops metafile.Drops, end uint64) error {
+	content, err := readSidecar(b.fsys, b.dir, metafile.StateFile)
+	if err != nil {
+		return err
+	}
+	now, _ := statefile.Decode("", content, b.info.ID) // sidecar reports a corrupt file
+	if bytes.Equal(content, b.earlierState) || now.SeenOf(b.info.ID) <= end {
+		return b.sidecar(metafile.StateFile, content)
+	}
+	earlier, _ := statefile.Decode("", b.earlierState, b.info.ID)
+	covered, _ := earlier.Covered()
+	if slices.ContainsFunc(drops.Ranges, func(d metafile.Drop) bool { return d.To > covered }) {
+		b.damaged = append(b.damaged, errors.New("retention overtook the backup, so the copy has no positions or "+
+			"open orders; run it again"))
+	}
+	return b.sidecar(metafile.StateFile, b.earlierState)
+}

@@ -1,0 +1,153 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"example.com/ledger/control"
+	"example.com/ledger/internal/backup"
+	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/statefile"
+	"example.com/ledger/partition"
+	"example.com/ledger/report"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+var reports = report.Internal(access.Key{})
+
+// A Carrier is the stream.Carrier of every writer that a program, a server or ledgerctl opens. A checkpoint may cover a
+// set and a second stream, whose writers can be in other processes. So the Carrier reads all of them as a reader does.
+type Carrier struct{}
+
+// placeOf returns the directory of the stream or the set to which a writer belongs.
+func placeOf(info stream.Info) (string, error) {
+	dir, err := filepath.Abs(info.Dir)
+	if parent := filepath.Dir(dir); exists(parent, partition.SettingsFile) {
+		dir = parent
+	}
+	return dir, err
+}
+
+// Begins implements stream.Carrier. A new partition has no file yet, although its set may have checkpoints.
+func (Carrier) Begins(info stream.Info) bool {
+	dir, _ := placeOf(info) // Carry reports the error
+	return len(reports.KeptByDefault(info.Versions())) > 0 || exists(partition.Dir(dir, 0), metafile.StateFile)
+}
+
+// A carrying has the readers of one call of a Carrier.
+type carrying struct {
+	dirs   *Directory
+	parent string // of the writer's stream or set
+	own    Source
+	opened []Source
+}
+
+func beginCarrying(ctx context.Context, info stream.Info) (*carrying, error) {
+	dir, err := placeOf(info)
+	if err != nil {
+		return nil, err
+	}
+	c := &carrying{dirs: New("", anyBucket{}, Options{OnNote: func(string) {}}), parent: filepath.Dir(dir)}
+	if c.own, err = c.open(ctx, filepath.Base(dir)); err != nil {
+		return nil, errors.Join(err, c.dirs.Close())
+	}
+	return c, nil
+}
+
+// anyBucket opens a stream that has a bucket, and reads only its disk.
+type anyBucket struct{ NoBuckets }
+
+func (c *carrying) open(ctx context.Context, path string) (Source, error) {
+	d, err := c.dirs.Open(ctx, filepath.Join(c.parent, filepath.FromSlash(path)), store.OpenOptions{})
+	if err != nil {
+		return Source{}, err
+	}
+	c.opened = append(c.opened, Source{d: d.(*Driver), only: wholeSet})
+	return c.opened[len(c.opened)-1], nil
+}
+
+// Carry implements stream.Carrier.
+func (Carrier) Carry(ctx context.Context, info stream.Info, end stream.Seq) ([]byte, error) {
+	c, err := beginCarrying(ctx, info)
+	if err != nil {
+		return nil, err
+	}
+	defer c.dirs.Close()
+	open := func(ctx context.Context, path string) (report.Source, error) { return c.open(ctx, path) }
+	f, err := reports.Carry(ctx, c.own, info.ID, end, open)
+	if err != nil || (f.Version == 0 && len(f.Checkpoints) == 0) {
+		return nil, err
+	}
+	for _, s := range c.opened {
+		if err := s.SyncSeen(ctx, f); err != nil {
+			return nil, err
+		}
+	}
+	return f.Encode()
+}
+
+// SyncSeen makes the records durable that the checkpoints of f have seen in other directories than its own. Otherwise a
+// power cut could take such a record, and with it the only state of the dropped ones.
+func (s Source) SyncSeen(ctx context.Context, f statefile.File) error {
+	for i := range max(1, s.d.Layout().Partitions) {
+		info := s.d.Settings(i)
+		id := metafile.FormatID(info.ID)
+		if id == f.Stream || info.Durability == stream.Commit { // whose readers see only durable records
+			continue
+		}
+		stats, err := read(ctx, s.log(i), View.Stats)
+		if err == nil && uint64(stats.DurableSeq) < f.SeenOf(id) {
+			err = syncDir(ctx, info.Dir)
+		}
+		if err != nil {
+			return fmt.Errorf("sync %s: %w", info.Dir, err)
+		}
+	}
+	return nil
+}
+
+func syncDir(ctx context.Context, dir string) error {
+	writer, err := control.Open(ctx, dir, stream.OpenOptions{FS: disk.Briefly()})
+	if err != nil {
+		return err
+	}
+	return cmp.Or(writer.Sync(), writer.Close())
+}
+
+// CheckChange implements stream.Carrier.
+func (Carrier) CheckChange(old, next stream.Info) error {
+	if reports.StateRules(old.Versions()) == reports.StateRules(next.Versions()) {
+		return nil
+	}
+	dir, err := placeOf(old)
+	if err != nil {
+		return err
+	}
+	dirs := []string{dir}
+	if layout, err := partition.ReadLayout(dir); err == nil {
+		for i := range layout.Partitions {
+			dirs = append(dirs, partition.Dir(dir, i))
+		}
+	}
+	if slices.ContainsFunc(dirs, func(dir string) bool { return statefile.HasOpenings(disk.OS(), dir) }) {
+		return fmt.Errorf("%w: the change gives the fields other meanings, with which the positions and orders of the "+
+			"dropped records cannot be continued; %s", stream.ErrOption, statefile.Remedy)
+	}
+	return nil
+}
+
+// dropsNeedCarrier reports whether a stream that no writer has opened may be no backup, and would keep state. That is
+// so after a migration. Pruning it as a backup would drop records without a checkpoint.
+func dropsNeedCarrier(info stream.Info) bool {
+	drops, _ := backup.ReadDrops(disk.OS(), info.Dir) // the caller has read them
+	dir, _ := placeOf(info)
+	isMarkedBackup := drops.Source != nil || exists(filepath.Dir(dir), backup.ContentsFile)
+	return !isMarkedBackup && Carrier{}.Begins(info)
+}

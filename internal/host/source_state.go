@@ -1,0 +1,78 @@
+package host
+
+import (
+	"context"
+	"fmt"
+
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/format/statefile"
+	"example.com/ledger/stream"
+)
+
+// Package report looks for these methods in a Source, to find and to add checkpoints.
+
+// States returns the state of each partition. A single partition of a set has none, because checkpoints are of sets.
+func (s Source) States(context.Context) (files []statefile.File, _ error) {
+	if s.isMember() {
+		return nil, nil
+	}
+	for i := range max(1, s.d.Layout().Partitions) {
+		f, err := statefile.Read(disk.OS(), s.dirOf(i), s.d.ID(i))
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, f)
+	}
+	return files, nil
+}
+
+// dirOf returns the directory of a partition. Settings would read a file for that, in each small query of a reader.
+func (s Source) dirOf(index int) string {
+	if embedded, ok := s.d.Holder.(*held); ok {
+		return embedded.members()[index].info.Dir
+	}
+	return s.d.Settings(index).Dir
+}
+
+func (s Source) isMember() bool { return s.only != wholeSet && s.d.Layout().Partitions > 0 }
+
+// KeepingPlace returns the directory of the stream or the set, if the caller may add checkpoints there.
+func (s Source) KeepingPlace(ctx context.Context) (string, error) {
+	if err := s.d.CheckChange(0, stream.Change{}); err != nil {
+		return "", err
+	}
+	refuse := func(what string) (string, error) {
+		return "", fmt.Errorf("%w: --keep is not available for %s; --save and --opening carry the state in a file",
+			stream.ErrOption, what)
+	}
+	if isPlain := s.d.Layout().Partitions == 0; s.isMember() || (isPlain && s.checkOutsideSet(ctx) != nil) {
+		return refuse("one partition of a set")
+	}
+	for i := range max(1, s.d.Layout().Partitions) {
+		switch info := s.d.Settings(i); {
+		case info.Durability == stream.Replicated:
+			return refuse("a cluster")
+		case info.Tier != "":
+			return refuse("a stream with a bucket")
+		}
+	}
+	return placeOf(s.d.Settings(0))
+}
+
+// A stateWriter is the Maintainer of a stream in a directory.
+type stateWriter interface{ Keep(state []byte) error }
+
+// Keep adds checkpoints to a partition. Call KeepingPlace first.
+func (s Source) Keep(ctx context.Context, index int, added statefile.File) error {
+	content, err := added.Encode()
+	if err != nil {
+		return err
+	}
+	_, err = maintain(ctx, s.log(index), NeedManage, func(m Maintainer) (any, error) {
+		if w, ok := m.(stateWriter); ok {
+			return nil, w.Keep(content)
+		}
+		return nil, fmt.Errorf("%w: --keep is not available here", stream.ErrOption)
+	})
+	return err
+}

@@ -1,0 +1,273 @@
+package report
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"example.com/ledger/internal/base/wording"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/statefile"
+	"example.com/ledger/query"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// A checkpoint is a saved file that the stream keeps by itself: see package statefile. A query without the argument
+// opening that needs dropped records takes the newest checkpoint that fits, as its opening. Unlike a user's opening, a
+// checkpoint changes no column and no cell. kept_carry.go advances checkpoints, and kept_keep.go adds them.
+
+// A stateSource is a Source with checkpoints.
+type stateSource interface {
+	// States returns the state of each partition of the source's views, or nothing.
+	States(ctx context.Context) ([]statefile.File, error)
+}
+
+// decidingArgs are the arguments that decide a query's state, with the value that each has if it is left out.
+var decidingArgs = map[string]string{"method": "fifo", "order": "time", "taker": "taker_acct", "maker": "", "fees": "",
+	"amendments": "", "fill_field": "", "records": "", "ignore_venue": "false"}
+
+// withFieldNames returns deciding arguments in which each field has another name. histories are those of the query's
+// stream, and of its fills if it has those.
+func withFieldNames(args map[string]string, histories []*schema.History,
+	rename func(*schema.History, string) string) map[string]string {
+	renamed := maps.Clone(args)
+	for param, value := range args {
+		h := histories[0]
+		switch param {
+		case "fill_field":
+			h = histories[len(histories)-1]
+		case "taker", "maker", "fees":
+		default:
+			continue
+		}
+		renamed[param] = feeField.ReplaceAllStringFunc(value, func(field string) string { return rename(h, field) })
+	}
+	return renamed
+}
+
+func presentName(h *schema.History, original string) string {
+	m, _ := h.Member(h.Newest().Schema, original)
+	return cmp.Or(m.Name, original)
+}
+
+// keptStreams are the streams of one query, at one moment.
+type keptStreams struct {
+	views  []*View
+	states [][]statefile.File // by view and partition
+}
+
+func (k *keptStreams) add(ctx context.Context, source Source, v *View) (err error) {
+	var states []statefile.File
+	if s, ok := source.(stateSource); ok {
+		states, err = s.States(ctx)
+	}
+	k.views, k.states = append(k.views, v), append(k.states, states)
+	return err
+}
+
+func (k *keptStreams) histories() (all []*schema.History) {
+	for _, v := range k.views {
+		all = append(all, v.Snapshots[0].Versions())
+	}
+	return all
+}
+
+// wanted returns a checkpoint that only names a query of the streams.
+func (k *keptStreams) wanted(name string, args Args) statefile.Checkpoint {
+	deciding := map[string]string{}
+	for param, usual := range decidingArgs {
+		value := args[param]
+		if usual == "false" {
+			value = fmt.Sprint(args.flag(param))
+		}
+		if value != "" && value != usual {
+			deciding[param] = value
+		}
+	}
+	c := statefile.Checkpoint{Query: name, Args: withFieldNames(deciding, k.histories(), (*schema.History).Original),
+		Until: math.MinInt64}
+	for _, v := range k.views {
+		c.Streams = append(c.Streams, statefile.Stream{ID: metafile.FormatID(v.ID)})
+	}
+	return c
+}
+
+// endOfGaps returns the end of a snapshot's last range of dropped or lost records, or 0.
+func endOfGaps(snap *stream.Snapshot) (end stream.Seq) {
+	for _, gap := range snap.Dropped() {
+		if metafile.KindOf(gap.Reason) != metafile.DropBefore {
+			end = max(end, gap.To)
+		}
+	}
+	return end
+}
+
+func (v *View) hasGaps() bool {
+	return slices.ContainsFunc(v.Snapshots, func(snap *stream.Snapshot) bool { return endOfGaps(snap) > 0 })
+}
+
+func (k *keptStreams) hasGaps() bool { return slices.ContainsFunc(k.views, (*View).hasGaps) }
+
+// errAhead means that a checkpoint has seen records that a view lacks. Unless the stream was restored, a newer view
+// has them.
+var errAhead = errors.New("its checkpoint has seen later records")
+
+// checkFit returns why the streams cannot be continued from a checkpoint.
+func (k *keptStreams) checkFit(c statefile.Checkpoint) error {
+	for i, v := range k.views {
+		parts := c.Streams[i].Parts
+		if len(parts) > len(v.Snapshots) {
+			return errAhead
+		}
+		for j, snap := range v.Snapshots {
+			var p statefile.Part // of a partition that is newer than the checkpoint
+			if j < len(parts) {
+				p = parts[j]
+			}
+			seen := stream.Position{Stream: snap.Position(0).Stream, Lineage: p.Lineage, Seq: stream.Seq(p.Seen)}
+			switch {
+			case p.Seen > 0 && snap.Check(seen) != nil:
+				return errors.New("the stream has lost records that its checkpoint has seen")
+			case seen.Seq > snap.End():
+				return errAhead
+			case stream.Seq(p.Cut) < endOfGaps(snap):
+				return fmt.Errorf("its checkpoint ends at record %d, and later records are gone", p.Cut)
+			}
+		}
+	}
+	return nil
+}
+
+// newest returns the checkpoint from which a query continues. isKept is false if its own stream does not keep the
+// query. The result has no opening if the query is to read all records, as it can while none is gone.
+func (k *keptStreams) newest(wanted statefile.Checkpoint) (best statefile.Checkpoint, isKept bool, unfit error) {
+	hasQuery := func(f statefile.File) bool { return slices.ContainsFunc(f.Checkpoints, wanted.IsOfSameQuery) }
+	if !slices.ContainsFunc(k.states[0], hasQuery) {
+		return wanted, false, nil
+	}
+	hasGaps, isFound := k.hasGaps(), false
+	for _, f := range slices.Concat(k.states...) {
+		for _, c := range f.Checkpoints {
+			if !c.IsOfSameQuery(wanted) || (!hasGaps && !c.IsAdopted) {
+				continue
+			}
+			if err := k.checkFit(c); err != nil && !errors.Is(unfit, errAhead) {
+				unfit = err
+			} else if err == nil && (!isFound || c.Until > best.Until) {
+				best, isFound = c, true
+			}
+		}
+	}
+	if isFound {
+		return best, true, nil
+	}
+	return wanted, true, unfit
+}
+
+// keptUse is what one attempt of a query does with checkpoints.
+type keptUse struct {
+	isOff      bool  // an earlier attempt has found none that fits
+	isCarrying bool  // the query advances a checkpoint
+	isInUse    bool  // the argument opening is a checkpoint
+	isAdopted  bool  // the records alone would give other rows
+	unfit      error // why the stream's checkpoint cannot be used
+}
+
+// hasOwnOpening reports whether the user has given an opening.
+func (x *execution) hasOwnOpening() bool { return x.args.has("opening") && !x.kept.isInUse }
+
+// useKept makes the checkpoint of a query the argument opening, if it is needed. obstacle, unless it is "", says why
+// this request cannot continue one. fills may be nil.
+func (x *execution) useKept(ctx context.Context, fills *View, obstacle, name string) error {
+	if x.kept.isOff || x.args.has("opening") || x.args.flag("flat") {
+		return nil
+	}
+	var k keptStreams
+	err := k.add(ctx, x.source, x.view)
+	if err == nil && fills != nil {
+		err = k.add(ctx, x.sources[fills], fills)
+	}
+	if err != nil || !k.hasQuery(name) {
+		return err
+	}
+	for _, param := range []string{"from", "role", "holds"} {
+		if x.args.has(param) {
+			obstacle = "it cannot be combined with --" + param
+		}
+	}
+	c, isKept, unfit := k.newest(k.wanted(name, x.args))
+	x.kept.isAdopted = k.hasAdopted(name)
+	switch {
+	case !isKept, unfit == nil && x.kept.isAdopted && !c.IsAdopted:
+		return x.refuseKept(errors.New("it was kept with other flags or streams"))
+	case unfit != nil:
+		return x.refuseKept(unfit)
+	case len(c.Opening) == 0:
+		return nil
+	case obstacle != "":
+		return x.refuseKept(errors.New(obstacle))
+	}
+	x.args["opening"], x.kept.isInUse, x.kept.unfit = string(c.Opening), true, nil
+	return nil
+}
+
+func (k *keptStreams) hasCheckpoint(test func(statefile.Checkpoint) bool) bool {
+	return slices.ContainsFunc(k.states[0], func(f statefile.File) bool {
+		return slices.ContainsFunc(f.Checkpoints, test)
+	})
+}
+
+func (k *keptStreams) hasQuery(name string) bool {
+	return k.hasCheckpoint(func(c statefile.Checkpoint) bool { return c.Query == name })
+}
+
+func (k *keptStreams) hasAdopted(name string) bool {
+	return k.hasCheckpoint(func(c statefile.Checkpoint) bool { return c.Query == name && c.IsAdopted })
+}
+
+// refuseKept notes why no checkpoint is used. The query continues without one, and fails if it needs a dropped record.
+// It ends here if an opening was adopted, because no gap would show that the rows lack it.
+func (x *execution) refuseKept(cause error) error {
+	x.kept.unfit = cause
+	if !x.kept.isAdopted {
+		return nil
+	}
+	return fmt.Errorf("%w that the stream has adopted does not serve this query: %w; --opening begins with another",
+		ErrState, cause)
+}
+
+// retry decides whether a failed attempt is made again, and how. Retention may have run between the view and the
+// checkpoint, or a checkpoint may turn out not to serve a query that can do without it.
+func (k keptUse) retry(attempt int, failure error) (next keptUse, ok bool) {
+	const racesMax = 2
+	isOvertaken := errors.Is(k.unfit, errAhead) || (k.isInUse && errors.Is(failure, stream.ErrDropped))
+	isRefused := errors.Is(failure, ErrState) || errors.Is(failure, query.ErrCheckpoint)
+	switch {
+	case k.isOff:
+	case isOvertaken && attempt < racesMax:
+		return keptUse{}, true
+	case k.isInUse && isRefused && !k.isAdopted:
+		return keptUse{isOff: true, unfit: errors.New("it" + wording.Detail(failure, ErrState))}, true
+	}
+	return k, false
+}
+
+// explain adds to an error about dropped records why no checkpoint has stood in for them.
+func (k keptUse) explain(err error) error {
+	if k.unfit == nil || !errors.Is(err, stream.ErrDropped) {
+		return err
+	}
+	return fmt.Errorf("%w; %w", err, UnservedError(k.unfit.Error()))
+}
+
+// An UnservedError comes with an error about dropped records, and says why the stream's kept state cannot replace them.
+type UnservedError string
+
+func (e UnservedError) Error() string {
+	return "the state that the stream keeps does not serve this query: " + string(e)
+}

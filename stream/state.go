@@ -1,0 +1,246 @@
+package stream
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/statefile"
+	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/retention"
+)
+
+// Positions and open orders depend on all records, so kept.json carries them past retention. The engine knows no
+// trading rule. It only keeps this order:
+//
+//  1. A Carrier computes the checkpoints that include the records which are due. Appends and seals continue.
+//  2. The stream is synced, so that no power cut can take a record that a checkpoint has seen.
+//  3. kept.json is replaced, durably.
+//  4. drops.json names the records.
+//
+// A crash after the third step leaves checkpoints that are ahead of the drops, which is harmless. A writer trusts only
+// the checkpoints that its own Carrier has returned, because a restore may have rewound the stream under older ones.
+
+// A Carrier computes the checkpoints of a stream.
+//
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+type Carrier interface {
+	// Begins reports whether a stream without kept.json may need checkpoints. It must be quick.
+	Begins(Info) bool
+	// Carry returns the content of kept.json that includes the records below end, or nil if nothing is to be kept.
+	Carry(ctx context.Context, info Info, end Seq) ([]byte, error)
+	// CheckChange refuses settings with which the checkpoints could no longer be continued.
+	CheckChange(old, next Info) error
+}
+
+var errNoCarrier = fmt.Errorf("%w: the stream keeps positions or orders, which only a writer of package store, a "+
+	"server or ledgerctl can carry forward", errors.ErrUnsupported)
+
+// A stateKeeper guards kept.json.
+type stateKeeper struct {
+	carrier Carrier // may be nil
+
+	mu      sync.Mutex                 // held from reading the file to writing it; taken before obsoleteFiles.using
+	known   atomic.Pointer[knownState] // nil until the file has been read
+	carried atomic.Uint64              // the records below may be dropped
+	size    atomic.Int64               // of the file that this writer has last written
+}
+
+// knownState is what the writer remembers of kept.json.
+type knownState struct{ exists, hasCheckpoints bool }
+
+// isNeeded reports whether a drop must wait for checkpoints. A cluster and a bucket do not carry them.
+func (k *stateKeeper) isNeeded(s *Stream) (bool, error) {
+	info := s.newestInfo()
+	if s.replica || info.Tier != "" {
+		return false, nil
+	}
+	if k.known.Load() == nil {
+		f, err := statefile.Read(s.fsys, s.dir, s.id)
+		if err != nil {
+			return true, err
+		}
+		k.known.CompareAndSwap(nil, &knownState{f.Version != 0, len(f.Checkpoints) > 0})
+	}
+	if known := k.known.Load(); known.exists {
+		return known.hasCheckpoints, nil
+	}
+	return k.carrier != nil && s.endOfDrops() == 0 && k.carrier.Begins(info), nil
+}
+
+// endOfDrops returns the end of the last range that was dropped or lost, or 0.
+func (s *Stream) endOfDrops() (end uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, d := range s.drops.Ranges {
+		if metafile.KindOf(d.Reason) != metafile.DropBefore { // those numbers were never used
+			end = max(end, d.To)
+		}
+	}
+	return end
+}
+
+// covered takes out of a choice what no checkpoint includes yet, and wakes the job that writes those.
+func (k *stateKeeper) covered(s *Stream, chosen []retention.Dropped) []retention.Dropped {
+	if len(chosen) == 0 {
+		return nil
+	}
+	if isNeeded, _ := k.isNeeded(s); !isNeeded { // carry reports the error
+		return chosen
+	}
+	end := k.carried.Load()
+	if chosen[len(chosen)-1].End > end {
+		s.retainer.wake()
+	}
+	return slices.DeleteFunc(chosen, func(d retention.Dropped) bool { return d.End > end })
+}
+
+// carry stores the checkpoints for all that a policy would drop now. The caller holds no lock but obsoleteFiles.asked.
+func (k *stateKeeper) carry(s *Stream, p retention.Policy) error {
+	isNeeded, err := k.isNeeded(s)
+	if !isNeeded {
+		return nil
+	}
+	due, _ := s.Droppable(p) // the drop itself reports the error
+	if len(due) == 0 {
+		return nil
+	}
+	if err == nil {
+		err = k.carryTo(s, due[len(due)-1].End)
+	}
+	if errors.Is(err, ErrClosed) {
+		return err
+	}
+	if err != nil {
+		s.countStateFailure()
+		err = fmt.Errorf("no record is dropped, because the positions and orders cannot be carried forward: %w; "+
+			"ledgerctl alter DIR --no-state gives them up", err)
+	}
+	s.noteOutcome(jobState, Event{Kind: EventRetained, Err: err})
+	return err
+}
+
+func (k *stateKeeper) carryTo(s *Stream, end uint64) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if end <= k.carried.Load() {
+		return nil
+	}
+	if k.carrier == nil {
+		return errNoCarrier
+	}
+	if disk.Moved(s.fsys) { // the carrier would read what has taken over the path
+		return fmt.Errorf("%w: %s was moved or replaced under its writer", ErrStreamChanged, s.dir)
+	}
+	ctx, cancel := context.WithCancelCause(orBackground(s.ctx))
+	defer cancel(nil)
+	go func() {
+		select {
+		case <-s.closing:
+			cancel(ErrClosed)
+		case <-ctx.Done():
+		}
+	}()
+	content, err := k.carrier.Carry(ctx, s.newestInfo(), Seq(end))
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	if err == nil && content != nil {
+		err = k.replace(s, true, func() ([]byte, error) { return content, nil })
+	}
+	if err == nil {
+		k.carried.Store(end)
+	}
+	return err
+}
+
+// replace writes the content that next returns, while no drop is under way. The caller holds mu.
+func (k *stateKeeper) replace(s *Stream, hasCheckpoints bool, next func() ([]byte, error)) error {
+	if err := s.Sync(); err != nil {
+		return err
+	}
+	s.obsoleteFiles.using.Lock() // Close waits for this, and only then gives up the directory
+	defer s.obsoleteFiles.using.Unlock()
+	s.mu.Lock()
+	err := s.usable()
+	s.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	content, err := next()
+	if err != nil {
+		return err
+	}
+	k.carried.Store(0)
+	k.size.Store(int64(len(content)))
+	err = withReserve(s.fsys, s.dir, func() error {
+		return streamdir.Replace(s.fsys, s.dir, metafile.StateFile, disk.Content(content))
+	})
+	k.known.Store(&knownState{exists: true, hasCheckpoints: hasCheckpoints || err != nil}) // then either file may be there
+	return err
+}
+
+// Keep adds the checkpoints of a file in the format of kept.json to the stream's own.
+//
+// Not public: only package report knows what a checkpoint must contain.
+func (internalAPI) Keep(s *Stream, content []byte) error {
+	added, err := statefile.Decode("the new checkpoints", content, metafile.FormatID(s.id))
+	if err != nil {
+		return err
+	}
+	if s.replica || s.Info().Tier != "" {
+		return fmt.Errorf("%w: a cluster's stream or one with a bucket keeps no state", ErrOption)
+	}
+	s.state.mu.Lock()
+	defer s.state.mu.Unlock()
+	return s.state.replace(s, true, func() ([]byte, error) {
+		if end, _ := added.Covered(); end < s.endOfDrops() {
+			return nil, fmt.Errorf("%w: retention has overtaken the query; run it again", ErrBusy)
+		}
+		f, err := statefile.Read(s.fsys, s.dir, s.id)
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range added.Checkpoints {
+			f.Put(c)
+		}
+		if f.Partners == nil {
+			f.Partners = map[string]string{}
+		}
+		maps.Copy(f.Partners, added.Partners)
+		return f.Encode()
+	})
+}
+
+// erase removes all checkpoints, and keeps retention from beginning new ones.
+func (k *stateKeeper) erase(s *Stream) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.replace(s, false, statefile.File{Stream: metafile.FormatID(s.id), IsOff: true}.Encode)
+}
+
+// alterState erases the checkpoints if a valid change asks for that, and otherwise refuses a change that would end them.
+func (s *Stream) alterState(old Info, c Change) error {
+	next, err := old.With(c)
+	switch mayMatter := c.Schema != nil || c.Meanings != nil; {
+	case err != nil:
+		return err
+	case c.NoState:
+		return s.state.erase(s)
+	case mayMatter && s.state.carrier != nil:
+		return s.state.carrier.CheckChange(old, next)
+	}
+	return nil
+}
+
+func (s *Stream) countStateFailure() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.counts.stateErrors++
+}
