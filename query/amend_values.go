@@ -18,6 +18,12 @@ func (r *executionRoles) inherited() []schema.Member {
 	return []schema.Member{r.exec, r.ref, r.order, r.client, r.prior, r.day, r.sym, r.session, r.kind}
 }
 
+// hasRoomForFIXFlags reports whether the flags of executions can have the bits of package fixrecord.
+func (q *Query) hasRoomForFIXFlags() bool {
+	flags := q.role("flags")
+	return flags.Kind.Size() >= 4 && flags.Kind != schema.I32
+}
+
 // correctable returns the fields among some columns whose values a correction may replace or omit.
 func (a *amender) correctable(columns []int) (fields []schema.Member) {
 	for _, m := range a.q.s.Members() {
@@ -65,7 +71,7 @@ func (a *amender) complete(m *Amendment, correction, previous []byte) {
 	}
 	m.Moved = a.movesTo(correction, previous)
 	flags := numberOf(a.roles.flags, correction)
-	if a.q.hasRoomForMarks() { // a correction stays the report of its party
+	if a.q.hasRoomForFIXFlags() { // a correction stays the report of its party
 		flags = flags&^fixrecord.SecondParty | numberOf(a.roles.flags, previous)&fixrecord.SecondParty
 		_ = a.q.s.PutBits(correction, a.flags, int64(flags)) // the field has room for that bit
 	}

@@ -7,7 +7,6 @@ import (
 
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
-	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
 
@@ -17,23 +16,17 @@ import (
 // time of the trade, and with more, a party's own later trade would look like the other party's report.
 const markedApartMax = 1
 
-// hasRoomForMarks reports whether the flags of executions can have the bits of package fixrecord.
-func (q *Query) hasRoomForMarks() bool {
-	flags := q.role("flags")
-	return flags.Kind.Size() >= 4 && flags.Kind != schema.I32
-}
-
 // isSecondParty holds for the fills with that mark. The bounds of most segments decide its first comparison.
 func (q *Query) isSecondParty() Pred {
 	marked, _ := ParseWhere(q.s, fmt.Sprintf("%s >= %d && %[1]s & %[3]d == %[2]d", q.role("flags").Name,
-		fixrecord.SecondParty, fixrecord.SecondParty|amendmentBits)) // hasRoomForMarks has checked the field
+		fixrecord.SecondParty, fixrecord.SecondParty|amendmentBits)) // hasRoomForFIXFlags has checked the field
 	return And(marked, oneOf(q.codes(roles.Kind), uint8(shapes.Execute)))
 }
 
 // hasSecondParties reports whether q selects a marked fill, as it is stored.
 func (q *Query) hasSecondParties(ctx context.Context) (bool, error) {
 	hasFields := q.hasRole(roles.Side) && q.hasRole(roles.Kind) && q.hasRole(roles.Price) && q.hasRole(roles.Quantity)
-	if !hasFields || !q.hasRoomForMarks() || (q.env.Names != nil && !q.hasMarksEntry()) {
+	if !hasFields || !q.hasRoomForFIXFlags() || (q.env.Names != nil && !q.hasMarksEntry()) {
 		return false, nil
 	}
 	return q.ungrouped().Where(q.isSecondParty()).selectsAny(ctx)

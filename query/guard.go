@@ -98,7 +98,7 @@ func (q *Query) hasStoredDoubts(ctx context.Context) (bool, error) {
 			}
 		}
 	}
-	if !q.hasRoomForMarks() || (q.env.Names != nil && !q.hasMarksEntry()) {
+	if !q.hasRoomForFIXFlags() || (q.env.Names != nil && !q.hasMarksEntry()) {
 		return false, nil
 	}
 	marks := int64(fixrecord.Duplicate|fixrecord.Unpriced) &^ fixrecord.Doubted

@@ -103,7 +103,7 @@ func (r *orderRun) markOpen(ctx context.Context, l links, f *orderRun, among pic
 		return nil, errTooManyLinked
 	}
 	isOfFills := func(at recordPlace) bool { return at.stream >= len(r.q.snapshots()) }
-	if r.fills != nil && among != nil { // only its other order tells whether a fill is still needed
+	if r.fills != nil && among != nil { // a fill may still be needed for its other order
 		found := placesOf(kept, markFound)
 		among = among.or(picksOf(n, found))
 		seeds = append(seeds, slices.DeleteFunc(found, isOfFills)...)
