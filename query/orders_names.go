@@ -108,7 +108,9 @@ func (s *orderSource) addName(m schema.Member, table int) error {
 // addWords adds the 64-bit words of an ID field to the scanned columns. It can omit words that no record uses.
 func (s *orderSource) addWords(m schema.Member) nameColumn {
 	c, _ := lookupAny(s.q.s, m.Name, 0)
-	if s.run.o.Events == nil && !s.run.isSearch { // omit all-zero words, unless the scan is too small to gain by it
+	// To find the unused words costs more than it saves if few records are read. A check scans only the order's ID.
+	readsFew := s.run.o.Events != nil || s.run.isSearch || (s.run.isCheck && m != s.q.role(roles.Order))
+	if !readsFew {
 		c.kind = s.q.survey(always).usedKind(c)
 	}
 	at := len(s.fields)
