@@ -109,7 +109,7 @@ func TestSidesAreRightOrRefused(t *testing.T) {
 	w.wantPiped("", "positions bare", right)
 	w.wantPiped(words, "import other"+importSame+"--map taker_acct=taker_acct --map qty=qty --map px=px:2"+
 		" --map action=side:text", "")
-	w.wantPiped("", "positions other", "!no field side")
+	w.wantPiped("", "positions other --role symbol=", "!no field side")
 
 	w.run("create old" + fillFields + " --field kind:u8 --field order:u64 --holds fills")
 	d, err := dictionarytest.Open("old")
