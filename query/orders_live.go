@@ -37,6 +37,7 @@ type LiveOrders struct {
 	groups  orderGroups
 	clears  []byte // the records that have emptied a book
 	watcher OrderWatcher
+	dropped idFilter // has the hashes of savedIDs
 
 	// Scratch space.
 	events, fills []orders.Event
@@ -166,6 +167,9 @@ func (l *LiveOrders) bind(ctx context.Context, list *OrderList, mem *Budget) (er
 		}
 		l.streams = append(l.streams, s)
 	}
+	if err := l.noteDroppedIDs(); err != nil {
+		return err
+	}
 	return l.readClears(ctx)
 }
 
@@ -222,7 +226,7 @@ func (l *LiveOrders) Advance(ctx context.Context, snapshots []*stream.Snapshot, 
 	var wanted map[orderKey]bool
 	for i, s := range l.streams {
 		for record := range slices.Chunk(records[i], s.q.s.Width()) {
-			if s.rebinds.Match(record) {
+			if s.rebinds.Match(record) || (i == ofOrders && l.mayBeUnsure(record)) {
 				return fmt.Errorf("%w after record %d", ErrNotLive, schema.Seq(record))
 			}
 			for _, key := range l.keysOf(i, record) {

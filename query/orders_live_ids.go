@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"example.com/ledger/internal/trading/orders"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -178,4 +179,46 @@ func eachRecord(ctx context.Context, q *Query, visit func(record []byte) error) 
 		}
 		return err
 	})
+}
+
+// droppedIDs returns those of the opening, or nil.
+func (l *LiveOrders) droppedIDs() *savedIDs {
+	if from := l.rules.o.From; from != nil {
+		return from.saved.IDs
+	}
+	return nil
+}
+
+func (l *LiveOrders) noteDroppedIDs() error {
+	if ids := l.droppedIDs(); ids != nil {
+		for _, hour := range ids.Hours {
+			for i := range len(hour.Hashes) / wordSize {
+				l.dropped.add(hour.at(i))
+			}
+		}
+	}
+	return l.rules.mem.Reserve(5 * l.dropped.uncharged) // the opening's own hashes stay in memory too
+}
+
+// mayBeUnsure reports whether a new record may belong to an order whose records were dropped. Only findUnsure can
+// decide that.
+func (l *LiveOrders) mayBeUnsure(record []byte) bool {
+	ids := l.droppedIDs()
+	if ids == nil {
+		return false
+	}
+	if schema.Time(record) < ids.Since {
+		return true
+	}
+	if len(ids.Hours) == 0 {
+		return false
+	}
+	s := l.streams[ofOrders]
+	rows, id := s.rows.load(record), &s.names[0]
+	var words [idSizeMax / wordSize]uint64
+	for word := range id.words {
+		words[word] = uint64(rows.vals[id.at+word][0])
+	}
+	hash := hashOfID(words[:id.words])
+	return l.dropped.has(hash) && slices.ContainsFunc(ids.Hours, func(h savedHour) bool { return h.has(hash) })
 }

@@ -17,6 +17,7 @@ type LiveFills struct {
 	accounts *accounts
 	rows     recordRows
 	day      dayCourse
+	latest   int64
 }
 
 // A LivePosition is a Position that can take further trades.
@@ -36,7 +37,8 @@ func (q *Query) LiveFills(ctx context.Context, o PositionOptions) (*LiveFills, e
 	if err != nil {
 		return nil, err
 	}
-	l := &LiveFills{fields: p.fields, day: dayCourse{minute: 60 * q.s.Unit().PerSecond(), day: math.MinInt64}}
+	l := &LiveFills{fields: p.fields, day: dayCourse{minute: 60 * q.s.Unit().PerSecond(), day: math.MinInt64},
+		latest: math.MinInt64}
 	if l.accounts, err = p.newAccounts(); err != nil {
 		return nil, err
 	}
@@ -51,6 +53,7 @@ func (q *Query) LiveFills(ctx context.Context, o PositionOptions) (*LiveFills, e
 		for i, ts := range rows.Bits(0) {
 			if len(fields) == 1 || rows.vals[1][i]&amendmentBits == 0 {
 				l.day.add(ts)
+				l.latest = max(l.latest, ts)
 			}
 		}
 		return nil
@@ -72,8 +75,12 @@ func (l *LiveFills) UseDictionary(d Dictionary) (err error) {
 func (l *LiveFills) Observe(ts int64, isImported func() bool) (keepsOrder bool) {
 	ranForward := l.day.runsForward()
 	l.day.add(ts)
+	l.latest = max(l.latest, ts)
 	return ranForward && l.day.runsForward() && (l.day.back == 0 || !isImported())
 }
+
+// Latest returns the latest time of any record so far, other than an amendment.
+func (l *LiveFills) Latest() int64 { return l.latest }
 
 // Trades passes each party's side of a fill to visit.
 func (l *LiveFills) Trades(record []byte, visit func(account, instrument uint64, px, qty int64)) error {

@@ -91,14 +91,14 @@ func (f *rowFollower) open(ctx context.Context, name string, o Options) (Source,
 }
 
 // ends returns the end of each partition of each source. A last element for each source changes with whatever else
-// can change the rows: a drop, new meanings, or a restore.
+// can change the rows: a drop, new meanings, an adopted opening, or a restore.
 func (f *rowFollower) ends(ctx context.Context) (all [][]stream.Seq, _ error) {
 	for _, source := range f.sources {
 		v, err := source.View(ctx)
 		if err != nil {
 			return nil, err
 		}
-		var changes uint64
+		changes := stampOf(stateFileOf(source))
 		for _, snap := range v.Snapshots {
 			changes += uint64(snap.Oldest()) + revisionOf(snap) + snap.Position(0).Lineage
 		}

@@ -32,6 +32,7 @@ type livePositions struct {
 	byAccount   map[string][]*livePosition // each by its instrument
 	wideDoubts  map[positionKey]bool       // of all accounts or all symbols
 	areAllStale bool
+	opened      int64 // the time from which a fill is after the opening
 }
 
 type livePosition struct {
@@ -56,8 +57,8 @@ func (v *liveView) refreshPositions(ctx context.Context, r *liveRead) error {
 	}
 	o := r.o
 	o.onPositions = func(ctx context.Context, run *positionsRun, list iter.Seq[query.Position]) error {
-		if run.refusal != nil {
-			return run.refusal
+		if run.refusal != nil || v.streams == nil { // an earlier attempt of the query may have dropped the view
+			return cmp.Or(run.refusal, query.ErrNotLive)
 		}
 		err := v.catchUp(ctx, r.sources, run.view.Snapshots)
 		if err == nil && v.positions == nil {
@@ -68,7 +69,7 @@ func (v *liveView) refreshPositions(ctx context.Context, r *liveRead) error {
 		}
 		if err != nil {
 			v.drop()
-			return query.ErrNotLive // no attempt may follow, as one does after a lack of memory
+			return query.ErrNotLive
 		}
 		return nil
 	}
@@ -82,7 +83,7 @@ func newLivePositions(ctx context.Context, r *positionsRun, d *dictionary.Dictio
 	}
 	l := &livePositions{run: r, memory: memory, byAccount: map[string][]*livePosition{},
 		wideDoubts: map[positionKey]bool{}, accounts: newLiveNames(r.execution, r.taker),
-		symbols: newLiveNames(r.execution, r.sym)}
+		symbols: newLiveNames(r.execution, r.sym), opened: r.endOfOpening()}
 	if l.fills, err = r.from(r.view).Within(memory).LiveFills(ctx, r.options); err != nil {
 		return nil, err
 	}
@@ -96,12 +97,29 @@ func newLivePositions(ctx context.Context, r *positionsRun, d *dictionary.Dictio
 	return l, l.useDictionary(d)
 }
 
+// endOfOpening returns a time from which no fill is one that the opening may stand for.
+func (r *positionsRun) endOfOpening() int64 {
+	end := int64(math.MinInt64)
+	if r.statementEnd != nil {
+		end = *r.statementEnd
+	}
+	if r.saved == nil {
+		return end
+	}
+	if r.saved.End != nil && r.saved.End.Until != nil {
+		end = max(end, *r.saved.End.Until)
+	}
+	return max(end, r.saved.Latest)
+}
+
 // canBeContinued reports whether a plain fill leaves the query's checks of the whole stream as they are.
 func (r *positionsRun) canBeContinued() bool {
 	names, g := r.names.accountNames, r.own.Reading
 	hasTwoParties := r.hasField(names.maker)
+	// After an opening that ends with a trading day, the day of each fill decides whether it counts.
+	endsByDay := r.saved != nil && r.saved.End != nil && r.saved.End.Until == nil
 	switch {
-	case r.instruments != nil, !r.hasField(r.sym) && len(g.SymbolFields()) > 0:
+	case endsByDay, r.chain[0].Day > 0, r.instruments != nil, !r.hasField(r.sym) && len(g.SymbolFields()) > 0:
 		return false
 	case !r.hasBuyerAndSeller() && (!r.hasField(r.side) || g.YieldsToSigns()):
 		return false
@@ -170,9 +188,13 @@ func (l *livePositions) replace(account, symbol string, r *positionsRun, list it
 			l.wideDoubts[key] = true
 		}
 	}
+	latest := max(r.options.Order.Latest, l.opened)
+	if r.saved != nil { // the query may have taken several runs, each with its own latest fill
+		latest = max(latest, l.fills.Latest())
+	}
 	for found := range list {
 		p := l.find(keyOf(found))
-		p.held, p.latest, p.cells, p.isStale = l.fills.Resume(&found), r.options.Order.Latest, nil, false
+		p.held, p.latest, p.cells, p.isStale = l.fills.Resume(&found), latest, nil, false
 		p.isDoubted = p.isDoubted || r.doubted[p.key] != nil
 		if err := l.charge(p); err != nil {
 			return err
@@ -195,7 +217,7 @@ func (l *livePositions) find(key positionKey) *livePosition {
 		list[at].key = key // a maker's code changes when its name is first a taker's
 		return list[at]
 	}
-	p := &livePosition{key: key, held: l.fills.Resume(nil), latest: math.MinInt64}
+	p := &livePosition{key: key, held: l.fills.Resume(nil), latest: l.opened}
 	if l.symbols.hasField {
 		p.symbol = l.cell(1, key.instrument)
 	}

@@ -3,6 +3,7 @@ package report
 import (
 	"context"
 	"fmt"
+	"os"
 	"slices"
 
 	"example.com/ledger/dictionary"
@@ -22,6 +23,7 @@ type liveStream struct {
 	revision     uint64 // of the meanings
 	oldest       stream.Seq
 	gaps         int
+	state        os.FileInfo // of the checkpoints; may be nil
 	holdsReports bool
 	dictionary   *dictionary.Dictionary
 	wordFields   []string      // whose strings are part of the rules
@@ -51,7 +53,8 @@ func newLiveStream(ctx context.Context, source Source, snap *stream.Snapshot) (*
 		return nil, query.ErrNotLive
 	}
 	s := &liveStream{schema: snap.Schema(), revision: revisionOf(snap), oldest: snap.Oldest(),
-		gaps: len(snap.Dropped()), holdsReports: g.Form == roles.Reports, dictionary: d,
+		gaps: len(snap.Dropped()), state: stateFileOf(source),
+		holdsReports: g.Form == roles.Reports, dictionary: d,
 		wordFields: []string{importing.MemoryField, g.Field(roles.Status)}}
 	for _, m := range s.schema.Members() {
 		if !m.Kind.IsID() && m.Scale == 0 {
@@ -85,11 +88,35 @@ func (s *liveStream) hasSameRules(snap *stream.Snapshot) bool {
 	return s.next == stream.Position{} || (s.next.Seq <= snap.End() && snap.Check(s.next) == nil)
 }
 
-// fits reports whether the view should continue with a snapshot. After a drop, the query decides what is still known.
-func (s *liveStream) fits(snap *stream.Snapshot) bool {
+// fits reports whether the view should continue with a snapshot. After a drop or a change of the checkpoints, the query
+// decides what is known.
+func (s *liveStream) fits(source Source, snap *stream.Snapshot) bool {
 	backlog := snap.End() - min(s.next.Seq, snap.End())
 	isFarBehind := backlog > max(backlogLeast, (snap.End()-snap.Oldest())/backlogShare)
-	return !isFarBehind && snap.Oldest() == s.oldest && len(snap.Dropped()) == s.gaps
+	if isFarBehind || snap.Oldest() != s.oldest || len(snap.Dropped()) != s.gaps {
+		return false
+	}
+	state := stateFileOf(source)
+	if state == nil || s.state == nil {
+		return state == s.state
+	}
+	return os.SameFile(state, s.state) && stampOf(state) == stampOf(s.state)
+}
+
+// stateFileOf returns nil for a stream without checkpoints.
+func stateFileOf(source Source) os.FileInfo {
+	if s, ok := source.(interface{ StateFile() os.FileInfo }); ok {
+		return s.StateFile()
+	}
+	return nil
+}
+
+// stampOf returns a number that changes with a file, which may be nil.
+func stampOf(file os.FileInfo) uint64 {
+	if file == nil {
+		return 0
+	}
+	return uint64(file.ModTime().UnixNano() + file.Size())
 }
 
 // hasSameWords reports whether a newer dictionary only adds strings that neither a rule nor a printed row depends on.

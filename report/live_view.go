@@ -139,7 +139,7 @@ func (v *liveView) answer(ctx context.Context, r *liveRead) (Table, bool) {
 	if v.isAhead(r.snapshots) && !r.takeViews(ctx) { // another request has passed this one
 		return Table{}, false
 	}
-	if v.streams != nil && (!v.fits(r.snapshots) || v.advance(ctx, r.sources, r.snapshots) != nil) {
+	if v.streams != nil && (!v.fits(r) || v.advance(ctx, r.sources, r.snapshots) != nil) {
 		v.drop()
 	}
 	if v.streams == nil && !v.build(ctx, r) {
@@ -163,9 +163,9 @@ func (v *liveView) isAhead(snapshots []*stream.Snapshot) bool {
 	return false
 }
 
-func (v *liveView) fits(snapshots []*stream.Snapshot) bool {
+func (v *liveView) fits(r *liveRead) bool {
 	for i, s := range v.streams {
-		if !s.fits(snapshots[i]) {
+		if !s.fits(r.sources[i], r.snapshots[i]) {
 			return false
 		}
 	}

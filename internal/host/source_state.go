@@ -3,8 +3,11 @@ package host
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/stream"
 )
@@ -24,6 +27,12 @@ func (s Source) States(context.Context) (files []statefile.File, _ error) {
 		files = append(files, f)
 	}
 	return files, nil
+}
+
+// StateFile describes the file of the first partition's state, which a change replaces. It returns nil without one.
+func (s Source) StateFile() os.FileInfo {
+	file, _ := os.Stat(filepath.Join(s.dirOf(max(0, s.only)), metafile.StateFile)) // States reports the error
+	return file
 }
 
 // dirOf returns the directory of a partition. Settings would read a file for that, in each small query of a reader.

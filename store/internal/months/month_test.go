@@ -35,6 +35,7 @@ type month struct {
 	// isOrdinary means that no report comes after retention has dropped the records that it concerns.
 	isOrdinary              bool
 	dropped, cells, emptied int
+	answered                int // by live views, after the first drop
 }
 
 func TestThirtyDays(t *testing.T) {
@@ -49,8 +50,10 @@ func TestThirtyDays(t *testing.T) {
 				m.market.create(m.whole, c)
 				m.market.create(m.pruned, c)
 				m.run(longtest.Pick(6, 30, 30))
-				t.Logf("%d segments dropped; %d of %d cells empty", m.dropped, m.emptied, m.cells)
-				if m.dropped == 0 || m.emptied == m.cells {
+				t.Logf("%d segments dropped; %d of %d cells empty; %d live answers", m.dropped, m.emptied, m.cells,
+					m.answered)
+				lacksViews := c.Partitions == 0 && m.answered == 0
+				if m.dropped == 0 || m.emptied == m.cells || lacksViews {
 					t.Error("the month has compared nothing after a drop")
 				}
 			})
@@ -96,6 +99,7 @@ func (m *month) maintain(p retention.Policy) string {
 func (m *month) compare(when string) {
 	for _, q := range m.market.questions() {
 		want, got := m.whole.ask(q), m.pruned.ask(q)
+		m.answered += m.pruned.compareLive(when, q, got) * min(m.dropped, 1)
 		difference := m.difference(q.query, want, got)
 		if difference == "" && m.isOrdinary && !slices.Equal(rowsOf(want), rowsOf(got)) {
 			difference = "a cell is empty on an ordinary day"

@@ -30,10 +30,11 @@ type site struct {
 	dir     string
 	db      *store.Store
 	streams map[string]*store.Stream
+	views   report.LiveViews
 }
 
 func newSite(t *testing.T, drops bool) *site {
-	s := &site{t: t, drops: drops}
+	s := &site{t: t, drops: drops, views: report.LiveViews{IsEager: true}}
 	s.open(t.TempDir())
 	t.Cleanup(func() { s.check(s.db.Close()) })
 	return s
