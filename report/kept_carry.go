@@ -29,8 +29,8 @@ import (
 // KeptByDefault returns the queries that retention carries forward by itself: those of a firm's own trading. Market
 // data has none, because its lots would grow for ever.
 //
-// Not public: ledgerctl prints it, and the host asks it.
-func (internalAPI) KeptByDefault(h *schema.History) []Request {
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+func KeptByDefault(h *schema.History) []Request {
 	g := roles.Read(roles.Resolve(h, h.Newest().Schema, nil, nil))
 	ofPositions := []Request{{Name: positionsQuery.Name}, {Name: positionsQuery.Name, Args: Args{"method": "average"}}}
 	hasAccounts := g.Has(roles.Account) || g.Parties() != roles.Parties{}
@@ -44,20 +44,6 @@ func (internalAPI) KeptByDefault(h *schema.History) []Request {
 		return ofPositions
 	}
 	return nil
-}
-
-// StateRules describes all that a stream's settings contribute to its checkpoints. They can be continued only while it
-// stays the same.
-//
-// Not public: the text has no meaning of its own.
-func (internalAPI) StateRules(h *schema.History) string {
-	s := h.Newest().Schema
-	g := roles.Read(roles.Resolve(h, s, nil, nil))
-	fields := g.All()
-	for role, field := range fields {
-		fields[role] = h.Original(field)
-	}
-	return fmt.Sprint(g.FormName(), fields, g.Rules(), query.FieldChangesIn(h, s))
 }
 
 // A carrying advances the checkpoints of one partition.
@@ -118,7 +104,7 @@ func (internalAPI) Carry(ctx context.Context, own Source, partition [16]byte, li
 
 // beginDefaults adds the queries that no user has to ask for. One that the stream refuses has no rows to keep.
 func (c *carrying) beginDefaults(ctx context.Context, k *keptStreams) error {
-	for _, r := range (internalAPI{}).KeptByDefault(k.histories()[0]) {
+	for _, r := range KeptByDefault(k.histories()[0]) {
 		wanted := k.wanted(r.Name, r.Args)
 		if slices.ContainsFunc(c.next.Checkpoints, wanted.IsOfSameQuery) || k.hasAdopted(r.Name) {
 			continue
@@ -301,8 +287,8 @@ func (v *View) cutAt(ctx context.Context, until int64) ([]stream.Seq, error) {
 // KeptQueries returns the names of the queries that the next drop will carry forward. isKnown is false if the source
 // cannot tell, as that of a client.
 //
-// Not public: it is for one note of ledgerctl.
-func (api internalAPI) KeptQueries(ctx context.Context, source Source) (names []string, isKnown bool) {
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+func KeptQueries(ctx context.Context, source Source) (names []string, isKnown bool) {
 	if _, ok := source.(stateSource); !ok {
 		return nil, false
 	}
@@ -313,7 +299,7 @@ func (api internalAPI) KeptQueries(ctx context.Context, source Source) (names []
 	}
 	var defaults []Request
 	if !k.states[0][0].IsOff && !k.hasGaps() {
-		defaults = api.KeptByDefault(k.histories()[0])
+		defaults = KeptByDefault(k.histories()[0])
 	}
 	for _, name := range []string{positionsQuery.Name, ordersQuery.Name, bookQuery.Name} {
 		if k.hasQuery(name) || slices.ContainsFunc(defaults, func(r Request) bool { return r.Name == name }) {

@@ -126,11 +126,8 @@ func (b *backup) run(dir string) error {
 	if err := b.list(); err != nil {
 		return err
 	}
-	imports, err := readSidecar(b.fsys, dir, metafile.ImportsFile)
+	imports, err := b.readBeforeSnapshot()
 	if err != nil {
-		return err
-	}
-	if b.earlierState, err = readSidecar(b.fsys, dir, metafile.StateFile); err != nil {
 		return err
 	}
 	positions := b.readConsumers()

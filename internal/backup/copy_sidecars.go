@@ -29,6 +29,14 @@ func readSidecar(fsys disk.FS, dir, name string) ([]byte, error) {
 	return streamdir.Read(fsys, path, metafile.SidecarMax)
 }
 
+// readBeforeSnapshot reads the sidecars that must not be ahead of the records. It sets b.earlierState.
+func (b *backup) readBeforeSnapshot() (imports []byte, err error) {
+	if b.earlierState, err = readSidecar(b.fsys, b.dir, metafile.StateFile); err != nil {
+		return nil, err
+	}
+	return readSidecar(b.fsys, b.dir, metafile.ImportsFile)
+}
+
 // sidecar writes a sidecar file to the backup, unless content is nil or unchanged. A corrupt sidecar is not copied, and
 // does not stop the backup: it is reported as an error at the end.
 func (b *backup) sidecar(name string, content []byte) error {

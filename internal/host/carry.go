@@ -13,14 +13,15 @@ import (
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/partition"
+	"example.com/ledger/query"
 	"example.com/ledger/report"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
-
-var reports = report.Internal(access.Key{})
 
 // A Carrier is the stream.Carrier of every writer that a program, a server or ledgerctl opens. A checkpoint may cover a
 // set and a second stream, whose writers can be in other processes. So the Carrier reads all of them as a reader does.
@@ -38,7 +39,7 @@ func placeOf(info stream.Info) (string, error) {
 // Begins implements stream.Carrier. A new partition has no file yet, although its set may have checkpoints.
 func (Carrier) Begins(info stream.Info) bool {
 	dir, _ := placeOf(info) // Carry reports the error
-	return len(reports.KeptByDefault(info.Versions())) > 0 || exists(partition.Dir(dir, 0), metafile.StateFile)
+	return len(report.KeptByDefault(info.Versions())) > 0 || exists(partition.Dir(dir, 0), metafile.StateFile)
 }
 
 // A carrying has the readers of one call of a Carrier.
@@ -81,7 +82,7 @@ func (Carrier) Carry(ctx context.Context, info stream.Info, end stream.Seq) ([]b
 	}
 	defer c.dirs.Close()
 	open := func(ctx context.Context, path string) (report.Source, error) { return c.open(ctx, path) }
-	f, err := reports.Carry(ctx, c.own, info.ID, end, open)
+	f, err := report.Internal(access.Key{}).Carry(ctx, c.own, info.ID, end, open)
 	if err != nil || (f.Version == 0 && len(f.Checkpoints) == 0) {
 		return nil, err
 	}
@@ -121,9 +122,21 @@ func syncDir(ctx context.Context, dir string) error {
 	return cmp.Or(writer.Sync(), writer.Close())
 }
 
+// stateRules describes all that a stream's settings contribute to its checkpoints. They can be continued only while it
+// stays the same.
+func stateRules(h *schema.History) string {
+	s := h.Newest().Schema
+	g := roles.Read(roles.Resolve(h, s, nil, nil))
+	fields := g.All()
+	for role, field := range fields {
+		fields[role] = h.Original(field)
+	}
+	return fmt.Sprint(g.FormName(), fields, g.Rules(), query.FieldChangesIn(h, s))
+}
+
 // CheckChange implements stream.Carrier.
 func (Carrier) CheckChange(old, next stream.Info) error {
-	if reports.StateRules(old.Versions()) == reports.StateRules(next.Versions()) {
+	if stateRules(old.Versions()) == stateRules(next.Versions()) {
 		return nil
 	}
 	dir, err := placeOf(old)

@@ -51,7 +51,7 @@ func (s Source) KeepingPlace(ctx context.Context) (string, error) {
 		return "", err
 	}
 	refuse := func(what string) (string, error) {
-		return "", fmt.Errorf("%w: --keep is not available for %s; --save and --opening carry the state in a file",
+		return "", fmt.Errorf("%w: keep is not available for %s; save the state to a file, and pass that as the opening",
 			stream.ErrOption, what)
 	}
 	if isPlain := s.d.Layout().Partitions == 0; s.isMember() || (isPlain && s.checkOutsideSet(ctx) != nil) {
@@ -81,7 +81,7 @@ func (s Source) Keep(ctx context.Context, index int, added statefile.File) error
 		if w, ok := m.(stateWriter); ok {
 			return nil, w.Keep(content)
 		}
-		return nil, fmt.Errorf("%w: --keep is not available here", stream.ErrOption)
+		return nil, fmt.Errorf("%w: keep is not available here", stream.ErrOption)
 	})
 	return err
 }

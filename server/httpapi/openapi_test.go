@@ -39,7 +39,7 @@ var samples = map[string]string{
 	"exec": "0", "history": "1", "carry": "0", "flat": "0", "opening": "account,symbol,quantity,cost\n1,1,2,20",
 	"instruments": "symbol,multiplier\n*,50", "fees": "qty", "lots": "1", "opening_account": "1",
 	"day": "2026-10-13", "map": "cost=cost", "open": "1", "state": "0", "running": "1", "changes": "0",
-	"marks": "symbol,price\n1,2", "marks_stream": "fills",
+	"marks": "symbol,price\n1,2", "marks_stream": "fills", "account": "1", "symbol": "1",
 }
 
 // recordSamples replace samples, and are always sent, for the resources that have them.

@@ -148,8 +148,8 @@ func (f File) SeenOf(id string) (end uint64) {
 }
 
 // Remedy tells how to do without the checkpoints, where they stand in the way.
-const Remedy = "print the positions with --lots, erase the state with ledgerctl alter DIR --no-state, and afterwards " +
-	"adopt the lots with ledgerctl positions DIR --opening FILE --keep"
+const Remedy = "print the lots with ledgerctl positions DIR --lots, erase the state with " +
+	"ledgerctl alter DIR --no-state, and afterwards adopt them with ledgerctl positions DIR --opening FILE --keep"
 
 // HasOpenings reports whether the state in a directory has what its records may no longer tell.
 func HasOpenings(fsys disk.FS, dir string) bool {

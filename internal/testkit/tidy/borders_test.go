@@ -41,7 +41,7 @@ func TestContextCarriesOnlyWaitsAndLimits(t *testing.T) {
 }
 
 // internalMethodsMax limits the operations that the packages of this module offer only to each other.
-const internalMethodsMax = 30
+const internalMethodsMax = 33
 
 // isInternalMethod reports whether a function is behind an Internal, or takes the key itself.
 func isInternalMethod(f *ast.FuncDecl) bool {

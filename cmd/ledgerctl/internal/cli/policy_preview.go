@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/host"
@@ -68,11 +67,11 @@ func (a *app) noteKeptState(ctx context.Context, s *store.Stream) {
 	if err != nil || described[0].Config.Tier != "" { // the change reports the error, and a bucket has the records
 		return
 	}
-	h, reports := s.Versions(), report.Internal(access.Key{})
-	hasDefaults := len(reports.KeptByDefault(h)) > 0
+	h := s.Versions()
+	hasDefaults := len(report.KeptByDefault(h)) > 0
 	reading := roles.Read(roles.Resolve(h, h.Newest().Schema, nil, nil))
 	hasOrders := !reading.IsTable && reading.Has(roles.Order)
-	kept, isKnown := reports.KeptQueries(ctx, s.Source())
+	kept, isKnown := report.KeptQueries(ctx, s.Source())
 	switch {
 	case !hasDefaults && !hasOrders && kept == nil:
 	case described[0].Config.Durability == stream.Replicated:
