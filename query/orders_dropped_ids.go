@@ -75,7 +75,8 @@ type hashedRecord struct {
 }
 
 // eachID visits those records of a partition that have an OrderID. The argument of visit is valid during the call.
-func (r *orderRun) eachID(ctx context.Context, partition int, from, to stream.Seq, visit func(*hashedRecord) error) error {
+func (r *orderRun) eachID(ctx context.Context, partition int, from, to stream.Seq,
+	visit func(*hashedRecord) error) error {
 	id, err := lookupAny(r.q.s, r.q.field(roles.Order), 0)
 	if err != nil {
 		return err

@@ -175,7 +175,7 @@ func (r *reordering) readOpening(ctx context.Context, a *accounts) (overlaps boo
 	return true, r.noteDropped(a, goneUntil)
 }
 
-// noteDropped lets each position of the opening that has traded end with a fill at the last time of the dropped records.
+// noteDropped lets each position of the opening that has traded end with a fill at the dropped records' last time.
 func (r *reordering) noteDropped(a *accounts, goneUntil int64) error {
 	for _, p := range r.o.Opening.Positions {
 		if p.Trades == 0 {

@@ -150,7 +150,8 @@ func (v *generatedVenue) trade(maker *venueOrder) {
 			v.event(o, shapes.Execute, status, qty)
 		}
 	}
-	fill := map[string]int64{"px": 10, "qty": qty, "sym": taker.sym, "side": taker.side, "taker": taker.id, "maker": maker.id}
+	fill := map[string]int64{"px": 10, "qty": qty, "sym": taker.sym, "side": taker.side, "taker": taker.id,
+		"maker": maker.id}
 	if v.form == fillsBySeq {
 		fill["taker"], fill["maker"] = taker.seq, maker.seq
 	}

@@ -225,7 +225,7 @@ func (k *stateKeeper) erase(s *Stream) error {
 	return k.replace(s, false, statefile.File{Stream: metafile.FormatID(s.id), IsOff: true}.Encode)
 }
 
-// alterState erases the checkpoints if a valid change asks for that, and otherwise refuses a change that would end them.
+// alterState erases the checkpoints if a valid change asks for that, and otherwise refuses one that would end them.
 func (s *Stream) alterState(old Info, c Change) error {
 	next, err := old.With(c)
 	switch mayMatter := c.Schema != nil || c.Meanings != nil; {

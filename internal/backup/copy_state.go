@@ -10,8 +10,8 @@ import (
 )
 
 // state copies the checkpoints of positions and orders. They must include the records that the copy lacks, and must not
-// have seen any beyond its end. So call it after copying the segments, and before writing the copy's drops. If retention
-// has replaced the file meanwhile, the newer one is taken if it fits, and otherwise b.earlierState.
+// have seen any beyond its end. So call it after copying the segments, and before writing the copy's drops. If
+// retention has replaced the file meanwhile, the newer one is taken if it fits, and otherwise b.earlierState.
 func (b *backup) state(drops metafile.Drops, end uint64) error {
 	content, err := readSidecar(b.fsys, b.dir, metafile.StateFile)
 	if err != nil {

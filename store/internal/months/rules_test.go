@@ -37,7 +37,8 @@ func on(day int) time.Time { return time.Date(2026, 10, day, 10, 0, 0, 0, time.U
 func withFills(t *testing.T) *site {
 	s := newSite(t, true)
 	must(store.Ensure[fill](t.Context(), s.db, "fills", store.Config{Capacity: capacity}))
-	appendTo(s, "fills", []fill{{on(12), "alice", "ACME", shapes.Buy, 10, 100, 5}, {on(12), "bob", "ACME", shapes.Buy, 11, 7, 1}})
+	appendTo(s, "fills", []fill{{on(12), "alice", "ACME", shapes.Buy, 10, 100, 5},
+		{on(12), "bob", "ACME", shapes.Buy, 11, 7, 1}})
 	return s
 }
 
@@ -73,7 +74,8 @@ func positions(args report.Args) question { return question{"fills", "positions"
 func TestPeriodsAfterADrop(t *testing.T) {
 	s := withFills(t)
 	s.dropAll("fills")
-	appendTo(s, "fills", []fill{{on(13), "alice", "ACME", shapes.Sell, 12, 30, 0}, {on(14), "alice", "ACME", shapes.Sell, 13, 10, 0}})
+	appendTo(s, "fills", []fill{{on(13), "alice", "ACME", shapes.Sell, 12, 30, 0},
+		{on(14), "alice", "ACME", shapes.Sell, 13, 10, 0}})
 	s.expect(positions(nil), "alice,ACME,60,600,90,100,40,3", "bob,ACME,7,77,0,7,0,1")
 	s.expect(positions(report.Args{"day": "2026-10-13"}), "alice,ACME,70,700,60,0,30,1", "bob,ACME,7,77,0,0,0,0")
 	s.expect(positions(report.Args{"since": "2026-10-14", "where": `account == "alice"`}), "alice,ACME,60,600,30,0,10,1")
@@ -87,7 +89,8 @@ func TestPeriodsAfterADrop(t *testing.T) {
 func TestLateFillDoubtsOnlyItsPosition(t *testing.T) {
 	s := withFills(t)
 	s.dropAll("fills")
-	appendTo(s, "fills", []fill{{on(11), "alice", "ACME", shapes.Buy, 9, 50, 0}, {on(11), "carol", "ACME", shapes.Buy, 9, 1, 0}})
+	appendTo(s, "fills", []fill{{on(11), "alice", "ACME", shapes.Buy, 9, 50, 0},
+		{on(11), "carol", "ACME", shapes.Buy, 9, 1, 0}})
 	for range 2 {
 		s.expect(positions(nil), "alice,ACME,150,,", "bob,ACME,7,77,0", "carol,ACME,1,9,0")
 		appendTo(s, "fills", []fill{{on(13), "bob", "ACME", shapes.Buy, 11, 0, 0}})
@@ -102,7 +105,8 @@ func TestKeptFeesOutliveANewName(t *testing.T) {
 	s := withFills(t)
 	want := rowsOf(s.ask(positions(report.Args{"fees": "fee", "keep": "true"})))
 	s.dropAll("fills")
-	must(s.stream("fills").Alter(t.Context(), stream.Change{Schema: &schema.Change{Rename: []schema.Rename{{From: "fee", To: "charge"}}}}))
+	must(s.stream("fills").Alter(t.Context(),
+		stream.Change{Schema: &schema.Change{Rename: []schema.Rename{{From: "fee", To: "charge"}}}}))
 	s.open(s.dir)
 	s.expect(positions(report.Args{"fees": "charge"}), want...)
 	s.expect(positions(report.Args{"method": "average"}), "alice,ACME,100", "bob,ACME,7")
