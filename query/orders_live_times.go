@@ -56,7 +56,7 @@ func (g *orderGroup) setTurn(source int, seq uint64, turn int64) {
 	if g.turns == nil {
 		g.turns = map[orders.Origin]int64{}
 	}
-	g.turns[orders.Origin{Place: orders.Place{Seq: seq}, IsFill: source == ofFills}] = turn
+	g.turns[orders.Origin{Seq: seq, IsFill: source == ofFills}] = turn
 }
 
 // timeNew notes the turn of a new record, which its groups already have.

@@ -49,7 +49,8 @@ func (x *execution) takeNamedKeys(account string) error {
 func (r *positionsRun) takeNamedPosition() error {
 	account := r.accountColumn().Name
 	if account == "" && r.taker != "" && r.args.has("account") {
-		return invalid("--account is unclear, because the stream has a field account beside its two parties; use --where")
+		return invalid("--account is unclear, because the stream has a field account beside its two parties; " +
+			"use --where")
 	}
 	return r.takeNamedKeys(account)
 }

@@ -145,7 +145,7 @@ func (f *rowFollower) round(ctx context.Context, isResumed bool) error {
 		fallthrough
 	case isFirst:
 		f.columns, err = result.Columns, f.w.Begin(slices.Clone(result.Columns))
-	case !slices.EqualFunc(f.columns, result.Columns, func(a, b Column) bool { return a.Name == b.Name && a.Kind == b.Kind }):
+	case !slices.EqualFunc(f.columns, result.Columns, isSameColumn):
 		err = invalid("the result now has other columns: start the query again")
 	case len(rows) == 0 && !hasNews:
 		return nil
@@ -158,6 +158,8 @@ func (f *rowFollower) round(ctx context.Context, isResumed bool) error {
 	}
 	return f.w.Event(Event{Resume: f.resume})
 }
+
+func isSameColumn(a, b Column) bool { return a.Name == b.Name && a.Kind == b.Kind }
 
 // writeEvents passes on the gaps and notes that no earlier round has had. The column note has each row's own doubts.
 func (f *rowFollower) writeEvents(t *Table) (hasNews bool, err error) {

@@ -101,7 +101,8 @@ func (vs *LiveViews) view(key viewKey, o Options) *liveView {
 }
 
 // run writes the result of a request that a view can answer. isAnswered is false if it has written nothing.
-func (vs *LiveViews) run(ctx context.Context, source Source, r Request, w Writer, o Options) (isAnswered bool, _ error) {
+func (vs *LiveViews) run(ctx context.Context, source Source, r Request, w Writer,
+	o Options) (isAnswered bool, _ error) {
 	l, ok := r.lookup()
 	if !ok || vs == nil {
 		return false, nil

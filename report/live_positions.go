@@ -221,8 +221,8 @@ func (l *livePositions) find(key positionKey) *livePosition {
 	if l.symbols.hasField {
 		p.symbol = l.cell(1, key.instrument)
 	}
-	p.isDoubted = l.wideDoubts[positionKey{anyCode, key.instrument}] || l.wideDoubts[positionKey{key.account, anyCode}] ||
-		l.wideDoubts[positionKey{anyCode, anyCode}]
+	p.isDoubted = l.wideDoubts[positionKey{anyCode, key.instrument}] ||
+		l.wideDoubts[positionKey{key.account, anyCode}] || l.wideDoubts[positionKey{anyCode, anyCode}]
 	l.byAccount[account] = slices.Insert(list, at, p)
 	return p
 }

@@ -83,7 +83,8 @@ func (l *Live) Position(ctx context.Context, account, symbol string) (Position, 
 	if symbol == "" && !l.lacksSymbols {
 		return Position{}, fmt.Errorf("%w: %s has symbols, so a position needs one", stream.ErrOption, l.fills.Name())
 	}
-	t, err := l.ask(ctx, l.fills, report.Lookup{Account: account, Symbol: symbol, Method: l.method}, l.fillsLackAccounts)
+	lookup := report.Lookup{Account: account, Symbol: symbol, Method: l.method}
+	t, err := l.ask(ctx, l.fills, lookup, l.fillsLackAccounts)
 	if err != nil && !errors.Is(err, report.ErrUndecided) {
 		return Position{}, err
 	}
@@ -139,7 +140,8 @@ func (l *Live) ask(ctx context.Context, s *Stream, q report.Lookup, lacksAccount
 			return t, nil
 		}
 	}
-	r := report.Request{Name: "positions", Args: report.Args{"account": q.Account, "symbol": q.Symbol, "method": q.Method}}
+	r := report.Request{Name: "positions",
+		Args: report.Args{"account": q.Account, "symbol": q.Symbol, "method": q.Method}}
 	var o QueryOptions
 	if q.IsOfOrders {
 		r = report.Request{Name: "orders", Args: report.Args{"account": q.Account, "open": "true"}}

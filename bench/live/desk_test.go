@@ -105,7 +105,8 @@ func newLiveTables(b *testing.B, d *desk) *liveTables {
 		remove:      must(db.Prepare("delete from open_orders where account = ? and id = ?")),
 		selectPosition: must(db.Prepare(
 			"select quantity, cost, realised, bought, sold, trades from positions where account = ? and sym = ?")),
-		selectOpen: must(db.Prepare("select id, sym, buys, px, qty, filled, status, ts from open_orders where account = ?")),
+		selectOpen: must(db.Prepare(
+			"select id, sym, buys, px, qty, filled, status, ts from open_orders where account = ?")),
 	}
 	for key, quantity := range d.quantities {
 		must(t.putPosition.Exec(key[0], key[1], quantity))

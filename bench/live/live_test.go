@@ -102,7 +102,8 @@ var questions = map[string]question{
 func BenchmarkLive(b *testing.B) {
 	for size := range strings.SplitSeq(*histories, ",") {
 		for _, isServed := range []bool{false, true} {
-			b.Run(fmt.Sprintf("reports=%s/served=%t/driver=%s", size, isServed, sqliteDriver), func(b *testing.B) {
+			name := fmt.Sprintf("reports=%s/served=%t/driver=%s", size, isServed, sqliteDriver)
+			b.Run(name, func(b *testing.B) {
 				d := newDesk()
 				reports := openHistory(b, d, must(strconv.Atoi(size)), isServed)
 				for _, name := range []string{"position", "orders"} {

@@ -226,6 +226,6 @@ def _holding_field(name: str, numbers: list[Decimal | None], schema: Schema) -> 
         for number in numbers:
             if number is not None:
                 to_integer(number, field, schema.unit)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return None
     return None if field.is_time or field.is_id else field

@@ -70,9 +70,10 @@ func TestLive(t *testing.T) {
 		want("alice", "60 624.00 1", nil)
 		open := must(live.OpenOrders(f.ctx, "alice"))
 		number := func(text string) query.Value { return must(query.ParseValue(text)) }
-		order := store.OpenOrder{ID: "A-1", Symbol: "ACME", Side: "buy", Price: number("10.50"), Quantity: number("100"),
-			Filled: number("60"), Open: number("40"), AveragePrice: number("10.400000"), Status: "partial",
-			Entry: liveStart.Add(time.Second), FirstFill: liveStart.Add(3 * time.Second), Last: liveStart.Add(4 * time.Second)}
+		order := store.OpenOrder{ID: "A-1", Symbol: "ACME", Side: "buy", Price: number("10.50"),
+			Quantity: number("100"), Filled: number("60"), Open: number("40"), AveragePrice: number("10.400000"),
+			Status: "partial", Entry: liveStart.Add(time.Second), FirstFill: liveStart.Add(3 * time.Second),
+			Last: liveStart.Add(4 * time.Second)}
 		if len(open) != 1 || open[0] != order {
 			t.Errorf("the open orders are\n%v, want\n%v", open, order)
 		}

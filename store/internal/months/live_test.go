@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"example.com/ledger/report"
 	"example.com/ledger/shapes"
@@ -59,7 +60,8 @@ func TestLiveViewTakesAnAdoptedOpening(t *testing.T) {
 		if i == 3 {
 			s.dropAll("fills")
 		}
-		appendTo(s, "fills", []fill{{on(12 + days).Add(on(i).Sub(on(0)) / 1000), "alice", "ACME", shapes.Sell, 12, 9, 0}})
+		at := on(12 + days).Add(time.Duration(i) * time.Minute)
+		appendTo(s, "fills", []fill{{at, "alice", "ACME", shapes.Sell, 12, 9, 0}})
 		s.expectLive(fmt.Sprint("after fill ", i), positions(nil))
 	}
 }
@@ -68,8 +70,8 @@ func TestLiveViewLeavesARepeatOfADroppedOrderToTheQuery(t *testing.T) {
 	s := newSite(t, true)
 	new(broker).create(s, store.Config{Capacity: capacity})
 	filled := func(n int) []execReport {
-		return []execReport{{Time: on(12).Add(on(n).Sub(on(0)) / 1000), OrderID: fmt.Sprint("O", n), Account: "alice",
-			Sym: "ACME", Status: "FILLED", OrderPx: 10, OrderQty: 5, CumQty: 5, LastPx: 10, LastQty: 5}}
+		return []execReport{{Time: on(12).Add(time.Duration(n) * time.Minute), OrderID: fmt.Sprint("O", n),
+			Account: "alice", Sym: "ACME", Status: "FILLED", OrderPx: 10, OrderQty: 5, CumQty: 5, LastPx: 10, LastQty: 5}}
 	}
 	appendTo(s, "reports", slices.Concat(filled(1), filled(2)))
 	s.dropAll("reports")

@@ -9,7 +9,7 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// This file generates the records of a desk, which stores reports, and of an exchange, which stores requests and trades.
+// This file generates the records of a desk, which stores reports, and of an exchange with requests and trades.
 
 type deskReport struct {
 	Time     time.Time `ledger:"ts"`

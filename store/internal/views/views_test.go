@@ -136,8 +136,8 @@ func (c *liveCheck) compareRows(l report.Lookup, all *report.Table, err error) {
 		want = append(want, row)
 	}
 	if !reflect.DeepEqual(got.Rows, want) || !slices.Equal(got.Columns, all.Columns[:len(got.Columns)]) {
-		c.Fatalf("request %d, %+v:\nthe view has  %q\nthe query has %q\n%v\n%v", c.asked, l, got.Rows, want, got.Columns,
-			all.Columns)
+		c.Fatalf("request %d, %+v:\nthe view has  %q\nthe query has %q\n%v\n%v", c.asked, l, got.Rows, want,
+			got.Columns, all.Columns)
 	}
 }
 
@@ -224,7 +224,7 @@ func TestLiveRecallsClosedOrders(t *testing.T) {
 	}
 }
 
-// TestLiveFollowsTheOrderOfEqualTimes stores a day backwards, which reverses the fills of a position that it has passed.
+// TestLiveFollowsTheOrderOfEqualTimes stores a day backwards, which reverses the earlier fills of a position.
 func TestLiveFollowsTheOrderOfEqualTimes(t *testing.T) {
 	c := newLiveCheck(t)
 	_, reports, d := c.newDesk(newMarket(3, 0))
