@@ -45,9 +45,9 @@ func TestScriptsStopForWhatIsLeftOut(t *testing.T) {
 		{head + ",Close Price,Limit Price" + at + "Buy,10,40,41,42", "", ""},
 		{head + ",Sell Price" + at + "Buy,10,40,40.00", "", ""},
 
-		{coins + "TINY" + sale + "USD", "", `is in "TINY"`},
+		{coins + "TINY" + sale + "USD", "", `is in the traded coin`},
 		{coins + "BNB" + sale + "USD", "", ""},
-		{coins + "TINY", "", `is in "TINY"`},
+		{coins + "TINY", "", `is in the traded coin`},
 		{"Time,Symbol,Side,Qty,Price,X,Fee\n" + tradedAt + ",BTC-USD,buy,1,80000,BTC,80\n" +
 			tradedAt + ",ETH-USD,buy,2,2000,ETH,4", "", ""},
 		{coins + "USD" + sale + "USD", "", ""},

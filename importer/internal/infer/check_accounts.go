@@ -3,6 +3,7 @@ package infer
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -58,7 +59,12 @@ func (ck *checker) asAccounts(label string, c *column, spec string) answer {
 	return a
 }
 
-var address = lazyregexp.New(`^(0x[[:xdigit:]]{40}|\S+@\S+\.\pL+)$`)
+// The spellings of a customer.
+var (
+	address   = lazyregexp.New(`^(0x[[:xdigit:]]{40}|\S+@\S+\.\pL+)$`)
+	serial    = lazyregexp.New(`^(\d|\pL+[-_]?)\d{3,}$`)
+	plainWord = lazyregexp.New(`^\pL\p{Ll}{2,}(\PL.*)?$`)
+)
 
 // holdsCustomers goes by the name of a column. A column of IDs, names or addresses must show it by its values: unlike
 // an order or a batch, a customer stays throughout the file, and unlike a symbol, shares an instrument with others.
@@ -69,10 +75,12 @@ func (ck *checker) holdsCustomers(c *column) bool {
 	if len(texts) < 2 || hasRole || isOfSymbol {
 		return false
 	}
-	if namesCustomers(c) {
+	if namesCustomers(c) || ck.holdsNames(c) {
 		return true
 	}
-	isLabel := idName.names(c) || symbolRank(c) == 1 || all(texts, address.MatchString)
+	isRound := func(text string) bool { return strings.HasSuffix(text, "00") } // as a limit or the size of a lot is
+	hasSerials := c.isUnknown() && all(texts, serial.MatchString) && !most(texts, isRound)
+	isLabel := idName.names(c) || symbolRank(c) == 1 || all(texts, address.MatchString) || hasSerials
 	isExplained := c.sorts || venueName.names(c) || otherSide.names(c) || otherQuantity.names(c) || symbolRank(c) > 1
 	if !isLabel || isExplained || !ck.repeats(c) || c.hasGapsIn(ck.records) {
 		return false
@@ -87,6 +95,44 @@ func (ck *checker) holdsCustomers(c *column) bool {
 		return stays && symbolRank(c) == 0
 	}
 	return stays && variesWithin(ck.records, ck.sym, c.in) != "" && variesWithin(ck.records, c, ck.sym.in) != ""
+}
+
+// holdsNames reports whether a column that nothing explains gives each trade one of a few names, and whether it matters
+// that those are left out. A code, a known word and a word that only repeats the side are no names.
+func (ck *checker) holdsNames(c *column) bool {
+	texts := c.valuesIn(ck.records)
+	explains := func(p *pattern) bool { return p.names(c) }
+	isExplained := ck.kept[c] || c.sorts || !c.isUnknown() || symbolRank(c) == 1 ||
+		slices.ContainsFunc([]*pattern{venueName, otherSide, ofJournal, orderTerm, anyTime}, explains)
+	if isExplained || !ck.hasPositions() || 2*len(texts) > len(ck.records) || c.hasGapsIn(ck.records) {
+		return false
+	}
+	isKnown := func(text string) bool {
+		word := fold(text)
+		isFlag := falseWord.matches(word) || closing.matches(word) || legOf(text) != ""
+		isKind := neutralWord.matches(word) || orderEvent.matches(word) || otherWord.matches(word)
+		return isFlag || isKind || verdictOf(text).isSide()
+	}
+	side := func(r *row) string { return fmt.Sprint(ck.direction(r)) }
+	repeatsSide := len(texts) == 2 && variesWithin(ck.records, c, side) == "" &&
+		ck.anyRecord(func(r *row) bool { return side(r) != side(ck.records[0]) })
+	areNames := most(texts, plainWord.MatchString) && !slices.ContainsFunc(texts, isKnown) && !repeatsSide
+	return areNames && variesWithin(ck.records, ck.order, c.in) == "" && ck.sharesPositions(c)
+}
+
+// sharesPositions reports whether a value of a column trades a symbol while another value has a position in it.
+func (ck *checker) sharesPositions(c *column) bool {
+	const noise = 1e-9
+	holder, held := map[string]string{}, map[string]float64{}
+	for _, r := range ck.records {
+		symbol := r.cell(ck.sym)
+		if math.Abs(held[symbol]) > noise && holder[symbol] != r.cell(c) {
+			return true
+		}
+		holder[symbol] = r.cell(c)
+		held[symbol] += ck.bought(r)
+	}
+	return false
 }
 
 // checkSpareFields asks what the queries of a new stream would ask about a field whose name says nothing. If no such

@@ -25,13 +25,26 @@ func (ck *checker) holdsTerms(c *column) bool {
 	if len(texts) == 0 || ofStatement.names(c) || ofJournal.names(c) {
 		return false
 	}
-	areRights := all(texts, func(text string) bool { return optionRight.matches(strings.ToLower(text)) })
+	areRights := all(texts, isRight)
 	areMonths := all(texts, ck.isContractMonth) && !idName.names(c) && !ck.namesMonthOfTrade(c)
 	if len(texts) == 1 { // a single letter may be any code
 		return areMonths || ck.holdsLegs(c) || (areRights && len(texts[0]) > 1)
 	}
-	return areRights || areMonths || ck.holdsLegs(c) || ck.holdsExpiries(c) || ck.holdsStrikes(c)
+	return areRights || areMonths || ck.mixesRights(c) || ck.holdsLegs(c) || ck.holdsExpiries(c) || ck.holdsStrikes(c)
 }
+
+// mixesRights reports whether a column has other words for shares or futures, and tells calls from puts. It spells
+// both out, or it has a right in just the rows with a strike.
+func (ck *checker) mixesRights(c *column) bool {
+	has := func(word string) bool {
+		return ck.anyRecord(func(r *row) bool { return strings.EqualFold(r.cell(c), word) })
+	}
+	strike := firstOf(where(ck.table.columns, func(c *column) bool { return strings.Contains(c.key, "strike") }))
+	agrees := func(r *row) bool { return isRight(r.cell(c)) != isNothing(r.cell(strike)) }
+	return (has("call") && has("put")) || (len(ck.filledIn(strike)) > 0 && all(ck.trades(), agrees))
+}
+
+func isRight(text string) bool { return optionRight.matches(strings.ToLower(text)) }
 
 // isContractMonth takes a letter with a number, such as Z6, for a month only if that number is a year near the trades.
 func (ck *checker) isContractMonth(text string) bool {

@@ -81,7 +81,8 @@ func (ck *checker) doubtEvents() {
 func inOrderOfFiles(a, b *row) int { return cmp.Or(a.file-b.file, a.line-b.line) }
 
 // holdsEvents needs one of three proofs: a column such as "type" differs within an order, or it has single letters in
-// a table without orders, or every order begins with a word of its own.
+// a table without orders, or orders begin with a word of their own. A word such as "placed" in the first row counts
+// as such a name, and as such letters.
 func (ck *checker) holdsEvents(c *column, rows []*row) bool {
 	const wordsMax = 12
 	words := c.valuesIn(rows)
@@ -96,37 +97,42 @@ func (ck *checker) holdsEvents(c *column, rows []*row) bool {
 	repeatsSide := len(words) == 2 && len(ck.excluded) == 0 && variesWithin(rows, c, side) == "" &&
 		slices.ContainsFunc(rows, func(r *row) bool { return side(r) != side(rows[0]) })
 	isKind := kindName.names(c) && c.key != "code"
+	beginsWithEvent := orderEvent.matches(fold(rows[0].cell(c))) && !c.hasGapsIn(rows) && symbolRank(c) == 0
 	order := cmp.Or(ck.order, firstOf(ck.columnsNamed(orderName)))
 	switch {
 	case repeatsSide:
 		return false
 	case order == nil:
-		return isKind && all(words, func(word string) bool { return len(word) == 1 })
-	case isKind:
+		return beginsWithEvent || (isKind && all(words, func(word string) bool { return len(word) == 1 }))
+	case isKind, beginsWithEvent:
 		return variesWithin(rows, order, c.in) != ""
 	}
 	return all(words, isWord) && ck.beginsOrders(c, order, rows)
 }
 
-// beginsOrders reports whether the first row of every order has one word, which no later row has. No later row has a
-// larger quantity either.
+// beginsOrders reports whether orders begin with one word, which no later row has. No later row of those orders has a
+// larger quantity either. A few orders may have begun before the file, but the proof then needs more rows.
 func (ck *checker) beginsOrders(c, order *column, rows []*row) bool {
 	const laterMin = 4
-	first, later := map[string]*row{}, 0
-	opening := rows[0].cell(c)
+	first := map[string]*row{}
+	var entries, later []*row
 	for _, r := range where(rows, func(r *row) bool { return isID(r.cell(order)) }) {
-		entry := first[r.cell(order)]
-		if (entry == nil) != (r.cell(c) == opening) {
-			return false
+		if first[r.cell(order)] == nil {
+			first[r.cell(order)], entries = r, append(entries, r)
+		} else {
+			later = append(later, r)
 		}
-		if entry == nil {
-			first[r.cell(order)] = r
-			continue
-		}
-		if math.Abs(ck.bought(r)) > math.Abs(ck.bought(entry)) {
-			return false
-		}
-		later++
 	}
-	return later >= laterMin
+	return slices.ContainsFunc(c.valuesIn(entries), func(opening string) bool {
+		opens := func(r *row) bool { return r.cell(c) == opening }
+		followers := where(later, func(r *row) bool { return opens(first[r.cell(order)]) })
+		hasGrown := func(r *row) bool { return math.Abs(ck.bought(r)) > math.Abs(ck.bought(first[r.cell(order)])) }
+		if slices.ContainsFunc(later, opens) || slices.ContainsFunc(followers, hasGrown) {
+			return false
+		}
+		if all(entries, opens) {
+			return len(followers) >= laterMin
+		}
+		return most(entries, opens) && len(followers) >= 3*laterMin
+	})
 }

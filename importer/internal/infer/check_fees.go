@@ -29,6 +29,8 @@ func (ck *checker) checkFees() {
 	}
 	if ck.proven == nil {
 		ck.checkSeparatorOfFees()
+	}
+	if ck.qty != nil {
 		ck.doubtFeesInCoins(named)
 	}
 }
@@ -43,20 +45,6 @@ func (ck *checker) checkSeparatorOfFees() {
 		if isUnclear && ck.given.Values.Thousands == "" {
 			ck.doubt(aboutFeeDecimals, c.name, fmt.Sprintf("the sign in the fee %.40q in %q may separate decimals or "+
 				"thousands", text, c.name), "store the fee "+plain, byHand("give --decimal and --thousands"))
-		}
-	}
-}
-
-// doubtFeesInCoins finds a fee that the venue has taken from the traded coin. The buyer then gets less than the
-// quantity.
-func (ck *checker) doubtFeesInCoins(fees []*column) {
-	for _, c := range fees {
-		unitIn, charged := ck.unitsOfFee(c), ck.filledIn(c)
-		i := slices.IndexFunc(charged, func(r *row) bool { return ck.paysInCoin(r, c, unitIn(r)) })
-		if i >= 0 {
-			ck.doubt(aboutCoinFee, c.name, fmt.Sprintf("the fee in %q on line %d is in %s, so it changes the holding", c.name,
-				charged[i].line, listed([]string{unitIn(charged[i])})), "store the quantities before fees",
-				byHand("write each quantity after its fee into the file, and empty that fee"))
 		}
 	}
 }

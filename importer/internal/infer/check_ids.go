@@ -15,6 +15,9 @@ import (
 func (ck *checker) doubtRepeatedIDs() {
 	named := where(ck.table.columns, ck.holdsTradeIDs)
 	id := cmp.Or(ck.trade, firstOf(named))
+	if id == nil {
+		id = firstOf(where(ck.dropped, ck.numbersRows))
+	}
 	if id == nil || (ck.Settings.Dedupe && len(ck.Settings.Key) > 0) {
 		return
 	}
@@ -43,10 +46,31 @@ func (ck *checker) doubtRepeatedIDs() {
 		return
 	}
 	remedy := byHand("remove the rows that others revise")
-	if areCopies && ck.trade != nil { // the import refuses a key with other values, should the sample lack such a row
-		remedy = with("leave out the copies", "--dedupe", "--key", strings.Join(ck.keyOfTrades(), ","))
+	// The import refuses a key with other values, should the sample lack such a row.
+	dedupe := with("leave out the copies", "--dedupe", "--key", strings.Join(ck.keyOfTrades(), ","))
+	switch {
+	case !areCopies:
+	case ck.trade != nil:
+		remedy = dedupe
+	case ck.dest.History == nil:
+		remedy = with(dedupe.Label, append(dedupe.Flags, "--map", roles.Trade+"="+id.name)...)
 	}
 	ck.doubt(aboutRepeats, id.name, text, eachIsATrade, remedy)
+}
+
+var plainID = oneOf(ids)
+
+// numbersRows reports whether a column with a vague name such as Ref has an ID of its own for each row, apart from
+// rows that are equal in every cell.
+func (ck *checker) numbersRows(c *column) bool {
+	const idsMin = 3
+	texts := c.valuesIn(ck.records)
+	isOfOthers := orderName.names(c) || clientName.names(c) || namesCustomers(c) || symbolRank(c) > 0
+	if isOfOthers || (!plainID.names(c) && !idName.names(c)) || len(texts) < idsMin || idKind(texts) == "" {
+		return false
+	}
+	whole := func(r *row) string { return strings.Join(r.cells, "\n") }
+	return !c.hasGapsIn(ck.records) && variesWithin(ck.records, c, whole) == ""
 }
 
 const eachIsATrade = "store each row as a trade"

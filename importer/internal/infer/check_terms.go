@@ -35,6 +35,7 @@ func (ck *checker) knownTerms() map[string]string {
 	}
 	return known
 }
+
 func termKey(symbol, term string) string { return digest(symbol + "\n" + term) }
 
 // checkTerms asks about the terms that differ within a symbol, in some records or from earlier files. The stream

@@ -124,8 +124,8 @@ func TestFurtherColumnsRaiseNoQuestion(t *testing.T) {
 				t.Fatalf("%.400s\ngives %s", file, questions[0].Text)
 			}
 			chosen := namesOf([]*column{m.time, m.sym, m.side, m.qty, m.px})
-			isRight := slices.Equal(chosen, []string{"Trade Time", "Symbol", "Side", "Qty", "Price"})
-			if !isRight || len(m.records) != strings.Count(file, "\n") {
+			isChosen := slices.Equal(chosen, []string{"Trade Time", "Symbol", "Side", "Qty", "Price"})
+			if !isChosen || len(m.records) != strings.Count(file, "\n") {
 				t.Errorf("%.400s\ngives %q, and %d records", file, chosen, len(m.records))
 			}
 		})

@@ -170,6 +170,7 @@ func (mp *mapping) choices() importing.Table {
 	t.Columns = append(t.Columns, empty...)
 	return t
 }
+
 func undecided(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrUndecided, fmt.Sprintf(format, args...))
 }

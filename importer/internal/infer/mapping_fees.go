@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"example.com/ledger/internal/format/roles"
 )
 
 const feeField = "fee"
@@ -76,7 +78,7 @@ func (mp *mapping) flawOfFee(c *column) string {
 		return "it would count once for each element of the list"
 	case strings.Contains(c.title, "%"):
 		return "it is a rate"
-	case hasRate, slices.ContainsFunc(charged, isForeign):
+	case hasRate, c == mp.coinFee(), slices.ContainsFunc(charged, isForeign):
 		return "it may be in another currency than the price"
 	case most(charged, func(r *row) bool { return mp.isNegative(r, c) }):
 		return "it is negative, which Ledger takes for a rebate"
@@ -84,19 +86,29 @@ func (mp *mapping) flawOfFee(c *column) string {
 	return ""
 }
 
-// unitsOfFee returns the function that gives the unit of a row's fee, or "". The unit may be in a neighbouring column
-// of any name, as with TINY for a purchase of TINY-USD and USD for a sale.
+// coinFee returns the column of fees that a flag takes from the quantity, or nil.
+func (mp *mapping) coinFee() *column {
+	return firstOf(mp.columnsAfter(mp.stated[mp.field(roles.Quantity)], "fee", "rebate"))
+}
+
+// unitsOfFee returns the function that gives the unit of a row's fee, or "".
 func (mp *mapping) unitsOfFee(c *column) func(*row) string {
+	if unit := mp.unitColumnOf(c); unit != nil {
+		return unit.in
+	}
+	inName := unitInName(c)
+	return func(r *row) string { return cmp.Or(unitOf(r.cell(c)), inName) }
+}
+
+// unitColumnOf returns the column with the units of some fees, or nil. That may be a neighbouring column of any name,
+// as with TINY for a purchase of TINY-USD and USD for a sale.
+func (mp *mapping) unitColumnOf(c *column) *column {
 	columns := mp.columnsNamed(feeCurrency)
 	if len(columns) == 0 && !slices.Contains(mp.known.Accept, aboutFeeUnits+"="+c.name) {
 		neighbours := mp.table.columns[max(0, c.index-1):min(len(mp.table.columns), c.index+2)]
 		columns = where(neighbours, func(unit *column) bool { return mp.showsOtherUnits(unit, c, mp.filledIn(c)) })
 	}
-	if len(columns) > 0 {
-		return columns[0].in
-	}
-	inName := unitInName(c)
-	return func(r *row) string { return cmp.Or(unitOf(r.cell(c)), inName) }
+	return firstOf(columns)
 }
 
 // showsOtherUnits reports whether a column gives some fees another unit than that of the price. Makers and venues vary
@@ -126,8 +138,10 @@ func (mp *mapping) showsOtherUnits(unit, fees *column, charged []*row) bool {
 func (mp *mapping) paysInCoin(r *row, fees *column, unit string) bool {
 	const shareMin, shareMax = 1e-5, 0.05
 	symbol, coin := fold(cmp.Or(r.cell(mp.sym), mp.given.Symbol)), fold(unit)
-	isBase := strings.HasPrefix(symbol, coin) || (strings.Contains(symbol, coin) && !strings.HasSuffix(symbol, coin))
-	isTraded := isBase || coin == fold(unitOf(r.cell(mp.qty)))
+	// The BTC of tBTCUSD is traded, but not the USD of USDC-USD, nor the USDT of DOGE-USDT-SWAP.
+	isInside := strings.Contains(symbol, coin) && !currencyCode.matches(coin)
+	isBase := (strings.HasPrefix(symbol, coin) || isInside) && !strings.HasSuffix(symbol, coin)
+	isTraded := isBase || coin == symbol || coin == fold(unitOf(r.cell(mp.qty)))
 	share := math.Abs(mp.approximate(r, fees) / mp.approximate(r, mp.qty))
 	return len(coin) > 1 && isTraded && share > shareMin && share < shareMax
 }

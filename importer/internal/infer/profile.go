@@ -170,15 +170,18 @@ func (pf *profile) statedColumn(role string) *column {
 }
 
 // termsOf returns the further columns of a sum such as Fee:plus=Tax:minus=Rebate.
-func (pf *profile) termsOf(spec string) (terms []*column) {
+func (pf *profile) termsOf(spec string) []*column { return pf.columnsAfter(spec, "plus", "minus") }
+
+// columnsAfter returns the columns that some operators name in the suffixes of a mapping.
+func (pf *profile) columnsAfter(spec string, operators ...string) (columns []*column) {
 	for part := range strings.SplitSeq(spec, ":") {
 		operator, name, _ := strings.Cut(part, "=")
-		isTerm := operator == "plus" || operator == "minus"
-		if c := pf.table.find(name); isTerm && c != nil { // the import refuses an unknown column
-			terms = append(terms, c)
+		c := pf.table.find(name) // the import refuses an unknown column
+		if c != nil && slices.Contains(operators, operator) {
+			columns = append(columns, c)
 		}
 	}
-	return terms
+	return columns
 }
 
 // isMapped reports whether a flag, of this import or an earlier one, fills a field from a column.

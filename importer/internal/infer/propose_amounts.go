@@ -225,6 +225,10 @@ func (pr *proposer) mapQuantity() {
 	}
 	field := pr.field(roles.Quantity)
 	pr.mapColumn(field, pr.qty, pr.scaleFor(field, pr.qty))
+	if c := pr.coinFee(); c != nil {
+		pr.measure(c)
+		pr.kept[c] = true
+	}
 	hasOwnNames := field != roles.Quantity || pr.field(roles.Side) != roles.Side
 	if hasOwnNames && pr.hasNegatives(pr.records, pr.qty) && pr.hasField(pr.field(roles.Side)) {
 		pr.Settings.Values.SignedQty = true // without it, only qty beside side loses its sign

@@ -154,9 +154,15 @@ func TestChecksOfAMapping(t *testing.T) {
 	members := slices.Repeat([]string{"A,Buy,1,9,71", "A,Sell,2,9,85", "B,Buy,3,9,71", "B,Buy,3,9,85"}, 2)
 	batches := slices.Concat(slices.Repeat([]string{"A,Buy,1,9,71", "B,Buy,3,9,71"}, 2),
 		slices.Repeat([]string{"A,Buy,1,9,85", "B,Buy,3,9,85"}, 2))
+	labelled := func(header, a, b string) string {
+		return trades(","+header, "A,Buy,1,9,"+a, "A,Sell,2,9,"+b, "A,Buy,3,9,"+b, "A,Sell,1,9,"+a)
+	}
 	var lives []string
-	for order := range 4 {
+	for order := range 13 {
 		lives = append(lives, fmt.Sprintf("A,Buy,5,9,1%d,Neu", order), fmt.Sprintf("A,Buy,5,9,1%d,Weg", order))
+	}
+	respelled := func(a, b string) string {
+		return strings.NewReplacer("71", a, "85", b).Replace(trades(",X", members...))
 	}
 	for _, c := range []struct{ file, mapped, doubts string }{
 		{file: trades(",user_id", "A,Buy,1,9,ada", "A,Sell,1,9,bob"), doubts: "accounts=user_id"},
@@ -166,30 +172,54 @@ func TestChecksOfAMapping(t *testing.T) {
 		{file: trades(",user_id", "A,Buy,1,9,ada", "A,Sell,1,9,ada")},
 		{file: trades(",user_id,Account", "A,Buy,1,9,ada,K1", "A,Sell,1,9,bob,K1")},
 		{file: trades(",batch_id", batches...)},
+		{file: labelled("Kunde", "ada", "bob"), doubts: "accounts=Kunde"},
+		{file: labelled("fund", "Income Fund", "Macro"), doubts: "accounts=fund"},
+		{file: respelled("4711", "5120"), doubts: "accounts=X"},
+		{file: respelled("K-001", "K-002"), doubts: "accounts=X"},
+		{file: respelled("1000", "2500")},
+		{file: labelled("Venue", "Xetra", "Tradegate")},
+		{file: labelled("X", "PlusTick", "MinusTick")},
+		{file: labelled("X", "Open", "Close")},
+		{file: labelled("X", "Yes", "No")},
+		{file: trades(",X", "A,Buy,1,9,swing", "A,Sell,1,9,swing", "A,Buy,2,9,scalp", "A,Sell,2,9,scalp")},
+		{file: trades(",X", "A,Buy,1,9,paid", "A,Sell,1,9,got", "A,Buy,2,9,paid", "A,Sell,2,9,got")},
 		{file: trades(",Desk", "A,Buy,1,9,x", "A,Sell,1,9,y", "A,Buy,1,9,y"), mapped: "desk=Desk", doubts: "spare=Desk"},
 		{file: trades(",Venue", "A,Buy,1,9,x", "A,Sell,1,9,y", "A,Buy,1,9,y"), mapped: "venue=Venue"},
 
 		{file: trades(",action,order_id", "A,Buy,5,9,A,11", "A,Buy,5,9,C,11"), doubts: "events=action"},
 		{file: trades(",type,order_id", "A,Buy,5,9,1,11", "A,Buy,5,9,3,11"), doubts: "events=type"},
 		{file: trades(",event", "A,Buy,5,9,A", "A,Buy,5,9,T"), doubts: "events=event"},
-		{file: trades(",order_id,Vorgang", lives...), doubts: "events=Vorgang"},
+		{file: trades(",what", "A,Buy,5,9,placed", "A,Buy,2,9,hit"), doubts: "events=what"},
+		{file: trades(",order_id,msg", "A,Buy,5,9,11,ADD", "A,Buy,2,9,11,EXEC"), doubts: "events=msg"},
+		{file: trades(",order_id,X", "A,Buy,5,9,11,new", "A,Buy,2,9,12,more")},
+		{file: trades(",order_id,Vorgang", lives[:8]...), doubts: "events=Vorgang"},
+		{file: trades(",order_id,Vorgang", lives[1:]...), doubts: "events=Vorgang"},
 		{file: trades(",type,order_id", "A,Buy,5,9,L,11", "A,Buy,5,9,L,11", "A,Buy,5,9,M,12")},
 		{file: trades(",type,order_id", "A,Buy,5,9,taker,11", "A,Buy,5,9,maker,11")},
 		{file: trades(",type,trade_id", "A,Buy,5,9,L,11", "A,Buy,5,9,M,12")},
 
 		{file: trades(",Fee,Fee Coin", "TINYUSD,Buy,100,9,0.1,TINY"), doubts: "coin-fee=Fee"},
 		{file: trades(",Fee", "TINYUSD,Buy,100,9,0.1TINY"), doubts: "coin-fee=Fee"},
+		{file: trades(",Fee", "TINYUSD,Buy,10,9,0.01", "TINYUSD,Sell,9.99,9,0.09"), doubts: "coin-fee=Fee"},
+		{file: trades(",Fee", "A,Buy,200,9,1", "A,Sell,199,9,1")},
+		{file: trades(",Fee,Fee Coin", "DOGE-USDT-SWAP,Buy,1000,0.1,0.05,USDT")},
+		{file: trades(",Fee,Fee Coin", "USDC-USD,Buy,1000,1,0.5,USD")},
 		{file: trades(",Fee (TINY)", "TINY,Buy,100,9,0.1"), doubts: "coin-fee=Fee (TINY)"},
 		{file: trades(",Fee,Fee Coin", "TINYUSD,Buy,100,9,0.1,BNB", "TINYUSD,Sell,100,9,0.9,USD")},
 
 		{file: trades(",id", "A,Buy,1,9,7", "A,Buy,1,9,7"), doubts: "repeats=id"},
 		{file: trades(",Ref", "A,Buy,1,9,x7", "A,Buy,2,9,x7"), mapped: "trade=Ref", doubts: "repeats=Ref"},
+		{file: trades(",Ref", "A,Buy,1,9,x7", "A,Buy,1,9,x7", "A,Buy,2,9,x8", "A,Buy,2,9,x9"), doubts: "repeats=Ref"},
+		{file: trades(",Ref", "A,Buy,1,9,x7", "A,Buy,1,9,x7", "A,Buy,2,9,x8", "A,Buy,3,9,x8", "A,Buy,2,9,x9")},
 		{file: trades(",Trade ID,Exec ID", "A,Buy,1,9,7,E1", "A,Buy,1,9,7,E2")},
 		{file: trades(",Trade ID", "A,Buy,1,9,0", "A,Buy,1,9,0")},
 		{file: trades(",Row,Ticket", "A,Buy,1,9,101,102", "A,Buy,1,9,102,103")},
 
 		{file: trades(",seq", "A,Buy,5,10,7001", "A,Buy,5,10,7001", "A,Sell,4,11,7420", "A,Sell,6,11,7420")},
 		{file: trades(",X", "A,Buy,5,10,Z6", "A,Sell,4,11,H7"), doubts: "instruments=X"},
+		{file: trades(",X", "A,Buy,5,10,CALL", "A,Sell,4,11,PUT", "B,Buy,1,9,ETF"), doubts: "instruments=X"},
+		{file: trades(",Strike,X", "A,Buy,5,10,50,C", "A,Sell,4,11,50,P", "B,Buy,1,9,,S"), doubts: "instruments=X"},
+		{file: trades(",Strike,X", "A,Buy,5,10,50,C", "B,Buy,1,9,,O", "B,Sell,1,9,,C")},
 		{file: trades(",X", "A,Buy,5,10,K1", "A,Sell,4,11,K2")},
 		{file: trades(",Currency", "A,Buy,5,30,SEK", "A,Buy,5,3,EUR"), doubts: "sym=Symbol:text:plus=Currency"},
 		{file: trades(",Currency", "A,Buy,5,30,SEK", "A,Sell,5,3,EUR"), doubts: "instruments=Currency"},

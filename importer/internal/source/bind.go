@@ -80,6 +80,9 @@ func (r *Reader) bind(p Preset) error {
 		return err
 	}
 	b.bindFormerKeys(p)
+	if err := b.bindCoinFee(); err != nil {
+		return err
+	}
 	if err := b.bindChanges(p.changes); err != nil {
 		return err
 	}

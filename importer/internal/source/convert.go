@@ -28,7 +28,7 @@ type Conv struct {
 	whole  bool   // Integer
 	sides  bool   // yields only the standard codes of sides
 	listed bool   // reads listings differently; its second argument is not empty in a row of one
-	isPart bool   // see textPart
+	isPart bool   // an empty cell is no missing value; see textPart and coinFee
 	rounds bool   // even without --round
 	bind   func(*env, schema.Field) (convert, error)
 

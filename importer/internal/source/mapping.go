@@ -33,6 +33,8 @@ type Mapping struct {
 //	cash              a side, from the sign of a payment
 //	abs, neg          a number without its sign, or with the other one
 //	plus=COLUMN       a further column to add; minus=COLUMN subtracts it. After text, plus joins the cells
+//	fee=COLUMN        a fee in the traded coin, which changes the quantity; rebate=COLUMN has the other sign
+//	unit=COLUMN       follows either, and has the unit of that fee
 //	per=COLUMN        an amount, to be divided by the quantity in that column
 //	char8 … char64    an ID that is stored in the record
 //	uuid              a UUID, in two fields: FIELD_hi and FIELD_lo; or in FIELD, if the stream has that ID
@@ -84,6 +86,14 @@ func (p *mappingParts) add(part string) error {
 		p.terms = append(p.terms, term)
 		return nil
 	}
+	if column, ok := strings.CutPrefix(part, "unit="); ok && column != "" {
+		if len(p.terms) == 0 || !p.terms[0].As.isCoinFee() {
+			return errors.New("unit= follows fee= or rebate=")
+		}
+		p.terms[0].As.other = column
+		p.terms[0].As.key += " in " + column
+		return nil
+	}
 	k, err := schema.ParseKind(part)
 	if err != nil && strings.HasPrefix(part, "char") {
 		return err
@@ -129,7 +139,10 @@ func (p *mappingParts) check() error {
 	subtracts := slices.ContainsFunc(p.terms, func(term Rule) bool { return term.As.about == "minus" })
 	isJoined := p.rule.As.about == Text().about && !subtracts
 	hasTerms := len(p.terms) > 0
+	hasCoinFee := slices.ContainsFunc(p.terms, func(term Rule) bool { return term.As.isCoinFee() })
 	switch {
+	case hasCoinFee && (len(p.terms) > 1 || isOther || !isPlain):
+		return errors.New("a quantity takes one fee= or rebate=, and no other column or conversion")
 	case hasTerms && isOther, hasTerms && !isPlain && !isJoined:
 		return errors.New("plus and minus belong to a column of numbers, and plus also to text")
 	case p.inline && !p.uuid:

@@ -14,6 +14,11 @@ func (r *Reader) record(rec []byte, cells []string) *RowError {
 	if wrong := r.convert(rec, cells); wrong != nil {
 		return wrong
 	}
+	if r.takeCoinFee != nil {
+		if wrong := r.takeCoinFee(rec, cells); wrong != nil {
+			return wrong
+		}
+	}
 	if r.steps != nil {
 		if err := r.steps.See(rec); err != nil {
 			return &RowError{Column: r.columnOf("px"), Err: err}

@@ -44,9 +44,11 @@ type Reader struct {
 	filters  []boundFilter
 	changes  []boundChange
 	setSide  func(rec []byte) error // Config.Close
-	env      env
-	steps    *dictionary.Steps // nil where the stream has no prices by symbol
-	unfolded period            // see Accepts
+
+	takeCoinFee func(rec []byte, cells []string) *RowError // see bindCoinFee; may be nil
+	env         env
+	steps       *dictionary.Steps // nil where the stream has no prices by symbol
+	unfolded    period            // see Accepts
 
 	fileColumns int       // how many columns the table has; those of folders follow
 	folders     []Folder  // that are columns

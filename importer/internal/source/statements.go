@@ -38,7 +38,7 @@ func absolute() Conv { return withSign("abs", func(v int64) int64 { return max(v
 
 func negated() Conv { return withSign("neg", func(v int64) int64 { return -v }) }
 
-// parseTerm reads plus=COLUMN or minus=COLUMN, and returns the rule that adds that column to a field.
+// parseTerm reads a part such as plus=COLUMN, and returns the rule that adds that column to a field.
 func parseTerm(field, part string) (Rule, bool) {
 	operator, column, _ := strings.Cut(part, "=")
 	rule := Rule{To: field, From: column, Must: true, adds: true}
@@ -47,6 +47,8 @@ func parseTerm(field, part string) (Rule, bool) {
 		rule.As = withSign(operator, func(v int64) int64 { return v })
 	case "minus":
 		rule.As = withSign(operator, func(v int64) int64 { return -v })
+	case "fee", "rebate":
+		rule.As = coinFee(operator)
 	default:
 		return Rule{}, false
 	}

@@ -46,6 +46,7 @@ abs drops a number's sign, neg reverses it, and fee=Fee:plus=Tax:minus=Rebate:8
 is a sum. side=Amount:cash takes a negative amount for a purchase, and
 side=Text:begins={Bought=buy,Sold=sell} reads the first words of a sentence.
 sym=Root:text:plus=Expiry joins cells. A column without a header is #1, #2, ….
+qty=Size:8:fee=Fee:unit=Coin is the quantity after a fee in the traded coin.
 
 text is for values that repeat, such as symbols. For IDs that are unique to an
 order, TYPE is char8 to char64, or uuid:inline. A plain uuid creates the two
