@@ -113,10 +113,7 @@ func (ck *checker) holdsNames(c *column) bool {
 		isKind := neutralWord.matches(word) || orderEvent.matches(word) || otherWord.matches(word)
 		return isFlag || isKind || verdictOf(text).isSide()
 	}
-	side := func(r *row) string { return fmt.Sprint(ck.direction(r)) }
-	repeatsSide := len(texts) == 2 && variesWithin(ck.records, c, side) == "" &&
-		ck.anyRecord(func(r *row) bool { return side(r) != side(ck.records[0]) })
-	areNames := most(texts, plainWord.MatchString) && !slices.ContainsFunc(texts, isKnown) && !repeatsSide
+	areNames := most(texts, plainWord.MatchString) && !slices.ContainsFunc(texts, isKnown) && !ck.repeatsSide(c, ck.records)
 	return areNames && variesWithin(ck.records, ck.order, c.in) == "" && ck.sharesPositions(c)
 }
 

@@ -93,14 +93,11 @@ func (ck *checker) holdsEvents(c *column, rows []*row) bool {
 	if len(words) < 2 || len(words) > wordsMax || otherSide.names(c) || all(words, isKnown) {
 		return false
 	}
-	side := func(r *row) string { return strconv.FormatBool(ck.direction(r) > 0) }
-	repeatsSide := len(words) == 2 && len(ck.excluded) == 0 && variesWithin(rows, c, side) == "" &&
-		slices.ContainsFunc(rows, func(r *row) bool { return side(r) != side(rows[0]) })
 	isKind := kindName.names(c) && c.key != "code"
 	beginsWithEvent := orderEvent.matches(fold(rows[0].cell(c))) && !c.hasGapsIn(rows) && symbolRank(c) == 0
 	order := cmp.Or(ck.order, firstOf(ck.columnsNamed(orderName)))
 	switch {
-	case repeatsSide:
+	case len(ck.excluded) == 0 && ck.repeatsSide(c, rows):
 		return false
 	case order == nil:
 		return beginsWithEvent || (isKind && all(words, func(word string) bool { return len(word) == 1 }))
@@ -108,6 +105,13 @@ func (ck *checker) holdsEvents(c *column, rows []*row) bool {
 		return variesWithin(rows, order, c.in) != ""
 	}
 	return all(words, isWord) && ck.beginsOrders(c, order, rows)
+}
+
+// repeatsSide reports whether a column has one word for the purchases, and another for the sales.
+func (ck *checker) repeatsSide(c *column, rows []*row) bool {
+	side := func(r *row) string { return strconv.FormatBool(ck.direction(r) > 0) }
+	hasBothSides := slices.ContainsFunc(rows, func(r *row) bool { return side(r) != side(rows[0]) })
+	return hasBothSides && len(c.valuesIn(rows)) == 2 && variesWithin(rows, c, side) == ""
 }
 
 // beginsOrders reports whether orders begin with one word, which no later row has. No later row of those orders has a

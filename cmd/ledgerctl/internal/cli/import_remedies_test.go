@@ -15,13 +15,14 @@ func TestEachAnswerToADoubtStoresItsRecords(t *testing.T) {
 	for _, c := range []struct{ header, rows, columns, stored string }{
 		{",Fee", "BTCUSDT,Buy,2BTC,9,0.002BTC;BTCUSDT,Sell,1BTC,9,0.009USDT;BTCUSDT,Sell,0.5BTC,9,0.001BTC", "qty",
 			"1.998 1.000 0.501 | 2.0 1.0 0.5"},
-		{",Fee,FeeCoin", "BNBUSDT,Buy,2,9,0.002,BNB;ETHUSDT,Buy,2,9,0.002,BNB;ETHBNB,Buy,2,9,,", "qty", "1.998 2 2 | 2 2 2"},
+		{",Fee,FeeCoin", "BNBUSDT,Buy,2,9,0.002,BNB;ETHUSDT,Buy,2,9,0.002,BNB;ETHBNB,Buy,2,9,,", "qty",
+			"1.998 2 2 | 2 2 2"},
 		{",Fee,FeeCoin", "SOL-USD,Buy,10,9,-0.01,SOL;SOL-USD,Sell,5,9,-0.04,USD", "qty",
 			"9.99 5.00 | 10.01 5.00 | 10 5"},
 		{",Fee,FeeCoin", "SOL-USD,Buy,1,9,0.0010000004,SOL", "qty", "0.999 | 1"},
 		{",Fee", "SOL/USD,Buy,10,9,0.01;SOL/USD,Sell,-9.99,9,0.09", "qty", "9.99 9.99 | 10.00 9.99"},
 		{",Fee", "SOL,Buy,10,9,0.01;SOL,Sell,9.99,9,0.09;PERP,Buy,8,9,0.07;PERP,Sell,8,9,0.07", "qty",
-			"10.00 9.99 8.00 8.00"},
+			"10.00 9.99 8 8"},
 		{",Total,Fee,FeeCoin", "SOL/USD,Buy,10,150,1500,0.01,SOL;SOL/USD,Sell,5,160,799.2,0.8,USD;" +
 			"SOL/USD,Sell,4.99,160,797.6,0.8,USD", "qty", "9.99 5.00 4.99 | 10.00 5.00 4.99"},
 		{",Ref", "A,Buy,1,9,x7;A,Buy,1,9,x7;A,Buy,2,9,x8;A,Buy,3,9,x9", "qty", "1 2 3 | 1 1 2 3"},
@@ -64,7 +65,8 @@ func TestFeesInTheCoinLeaveNoDust(t *testing.T) {
 	// The stream remembers the answer, also for another coin.
 	writeInput(t, "b.json", `{"time":1791903700,"symbol":"SOL/USD","side":"buy","price":5,"qty":4,`+
 		`"fee":{"cost":0.004,"currency":"SOL"}}`+"\n"+
-		`{"time":1791903701,"symbol":"ETH/USD","side":"sell","price":11,"qty":1.998,"fee":{"cost":0.02,"currency":"USD"}}`)
+		`{"time":1791903701,"symbol":"ETH/USD","side":"sell","price":11,"qty":1.998,`+
+		`"fee":{"cost":0.02,"currency":"USD"}}`)
 	succeeds(t, "import s b.json")
 	prints(t, "dump s --columns qty", "1.998 3.996 1.998")
 
