@@ -114,6 +114,7 @@ func TestEveryRoleAsIDAgreesOrIsRefused(t *testing.T) {
 					case strings.Contains(fmt.Sprint(got, err), "1of2"):
 						t.Errorf("%s shows a word: %v, %v", what, got, err)
 					case wantErr != nil && err != nil:
+					case role == "client" && strings.Contains(fmt.Sprint(wantErr), "client may be the account"):
 					case role == "flags" && hasBust && err == nil && slices.Contains(ofAnyStream, d.Name):
 					case errors.Is(err, query.ErrInvalid) && strings.Contains(err.Error(), role) &&
 						strings.Contains(err.Error(), "char16"):

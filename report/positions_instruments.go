@@ -293,7 +293,7 @@ func (r *positionsRun) checkListed(list iter.Seq[query.Position]) error {
 		if listed.conflict != "" {
 			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: moneyCells,
 				Reason: doubtf("the fills of %s state %s; give its line in --instruments, with the multiplier as well "+
-					"as any price_factor", symbol, listed.conflict)})
+					"as any price_factor, unless it is an inverse contract, which Ledger cannot value", symbol, listed.conflict)})
 		}
 		if !isListed && r.args.has("instruments") {
 			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: moneyCells,

@@ -123,7 +123,7 @@ func (r *restore) run(ctx context.Context) (err error) {
 	if err := r.readNewest(ctx); err != nil {
 		return err
 	}
-	lock, err := lockVacant(r.fsys, r.dest)
+	lock, err := lockVacant(r.fsys, r.dest, 0)
 	if err != nil {
 		return err
 	}
@@ -174,9 +174,10 @@ func (r *restore) run(ctx context.Context) (err error) {
 	return r.fsys.SyncDir(filepath.Dir(filepath.Clean(r.dest)))
 }
 
-// lockVacant creates and locks dest, which must hold neither a stream nor a set.
-func lockVacant(fsys disk.FS, dest string) (io.Closer, error) {
-	if err := backup.CheckNesting(fsys, dest); err != nil {
+// lockVacant creates and locks dest, which must hold neither a stream nor a set. An earlier attempt may have left
+// so many partitions there.
+func lockVacant(fsys disk.FS, dest string, partitions int) (io.Closer, error) {
+	if err := backup.CheckSetNesting(fsys, dest, partitions); err != nil {
 		return nil, err
 	}
 	if err := disk.MakeDirs(fsys, filepath.Clean(dest)); err != nil {

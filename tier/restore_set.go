@@ -41,7 +41,7 @@ func restoreSet(ctx context.Context, b bucket.Bucket, set SetInfo, dest string, 
 		return nil, err
 	}
 	fsys := disk.OS()
-	lock, err := lockVacant(fsys, dest)
+	lock, err := lockVacant(fsys, dest, set.Layout.Partitions)
 	if err != nil {
 		return nil, fmt.Errorf("ledger: restore %s: %w", dest, err)
 	}

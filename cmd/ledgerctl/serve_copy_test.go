@@ -76,7 +76,8 @@ func lose(t *testing.T, dir string) {
 }
 
 // beyondLimit is a true condition that is too long for a server, so the client downloads the records.
-var beyondLimit = "--where=seq >= 0" + strings.Repeat(" ", 5000)
+// A plain bound on seq would be a range, which includes the dropped records.
+var beyondLimit = "--where=seq + 0 >= 0" + strings.Repeat(" ", 5000)
 
 // TestServeCopies: queries on a server, and on downloaded records, give the directory's results and
 // errors, and leave nothing behind.
@@ -84,6 +85,7 @@ func TestServeCopies(t *testing.T) {
 	longtest.Slow(t)
 	root, temporary := t.TempDir(), t.TempDir()
 	orders, fills := makeMarket(t, root)
+	run(t, "alter", fills, "--no-state", "--yes") // a download has only the records
 	holed := filepath.Join(root, "holed")
 	run(t, "create", holed, "--field", "px:i64:2", "--field", "qty:i32", "--capacity", "4", "-q")
 	cmd := ledgerctl(t, "append", holed, "-q")

@@ -197,7 +197,7 @@ func TestOpenOrdersAreTheBook(t *testing.T) {
 			} else if random.IntN(60) == 0 {
 				kind = "clear"
 			}
-			rows += fmt.Sprintf(" %dns,%s,%d,%d,%d,%d,%d,%d", ts, kind, random.IntN(2), random.IntN(2), order, prior,
+			rows += fmt.Sprintf(" %dns,%s,%d,%d,%d,%d,%d,%d", ts, kind, 1+random.IntN(2), random.IntN(2), order, prior,
 				ts+1, 1+random.IntN(9))
 		}
 		appendText(t, "s", rows)
