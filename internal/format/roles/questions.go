@@ -170,9 +170,13 @@ func (g Reading) Ask(needed, used []string) error {
 		}
 		nouns, denials = append(nouns, noun), append(denials, denial)
 	}
+	naming := either(namings)
+	if g.Form == Fills && slices.Contains(open, Account) && len(fields) > 1 { // one account would leave a party out
+		naming += "; a trade's two parties take --role taker=FIELD,maker=FIELD or --role buyer=FIELD,seller=FIELD"
+	}
 	return fmt.Errorf("%s may be %s; if not, declare that: ledgerctl alter DIR %s; otherwise name the field, as in %s; "+
 		"a query takes the same flags, and Go has Config.Meanings", either(fields), either(nouns),
-		strings.Join(denials, " "), either(namings))
+		strings.Join(denials, " "), naming)
 }
 
 // either joins some words as in "a, b or c".
