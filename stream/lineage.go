@@ -187,7 +187,8 @@ func (s *Stream) beginLineage(d *dirState) error {
 	}
 	rewound := d.consumersBeyond(s.fsys, l.From)
 	d.drops = d.drops.Begin(l, d.consumersLineages(s.fsys)...)
-	if err := saveDrops(s.fsys, s.dir, d.drops); err != nil {
+	save := func() error { return saveDrops(s.fsys, s.dir, d.drops) }
+	if err := withoutLeftovers(s.fsys, s.dir, d.tmps, save); err != nil {
 		return err
 	}
 	for _, c := range rewound {

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -223,18 +224,30 @@ func (s *Stream) saveOrphans(v *dirState, space *spaceMaker) error {
 	return s.fsys.SyncDir(q)
 }
 
+// saveRows makes no second copy if an interrupted recovery has saved the rows, because the disk may be full.
 func (s *Stream) saveRows(q string, first uint64, rows []byte) (string, error) {
-	name, err := streamdir.FreeName(s.fsys, q, segment.Name(first)+".orphan")
-	if err != nil {
-		return "", err
-	}
 	m := segment.Meta{ID: s.id, Capacity: uint32(s.info.Capacity), Schema: s.schema}
 	e := s.sealer.encoder.get(m, segment.Rows, rows, nil)
 	if e.err != nil {
 		return "", e.err
 	}
+	name := segment.Name(first) + ".orphan"
+	saved, err := streamdir.Read(s.fsys, filepath.Join(q, name), int64(len(e.image)))
+	if err == nil && len(saved) == len(e.image) && bytes.Contains(saved, rows) {
+		return name, nil
+	}
+	if name, err = streamdir.FreeName(s.fsys, q, name); err != nil {
+		return "", err
+	}
 	e.stamp(s.now().UnixMilli(), 0)
-	return name, disk.Make(s.fsys, filepath.Join(q, name), true, disk.Content(e.image))
+	tmp := filepath.Join(s.dir, segment.Name(first)+disk.TempSuffix) // here the next recovery finds a leftover
+	if err := s.vacate(filepath.Base(tmp), streamdir.Regular); err != nil {
+		return "", err
+	}
+	if err := disk.Make(s.fsys, tmp, true, disk.Content(e.image)); err != nil {
+		return "", err
+	}
+	return name, s.fsys.Rename(tmp, filepath.Join(q, name))
 }
 
 // rejournalFrame is how much one frame of a re-journaled segment holds.

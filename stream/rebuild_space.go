@@ -76,3 +76,19 @@ func (m *spaceMaker) renewReserve() {
 		_ = m.retry(func() error { return m.s.makeReserve(path, reserveSize) }) // the stream opens without it too
 	}
 }
+
+// withoutLeftovers calls write, and on a full disk once more without some temporary files. An interrupted recovery may
+// have filled the space of the reserve with them.
+func withoutLeftovers(fsys disk.FS, dir string, names []string, write func() error) error {
+	err := write()
+	if _, final := errors.AsType[*disk.SyncDirError](err); final || !errors.Is(err, ErrNoSpace) {
+		return err
+	}
+	for _, name := range names {
+		_ = fsys.Remove(filepath.Join(dir, name)) // tidy reports a file that stays
+	}
+	if err := disk.SyncNames(fsys, dir); err != nil {
+		return err
+	}
+	return write()
+}

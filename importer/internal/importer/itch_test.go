@@ -139,7 +139,9 @@ func itchState(t *testing.T, dir string) map[string]uint64 {
 		}
 		trades, err := query.ParseWhere(v.Schema(), fmt.Sprintf("sym == %d && kind in [5, 12]", b.Instrument))
 		itchCheck(t, err)
-		levels, err := query.From(v).Where(trades).VolumeAtPrice(t.Context(), query.LevelOptions{})
+		// The match numbers of the two days repeat, and a bust means the latest trade with its number.
+		accepted := &query.AmendmentOptions{OnAmendment: func(query.Amendment) {}}
+		levels, err := query.From(v).Where(trades).VolumeAtPrice(t.Context(), query.LevelOptions{Amendments: accepted})
 		itchCheck(t, err)
 		for _, l := range levels {
 			volume, _ := l.Volume.Uint64()
