@@ -22,7 +22,7 @@ func TestGapOnFullDisk(t *testing.T) {
 		put(t, s, 128)
 	}
 	random, gaps := rand.New(rand.NewPCG(1, 2)), 0
-	for try := range longtest.Short(12, 400) {
+	for try := range longtest.Pick(12, 120, 1200) {
 		image := d.CutRandom(random, 0.995)
 		want := must[*Stream](t)(Open("/s", OpenOptions{FS: image.Kill().FS()}))
 		records, report := recordsBelowGap(t, want), want.Report()

@@ -86,7 +86,8 @@ class FramesTest(unittest.TestCase):
         connection, server = self.connect()
         server.sendall(FRAMES["ping"] + FRAMES["opened"])
         producer = b"0123456789abcdefABCDEFGHIJKLMNOP"
-        opened = open_handle(connection, "fills", float("inf"), producer=producer, flags=TAKEOVER)
+        id_fields = 64  # the recorded frame has this flag, which servers ignore
+        opened = open_handle(connection, "fills", float("inf"), producer=producer, flags=TAKEOVER | id_fields)
         self.assert_sent(server, "open id fields")
         self.assert_sent(server, "pong")
         self.assertEqual(opened[1:], (1, 2, 3, 4, 6, 2))
