@@ -94,7 +94,7 @@ func (t Typed[T]) OpenProducer(ctx context.Context, name string, o ProducerOptio
 		return nil, err
 	}
 	t.integers.noteWriter()
-	t.integers.currentRisks(ctx)
+	_, _ = t.integers.currentRisks(ctx) // after a failure, the first Send loads them
 	return &Producer[T]{sender, t.producerRows, t.DecodeContext}, nil
 }
 

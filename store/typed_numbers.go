@@ -104,7 +104,11 @@ func (f *integerFields) check(ctx context.Context, rows []byte) error {
 	if f.isSafe() {
 		return nil
 	}
-	refusal := f.currentRisks(ctx).check(f.s, rows)
+	risks, err := f.currentRisks(ctx)
+	if err != nil {
+		return err
+	}
+	refusal := risks.check(f.s, rows)
 	if refusal == nil {
 		return nil
 	}
@@ -144,12 +148,13 @@ func (f *integerFields) begin() {
 }
 
 // currentRisks loads the dictionary only at first, and after the Store has added strings to one of the integer fields.
-// So a producer's Send does not wait for a server.
-func (f *integerFields) currentRisks(ctx context.Context) *integerRisks {
+// So a producer's Send does not wait for a server. It fails only if ctx ends meanwhile, because no later step could
+// name the cause.
+func (f *integerFields) currentRisks(ctx context.Context) (*integerRisks, error) {
 	f.begun.Do(f.begin)
 	last, uses := f.risks.Load(), f.s.store.uses.count.Load()
 	if last != nil && last.uses == uses {
-		return last
+		return last, nil
 	}
 	gainedStrings := func(m schema.Member) bool {
 		return f.s.hasUse(m.Name, addedStrings) && !slices.Contains(last.fields, m)
@@ -158,13 +163,16 @@ func (f *integerFields) currentRisks(ctx context.Context) *integerRisks {
 	if last != nil && !slices.ContainsFunc(f.integers, gainedStrings) {
 		d = last.dictionary
 	} else {
-		d, _ = f.s.DictionaryOnDemand(ctx) // a client may lack the role read, and then only the server checks
+		var err error // a client may lack the role read, and then only the server checks
+		if d, err = f.s.DictionaryOnDemand(ctx); err != nil && ctx.Err() != nil {
+			return nil, err
+		}
 	}
 	risks := f.risksIn(d, uses)
 	if ctx.Err() == nil {
 		f.risks.Store(risks)
 	}
-	return risks
+	return risks, nil
 }
 
 // risksIn takes nil for a dictionary that cannot be read.
