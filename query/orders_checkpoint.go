@@ -11,7 +11,9 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/stream"
@@ -139,6 +141,20 @@ func (q *Query) describeRoles() string {
 	}
 	return fmt.Sprint(fields, q.resolver().Rules())
 }
+
+// continuesRules reports whether orders that were saved with some rules can be continued with others.
+//
+// An OrderHistory reads the status and the kind only while it understands the statuses, which any append can change. It
+// continues either way, because it doubts each later fill of an order that it has not saved.
+func (r *orderRun) continuesRules(saved, now string) bool {
+	if r.areGapsEarlier {
+		saved, now = eventRoles.ReplaceAllString(saved, ""), eventRoles.ReplaceAllString(now, "")
+	}
+	return slices.EqualFunc(strings.Split(saved, ";"), strings.Split(now, ";"), roles.ContinuesRules)
+}
+
+// eventRoles matches the status and the kind in the result of describeRoles.
+var eventRoles = lazyregexp.New(` (status|kind)=\w+`)
 
 func (r *orderRun) endsOf(q *Query) (parts []savedPart) {
 	for _, v := range q.snapshots() {

@@ -65,7 +65,7 @@ func (r *orderRun) checkOpening(fills *Query, now savedOrders) error {
 		}
 	}
 	switch {
-	case had.Rules != now.Rules:
+	case !r.continuesRules(had.Rules, now.Rules):
 		return fmt.Errorf("%w: it was saved with other fields, meanings or options (%.200q, now %q)", ErrCheckpoint,
 			had.Rules, now.Rules)
 	case had.Naming != roles.Unstated && r.BySeq != (had.Naming == roles.BySeq):

@@ -102,18 +102,28 @@ func (internalAPI) Carry(ctx context.Context, own Source, partition [16]byte, li
 	return c.next, err
 }
 
-// beginDefaults adds the queries that no user has to ask for. One that the stream refuses has no rows to keep.
+// beginDefaults adds the queries that no user has to ask for. One that the stream refuses has no rows to keep,
+// unless only a word for a status is missing.
 func (c *carrying) beginDefaults(ctx context.Context, k *keptStreams) error {
 	for _, r := range KeptByDefault(k.histories()[0]) {
 		wanted := k.wanted(r.Name, r.Args)
 		if slices.ContainsFunc(c.next.Checkpoints, wanted.IsOfSameQuery) || k.hasAdopted(r.Name) {
 			continue
 		}
-		if err := c.advance(ctx, wanted); err != nil && !errors.As(err, new(*ArgumentError)) {
+		err := c.advance(ctx, wanted)
+		isGivenUp := errors.As(err, new(*ArgumentError)) && !awaitsStatusWord(ctx, c.own, k.histories()[0], r)
+		if err != nil && !isGivenUp {
 			return fmt.Errorf("%s: %w", r.Name, err)
 		}
 	}
 	return nil
+}
+
+// awaitsStatusWord reports whether a query is one of orders, and its stream has statuses both with and without a word.
+// Any append can bring that about, so it must stop the drop: nobody could have been told that the orders would end.
+func awaitsStatusWord(ctx context.Context, source Source, h *schema.History, r Request) bool {
+	resolver := roles.Resolve(h, h.Newest().Schema, fills.LoadLazily(ctx, source.Dictionary), nil)
+	return r.Name == ordersQuery.Name && resolver.HasUnknownStatuses() && len(resolver.Codes(roles.Status).Values) > 0
 }
 
 // openKept returns views of some sources, which the caller closes even after an error.
@@ -151,9 +161,12 @@ func (c *carrying) sourcesOf(ctx context.Context, wanted statefile.Checkpoint) (
 	return sources, nil
 }
 
-// advance adds the next checkpoint of a query to c.next, unless its other stream has given the query up.
+// advance adds the next checkpoint of a query to c.next, unless its other stream has given the query up, or is gone.
 func (c *carrying) advance(ctx context.Context, wanted statefile.Checkpoint) error {
 	sources, err := c.sourcesOf(ctx, wanted)
+	if errors.Is(err, stream.ErrNotFound) {
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -163,13 +176,14 @@ func (c *carrying) advance(ctx context.Context, wanted statefile.Checkpoint) err
 		return err
 	}
 	for i, v := range k.views {
-		if metafile.FormatID(v.ID) != wanted.Streams[i].ID {
-			return fmt.Errorf("%w: %s", stream.ErrStreamChanged, c.next.Partners[wanted.Streams[i].ID])
-		}
+		isReplaced := metafile.FormatID(v.ID) != wanted.Streams[i].ID
 		isErased := func(f statefile.File) bool {
 			return f.IsOff && !slices.ContainsFunc(f.Checkpoints, wanted.IsOfSameQuery)
 		}
-		if sources[i] != c.own && slices.ContainsFunc(k.states[i], isErased) {
+		if sources[i] == c.own && isReplaced {
+			return stream.ErrStreamChanged
+		}
+		if sources[i] != c.own && (isReplaced || slices.ContainsFunc(k.states[i], isErased)) {
 			return nil
 		}
 	}
@@ -282,29 +296,4 @@ func (v *View) cutAt(ctx context.Context, until int64) ([]stream.Seq, error) {
 		}
 	}
 	return cuts, nil
-}
-
-// KeptQueries returns the names of the queries that the next drop will carry forward. isKnown is false if the source
-// cannot tell, as that of a client.
-//
-// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
-func KeptQueries(ctx context.Context, source Source) (names []string, isKnown bool) {
-	if _, ok := source.(stateSource); !ok {
-		return nil, false
-	}
-	k, err := openKept(ctx, source)
-	defer k.close()
-	if err != nil || len(k.states[0]) == 0 {
-		return nil, false
-	}
-	var defaults []Request
-	if !k.states[0][0].IsOff && !k.hasGaps() {
-		defaults = KeptByDefault(k.histories()[0])
-	}
-	for _, name := range []string{positionsQuery.Name, ordersQuery.Name, bookQuery.Name} {
-		if k.hasQuery(name) || slices.ContainsFunc(defaults, func(r Request) bool { return r.Name == name }) {
-			names = append(names, name)
-		}
-	}
-	return names, true
 }

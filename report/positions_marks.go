@@ -5,13 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -106,7 +109,7 @@ func (r *positionsRun) markEnd(ctx context.Context) (err error) {
 
 // selectsOtherPeriod reports whether the condition may select a period, whose end no cut describes.
 func (r *positionsRun) selectsOtherPeriod() bool {
-	parts, err := r.split(r.fillFilter, r.names.accountNames)
+	parts, err := r.split(r.where.pred, r.names.accountNames)
 	return r.day == "" && (err != nil || !parts.allFills)
 }
 
@@ -213,4 +216,53 @@ func (s *statement) readMark() (err error) {
 		}
 	}
 	return nil
+}
+
+// checkPlaceOfLots refuses printed lots that would be booked on top of their own fills. Their mark places them only in
+// the stream that has printed them, and not in the result of a migration. They have none if all positions are flat, or
+// if a condition has selected their period.
+func (r *positionsRun) checkPlaceOfLots(ctx context.Context) error {
+	const asStatement = "remove its columns day and end if it has none of this stream's fills"
+	s := r.statement
+	isPlaced := r.rolls() || r.args.has("from") || r.selectsOtherPeriod()
+	if !s.printed || !s.has("end") || isPlaced {
+		return nil
+	}
+	if s.mark == nil {
+		if r.start != (cut{}) {
+			return nil
+		}
+		if _, hasFills := r.findFill(ctx, r.holds, nil); !hasFills {
+			return nil
+		}
+		return invalid("--opening does not say where its lots end; give that time as --since, or %s", asStatement)
+	}
+	end := r.endOfLots(s.mark.mark)
+	_, hasOwnFills := r.findFill(ctx, query.And(r.holds, query.Lt("ts", end)), nil)
+	lacksStart := r.start == (cut{}) && r.view.hasGaps()
+	if !hasOwnFills && !lacksStart {
+		return nil
+	}
+	for _, snap := range r.view.Snapshots {
+		if endOfGaps(snap) > 0 {
+			end = max(end, snap.GoneUntil(0)+1)
+		}
+	}
+	return invalid("--opening was printed from another stream, so fills could count twice; if it has all fills before "+
+		"that time, as after a migration, give --since %s; %s", units.AppendTime(nil, end, r.schema.Unit()), asStatement)
+}
+
+// endOfLots returns a time that follows all fills of lots from another stream. A mark does not name its unit, which a
+// migration may have changed, so its day decides that.
+func (r *positionsRun) endOfLots(m mark) int64 {
+	const week = 7 * 24 * time.Hour
+	if m.Day <= 0 { // they have no fill
+		return math.MinInt64
+	}
+	for _, unit := range []schema.Unit{schema.Nanosecond, schema.Microsecond, schema.Millisecond} {
+		if latest := instant(m.Latest, unit); latest.Sub(dateOf(m.Day)).Abs() < week {
+			return stamp(latest, r.schema.Unit()) + 1
+		}
+	}
+	return r.midnight(m.cut, 1)
 }

@@ -77,6 +77,9 @@ func (r *positionsRun) bindOpening(ctx context.Context) (err error) {
 	if err := r.dateStatement(ctx); err != nil {
 		return err
 	}
+	if err := r.checkPlaceOfLots(ctx); err != nil {
+		return err
+	}
 	r.options.Opening, err = r.statement.opening(selected)
 	for _, d := range r.statement.doubts {
 		r.withhold(d)

@@ -106,20 +106,29 @@ func (s savedPositions) opening(state string) (*savedPositions, error) {
 		return nil, fmt.Errorf("%w has the positions of another stream", ErrState)
 	case got.Method != s.Method:
 		return nil, fmt.Errorf("%w has positions by another method; use --method %.20s", ErrState, got.Method)
-	case got.Accounts != nil && !slices.Equal(got.Accounts, s.Accounts):
-		return nil, fmt.Errorf("%w has the positions of another --taker or --maker: %.40q", ErrState, got.Accounts)
 	case got.Fees != s.Fees:
 		return nil, fmt.Errorf("%w was saved with another --fees: %.40q", ErrState, got.Fees)
-	case got.Fields != s.Fields:
-		return nil, fmt.Errorf("%w was saved with another version of the schema or other meanings, "+
-			"in which fills count differently "+
-			"(field changes %.200q, now %q); use that version and --role, or save the positions again without --opening",
-			ErrState, got.Fields, s.Fields)
 	case got.Where != s.Where:
 		return nil, fmt.Errorf("%w has the positions of records for which another condition holds: %q",
 			ErrState, got.Where)
 	}
 	return &got, nil
+}
+
+// checkFields refuses positions that were saved from other fields than s. A field may have been renamed since.
+func (s savedPositions) checkFields(x *execution, got *savedPositions) error {
+	h := x.roles().History
+	isSameField := func(a, b string) bool { return h.Original(a) == h.Original(b) }
+	switch {
+	case got.Accounts != nil && !slices.EqualFunc(got.Accounts, s.Accounts, isSameField):
+		return fmt.Errorf("%w has the positions of another --taker or --maker: %.40q", ErrState, got.Accounts)
+	case got.Fields != s.Fields && !x.continuesKept(got.Fields):
+		return fmt.Errorf("%w was saved with another version of the schema or other meanings, "+
+			"in which fills count differently "+
+			"(field changes %.200q, now %q); use that version and --role, or save the positions again without --opening",
+			ErrState, got.Fields, s.Fields)
+	}
+	return nil
 }
 
 // ends returns the first sequence number of each partition that an opening does not include.
@@ -139,6 +148,9 @@ func loadOpening(x *execution, now savedPositions) (*savedPositions, error) {
 		return nil, err
 	}
 	saved, err := now.opening(x.args["opening"])
+	if err == nil {
+		err = now.checkFields(x, saved)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -121,12 +121,14 @@ func (x *execution) checkRivals() error {
 
 // roleChanges is query.FieldChanges, and lists the roles that other fields than the standard ones have, and the stated
 // values. Saved positions can be continued only while it stays the same.
-func (x *execution) roleChanges() string {
-	changes := query.FieldChanges(x.view.Snapshots[0])
-	r := x.roles()
+func (x *execution) roleChanges() string { return roleChangesOf(x.roles()) }
+
+func roleChangesOf(r roles.Resolver) string {
+	changes := query.FieldChangesIn(r.History, r.Schema)
 	for _, role := range []string{roles.Price, roles.Quantity, roles.Symbol, roles.Side} {
 		field := r.Field(role)
-		isAbsent := field == "" && !x.hasField(role)
+		_, hasStandard := r.Schema.Member(role)
+		isAbsent := field == "" && !hasStandard
 		if field != role && !isAbsent {
 			changes += " " + role + "=" + r.History.Original(field)
 		}

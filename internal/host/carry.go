@@ -13,12 +13,9 @@ import (
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/partition"
-	"example.com/ledger/query"
 	"example.com/ledger/report"
-	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -122,23 +119,8 @@ func syncDir(ctx context.Context, dir string) error {
 	return cmp.Or(writer.Sync(), writer.Close())
 }
 
-// stateRules describes all that a stream's settings contribute to its checkpoints. They can be continued only while it
-// stays the same.
-func stateRules(h *schema.History) string {
-	s := h.Newest().Schema
-	g := roles.Read(roles.Resolve(h, s, nil, nil))
-	fields := g.All()
-	for role, field := range fields {
-		fields[role] = h.Original(field)
-	}
-	return fmt.Sprint(g.FormName(), fields, g.Rules(), query.FieldChangesIn(h, s))
-}
-
 // CheckChange implements stream.Carrier.
 func (Carrier) CheckChange(old, next stream.Info) error {
-	if stateRules(old.Versions()) == stateRules(next.Versions()) {
-		return nil
-	}
 	dir, err := placeOf(old)
 	if err != nil {
 		return err
@@ -149,7 +131,11 @@ func (Carrier) CheckChange(old, next stream.Info) error {
 			dirs = append(dirs, partition.Dir(dir, i))
 		}
 	}
-	if slices.ContainsFunc(dirs, func(dir string) bool { return statefile.HasOpenings(disk.OS(), dir) }) {
+	isEnded := func(c statefile.Checkpoint) bool {
+		return !report.Internal(access.Key{}).Outlives(c, old.Versions(), next.Versions())
+	}
+	losesState := func(dir string) bool { return slices.ContainsFunc(statefile.WithOpenings(disk.OS(), dir), isEnded) }
+	if slices.ContainsFunc(dirs, losesState) {
 		return fmt.Errorf("%w: the change gives the fields other meanings, with which the positions and orders of the "+
 			"dropped records cannot be continued; %s", stream.ErrOption, statefile.Remedy)
 	}

@@ -148,13 +148,17 @@ func (f File) SeenOf(id string) (end uint64) {
 }
 
 // Remedy tells how to do without the checkpoints, where they stand in the way.
-const Remedy = "print the lots with ledgerctl positions DIR --lots, erase the state with " +
-	"ledgerctl alter DIR --no-state, and afterwards adopt them with ledgerctl positions DIR --opening FILE --keep"
+const Remedy = "stop the appends, write ledgerctl positions DIR --lots to a file, run ledgerctl alter DIR --no-state, " +
+	"make the change, and run ledgerctl positions DIR --opening FILE --keep, which after a migration asks for --since; " +
+	"that keeps the open lots, but loses the realised profit, the totals and the open orders of the dropped records"
 
 // HasOpenings reports whether the state in a directory has what its records may no longer tell.
-func HasOpenings(fsys disk.FS, dir string) bool {
+func HasOpenings(fsys disk.FS, dir string) bool { return len(WithOpenings(fsys, dir)) > 0 }
+
+// WithOpenings returns the checkpoints that make HasOpenings true.
+func WithOpenings(fsys disk.FS, dir string) []Checkpoint {
 	var f File
 	content, _ := streamdir.Read(fsys, filepath.Join(dir, metafile.StateFile), metafile.SidecarMax)
 	_ = metafile.DecodeSidecar(metafile.StateFile, content, &f) // a file that cannot be read has nothing to lose
-	return slices.ContainsFunc(f.Checkpoints, func(c Checkpoint) bool { return len(c.Opening) > 0 })
+	return slices.DeleteFunc(f.Checkpoints, func(c Checkpoint) bool { return len(c.Opening) == 0 })
 }

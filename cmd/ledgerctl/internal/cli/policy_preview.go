@@ -77,9 +77,34 @@ func (a *app) noteKeptState(ctx context.Context, s *store.Stream) {
 	case described[0].Config.Durability == stream.Replicated:
 		a.note("ledgerctl: a cluster keeps no positions or open orders: --save them before their records are dropped")
 	case kept != nil:
-		a.note("ledgerctl: retention keeps the state of %s", strings.Join(kept, " and "))
+		a.noteOutlooks(kept)
 	case isKnown || !hasDefaults:
 		a.note("ledgerctl: a drop ends positions, orders and book, unless the query was run with --keep")
+	}
+}
+
+// noteOutlooks names the queries whose state the next drop keeps, ends or waits for.
+func (a *app) noteOutlooks(all []report.Outlook) {
+	var kept []string
+	for _, o := range all {
+		if o.Refusal == nil {
+			kept = append(kept, o.Query)
+		} else if o.StopsDrop {
+			a.warnTier("retention drops nothing while %s fails: %s", o.Query, printable(oneLine(o.Refusal)))
+		}
+	}
+	if kept != nil {
+		a.note("ledgerctl: retention keeps the state of %s", strings.Join(kept, " and "))
+	}
+	a.warnOfEndingState(all)
+}
+
+func (a *app) warnOfEndingState(all []report.Outlook) {
+	for _, o := range all {
+		if o.Refusal != nil && !o.StopsDrop {
+			a.warnTier("the first drop ends %s for good, unless that query works by then: %s", o.Query,
+				printable(oneLine(o.Refusal)))
+		}
 	}
 }
 

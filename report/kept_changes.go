@@ -1,0 +1,103 @@
+package report
+
+import (
+	"maps"
+
+	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/format/statefile"
+	"example.com/ledger/query"
+	"example.com/ledger/schema"
+)
+
+// A checkpoint outlives each change of its stream that leaves the meaning of the dropped records as it was: a new name,
+// a word for a status that had none, and a new field in which those records have no value.
+
+// fieldsFoundByName are the fields that decide a state, and have no role.
+var fieldsFoundByName = []string{"flags", "venue", "taker_acct", "maker_acct"}
+
+// decidingFields returns the first name of each field that decides a state, by its role or its purpose.
+func decidingFields(r roles.Resolver) map[string]string {
+	fields := r.All()
+	for _, name := range fieldsFoundByName {
+		if _, ok := r.Schema.Member(name); ok {
+			fields[name] = name
+		}
+	}
+	parties := r.Parties()
+	fields["first party"], fields["second party"] = parties.First, parties.Second
+	for purpose, field := range fields {
+		fields[purpose] = r.History.Original(field)
+	}
+	return fields
+}
+
+// keepsFields reports whether the records of an earlier schema have the same deciding values in a later one.
+func keepsFields(was, now roles.Resolver) bool {
+	form := roles.Read(was).FormName()
+	mayBeAdded := []string{"flags", "venue", roles.Trade}
+	if form == string(roles.Fills) { // which count without regard to their orders
+		mayBeAdded = append(mayBeAdded, roles.Order)
+	}
+	had, has := decidingFields(was), decidingFields(now)
+	for _, purpose := range mayBeAdded {
+		if had[purpose] == "" && isAddedEmpty(now.History, was.Schema, has[purpose]) {
+			delete(has, purpose)
+		}
+	}
+	return form == roles.Read(now).FormName() && maps.Equal(had, has)
+}
+
+// isAddedEmpty reports whether a field was added after a schema, and is 0 in the earlier records.
+func isAddedEmpty(h *schema.History, s *schema.Schema, original string) bool {
+	_, wasThere := h.Member(s, original)
+	value, _ := h.Default(original)
+	return !wasThere && value == 0
+}
+
+// continuesKept reports whether the query can continue a checkpoint of positions that has other roleChanges.
+func (x *execution) continuesKept(saved string) bool {
+	if !x.kept.isInUse {
+		return false
+	}
+	now := x.roles()
+	_, version := now.History.Find(now.Schema)
+	for ; version > 0; version-- {
+		was := roles.Resolve(now.History, now.History.Version(version).Schema, now.Dictionary, nil)
+		if roles.ContinuesRules(saved, roleChangesOf(was)) {
+			return keepsFields(was, now)
+		}
+	}
+	return false
+}
+
+// Outlives reports whether a checkpoint can be continued after a change of one of its streams.
+//
+// Not public: the checkpoint is an internal type.
+func (internalAPI) Outlives(c statefile.Checkpoint, old, next *schema.History) bool {
+	was, now := roles.Resolve(old, old.Newest().Schema, nil, nil), roles.Resolve(next, next.Newest().Schema, nil, nil)
+	if !keepsFields(was, now) || !roles.ContinuesRules(was.Rules(), now.Rules()) || losesNamedField(c, was, now) {
+		return false
+	}
+	switch c.Query {
+	case ordersQuery.Name:
+		return was.Has(roles.Order) == now.Has(roles.Order)
+	case bookQuery.Name: // a saved book has the present names of its fields
+		had, has := was.All(), now.All()
+		delete(had, roles.Account)
+		delete(has, roles.Account)
+		return maps.Equal(had, has) && was.Rules() == now.Rules() &&
+			query.FieldChangesIn(old, was.Schema) == query.FieldChangesIn(next, now.Schema)
+	}
+	return true
+}
+
+// losesNamedField reports whether a change retires a field that the arguments of a checkpoint name.
+func losesNamedField(c statefile.Checkpoint, was, now roles.Resolver) (isLost bool) {
+	withFieldNames(c.Args, []*schema.History{now.History}, func(h *schema.History, field string) string {
+		_, had := h.Member(was.Schema, field)
+		_, has := h.Member(now.Schema, field)
+		isLost = isLost || (had && !has)
+		return field
+	})
+	return isLost
+}
