@@ -4,7 +4,6 @@ import (
 	"maps"
 
 	"example.com/ledger/internal/format/roles"
-	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 )
@@ -70,15 +69,15 @@ func (x *execution) continuesKept(saved string) bool {
 	return false
 }
 
-// Outlives reports whether a checkpoint can be continued after a change of one of its streams.
+// KeptOutlives reports whether the checkpoint of a query can be continued after a change of one of its streams.
 //
-// Not public: the checkpoint is an internal type.
-func (internalAPI) Outlives(c statefile.Checkpoint, old, next *schema.History) bool {
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+func KeptOutlives(kept Request, old, next *schema.History) bool {
 	was, now := roles.Resolve(old, old.Newest().Schema, nil, nil), roles.Resolve(next, next.Newest().Schema, nil, nil)
-	if !keepsFields(was, now) || !roles.ContinuesRules(was.Rules(), now.Rules()) || losesNamedField(c, was, now) {
+	if !keepsFields(was, now) || !roles.ContinuesRules(was.Rules(), now.Rules()) || losesNamedField(kept, was, now) {
 		return false
 	}
-	switch c.Query {
+	switch kept.Name {
 	case ordersQuery.Name:
 		return was.Has(roles.Order) == now.Has(roles.Order)
 	case bookQuery.Name: // a saved book has the present names of its fields
@@ -92,8 +91,8 @@ func (internalAPI) Outlives(c statefile.Checkpoint, old, next *schema.History) b
 }
 
 // losesNamedField reports whether a change retires a field that the arguments of a checkpoint name.
-func losesNamedField(c statefile.Checkpoint, was, now roles.Resolver) (isLost bool) {
-	withFieldNames(c.Args, []*schema.History{now.History}, func(h *schema.History, field string) string {
+func losesNamedField(kept Request, was, now roles.Resolver) (isLost bool) {
+	withFieldNames(kept.Args, []*schema.History{now.History}, func(h *schema.History, field string) string {
 		_, had := h.Member(was.Schema, field)
 		_, has := h.Member(now.Schema, field)
 		isLost = isLost || (had && !has)

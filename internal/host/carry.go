@@ -132,7 +132,7 @@ func (Carrier) CheckChange(old, next stream.Info) error {
 		}
 	}
 	isEnded := func(c statefile.Checkpoint) bool {
-		return !report.Internal(access.Key{}).Outlives(c, old.Versions(), next.Versions())
+		return !report.KeptOutlives(report.Request{Name: c.Query, Args: c.Args}, old.Versions(), next.Versions())
 	}
 	losesState := func(dir string) bool { return slices.ContainsFunc(statefile.WithOpenings(disk.OS(), dir), isEnded) }
 	if slices.ContainsFunc(dirs, losesState) {
