@@ -53,7 +53,7 @@ func TestLightProgram(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	if size := must(os.Stat(program)).Size(); size >= 16_000_000 {
+	if size := must(os.Stat(program)).Size(); size >= 21_000_000 { // with the queries, which retention runs
 		t.Errorf("the program has %d bytes", size)
 	}
 	out, err := exec.CommandContext(t.Context(), program, t.TempDir()).CombinedOutput()

@@ -136,10 +136,10 @@ func (g Reading) openPoints(needed, used []string) (open, fields []string) {
 	})
 }
 
-// canHave is false if the type of a field rules a role out.
+// canHave is false if the type of a field rules a role out, or if it is spare only because it may be a customer.
 func (g Reading) canHave(field, role string) bool {
 	m, _ := g.Schema.Member(field)
-	return m.Kind != schema.UUID || role == Account
+	return role == Account || (m.Kind != schema.UUID && !g.mayBeParty(m))
 }
 
 // Ask returns an error that has all open points, if a spare field may have one of the roles that a query needs. used
