@@ -202,8 +202,8 @@ const (
 
 func (q *Query) newPairSearch(keys []string) *pairSearch {
 	qty := q.field(roles.Quantity)
-	s := &pairSearch{q: q.ungrouped().Where(q.isTraded()), fields: []string{qty, "ts"}, start: periodStart{ts: math.MinInt64},
-		current: [2]int64{1, 0}}
+	s := &pairSearch{q: q.ungrouped().Where(q.isTraded()), fields: []string{qty, "ts"},
+		start: periodStart{ts: math.MinInt64}, current: [2]int64{1, 0}}
 	if q.cuts() {
 		s.cut = &q.interval
 	}

@@ -131,7 +131,8 @@ func (q *Query) pairedSecondParties(ctx context.Context, mem *Budget, keys []str
 }
 
 // eachLot calls visit with each record, and a hash of its symbol, price, quantity, keys and side, or the opposite side.
-func (q *Query) eachLot(ctx context.Context, keys []string, isOpposite bool, visit func(uint64, markedFill) error) error {
+func (q *Query) eachLot(ctx context.Context, keys []string, isOpposite bool,
+	visit func(uint64, markedFill) error) error {
 	fields := []string{"ts", q.field(roles.Side)}
 	var places []int
 	for _, name := range append([]string{q.field(roles.Symbol), q.field(roles.Price), q.field(roles.Quantity)}, keys...) {

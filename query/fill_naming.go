@@ -149,7 +149,8 @@ func (p *namingProof) weigh(ctx context.Context, fills Pred) {
 	references, r := map[int64]orderTraits{}, p.fills.resolver()
 	for _, name := range p.fillFields {
 		isMaker := r.IsOfMaker(name)
-		eachTraits(ctx, p.fills.bare(p.fills.v).onlyTrades().Where(fills), name, p.fillTraits, func(value int64, t orderTraits) {
+		trades := p.fills.bare(p.fills.v).onlyTrades().Where(fills)
+		eachTraits(ctx, trades, name, p.fillTraits, func(value int64, t orderTraits) {
 			if isMaker {
 				t.side ^= 1
 			}

@@ -15,7 +15,8 @@ import (
 
 // Some searches read a whole stream to find a few records, such as the repeated reports or the records of open orders.
 // Whether a record is among them depends only on the records that are linked to it. So what a search has found in a
-// prefix of the stream stays right, except for the records that later ones are linked to. Only those are searched again.
+// prefix of the stream stays right, except for the records that later ones are linked to. Only those are searched
+// again.
 //
 // These marks are bound to the content of their prefix and to the rules of the search. Nothing invalidates them: after
 // a restore, a repair or a drop, they no longer match. docs/adr/0096-searches-leave-marks.md has the reasons.

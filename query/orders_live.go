@@ -64,7 +64,7 @@ func (s *liveSource) endOfSaved() stream.Seq {
 	return 0
 }
 
-// An OrderWatcher hears of each change. An order is known by its first record, which also sorts the list.
+// An OrderWatcher gets each change. An order is known by its first record, which also sorts the list.
 type OrderWatcher interface {
 	// Opened gets an order that may be open. It is valid only during the call.
 	Opened(first stream.Seq, o *Order)
@@ -83,7 +83,7 @@ const (
 	ReportRevisesAny                     // likewise, but its order has records of several positions
 )
 
-// Live continues a list of all open orders, while the list's snapshots are open. The watcher hears of the
+// Live continues a list of all open orders, while the list's snapshots are open. The watcher gets the
 // list's orders first.
 //
 // Plumbing: exported only for package report, which notices changes of the meanings, the words and the retention.

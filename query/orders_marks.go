@@ -118,8 +118,8 @@ func (r *orderRun) markOpen(ctx context.Context, l links, f *orderRun, among pic
 	return slices.Concat(kept, marksOf(linked.places(), markFound), marksOf(amended, markAmended)), err
 }
 
-// amendedPlaces returns the fills that have a bust or a correction, and the amendments that the caller has heard of.
-// It numbers the snapshots as the links of the run do.
+// amendedPlaces returns the fills that have a bust or a correction, and the amendments that were reported to the
+// caller. It numbers the snapshots as the links of the run do.
 func (r *orderRun) amendedPlaces() []recordPlace {
 	places := slices.Clone(r.own.reported)
 	for at := range r.own.amended {

@@ -8,8 +8,8 @@ import (
 )
 
 // A filter cannot be applied to the records before their replay, because a record may omit or change the account of
-// its order. But an order that passes the filter has some record that does, a lead. So it is enough to replay the leads,
-// and the records that are linked to them.
+// its order. But an order that passes the filter has some record that does, a lead. So it is enough to replay the
+// leads, and the records that are linked to them.
 
 // leadsOf returns conditions of which each holds for some record of every order that passes a filter. The order must
 // meet ofRow, and one of its records ofRecord. Its account and its symbol may come from two further records.

@@ -26,7 +26,8 @@ type Call struct {
 	Weight     string   // the field by which a VWAP weighs, or ""
 }
 
-// An Outline has what some aggregates, and the condition on their rows, read. A field of a joined stream has its prefix.
+// An Outline has what some aggregates, and the condition on their rows, read. A field of a joined stream has its
+// prefix.
 type Outline struct {
 	Calls  []Call
 	Fields []string

@@ -13,7 +13,8 @@ import (
 
 // positionColumns returns the columns of the result, and the key that selects a row's decimals.
 func (r *positionsRun) positionColumns() ([]printing.ResultColumn, []printing.Column, error) {
-	columns, err := r.columns(slices.DeleteFunc([]string{"account", r.taker}, func(name string) bool { return name == "" }), []string{"quantity", r.qty},
+	accounts := slices.DeleteFunc([]string{"account", r.taker}, func(name string) bool { return name == "" })
+	columns, err := r.columns(accounts, []string{"quantity", r.qty},
 		[]string{"cost", r.px, r.qty}, []string{"realised", r.px, r.qty},
 		[]string{"bought", r.qty}, []string{"sold", r.qty})
 	if err != nil {

@@ -3,8 +3,8 @@ package backup
 // This file decides which directory may update a backup. A restored stream, a drill and a copy by cp all have the ID
 // of the original. But each begins a lineage that has a cause, and a backup has the lineages of its owner.
 //
-// A copy by cp begins its lineage only when a writer opens it. If it adopts the backup before that, the backup notes the
-// origin of its cursors page instead, and the later lineage has the same origin.
+// A copy by cp begins its lineage only when a writer opens it. If it adopts the backup before that, the backup notes
+// the origin of its cursors page instead, and the later lineage has the same origin.
 
 import (
 	"cmp"

@@ -21,7 +21,7 @@ func (s *Stream) Amends(m query.AmendmentMode) bool {
 	return m.Applies(s.Schema) || (m != query.IgnoreAmendments && s.Form == roles.Executions)
 }
 
-// Amended makes q read the net records, as the request treats busts and corrections. No log hears of those.
+// Amended makes q read the net records, as the request treats busts and corrections. No log records those.
 func (s *Stream) Amended(q *query.Query) *query.Query {
 	if s.Mode == query.ApplyAmendments && !s.Amends(s.Mode) && !s.NetsReports() { // that is for another stream
 		return q

@@ -25,7 +25,8 @@ func (d Doubt) Concerns(symbol uint64, first, last int64) bool {
 
 // Doubts returns the doubts about the trades for which selected holds, and about their amendments. price is the field
 // that q takes as the price. Call it after q has run.
-func (n *Net) Doubts(ctx context.Context, q *query.Query, selected query.Pred, log *Log, price string) ([]Doubt, error) {
+func (n *Net) Doubts(ctx context.Context, q *query.Query, selected query.Pred, log *Log,
+	price string) ([]Doubt, error) {
 	if err := n.CheckUnapplied(ctx, q); err != nil {
 		return nil, err
 	}

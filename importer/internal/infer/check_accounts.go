@@ -113,7 +113,8 @@ func (ck *checker) holdsNames(c *column) bool {
 		isKind := neutralWord.matches(word) || orderEvent.matches(word) || otherWord.matches(word)
 		return isFlag || isKind || verdictOf(text).isSide()
 	}
-	areNames := most(texts, plainWord.MatchString) && !slices.ContainsFunc(texts, isKnown) && !ck.repeatsSide(c, ck.records)
+	areNames := most(texts, plainWord.MatchString) && !slices.ContainsFunc(texts, isKnown) &&
+		!ck.repeatsSide(c, ck.records)
 	return areNames && variesWithin(ck.records, ck.order, c.in) == "" && ck.sharesPositions(c)
 }
 

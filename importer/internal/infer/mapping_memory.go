@@ -34,7 +34,7 @@ func (mp *mapping) entries(found findings) (byConsent map[importing.Consent][]st
 	return byConsent, own != nil
 }
 
-// Whoever accepts that an empty or constant column is unused has not seen what it may hold next month. So the stream
+// A user who accepts that an empty or constant column is unused has not seen what it may hold next month. So the stream
 // remembers these columns of the first file: for each name the digest of the only value, or "" if it had none.
 
 // nextWatch returns the text that the stream remembers beside the mapping.

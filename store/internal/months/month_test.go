@@ -126,8 +126,8 @@ func noteOf(table *report.Table, row []string) string {
 	return row[len(row)-1]
 }
 
-// difference returns the first row of got that is wrong or missing. A row with a note may have empty cells, and an order
-// may be unknown. Such an order may be one that has ended, and its symbol may lack it in the book.
+// difference returns the first row of got that is wrong or missing. A row with a note may have empty cells, and an
+// order may be unknown. Such an order may be one that has ended, and its symbol may lack it in the book.
 func (m *month) difference(query string, want, got *report.Table) string {
 	keys := map[string]int{"positions": 2, "orders": 1, "book": 2}[query]
 	wanted := map[string][]string{}

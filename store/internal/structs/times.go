@@ -197,7 +197,8 @@ func (c *Codec) putTimeCopy(column *column, stored []byte, text string) error {
 	return c.putTime(column, stored, t)
 }
 
-// zonedLayouts are the forms of a text with role=time, without their zones. Parsing also accepts a fraction of a second.
+// zonedLayouts are the forms of a text with role=time, without their zones. Parsing also accepts a fraction of a
+// second.
 var zonedLayouts = []string{"2006-01-02T15:04:05", "2006-01-02 15:04:05", fixLayout}
 
 // fixLayout is the form of FIX's UTCTimestamp, which is in UTC by definition.

@@ -24,7 +24,8 @@ func TestFrozenRefusals(t *testing.T) {
 	p.expectRecords("backup/fills", 0, extended)
 }
 
-// "data" owns the backup. "drill" was restored from it, has not been opened since, and has removed the stream "removed".
+// "data" owns the backup. "drill" was restored from it, has not been opened since, and has removed the stream
+// "removed".
 func TestFrozenOwnerOfABackup(t *testing.T) {
 	longtest.SlowSequential(t)
 	p := unpack(t, "323163ee-owners")
