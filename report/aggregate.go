@@ -223,7 +223,7 @@ func (r *aggregateRun) write(ctx context.Context, keys []printing.Column, result
 	if err != nil {
 		return err
 	}
-	doubts, err := r.Summing.Doubts(ctx, r.testable(), r.amendments)
+	doubts, err := r.Doubts(ctx, r.testable(), r.amendments)
 	if err != nil {
 		return err
 	}

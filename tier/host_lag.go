@@ -48,7 +48,7 @@ func (w *Worker) Observe(v snapshotter) error {
 	var stamp strings.Builder
 	for _, name := range []string{metafile.StreamFile, filepath.Join("..", metafile.PartitionsFile)} {
 		if info, err := os.Stat(filepath.Join(w.dir, name)); err == nil {
-			stamp.WriteString(fmt.Sprintln(info.Size(), info.ModTime().UnixNano()))
+			fmt.Fprintln(&stamp, info.Size(), info.ModTime().UnixNano())
 		}
 	}
 	w.stampFiles()

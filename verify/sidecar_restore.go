@@ -60,16 +60,17 @@ func (a *audit) recoverSidecar(path string, other []byte) (added bool) {
 		current = a.sidecars[name]
 	}
 	var merged []byte
-	if name == metafile.DictionaryFile {
+	switch name {
+	case metafile.DictionaryFile:
 		var conflicts []string
 		merged, conflicts, _ = metafile.MergeDictionaries(current, other) // a malformed copy adds nothing
 		merged, _ = metafile.IndexDictionary(name, merged)
 		for _, field := range conflicts {
 			a.note(path, "intact, but codes of field %s now have other values; older records may be mislabeled", field)
 		}
-	} else if name == metafile.StateFile {
+	case metafile.StateFile:
 		merged = a.fittingState(current, other)
-	} else {
+	default:
 		merged = mergeImports(current, other)
 	}
 	if merged != nil {
