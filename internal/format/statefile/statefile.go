@@ -150,7 +150,7 @@ func (f File) SeenOf(id string) (end uint64) {
 // Remedy tells how to do without the checkpoints, where they stand in the way.
 const Remedy = "stop the appends, write ledgerctl positions DIR --lots to a file, " +
 	"run ledgerctl alter DIR --no-state, make the change, and run ledgerctl positions DIR --opening FILE --keep, " +
-	"which after a migration asks for --since; that keeps the open lots, but loses the realised profit, the totals, " +
+	"which after a migration asks for a time; that keeps the open lots, but loses the realised profit, the totals, " +
 	"and the open orders of the dropped records"
 
 // HasOpenings reports whether the state in a directory has what its records may no longer tell.
