@@ -44,7 +44,7 @@ func (h *heldAmendments) add(ref string, at recordPlace, rec []byte) {
 		h.byRef = map[string][]recordPlace{}
 	}
 	if h.byRef[ref] == nil {
-		h.refs = append(h.refs, &chainLink{tradeRecord: tradeRecord{rec: slices.Clone(rec)}})
+		h.refs = append(h.refs, &chainLink{rec: slices.Clone(rec)})
 	}
 	h.byRef[ref] = append(h.byRef[ref], at)
 	if len(ref) >= shortRefMin && !slices.Contains(h.lengths, len(ref)) {

@@ -51,7 +51,7 @@ func (l editList) apply(s *schema.Schema, list []part, from, to uint64) []part {
 	takeEdit := func() {
 		if e := l[0]; e.rec != nil {
 			g := segment.FromRows(s, uint64(e.seq), e.rec)
-			out = append(out, part{Part: stream.Part{First: e.seq, End: e.seq + 1}, corrected: &g})
+			out = append(out, part{First: e.seq, End: e.seq + 1, corrected: &g})
 		}
 		l = l[1:]
 	}

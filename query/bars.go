@@ -189,8 +189,8 @@ func (b *barBuilder) begin(t barTotals) error {
 func (b *barBuilder) result(t *barTotals) Bar {
 	px := b.columns[barPrice]
 	price := func(n uint64) Value { return fieldValue(order(n, px.kind.Signed()), px.kind, px.scale) }
-	bar := Bar{End: t.end, Complete: t.complete, Candle: Candle{Start: t.start, Count: t.count,
-		Open: price(t.open), High: price(t.high), Low: price(t.low), Close: price(t.close)}}
+	bar := Bar{End: t.end, Complete: t.complete, Start: t.start, Count: t.count,
+		Open: price(t.open), High: price(t.high), Low: price(t.low), Close: price(t.close)}
 	for k, c := range b.columns[barKeys:][:len(b.keys)] {
 		bar.Keys = append(bar.Keys, fieldValue(b.groups.Key(t.group)[k], c.kind, c.scale))
 	}

@@ -304,8 +304,8 @@ func (l *latestSearch) add(rows *Rows, snapshot uint64) error {
 	switch {
 	case l.byTime:
 		times := rows.Bits(len(l.keys))
-		for i := len(ids) - 1; i >= 0; i-- {
-			v := (*[3]uint64)(values[int(ids[i])*stride:])
+		for i, id := range slices.Backward(ids) {
+			v := (*[3]uint64)(values[int(id)*stride:])
 			if times[i] > int64(v[latestTime]) || v[latestSnapshot] == noSnapshot {
 				v[latestSeq], v[latestSnapshot], v[latestTime] = uint64(rows.Seq(i)), snapshot, uint64(times[i])
 			}

@@ -1,6 +1,10 @@
 package query
 
-import "example.com/ledger/internal/base/kernel"
+import (
+	"slices"
+
+	"example.com/ledger/internal/base/kernel"
+)
 
 // seenSpan is the number of values that seenKeys covers.
 const seenSpan = 1 << 22
@@ -54,8 +58,8 @@ func freshKeys[T kernel.Word](s *seenKeys, keys []T) []uint32 {
 //go:noinline
 func lastUnseen[T kernel.Word](bitmap *[seenSpan / 64]uint64, base uint64, keys []T) int {
 	_ = bitmap[0] // one nil check for the loop
-	for i := len(keys) - 1; i >= 0; i-- {
-		if at := uint64(keys[i]) - base; at >= seenSpan || bitmap[at/64]&(1<<(at%64)) == 0 {
+	for i, key := range slices.Backward(keys) {
+		if at := uint64(key) - base; at >= seenSpan || bitmap[at/64]&(1<<(at%64)) == 0 {
 			return i
 		}
 	}

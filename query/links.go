@@ -34,7 +34,7 @@ type linkField struct {
 	linksEmpty bool // 0 is an ID like any other
 }
 
-var seqMember = schema.Member{Field: schema.Field{Name: "seq", Kind: schema.U64}}
+var seqMember = schema.Member{Name: "seq", Kind: schema.U64}
 
 // A linkedStream is a stream or a set whose records links may reach.
 type linkedStream struct {

@@ -244,7 +244,7 @@ func TestKeyOfMarksHasAllRules(t *testing.T) {
 		defer v.Close()
 		q := From(v)
 		q.env = env
-		key := orPanic(markSearch{links: links{streams: []linkedStream{{q: q}}}, rules: rules}.key())
+		key := orPanic(markSearch{streams: []linkedStream{{q: q}}, rules: rules}.key())
 		if keys[key] != "" {
 			t.Errorf("%s has the key of %s", name, keys[key])
 		}

@@ -104,7 +104,7 @@ func (a *accounts) openFees(id uint32, p *Position) error {
 	rest := units(given.Open, b.scale, feeBits)
 	for i, l := range open {
 		size := int64(units(l.Quantity, qty, 63)[0])
-		opened := lots.FeeLot{Lot: lots.Lot{Px: int64(units(l.Price, px, 64)[0]), Qty: max(size, -size)}}
+		opened := lots.FeeLot{Px: int64(units(l.Price, px, 64)[0]), Qty: max(size, -size)}
 		if i < len(fees) {
 			opened.Fee = units(fees[i], b.scale, feeBits)
 		}

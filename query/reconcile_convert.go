@@ -33,7 +33,7 @@ type comparedField struct {
 }
 
 func newComparedField(q *Query, c column, v Vocabulary) comparedField {
-	f := comparedField{Field: schema.Field{Name: c.name, Kind: c.kind, Scale: c.scale}, unit: q.s.Unit(), vocabulary: v}
+	f := comparedField{Name: c.name, Kind: c.kind, Scale: c.scale, unit: q.s.Unit(), vocabulary: v}
 	if null, ok := q.nulls[c.name]; ok {
 		f.null = &null
 	}

@@ -91,7 +91,7 @@ func TestReconcileComparesExactValues(t *testing.T) {
 	var fields []comparedField
 	for _, scale := range []uint8{0, 1, 18} {
 		for _, kind := range []schema.Kind{schema.I64, schema.U64} {
-			fields = append(fields, comparedField{Field: schema.Field{Kind: kind, Scale: scale}})
+			fields = append(fields, comparedField{Kind: kind, Scale: scale})
 		}
 	}
 	values := []uint64{0, 1, 10, 11, 1e18, 1e19, math.MaxInt64, 1 << 63, math.MaxUint64, math.MaxUint64 - 9}

@@ -103,7 +103,7 @@ func TestBarsAgainstCandles(t *testing.T) {
 		for i, x := range trades[0] {
 			if _, ok := open[x.Sym]; !ok {
 				open[x.Sym], size[x.Sym] = len(want), 0
-				want = append(want, Bar{Candle: Candle{Start: x.TS}})
+				want = append(want, Bar{Start: x.TS})
 			}
 			bar := &want[open[x.Sym]]
 			trades[0][i].VenueSeq, bar.End = uint64(open[x.Sym]), x.TS

@@ -81,7 +81,7 @@ func (c *candleRun) beginStoredDays(ctx context.Context) (_ *dayTotals, err erro
 	if t.parts, err = c.otherCandles(ctx, c.args.interval(), query.And(), more...); err != nil {
 		return nil, err
 	}
-	first := cut{Day: lastDay, calendar: calendar{Zone: c.args["tz"]}}
+	first := cut{Day: lastDay, Zone: c.args["tz"]}
 	for i := range t.parts {
 		of := t.placeOf(&t.parts[i])
 		t.last[of], first.Day = t.parts[i].Start, min(first.Day, of.day)

@@ -49,7 +49,7 @@ func (x *execution) gapColumns(by []string) ([]printing.ResultColumn, error) {
 		columns = slices.Insert(columns, 0, countColumn("partition"))
 	}
 	for _, name := range []string{"event", "previous", "next", "missing"} {
-		columns = append(columns, printing.ResultColumn{Column: query.Column{Name: name}, Text: name == "event"})
+		columns = append(columns, printing.ResultColumn{Name: name, Text: name == "event"})
 	}
 	return columns, cmp.Or(err, checkDistinctColumns(columns))
 }

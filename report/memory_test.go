@@ -55,7 +55,7 @@ func TestJoinedStringsAreNotCopied(t *testing.T) {
 	if err := d.SetEntries("sym", entries); err != nil {
 		t.Fatal(err)
 	}
-	j := &joined{Join: query.Join{Name: "q"}, dictionary: d}
+	j := &joined{Name: "q", dictionary: d}
 	columns := []printing.ResultColumn{{Fields: make([]printing.Column, 1)}}
 	columns[0].Fields[0].Field.Name = "q.sym"
 	var both *dictionary.Dictionary

@@ -31,7 +31,7 @@ func (r *positionsRun) positionColumns() ([]printing.ResultColumn, []printing.Co
 	columns = append(slices.Insert(columns, 1, symbol...), countColumn("trades"))
 	add := func(scale uint8, names ...string) {
 		for _, name := range names {
-			columns = append(columns, printing.ResultColumn{Column: query.Column{Name: name, Scale: scale}})
+			columns = append(columns, printing.ResultColumn{Name: name, Scale: scale})
 		}
 	}
 	if r.instruments != nil {
@@ -56,7 +56,7 @@ func (r *positionsRun) positionColumns() ([]printing.ResultColumn, []printing.Co
 		columns = append(columns, countColumn("lot"), textColumn("day"), textColumn("end"))
 	}
 	if r.prices != nil && r.prices.showsTimes { // last, so that the released columns keep their places
-		columns = append(columns, printing.ResultColumn{Column: query.Column{Name: "mark_ts", Kind: schema.I64, Time: true}})
+		columns = append(columns, printing.ResultColumn{Name: "mark_ts", Kind: schema.I64, Time: true})
 	}
 	if r.prices != nil && r.prices.showsDays {
 		columns = append(columns, textColumn("mark_day"))

@@ -32,7 +32,7 @@ type stages struct {
 
 // beginChain sets the statements that the positions go back to.
 func (r *positionsRun) beginChain() {
-	first := opening{mark: mark{cut: beforeAll}}
+	first := opening{cut: beforeAll}
 	startsWithPeriod := r.start.Until != nil && r.since == nil
 	switch {
 	case r.saved != nil && r.saved.Basis != nil && len(r.saved.Basis.Chain) > 0:

@@ -124,19 +124,20 @@ func (x *execution) checkRivals() error {
 func (x *execution) roleChanges() string { return roleChangesOf(x.roles()) }
 
 func roleChangesOf(r roles.Resolver) string {
-	changes := query.FieldChangesIn(r.History, r.Schema)
+	var changes strings.Builder
+	changes.WriteString(query.FieldChangesIn(r.History, r.Schema))
 	for _, role := range []string{roles.Price, roles.Quantity, roles.Symbol, roles.Side} {
 		field := r.Field(role)
 		_, hasStandard := r.Schema.Member(role)
 		isAbsent := field == "" && !hasStandard
 		if field != role && !isAbsent {
-			changes += " " + role + "=" + r.History.Original(field)
+			changes.WriteString(" " + role + "=" + r.History.Original(field))
 		}
 	}
 	if rules := r.Rules(); rules != "" {
-		changes += " " + rules
+		changes.WriteString(" " + rules)
 	}
-	return strings.TrimSpace(changes)
+	return strings.TrimSpace(changes.String())
 }
 
 // mayLackSymbols reports whether a refused opening may fit if no field is the symbol. Up to release 7, only

@@ -97,7 +97,7 @@ func BenchmarkLatency(b *testing.B) {
 				if rate == 100_000 {
 					records, readers = 2*rate, append(readers, "loaded-ring")
 				}
-				compare(b, trial{job: job{Spin: spin, Records: records}, gap: time.Second / time.Duration(rate)}, readers)
+				compare(b, trial{Spin: spin, Records: records, gap: time.Second / time.Duration(rate)}, readers)
 			})
 		}
 	}
@@ -138,7 +138,7 @@ func BenchmarkIdle(b *testing.B) {
 		b.Run(through, func(b *testing.B) {
 			var used measure.Series
 			for b.Loop() {
-				t := trial{job: job{Through: through, Records: 2}, gap: 5 * time.Second, rest: true}
+				t := trial{Through: through, Records: 2, gap: 5 * time.Second, rest: true}
 				used = append(used, t.run(b).CPU)
 			}
 			b.ReportMetric(0, "ns/op")
@@ -151,7 +151,7 @@ func BenchmarkIdle(b *testing.B) {
 func TestTrialsRun(t *testing.T) {
 	for _, through := range []string{"ring", "stream", "store"} {
 		for _, spin := range []bool{false, true} {
-			r := trial{job: job{Through: through, Spin: spin, Records: 50}, gap: 100 * time.Microsecond}.run(t)
+			r := trial{Through: through, Spin: spin, Records: 50, gap: 100 * time.Microsecond}.run(t)
 			if r.P50 <= 0 || r.P99 < r.P50 {
 				t.Errorf("%s, spinning %v: %+v", through, spin, r)
 			}

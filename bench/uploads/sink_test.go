@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"example.com/ledger/tier"
-	"example.com/ledger/tier/bucket"
 )
 
 const checksumHeader = "X-Amz-Checksum-Sha256"
@@ -71,6 +70,6 @@ func newSink(b *testing.B) func() string {
 	return func() string {
 		prefixes++
 		return tier.Settings{URL: fmt.Sprint("s3://ledger/", prefixes),
-			Options: bucket.Options{Endpoint: server.URL, Region: "us-east-1", PathStyle: true}}.String()
+			Endpoint: server.URL, Region: "us-east-1", PathStyle: true}.String()
 	}
 }

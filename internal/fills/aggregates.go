@@ -31,7 +31,7 @@ func (s *Stream) Sum(ctx context.Context, sel Selection, a Aggregates) (*Summing
 	if err != nil {
 		return nil, err
 	}
-	m := &Summing{Net: Net{Stream: s, choice: c}, Aggregates: a, Outline: query.OutlineOf(a.List, a.Having, a.Keys)}
+	m := &Summing{Stream: s, choice: c, Aggregates: a, Outline: query.OutlineOf(a.List, a.Having, a.Keys)}
 	switch {
 	case s.IsTable:
 	case s.Form == roles.Reports && m.readsTrades():

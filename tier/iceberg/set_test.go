@@ -21,7 +21,7 @@ import (
 func newSet(t *testing.T, s tier.Settings) string {
 	dir := filepath.Join(t.TempDir(), "fills")
 	set, err := partition.Create(dir, partition.Options{Partitions: 2, Key: "side",
-		Options: stream.Options{Schema: fills, Capacity: 64, Durability: stream.Os}})
+		Schema: fills, Capacity: 64, Durability: stream.Os})
 	check(t, err)
 	check(t, set.Close())
 	for i := range 2 {

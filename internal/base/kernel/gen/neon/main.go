@@ -115,10 +115,11 @@ func word(name string, size, d int, sources ...int) {
 		from = armHalf[size]
 	}
 	code |= int64(bits.TrailingZeros(uint(size)))<<22 | int64(d)
-	text := fmt.Sprintf("%s v%d.%s", name, d, to)
+	var text strings.Builder
+	fmt.Fprintf(&text, "%s v%d.%s", name, d, to)
 	for i, source := range sources {
 		code |= int64(source) << [2]int{5, 16}[i]
-		text += fmt.Sprintf(", v%d.%s", source, from)
+		fmt.Fprintf(&text, ", v%d.%s", source, from)
 	}
-	emit("WORD $0x%08x // %s", code, text)
+	emit("WORD $0x%08x // %s", code, text.String())
 }
