@@ -165,16 +165,13 @@ func (q *Query) allPositions(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if err := p.selectParties(ctx, a); err != nil {
 		return nil, err
 	}
-	if p.takesTotals(ctx, a) {
-		times, ok, err := p.bookTotals(ctx, a)
-		if err != nil {
-			return nil, err
-		}
-		if ok {
-			return p.positionsByTime(ctx, a, times)
+	d := p.divide(ctx)
+	if d.shards <= twoPassShardsMax && p.gainsByTwoPasses(ctx) {
+		if list, err := p.bookTwice(ctx); !errors.Is(err, lots.ErrSumTooLarge) {
+			return list, err
 		}
 	}
-	if d := p.divide(ctx); d.shards > 1 {
+	if d.shards > 1 {
 		list, err := p.bookShuffled(ctx, d, a)
 		if err == nil || ctx.Err() != nil {
 			return list, err
@@ -189,12 +186,6 @@ func (p *positionRun) bookAll(ctx context.Context, a *accounts) (iter.Seq[Positi
 	if err != nil {
 		return nil, err
 	}
-	return p.positionsByTime(ctx, a, times)
-}
-
-// positionsByTime returns the positions of a, which has all fills in their stored order.
-func (p *positionRun) positionsByTime(ctx context.Context, a *accounts, times selectedTimes) (
-	_ iter.Seq[Position], err error) {
 	if p.o.ByTime {
 		if a, err = p.inTimeOrder(ctx, a, times); err != nil {
 			return nil, err
@@ -378,8 +369,9 @@ func (a *accounts) add(r *Rows) error {
 		if a.instrument >= 0 {
 			instrument = r.vals[a.instrument][i]
 		}
-		taker, hasMaker := r.vals[3][i]&a.takerMask, a.isTakerBuyer || (makers != nil && makers[i] != 0)
-		if taker != 0 || a.isTakerBuyer || (!hasMaker && !a.isFeed) {
+		taker := r.vals[3][i] & a.takerMask
+		hasTaker, hasMaker := a.partiesOf(taker, makers, i)
+		if hasTaker {
 			b.Add(taker, instrument, px[i], signed, a.fees.of(r, i))
 		}
 		if hasMaker && signed != 0 {
@@ -392,6 +384,15 @@ func (a *accounts) add(r *Rows) error {
 		}
 	}
 	return nil
+}
+
+// partiesOf reports which parties of a run's fill get a position. Account 0 stands for none.
+func (a *accounts) partiesOf(taker int64, makers []int64, i int) (hasTaker, hasMaker bool) {
+	if a.isTakerBuyer {
+		return true, true
+	}
+	hasMaker = makers != nil && makers[i] != 0
+	return taker != 0 || (!hasMaker && !a.isFeed), hasMaker
 }
 
 // isOnlyFee reports whether a record has a fee and no quantity.

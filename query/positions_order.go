@@ -351,8 +351,8 @@ func (r *reordering) timedLegs(a *accounts, run *Rows, snapshotOf func(i int) in
 		if err != nil || (l.qty == 0 && !a.isOnlyFee(run, i)) {
 			continue
 		}
-		hasMaker := makers != nil && makers[i] != 0
-		if l.account != 0 || (!hasMaker && !a.isFeed) {
+		hasTaker, hasMaker := a.partiesOf(l.account, makers, i)
+		if hasTaker {
 			err = visit(run.Seq(i), l)
 		}
 		if err == nil && hasMaker && l.qty != 0 {

@@ -2,33 +2,55 @@ package query
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"example.com/ledger/schema"
 )
 
-func TestTotalsEqualBookedFills(t *testing.T) {
-	for seed := range uint64(12) {
+func TestTwoPassesEqualBookedFills(t *testing.T) {
+	for seed := range uint64(48) {
 		r := rand.New(rand.NewPCG(seed, 182))
-		own := newTableOf("sym side:code px qty")
-		own.fields[2].Kind = schema.I32
-		for n := range 1 + r.IntN(3000) {
-			own.add(n/3, r.IntN(1+r.IntN(40)), pickOne(r, 0, 0, 0, 1, 1, 1, 2), r.IntN(6)-1, r.IntN(9))
+		parties := []string{"note other", "account other", "taker_acct maker_acct", "buyer seller"}[seed%4]
+		own := newTableOf("sym side:code px qty " + parties)
+		own.fields[2].Kind, own.fields[3].Kind = schema.I32, schema.I64
+		unit := 1
+		if seed%5 == 0 { // the sums overflow
+			unit = math.MaxInt / 16
 		}
-		v := own.snapshot(t)
+		for n := range 1 + r.IntN(3000) {
+			own.add(n/3, r.IntN(1+r.IntN(40)), pickOne(r, 0, 0, 0, 1, 1, 1, 2), r.IntN(6)-1, r.IntN(9)*unit,
+				r.IntN(4), r.IntN(4))
+		}
+		own.delay(r, pickOne(r, 0, 0, 1))
+		v, where := own.snapshot(t), pickOne(r, Pred{}, Ge("px", 2))
 		positions := func(share int) string {
-			q, o := From(v).Workers(1).Where(pickOne(rand.New(rand.NewPCG(seed, 0)), Pred{}, Ge("px", 2))), new(FillOrder)
-			q.share = share
-			options := PositionOptions{Lots: true, ByTime: true, Order: o}
-			p := orPanic(q.oneBudget().newPositionRun(options))
-			if takes := p.takesTotals(t.Context(), orPanic(p.newAccounts())); takes != (share == 1) {
-				t.Fatalf("seed %d: takesTotals is %v with the share %d", seed, takes, share)
+			q, order := From(v).Workers(1).Where(where), new(FillOrder)
+			q.share, q.env.ChecksFills = share, true
+			o := PositionOptions{ByTime: seed%3 != 0, Order: order}
+			if gains := orPanic(q.oneBudget().newPositionRun(o)).gainsByTwoPasses(t.Context()); gains != (share == 1) {
+				t.Fatalf("seed %d: gainsByTwoPasses is %v with the share %d", seed, gains, share)
 			}
-			return fmt.Sprint(orPanic(q.Positions(t.Context(), options)), *o)
+			return fmt.Sprint(orPanic(q.Positions(t.Context(), o)), *order)
 		}
 		if got, want := positions(1), positions(shareMin); got != want {
 			t.Errorf("seed %d:\n got %s\nwant %s", seed, got, want)
 		}
+	}
+}
+
+func TestLateTradeKeepsTheBuyerAndTheSellerWithAccount0(t *testing.T) {
+	trades := newTableOf("px qty buyer seller")
+	trades.add(2, 12, 5, 1, 0)
+	trades.add(1, 10, 3, 1, 2)
+	trades.add(3, 11, 1, 0, 2)
+	var got []string
+	for _, p := range orPanic(From(trades.snapshot(t)).Positions(t.Context(), PositionOptions{ByTime: true})) {
+		got = append(got, fmt.Sprintf("%d:%v", p.Account, p.Quantity))
+	}
+	if want := []string{"0:-4", "1:8", "2:-4"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -13,6 +13,9 @@ type Rules struct {
 	Limit     int   // of the number of holdings
 	Helpers   int   // the other Holdings of a parallel run, which hold back trades too
 	FeeFactor int64 // from a trade's fee to the decimals in which fees are shared; 0 if there are no fees
+
+	// InTwoPasses gives the totals of FIFO sooner, but allows neither lots, fees nor Open. See Holdings.Reverse.
+	InTwoPasses bool
 }
 
 // Holdings are the positions of accounts in instruments.
@@ -23,6 +26,7 @@ type Holdings struct {
 	shards []holdingShard
 	legs   legBatch
 	fees   *feeLots // may be nil
+	sums   *sums    // replaces shards with Rules.InTwoPasses
 }
 
 // New returns Holdings without positions.
@@ -33,6 +37,9 @@ func New(rules Rules, mem *budget.Budget) *Holdings {
 	}
 	if rules.FeeFactor != 0 {
 		hs.fees = &feeLots{mem: mem, isFIFO: rules.IsFIFO, factor: rules.FeeFactor}
+	}
+	if rules.InTwoPasses {
+		hs.sums = new(sums)
 	}
 	return hs
 }
@@ -85,7 +92,7 @@ func (hs *Holdings) find(accounts, instruments []uint64) ([]uint32, error) {
 	if hs.keys.Len() > hs.rules.Limit {
 		return nil, fmt.Errorf("%w: more than %d positions", budget.ErrTooMany, hs.rules.Limit)
 	}
-	for len(hs.shards)*shardHoldings < hs.keys.Len() {
+	for hs.sums == nil && len(hs.shards)*shardHoldings < hs.keys.Len() {
 		holdings, err := budget.MakeDense[holding](hs.mem, shardHoldings)
 		if err != nil {
 			return nil, err
@@ -108,6 +115,11 @@ func (hs *Holdings) Flush() error {
 	}
 	ids, err := hs.find(b.account[:b.n], b.instrument[:b.n])
 	if err != nil {
+		return err
+	}
+	if hs.sums != nil {
+		err := hs.sums.book(hs.mem, b, hs.keys.Len())
+		b.n = 0
 		return err
 	}
 	for i := 0; i < b.n && hs.fees != nil; i++ {

@@ -59,6 +59,9 @@ func (hs *Holdings) Finish(lotBytes int64) error {
 
 // TotalsOf returns the totals of a holding, after Finish.
 func (hs *Holdings) TotalsOf(id uint32) Totals {
+	if hs.sums != nil {
+		return hs.sums.totals(id)
+	}
 	h, _ := hs.holding(id)
 	return h.totals()
 }
@@ -73,6 +76,9 @@ func (hs *Holdings) LotsOf(id uint32) iter.Seq[Lot] {
 //
 //go:noinline
 func (hs *Holdings) Prefetch(id uint32) uint64 {
+	if s := hs.sums; s != nil {
+		return hs.keys.Key(id)[0] + uint64(s.all[id].quantity) + s.all[id].paid[2] + s.costs[id][0]
+	}
 	h, _ := hs.holding(id)
 	return hs.keys.Key(id)[0] + h.quantity[0] + uint64(h.trades)
 }
