@@ -68,6 +68,26 @@ func (hs *Holdings) Add(account, instrument, px, qty, fee int64) {
 	b.n++
 }
 
+// AddEach is Add for trades without fees, and calls Flush whenever that is due.
+func (hs *Holdings) AddEach(accounts, instruments, px, qty []int64) error {
+	b := &hs.legs
+	for done := 0; done < len(px); {
+		n := copy(b.px[b.n:], px[done:])
+		copy(b.qty[b.n:], qty[done:][:n])
+		clear(b.fee[b.n:][:n])
+		for i, account := range accounts[done:][:n] {
+			b.account[b.n+i], b.instrument[b.n+i] = uint64(account), uint64(instruments[done+i])
+		}
+		b.n, done = b.n+n, done+n
+		if hs.IsFull() {
+			if err := hs.Flush(); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // IsFull reports whether Flush is due.
 func (hs *Holdings) IsFull() bool { return hs.legs.n >= legsMax-1 }
 

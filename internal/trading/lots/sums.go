@@ -10,7 +10,7 @@ import (
 // Under FIFO, the open lots of a holding are its newest trades of one side. So its totals need no queue: a first pass
 // adds the trades up, and a second one, from the newest trade on, finds the cost of the open quantity.
 
-// ErrSumTooLarge is the error about summed trades whose quantities add up to 2^63 or more.
+// ErrSumTooLarge is the error about summed trades whose quantities add up to 2^62 or more.
 var ErrSumTooLarge = errors.New("the quantities are too large for two passes")
 
 // A sum has the totals of a holding that do not depend on the order of its trades.
@@ -27,7 +27,7 @@ type sums struct {
 	// These exist in the second pass.
 	lacking   []int64     // the open quantity that has no cost yet, below 0 if short
 	costs     []exact.Int // of the rest of the open quantity
-	uncovered int         // the holdings whose lacking is not 0
+	uncovered int64       // the sum of the sizes in lacking
 }
 
 // book takes a batch of the present pass. Its legs belong to so many holdings, with those of the earlier batches.
@@ -56,26 +56,32 @@ func (s *sums) add(b *legBatch) error {
 		highest |= traded
 	}
 	s.traded = traded
-	if highest >= 1<<63 {
+	if highest >= 1<<62 {
 		return ErrSumTooLarge
 	}
 	return nil
 }
 
+// cover overwrites b with the parts of its legs that are still open. Which those are is unpredictable, so the first loop
+// does not branch on it.
 func (s *sums) cover(b *legBatch) {
+	all, n := s.lacking, 0
 	for i, id := range b.ids[:b.n] {
-		lacking, open := s.lacking[id], b.qty[i]
-		if lacking == 0 || (lacking < 0) != (open < 0) {
-			continue
-		}
-		if max(open, -open) >= max(lacking, -lacking) {
-			open = lacking
-			s.uncovered--
-		}
-		s.lacking[id] -= open
-		s.costs[id].AddProduct(b.px[i], open)
+		lacking := all[id]
+		ifShort := lacking & (lacking >> 63)
+		open := greater(ifShort, -greater(ifShort-lacking, -b.qty[i]))
+		all[id] = lacking - open
+		b.ids[n], b.px[n], b.qty[n] = id, b.px[i], open
+		n += int(uint64(open|-open) >> 63)
+	}
+	for i, id := range b.ids[:n] {
+		s.costs[id].AddProduct(b.px[i], b.qty[i])
+		s.uncovered -= max(b.qty[i], -b.qty[i])
 	}
 }
+
+// greater is max without a branch. The difference of a and b must fit.
+func greater(a, b int64) int64 { return a - (a-b)&((a-b)>>63) }
 
 func (s *sums) totals(id uint32) Totals {
 	own := &s.all[id]
@@ -98,9 +104,7 @@ func (hs *Holdings) Reverse() (err error) {
 	}
 	for id := range s.all {
 		s.lacking[id] = s.all[id].quantity
-		if s.lacking[id] != 0 {
-			s.uncovered++
-		}
+		s.uncovered += max(s.lacking[id], -s.lacking[id])
 	}
 	return nil
 }
