@@ -1,7 +1,8 @@
 // Package lots turns trades into positions, by FIFO or by average cost. It knows neither streams nor queries.
 //
 // A caller passes each party's side of a trade to Holdings.Add, calls Flush whenever IsFull holds, and ends with Flush
-// and Finish. TotalsOf, LotsOf and FeesOf then describe each holding.
+// and Finish. TotalsOf, LotsOf and FeesOf then describe each holding. With Rules.InTwoPasses, it passes the trades a
+// second time before Finish.
 //
 // These invariants hold:
 //
