@@ -34,8 +34,10 @@ func TestFlagsAndCancels(t *testing.T) {
 			t.Errorf("%s is saved as %q, want %q", name, got, want)
 		}
 	}
-	b.goTo("#/events/query?by=flags&select=avg(px)", formReady)
-	b.shows(".rows td", "none|0.00|maker done, odd lot|100.00|auction, bit 31|99.00")
+	b.goTo("#/events/query?by=flags&select=count()", formReady)
+	b.shows(".rows td", "none|2|maker done, odd lot|1|auction, bit 31|1")
+	b.submit("select", "avg(px)") // an average price takes only the fills
+	b.shows(".rows td", "maker done, odd lot|100.00|auction, bit 31|99.00")
 	b.downloads("events.csv", "32772,100.0000")
 }
 
