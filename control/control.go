@@ -52,10 +52,11 @@ const (
 // A request is a JSON object and a line end, and asks for one thing.
 type request struct {
 	Version int              `json:"v"`
-	Do      string           `json:"do"` // hello, sync, seal, retain, compact, alter, keep or stats
+	Do      string           `json:"do"` // hello, sync, seal, retain, compact, alter, keep, carry or stats
 	Policy  retention.Policy `json:"policy,omitzero"`
 	DryRun  bool             `json:"dry_run,omitempty"`
 	Change  stream.Change    `json:"change,omitzero"`
+	End     stream.Seq       `json:"end,omitzero"`
 	// Size is that of state, whose bytes follow the line.
 	Size  int64 `json:"size,omitempty"`
 	state []byte
@@ -95,6 +96,8 @@ func carryOut(s *stream.Stream, r request) (a answer, err error) {
 		a.Info = &info
 	case r.Do == "keep":
 		err = stream.Internal(access.Key{}).Keep(s, r.state)
+	case r.Do == "carry":
+		err = stream.Internal(access.Key{}).Carry(s, r.End)
 	case r.Do == "stats":
 		var stats stream.Stats
 		stats, err = s.Stats()

@@ -230,3 +230,11 @@ func (s *Stream) Keep(state []byte) error {
 	_, err := s.do(request{Do: "keep", Size: int64(len(state)), state: state})
 	return err
 }
+
+// Carry makes the stream's kept.json include the records below end.
+//
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+func (s *Stream) Carry(end stream.Seq) error {
+	_, err := s.do(request{Do: "carry", End: end})
+	return err
+}

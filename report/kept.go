@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/statefile"
@@ -59,6 +60,8 @@ func presentName(h *schema.History, original string) string {
 type keptStreams struct {
 	views  []*View
 	states [][]statefile.File // by view and partition
+
+	asksBucket bool // which records have expired; otherwise the bucket's catalogue tells that
 }
 
 func (k *keptStreams) add(ctx context.Context, source Source, v *View) (err error) {
@@ -67,6 +70,14 @@ func (k *keptStreams) add(ctx context.Context, source Source, v *View) (err erro
 		states, err = s.States(ctx)
 	}
 	k.views, k.states = append(k.views, v), append(k.states, states)
+	for i, snap := range v.Snapshots {
+		var own statefile.File
+		if i < len(states) {
+			own = states[i]
+		}
+		latestBelow := func(end stream.Seq) int64 { return own.LatestBelow(uint64(end)) }
+		stream.Internal(access.Key{}).ShowExpired(snap, k.asksBucket, latestBelow)
+	}
 	return err
 }
 
@@ -109,6 +120,19 @@ func endOfGaps(snap *stream.Snapshot) (end stream.Seq) {
 
 func (v *View) hasGaps() bool {
 	return slices.ContainsFunc(v.Snapshots, func(snap *stream.Snapshot) bool { return endOfGaps(snap) > 0 })
+}
+
+// mayHaveExpired reports whether records have left the disk for a bucket. v may be nil.
+func (v *View) mayHaveExpired() bool {
+	return v != nil && slices.ContainsFunc(v.Snapshots, func(snap *stream.Snapshot) bool {
+		isExpired := func(gap stream.DroppedError) bool { return hasExpired(&gap) }
+		return len(snap.Tiered()) > 0 || slices.ContainsFunc(snap.Dropped(), isExpired)
+	})
+}
+
+func hasExpired(err error) bool {
+	gap, ok := errors.AsType[*stream.DroppedError](err)
+	return ok && metafile.KindOf(gap.Reason) == metafile.DropExpired
 }
 
 func (k *keptStreams) hasGaps() bool { return slices.ContainsFunc(k.views, (*View).hasGaps) }
@@ -175,6 +199,8 @@ type keptUse struct {
 	isCarrying bool  // the query advances a checkpoint
 	isInUse    bool  // the argument opening is a checkpoint
 	isAdopted  bool  // the records alone would give other rows
+	isTried    bool  // the query is one that may be kept
+	asksBucket bool  // see keptStreams
 	unfit      error // why the stream's checkpoint cannot be used
 }
 
@@ -184,13 +210,18 @@ func (x *execution) hasOwnOpening() bool { return x.args.has("opening") && !x.ke
 // useKept makes the checkpoint of a query the argument opening, if it is needed. obstacle, unless it is "", says why
 // this request cannot continue one. fills may be nil.
 func (x *execution) useKept(ctx context.Context, fills *View, obstacle, name string) error {
-	if x.kept.isOff || x.args.has("opening") || x.args.flag("flat") {
+	x.kept.isTried = true
+	takesNone := x.kept.isOff || x.args.has("opening") || x.args.flag("flat")
+	if takesNone && !x.view.mayHaveExpired() && !fills.mayHaveExpired() {
 		return nil
 	}
-	var k keptStreams
+	k := keptStreams{asksBucket: x.kept.asksBucket}
 	err := k.add(ctx, x.source, x.view)
-	if err == nil && fills != nil {
-		err = k.add(ctx, x.sources[fills], fills)
+	if fills != nil {
+		err = cmp.Or(err, k.add(ctx, x.sources[fills], fills))
+	}
+	if takesNone { // it has only needed the gaps
+		return nil
 	}
 	if err != nil || !k.hasQuery(name) {
 		return err
@@ -248,11 +279,14 @@ func (k keptUse) retry(attempt int, failure error) (next keptUse, ok bool) {
 	isOvertaken := errors.Is(k.unfit, errAhead) || (k.isInUse && errors.Is(failure, stream.ErrDropped))
 	isRefused := errors.Is(failure, ErrState) || errors.Is(failure, query.ErrCheckpoint)
 	switch {
+	case k.isTried && !k.isCarrying && !k.asksBucket && hasExpired(failure): // the catalogue may be behind
+		return keptUse{asksBucket: true}, true
 	case k.isOff:
 	case isOvertaken && attempt < racesMax:
-		return keptUse{}, true
+		return keptUse{asksBucket: k.asksBucket}, true
 	case k.isInUse && isRefused && !k.isAdopted:
-		return keptUse{isOff: true, unfit: errors.New("it" + wording.Detail(failure, ErrState))}, true
+		unfit := errors.New("it" + wording.Detail(failure, ErrState))
+		return keptUse{isOff: true, asksBucket: k.asksBucket, unfit: unfit}, true
 	}
 	return k, false
 }

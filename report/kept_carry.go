@@ -112,7 +112,8 @@ func (c *carrying) beginDefaults(ctx context.Context, k *keptStreams) error {
 		}
 		err := c.advance(ctx, wanted)
 		isGivenUp := errors.As(err, new(*ArgumentError)) && !awaitsStatusWord(ctx, c.own, k.histories()[0], r)
-		if err != nil && !isGivenUp {
+		lacksEarlierBucket := errors.Is(err, stream.ErrTiered) // whose records count as dropped
+		if err != nil && !isGivenUp && !lacksEarlierBucket {
 			return fmt.Errorf("%s: %w", r.Name, err)
 		}
 	}
@@ -128,7 +129,7 @@ func awaitsStatusWord(ctx context.Context, source Source, h *schema.History, r R
 
 // openKept returns views of some sources, which the caller closes even after an error.
 func openKept(ctx context.Context, sources ...Source) (*keptStreams, error) {
-	k := &keptStreams{}
+	k := &keptStreams{asksBucket: true}
 	for _, source := range sources {
 		v, err := source.View(ctx)
 		if err == nil {
@@ -215,7 +216,7 @@ func (k *keptStreams) saveUntil(ctx context.Context, sources []Source, base stat
 		cuts = append(cuts, cut)
 	}
 	var err error
-	use := keptUse{isOff: true, isCarrying: true, isInUse: len(base.Opening) > 0}
+	use := keptUse{isOff: true, isCarrying: true, asksBucket: true, isInUse: len(base.Opening) > 0}
 	if next.Opening, err = saveState(ctx, sources, Request{base.Query, args}, Options{}, use); err != nil {
 		return next, err
 	}

@@ -21,6 +21,8 @@ type keepingSource interface {
 	KeepingPlace(ctx context.Context) (string, error)
 	// Keep adds the checkpoints of a file to one partition.
 	Keep(ctx context.Context, partition int, added statefile.File) error
+	// HasBucket reports whether the records of a partition end by an expiry.
+	HasBucket(ctx context.Context, partition int) (bool, error)
 	// SyncSeen makes the records durable that the checkpoints of a file have seen.
 	SyncSeen(ctx context.Context, f statefile.File) error
 }
@@ -116,12 +118,14 @@ func (k *keeping) variants() []Args {
 // is kept that would fail at the first drop.
 func (k *keeping) begin(ctx context.Context, streams *keptStreams, args Args) error {
 	c := streams.wanted(k.request.Name, args)
-	saved, err := saveState(ctx, k.sources, Request{k.request.Name, args}, k.o, keptUse{})
+	saved, err := saveState(ctx, k.sources, Request{k.request.Name, args}, k.o, keptUse{asksBucket: true})
 	if err != nil {
 		return err
 	}
 	if !args.has("opening") {
-		c, _, err = streams.newest(c)
+		if c, _, err = streams.newest(c); err == nil {
+			c, err = k.includeExpired(ctx, streams, c)
+		}
 		k.added.Put(c)
 		return err
 	}
@@ -146,6 +150,41 @@ func (k *keeping) begin(ctx context.Context, streams *keptStreams, args Args) er
 	}
 	k.added.Put(c)
 	return err
+}
+
+// includeExpired advances a new checkpoint past all records that may have expired in a bucket. The disk may still have
+// them, but a restore would not bring them, and retention drops them without another checkpoint.
+func (k *keeping) includeExpired(ctx context.Context, streams *keptStreams,
+	c statefile.Checkpoint) (statefile.Checkpoint, error) {
+	until, isBehind := c.Until, false
+	for i, v := range streams.views {
+		for j, snap := range v.Snapshots {
+			hasBucket, err := k.sources[i].(keepingSource).HasBucket(ctx, j)
+			if err != nil {
+				return c, err
+			}
+			if !hasBucket {
+				continue
+			}
+			own := streams.states[i][j]
+			covered, _ := own.Covered()
+			if first, ok := snap.BucketFirst(); ok && first > uint64(snap.Start()) {
+				covered = max(covered, first)
+			}
+			if c.CutOf(own.Stream) >= covered {
+				continue
+			}
+			after, err := timeAfter(ctx, snap, stream.Seq(covered))
+			if err != nil {
+				return c, err
+			}
+			until, isBehind = max(until, after), true
+		}
+	}
+	if !isBehind {
+		return c, nil
+	}
+	return streams.saveUntil(ctx, k.sources, c, until)
 }
 
 // store gives the checkpoints to every partition. Those of the fills come first, because only the query's own stream

@@ -179,10 +179,10 @@ type positionsRun struct {
 
 func positions(ctx context.Context, x *execution) error {
 	x.named = roleNamesOf(x.roles(), false)
-	r := &positionsRun{execution: x, amendments: x.own.NewLog(), day: x.args["day"]}
-	if err := x.useKept(ctx, nil, "", positionsQuery.Name); err != nil {
+	if err := x.useKept(ctx, nil, "", positionsQuery.Name); err != nil { // which may show further gaps
 		return err
 	}
+	r := &positionsRun{execution: x, amendments: x.own.NewLog(), day: x.args["day"]}
 	if err := r.bindFields(ctx); err != nil {
 		return err
 	}

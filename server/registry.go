@@ -24,6 +24,7 @@ import (
 	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/host/tiering"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
@@ -173,7 +174,7 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	if o.Stream.Logger == nil {
 		o.Stream.OnEvent = host.LoggingDrops(o.Logger, o.Stream.OnEvent)
 	}
-	o.Stream.Carrier = host.Carrier{}
+	o.Stream.Carrier, o.Tier.Carrier = tiering.Carrier(), tiering.Carrier()
 	r := &Registry{
 		root: root, o: o, log: o.Logger, began: time.Now(), memory: query.SharedBudget(o.TotalQueryMemory),
 		slots: make(chan struct{}, opensTogether), own: stream.Open, leaderTimeout: leaderTimeout,

@@ -35,6 +35,9 @@ func (snap *Snapshot) goneFrom(from Seq) iter.Seq[*DroppedError] {
 // latestIn returns the latest ts of the records in a gap. Retention stores that ts when it drops records. For other
 // gaps, latestIn estimates it as the earlier of the next remaining record's ts and the time of the drop.
 func (snap *Snapshot) latestIn(gap *DroppedError) int64 {
+	if latest, ok := snap.shownLatest(gap); ok {
+		return latest
+	}
 	latest := int64(math.MaxInt64)
 	for _, d := range snap.v.drops {
 		if d.From >= uint64(gap.To) || d.To < uint64(gap.To) {

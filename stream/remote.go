@@ -58,6 +58,7 @@ type remoteHalf struct {
 
 	dropsRead sync.Once
 	drops     *[]metafile.Drop // see Snapshot.drops; a pointer keeps a Snapshot comparable
+	shown     *[]metafile.Drop // replaces drops after ShowExpired, unless it is nil
 }
 
 // open returns the view, made at the first call.

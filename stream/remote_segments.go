@@ -76,6 +76,9 @@ func (snap *Snapshot) oldestKept() Seq {
 // drops returns the ranges that are not on the local disk. A restored drops.json may be stale, and say that a range has
 // expired although it is back in the bucket. Such a range is returned as tiered, so that reads ask the bucket.
 func (snap *Snapshot) drops() []metafile.Drop {
+	if snap.remote.shown != nil {
+		return *snap.remote.shown
+	}
 	expired := func(d metafile.Drop) bool { return d.Reason == metafile.ReasonExpired }
 	if !slices.ContainsFunc(snap.v.drops, expired) {
 		return snap.v.drops

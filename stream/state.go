@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -23,6 +22,9 @@ import (
 //  2. The stream is synced, so that no power cut can take a record that a checkpoint has seen.
 //  3. kept.json is replaced, durably.
 //  4. drops.json names the records.
+//
+// With a bucket, records end when they expire there, so package tier asks for the first three steps. A cluster
+// replicates the file through its log.
 //
 // A crash after the third step leaves checkpoints that are ahead of the drops, which is harmless. A writer trusts only
 // the checkpoints that its own Carrier has returned, because a restore may have rewound the stream under older ones.
@@ -55,10 +57,9 @@ type stateKeeper struct {
 // knownState is what the writer remembers of kept.json.
 type knownState struct{ exists, hasCheckpoints bool }
 
-// isNeeded reports whether a drop must wait for checkpoints. A cluster and a bucket do not carry them.
+// isNeeded reports whether the end of records must wait for this writer's checkpoints.
 func (k *stateKeeper) isNeeded(s *Stream) (bool, error) {
-	info := s.newestInfo()
-	if s.replica || info.Tier != "" {
+	if s.replica {
 		return false, nil
 	}
 	if k.known.Load() == nil {
@@ -71,15 +72,17 @@ func (k *stateKeeper) isNeeded(s *Stream) (bool, error) {
 	if known := k.known.Load(); known.exists {
 		return known.hasCheckpoints, nil
 	}
-	return k.carrier != nil && s.endOfDrops() == 0 && k.carrier.Begins(info), nil
+	return k.carrier != nil && s.endOfDrops() == 0 && k.carrier.Begins(s.newestInfo()), nil
 }
 
-// endOfDrops returns the end of the last range that was dropped or lost, or 0.
+// endOfDrops returns the end of the last range that was dropped or lost, and is not in the bucket, or 0.
 func (s *Stream) endOfDrops() (end uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, d := range s.drops.Ranges {
-		if metafile.KindOf(d.Reason) != metafile.DropBefore { // those numbers were never used
+		isUnused := metafile.KindOf(d.Reason) == metafile.DropBefore
+		isInBucket := d.Tiered() && s.info.Tier != ""
+		if !isUnused && !isInBucket {
 			end = max(end, d.To)
 		}
 	}
@@ -88,8 +91,8 @@ func (s *Stream) endOfDrops() (end uint64) {
 
 // covered takes out of a choice what no checkpoint includes yet, and wakes the job that writes those.
 func (k *stateKeeper) covered(s *Stream, chosen []retention.Dropped) []retention.Dropped {
-	if len(chosen) == 0 {
-		return nil
+	if len(chosen) == 0 || s.Info().Tier != "" {
+		return chosen
 	}
 	if isNeeded, _ := k.isNeeded(s); !isNeeded { // carry reports the error
 		return chosen
@@ -103,24 +106,41 @@ func (k *stateKeeper) covered(s *Stream, chosen []retention.Dropped) []retention
 
 // carry stores the checkpoints for all that a policy would drop now. The caller holds no lock but obsoleteFiles.asked.
 func (k *stateKeeper) carry(s *Stream, p retention.Policy) error {
-	isNeeded, err := k.isNeeded(s)
-	if !isNeeded {
+	if isNeeded, _ := k.isNeeded(s); !isNeeded { // include reports the error
 		return nil
 	}
 	due, _ := s.Droppable(p) // the drop itself reports the error
 	if len(due) == 0 {
 		return nil
 	}
+	return k.include(s, due[len(due)-1].End)
+}
+
+// Carry stores the checkpoints that include the records below end, which are about to expire in the bucket.
+//
+// Not public: only package tier ends records without the engine.
+func (internalAPI) Carry(s *Stream, end Seq) error { return s.state.include(s, uint64(end)) }
+
+// Carrier returns OpenOptions.Carrier.
+//
+// Not public: applications have no use for one.
+func (internalAPI) Carrier(s *Stream) Carrier { return s.state.carrier }
+
+// include stores the checkpoints for the records below end, if any are needed, and reports a failure.
+func (k *stateKeeper) include(s *Stream, end uint64) error {
+	isNeeded, err := k.isNeeded(s)
+	if !isNeeded {
+		return nil
+	}
 	if err == nil {
-		err = k.carryTo(s, due[len(due)-1].End)
+		err = k.carryTo(s, end)
 	}
 	if errors.Is(err, ErrClosed) {
 		return err
 	}
 	if err != nil {
 		s.countStateFailure()
-		err = fmt.Errorf("no record is dropped, because the positions and orders cannot be carried forward: %w; "+
-			"ledgerctl alter DIR --no-state gives them up", err)
+		err = statefile.NotCarried(err)
 	}
 	s.noteOutcome(jobState, Event{Kind: EventRetained, Err: err})
 	return err
@@ -194,26 +214,19 @@ func (internalAPI) Keep(s *Stream, content []byte) error {
 	if err != nil {
 		return err
 	}
-	if s.replica || s.Info().Tier != "" {
-		return fmt.Errorf("%w: a cluster's stream or one with a bucket keeps no state", ErrOption)
+	if s.replica {
+		return ErrReplicated
 	}
 	s.state.mu.Lock()
 	defer s.state.mu.Unlock()
 	return s.state.replace(s, true, func() ([]byte, error) {
-		if end, _ := added.Covered(); end < s.endOfDrops() {
-			return nil, fmt.Errorf("%w: retention has overtaken the query; run it again", ErrBusy)
-		}
 		f, err := statefile.Read(s.fsys, s.dir, s.id)
 		if err != nil {
 			return nil, err
 		}
-		for _, c := range added.Checkpoints {
-			f.Put(c)
+		if !f.Add(added, s.endOfDrops(), s.Info().Tier != "") {
+			return nil, fmt.Errorf("%w: retention has overtaken the query; run it again", ErrBusy)
 		}
-		if f.Partners == nil {
-			f.Partners = map[string]string{}
-		}
-		maps.Copy(f.Partners, added.Partners)
 		return f.Encode()
 	})
 }

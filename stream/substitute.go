@@ -90,7 +90,7 @@ func (internalAPI) Prefix(snap *Snapshot, end Seq) *Snapshot {
 	p := newSnapshot(v, snap.s, min(uint64(end), snap.end), snap.gone, ReadOptions{Recheck: snap.base != nil})
 	p.assumed, p.named, p.substitutes = snap.assumed, snap.named, snap.substitutes
 	p.first = min(snap.first, p.end)
-	p.remote.source, p.remote.ctx = snap.remote.source, snap.remote.ctx
+	p.remote.source, p.remote.ctx, p.remote.shown = snap.remote.source, snap.remote.ctx, snap.remote.shown
 	p.versions.Store(snap.versions.Load())
 	return p
 }

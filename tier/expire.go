@@ -32,6 +32,8 @@ type ExpireOptions struct {
 	Grace time.Duration
 	// DryRun changes nothing.
 	DryRun bool
+
+	carried *uint64 // see carryState
 }
 
 // An ExpireReport is what an expiry did, or would do.
@@ -64,6 +66,8 @@ func (r ExpireReport) shared() tierapi.Report {
 // evidence and Options.Evidence has no key; and ErrFenced, also if the directory is a copy or has moved, and Before
 // is later than the bucket's setting allows. It is ErrForked if the directory is behind its bucket, and ErrClock if
 // the local time cannot be trusted.
+//
+// The bucket first gets the positions and orders that the stream keeps, which may seal the stream: see Options.Carrier.
 func (t *Tier) Expire(ctx context.Context, o ExpireOptions) (ExpireReport, error) {
 	switch {
 	case o.BySettings && o.Before != 0:
@@ -88,6 +92,11 @@ func (t *Tier) Expire(ctx context.Context, o ExpireOptions) (ExpireReport, error
 	}
 	if o.DryRun && back.From < back.To { // the oldest segment is then one that the setting keeps
 		return ExpireReport{First: back.From, Reinstated: back}, nil
+	}
+	if !o.DryRun {
+		if o.carried, err = t.carryState(ctx, o); err != nil {
+			return ExpireReport{Reinstated: back}, err
+		}
 	}
 	report, err := t.expire(ctx, o, nil)
 	report.Reinstated = back
@@ -179,6 +188,9 @@ func (x *expiry) unlist(ctx context.Context) error {
 	next, o := x.next, x.o
 	if x.committed != nil {
 		o.Before, floor = math.MaxInt64, min(floor, *x.committed)
+	}
+	if o.carried != nil {
+		floor = min(floor, *o.carried)
 	}
 	next.Number++
 	forget(next, o.Before, floor, &x.report)

@@ -55,10 +55,8 @@ func (t *Tier) readFiles() (*smallFiles, error) {
 			Numbered: info.Numbered, Width: info.Versions().Newest().Stored.Width()}
 		return files.UpTo(end)
 	}
-	for _, name := range []string{metafile.ImportsFile, metafile.StateFile} {
-		if err := f.read(t, name); err != nil {
-			return nil, err
-		}
+	if err := f.read(t, metafile.ImportsFile); err != nil {
+		return nil, err
 	}
 	entries, err := t.fsys.ReadDir(filepath.Join(t.dir, metafile.Consumers))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -135,11 +133,16 @@ func isConsumerFile(name string) bool { return strings.HasPrefix(name, metafile.
 var settings = []string{metafile.StreamFile, metafile.DictionaryFile, metafile.ImportsFile, metafile.DropsFile,
 	metafile.StateFile}
 
+// leaves reports whether a root's file stays, because f has none to replace it.
+func (f *smallFiles) leaves(r objectRef) bool {
+	return f.lost(r) || (isState(r) && f.content[metafile.StateFile] == nil)
+}
+
 // news reports whether the stream's settings or consumers aren't those of a root.
 func (f *smallFiles) news(r *manifest) bool {
 	names, stored := slices.Concat(settings, f.consumers()), make(map[string]Sum)
 	for _, x := range r.Files {
-		if f.lost(x) {
+		if f.leaves(x) {
 			continue
 		}
 		stored[x.Name] = x.SHA256
@@ -170,7 +173,7 @@ func (f *smallFiles) store(ctx context.Context, t *Tier, next *manifest) error {
 	}
 	before := next.Files
 	next.Files = slices.DeleteFunc(slices.Clone(before), func(r objectRef) bool {
-		return !isEvidenceFile(r.Name) && !isKeyRun(r) && !f.lost(r)
+		return !isEvidenceFile(r.Name) && !isKeyRun(r) && !f.leaves(r)
 	})
 	used := make(map[string]bool) // keys
 	g, gctx := errgroup.WithContext(ctx)

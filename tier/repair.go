@@ -34,6 +34,9 @@ func (t *Tier) Repair(ctx context.Context, dryRun bool) (RepairReport, error) {
 		report, err = t.repair(ctx, dryRun, t.withSource)
 		return err
 	})
+	if err == nil && !dryRun {
+		err = t.uploadState(ctx, new(UploadReport))
+	}
 	return report, t.failed("repair", err)
 }
 

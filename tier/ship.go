@@ -135,6 +135,9 @@ func (t *Tier) shipPiece(ctx context.Context, root *manifest, src *source, from,
 	}
 	fresh, sent := make(map[string][]byte), make(map[string]Sum)
 	for name, b := range src.files.content {
+		if name == metafile.StateFile { // see kept.go
+			continue
+		}
 		sum := Sum(sha256.Sum256(b))
 		if sent[name] = sum; inRoot[name] != sum || t.tail.sent[name] != sum || name == metafile.ProducersFile {
 			fresh[name] = b

@@ -59,6 +59,9 @@ type Options struct {
 	// Evidence signs the expiry of records that have tamper evidence, unless the stream's writer is attached
 	// and signs. Uploads and restores need no key.
 	Evidence evidence.Options
+	// Carrier is stream.OpenOptions.Carrier for an expiry that finds no writer. Without one, such an expiry fails on a
+	// stream that keeps positions or orders, and begins to keep none. A store, a server and ledgerctl have one.
+	Carrier stream.Carrier
 
 	Logger *slog.Logger // nil discards
 

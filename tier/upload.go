@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"golang.org/x/sync/errgroup"
@@ -45,17 +46,30 @@ func (t *Tier) Upload(ctx context.Context) (UploadReport, error) {
 	return report, err
 }
 
-// uploadSealed is Upload of the new segments only.
+// uploadSealed is Upload of the new segments and the kept state only.
 func (t *Tier) uploadSealed(ctx context.Context) (UploadReport, error) {
 	var report UploadReport
-	err := t.withTurn(ctx, func() error {
-		err := t.withSourceAfterTail(ctx, func(s *source) error { return t.upload(ctx, s, &report) })
+	err := t.uploadWithState(ctx, nil, &report)
+	if err == nil {
+		err = t.uploadState(ctx, &report)
+	}
+	return report, t.failed("upload", err)
+}
+
+// uploadWithState stores the new segments and the small files. If state is nil, the bucket keeps its kept.json.
+func (t *Tier) uploadWithState(ctx context.Context, state []byte, report *UploadReport) error {
+	return t.withTurn(ctx, func() error {
+		err := t.withSourceAfterTail(ctx, func(s *source) error {
+			if state != nil {
+				s.files.content[metafile.StateFile] = state
+			}
+			return t.upload(ctx, s, report)
+		})
 		if root := t.seen(); err == nil && root != nil {
 			t.noteUploaded(root)
 		}
 		return err
 	})
-	return report, t.failed("upload", err)
 }
 
 func (t *Tier) upload(ctx context.Context, s *source, report *UploadReport) (err error) {

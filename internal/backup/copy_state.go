@@ -23,7 +23,7 @@ func (b *backup) state(drops metafile.Drops, end uint64) error {
 	}
 	earlier, _ := statefile.Decode("", b.earlierState, b.info.ID)
 	covered, _ := earlier.Covered()
-	if slices.ContainsFunc(drops.Ranges, func(d metafile.Drop) bool { return d.To > covered }) {
+	if slices.ContainsFunc(drops.Ranges, func(d metafile.Drop) bool { return d.To > covered && !d.Tiered() }) {
 		b.damaged = append(b.damaged, errors.New("retention overtook the backup, so the copy has no positions or "+
 			"open orders; run it again"))
 	}

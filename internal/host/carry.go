@@ -22,7 +22,10 @@ import (
 
 // A Carrier is the stream.Carrier of every writer that a program, a server or ledgerctl opens. A checkpoint may cover a
 // set and a second stream, whose writers can be in other processes. So the Carrier reads all of them as a reader does.
-type Carrier struct{}
+type Carrier struct {
+	// Remote is Tiering.Remote. If it is nil, the Carrier reads only the disk.
+	Remote func(ctx context.Context, dir string) Remote
+}
 
 // placeOf returns the directory of the stream or the set to which a writer belongs.
 func placeOf(info stream.Info) (string, error) {
@@ -47,20 +50,32 @@ type carrying struct {
 	opened []Source
 }
 
-func beginCarrying(ctx context.Context, info stream.Info) (*carrying, error) {
+func (carrier Carrier) begin(ctx context.Context, info stream.Info) (*carrying, error) {
 	dir, err := placeOf(info)
 	if err != nil {
 		return nil, err
 	}
-	c := &carrying{dirs: New("", anyBucket{}, Options{OnNote: func(string) {}}), parent: filepath.Dir(dir)}
+	buckets := readBuckets{remote: carrier.Remote}
+	c := &carrying{dirs: New("", buckets, Options{OnNote: func(string) {}}), parent: filepath.Dir(dir)}
 	if c.own, err = c.open(ctx, filepath.Base(dir)); err != nil {
 		return nil, errors.Join(err, c.dirs.Close())
 	}
 	return c, nil
 }
 
-// anyBucket opens a stream that has a bucket, and reads only its disk.
-type anyBucket struct{ NoBuckets }
+// readBuckets is the Tiering of a Directory that opens no writer.
+type readBuckets struct {
+	NoBuckets
+	remote func(ctx context.Context, dir string) Remote // may be nil
+}
+
+// Remote implements Tiering.
+func (b readBuckets) Remote(ctx context.Context, dir string) Remote {
+	if b.remote == nil {
+		return nil
+	}
+	return b.remote(ctx, dir)
+}
 
 func (c *carrying) open(ctx context.Context, path string) (Source, error) {
 	d, err := c.dirs.Open(ctx, filepath.Join(c.parent, filepath.FromSlash(path)), store.OpenOptions{})
@@ -72,8 +87,8 @@ func (c *carrying) open(ctx context.Context, path string) (Source, error) {
 }
 
 // Carry implements stream.Carrier.
-func (Carrier) Carry(ctx context.Context, info stream.Info, end stream.Seq) ([]byte, error) {
-	c, err := beginCarrying(ctx, info)
+func (carrier Carrier) Carry(ctx context.Context, info stream.Info, end stream.Seq) ([]byte, error) {
+	c, err := carrier.begin(ctx, info)
 	if err != nil {
 		return nil, err
 	}

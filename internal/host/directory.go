@@ -71,7 +71,7 @@ func New(root string, t Tiering, o Options) *Directory {
 	if o.Stream.Tier == nil {
 		o.Stream.Tier = t.Serve(o.Stream.Logger)
 	}
-	o.Stream.Carrier = Carrier{}
+	o.Stream.Carrier = Carrier{Remote: t.Remote}
 	if o.OnRecovery == nil {
 		o.OnRecovery = func(stream.OpenReport) {}
 	}

@@ -163,7 +163,7 @@ func (l *member) maintain(ctx context.Context, f func(*control.Stream) error) er
 	if _, err := l.current(); err != nil {
 		return err
 	}
-	o := stream.OpenOptions{Tier: l.d.backend.tiering.Attend(), Carrier: Carrier{}}
+	o := stream.OpenOptions{Tier: l.d.backend.tiering.Attend(), Carrier: l.d.backend.o.Stream.Carrier}
 	if own := l.d.backend.o.Stream; own.Evidence != nil {
 		o.Evidence, o.OnEvent = own.Evidence, own.OnEvent
 	}

@@ -61,11 +61,14 @@ func (s Source) KeepingPlace(ctx context.Context) (string, error) {
 		switch info := s.d.Settings(i); {
 		case info.Durability == stream.Replicated:
 			return refuse("a cluster")
-		case info.Tier != "":
-			return refuse("a stream with a bucket")
 		}
 	}
 	return placeOf(s.d.Settings(0))
+}
+
+// HasBucket reports whether the records of a partition end by an expiry.
+func (s Source) HasBucket(ctx context.Context, index int) (bool, error) {
+	return read(ctx, s.log(index), func(v View) (bool, error) { return v.Info().Tier != "", nil })
 }
 
 // A stateWriter is the Maintainer of a stream in a directory.

@@ -86,6 +86,25 @@ func (f *File) Put(c Checkpoint) {
 	f.Checkpoints = append(slices.DeleteFunc(f.Checkpoints, c.IsOfSameQuery), c)
 }
 
+// Add takes the checkpoints of another file, unless they lack some of the dropped records, which end at dropped. With a
+// bucket, all records that f includes may have expired.
+func (f *File) Add(added File, dropped uint64, hasBucket bool) (ok bool) {
+	if covered, _ := f.Covered(); hasBucket {
+		dropped = max(dropped, covered)
+	}
+	if covered, _ := added.Covered(); covered < dropped {
+		return false
+	}
+	for _, c := range added.Checkpoints {
+		f.Put(c)
+	}
+	if f.Partners == nil {
+		f.Partners = map[string]string{}
+	}
+	maps.Copy(f.Partners, added.Partners)
+	return true
+}
+
 // Encode returns the file's content.
 func (f File) Encode() ([]byte, error) {
 	f.Version = version
@@ -145,6 +164,22 @@ func (f File) SeenOf(id string) (end uint64) {
 		end = max(end, c.partOf(id).Seen)
 	}
 	return end
+}
+
+// LatestBelow returns a time that no record of the file's stream below end exceeds, or 0 if it has none.
+func (f File) LatestBelow(end uint64) (latest int64) {
+	for _, c := range f.Checkpoints {
+		if c.CutOf(f.Stream) >= end && (latest == 0 || c.Until-1 < latest) {
+			latest = c.Until - 1
+		}
+	}
+	return latest
+}
+
+// NotCarried returns the error of a drop or an expiry whose checkpoints have failed.
+func NotCarried(cause error) error {
+	return fmt.Errorf("no record is dropped, because the positions and orders cannot be carried forward: %w; "+
+		"ledgerctl alter DIR --no-state gives them up", cause)
 }
 
 // Remedy tells how to do without the checkpoints, where they stand in the way.

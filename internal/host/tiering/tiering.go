@@ -14,6 +14,9 @@ import (
 // Buckets reaches each stream's bucket with default options.
 type Buckets struct{}
 
+// Carrier returns the stream.Carrier that also reads the records in buckets.
+func Carrier() stream.Carrier { return host.Carrier{Remote: Buckets{}.Remote} }
+
 // Serve implements host.Tiering.
 func (Buckets) Serve(log *slog.Logger) func(*stream.Stream, stream.Tier) (stream.Tier, error) {
 	return tier.Serve(tier.Options{Logger: log})

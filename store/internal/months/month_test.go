@@ -32,24 +32,50 @@ type month struct {
 	rng           *rand.Rand
 	market        market
 	whole, pruned *site
+	place         place // of pruned
 	// isOrdinary means that no report comes after retention has dropped the records that it concerns.
 	isOrdinary              bool
 	dropped, cells, emptied int
 	answered                int // by live views, after the first drop
 }
 
+// A place ends the records of a site, and has its accidents.
+type place interface {
+	// retain returns how many segments have ended.
+	retain(name string, p retention.Policy) (segments int)
+	killInRetention(name string, p retention.Policy)
+	backUpAndRestore()
+}
+
+func seeded(seed int) *rand.Rand { return rand.New(rand.NewPCG(uint64(seed), 0)) }
+
 func TestThirtyDays(t *testing.T) {
+	runMonths(t, longtest.Pick(1, 4, 80), longtest.Pick(6, 30, 30), func(m *month, c store.Config) place {
+		m.market.create(m.pruned, c)
+		return m.pruned
+	})
+}
+
+func TestThirtyDaysWithABucket(t *testing.T) {
+	runMonths(t, longtest.Pick(1, 4, 40), longtest.Pick(5, 8, 30), func(m *month, c store.Config) place {
+		m.market.create(m.pruned, c)
+		return newArchive(m.pruned, m.market.streams()...)
+	})
+}
+
+// runMonths runs both markets. begin creates the streams of the pruned site.
+func runMonths(t *testing.T, seeds, days int, begin func(*month, store.Config) place) {
 	for name, newMarket := range map[string]func(*rand.Rand) market{"broker": newBroker, "exchange": newExchange} {
-		for seed := range longtest.Pick(1, 4, 80) {
+		for seed := range seeds {
 			t.Run(fmt.Sprint(name, seed), func(t *testing.T) {
 				t.Parallel()
-				rng := rand.New(rand.NewPCG(uint64(seed), 0))
+				rng := seeded(seed)
 				m := &month{t: t, rng: rng, market: newMarket(rng), whole: newSite(t, false), pruned: newSite(t, true),
 					isOrdinary: seed%2 == 0}
 				c := store.Config{Capacity: capacity, Durability: stream.Os, Partitions: seed / 2 % 2 * 3}
 				m.market.create(m.whole, c)
-				m.market.create(m.pruned, c)
-				m.run(longtest.Pick(6, 30, 30))
+				m.place = begin(m, c)
+				m.run(days)
 				t.Logf("%d segments dropped; %d of %d cells empty; %d live answers", m.dropped, m.emptied, m.cells,
 					m.answered)
 				lacksViews := c.Partitions == 0 && m.answered == 0
@@ -86,13 +112,13 @@ func (m *month) maintain(p retention.Policy) string {
 	name := pick(m.rng, m.market.streams())
 	switch m.rng.IntN(8) {
 	case 0:
-		m.pruned.killInRetention(name, p)
+		m.place.killInRetention(name, p)
 		return "a kill"
 	case 1:
-		m.pruned.backUpAndRestore()
+		m.place.backUpAndRestore()
 		return "a restore"
 	}
-	m.dropped += m.pruned.retain(name, p)
+	m.dropped += m.place.retain(name, p)
 	return "retention of " + name
 }
 

@@ -12,8 +12,10 @@ import (
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
+	"example.com/ledger/store/connect"
 	"example.com/ledger/store/local"
 	"example.com/ledger/stream"
+	"example.com/ledger/tier"
 )
 
 func must[T any](value T, err error) T {
@@ -25,12 +27,13 @@ func must[T any](value T, err error) T {
 
 // A site is a store in a directory.
 type site struct {
-	t       *testing.T
-	drops   bool
-	dir     string
-	db      *store.Store
-	streams map[string]*store.Stream
-	views   report.LiveViews
+	t         *testing.T
+	drops     bool
+	hasBucket bool
+	dir       string
+	db        *store.Store
+	streams   map[string]*store.Stream
+	views     report.LiveViews
 }
 
 func newSite(t *testing.T, drops bool) *site {
@@ -52,8 +55,11 @@ func (s *site) open(dir string) {
 	if s.db != nil {
 		s.check(s.db.Close())
 	}
-	quiet := local.Options{Stream: stream.OpenOptions{OnEvent: func(stream.Event) {}}, OnNote: func(string) {}}
-	s.dir, s.db, s.streams = dir, must(local.Open(dir, quiet)), map[string]*store.Stream{}
+	o := connect.Options{Stream: stream.OpenOptions{OnEvent: func(stream.Event) {}}, OnNote: func(string) {}}
+	if s.hasBucket { // the test decides when to upload
+		o.Stream.Tier = tier.Attend(tier.Options{})
+	}
+	s.dir, s.db, s.streams = dir, must(connect.Open(s.t.Context(), dir, o)), map[string]*store.Stream{}
 }
 
 func (s *site) stream(name string) *store.Stream {

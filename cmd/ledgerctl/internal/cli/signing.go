@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/host/tiering"
 	"example.com/ledger/store"
 	"example.com/ledger/store/audit"
 	"example.com/ledger/store/connect"
@@ -143,7 +143,7 @@ func (a *app) evidenceOptions() evidence.Options {
 
 // writerOptions returns how the running command opens a stream for writing.
 func (a *app) writerOptions() stream.OpenOptions {
-	o := stream.OpenOptions{Tier: tier.Attend(tier.Options{}), Carrier: host.Carrier{}}
+	o := stream.OpenOptions{Tier: tier.Attend(tier.Options{}), Carrier: tiering.Carrier()}
 	if keys := a.evidenceOptions(); len(keys.Keys) > 0 {
 		o.Evidence, o.OnEvent = evidence.Serve(keys), a.reportSigning
 	}

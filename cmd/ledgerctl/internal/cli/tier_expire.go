@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/host/tiering"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
@@ -40,7 +41,8 @@ value brings them back.`,
 		if err := a.confirmExpiry(ctx, args[0], now, days, o.DryRun, yes); err != nil || o.DryRun {
 			return err
 		}
-		return eachTier(args[0], tier.Options{Evidence: a.evidenceOptions()}, func(t tierTarget) error {
+		options := tier.Options{Evidence: a.evidenceOptions(), Carrier: tiering.Carrier()}
+		return eachTier(args[0], options, func(t tierTarget) error {
 			r, err := a.expireTier(ctx, t, now, days, false)
 			if errors.Is(err, stream.ErrNoSigner) && !isReplica(t.dir) {
 				return &hintedError{err, "pass --evidence-key"}

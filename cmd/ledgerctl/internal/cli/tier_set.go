@@ -4,14 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/control"
-	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -26,12 +23,6 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 	}
 	if err := a.refuseReplicaKey(dirs[0]); err != nil {
 		return err
-	}
-	hasState := func(dir string) bool { return statefile.HasOpenings(disk.OS(), dir) }
-	if s.URL != "" && slices.ContainsFunc(dirs, hasState) {
-		return fmt.Errorf("%w: a stream with a bucket cannot carry the positions and orders that %s keeps; write each "+
-			"query to a file with --save, run ledgerctl alter DIR --no-state, and from then on give the query its file as "+
-			"--opening, and --save it again before records expire", stream.ErrOption, location)
 	}
 	replicated := isReplica(dirs[0])
 	if set := filepath.Join(location, ".."); isPartitions(set) && !replicated {

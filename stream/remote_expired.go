@@ -1,0 +1,79 @@
+package stream
+
+import (
+	"math"
+	"slices"
+
+	"example.com/ledger/internal/format/metafile"
+)
+
+// An expiry changes only the bucket, so drops.json goes on calling the records tiered, and a reader learns of their
+// loss by reading them. A query that continues from an opening must know its gaps before it reads.
+
+// ShowExpired makes Dropped list the records that have expired in the bucket, as it would after a restore. It takes
+// them from the catalogue, and with asksBucket also from the bucket. latestBelow returns a time that no record below a
+// number exceeds, or 0. Call it before Substitute, and before another goroutine uses the snapshot.
+//
+// Not public: other readers do not need the request.
+func (internalAPI) ShowExpired(snap *Snapshot, asksBucket bool, latestBelow func(end Seq) int64) {
+	drops := snap.drops()
+	var expired Range
+	if slices.ContainsFunc(drops, metafile.Drop.Tiered) {
+		expired = snap.expiredInBucket(asksBucket)
+	}
+	var shown []metafile.Drop
+	for _, d := range drops {
+		from, to := max(d.From, uint64(expired.From)), min(d.To, uint64(expired.To))
+		if !d.Tiered() || from >= to {
+			shown = append(shown, d)
+			continue
+		}
+		gone := metafile.Drop{From: from, To: to, Reason: metafile.ReasonExpired, At: d.At}
+		shown = append(shown, d.Part(d.From, from), gone, d.Part(to, d.To))
+	}
+	shown = slices.DeleteFunc(shown, func(d metafile.Drop) bool { return d.From >= d.To })
+	for i, d := range shown {
+		if d.Reason != metafile.ReasonExpired {
+			continue
+		}
+		shown[i].MaxTime = latestBelow(Seq(d.To))
+		snap.remote.shown = &shown
+	}
+	if snap.remote.shown != nil && snap.remote.source != nil {
+		snap.first = snap.v.first(snap.end)
+		snap.first = uint64(snap.Oldest())
+	}
+}
+
+// expiredInBucket returns the records that the bucket has had. A bucket that cannot be read fails the next read.
+func (snap *Snapshot) expiredInBucket(asksBucket bool) (expired Range) {
+	if c := snap.bucketCatalogue(); c != nil {
+		expired = Range{From: Seq(c.Manifest.Start), To: c.First()}
+	}
+	if !asksBucket || snap.remote.source == nil {
+		return expired
+	}
+	view, err := snap.remote.open(snap.v)
+	archive, isArchive := view.(archiveView)
+	if err != nil || !isArchive || view.First() == math.MaxUint64 {
+		return expired
+	}
+	if start, err := archive.Start(); err == nil {
+		expired = Range{From: start, To: max(expired.To, view.First())}
+	}
+	return expired
+}
+
+// shownLatest returns the time that ShowExpired has got for a gap.
+func (snap *Snapshot) shownLatest(gap *DroppedError) (latest int64, ok bool) {
+	if snap.remote.shown == nil {
+		return 0, false
+	}
+	for _, d := range *snap.remote.shown {
+		endsHere := d.From < uint64(gap.To) && uint64(gap.To) <= d.To
+		if endsHere && d.Reason == metafile.ReasonExpired && d.MaxTime != 0 {
+			return snap.storedLatest(d), true
+		}
+	}
+	return 0, false
+}
