@@ -1,6 +1,7 @@
 package importer_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -201,4 +202,34 @@ func TestCorrectedMappingNeedsANewStream(t *testing.T) {
 			t.Errorf("%v: %v", routes, err)
 		}
 	}
+}
+
+func TestLabelsAreKept(t *testing.T) {
+	file := func(header string, day int, labels ...string) string {
+		text := "Time,Symbol,Side,Qty,Price," + header
+		for _, label := range labels {
+			text += fmt.Sprintf("\n2026-10-%02dT15:00:00Z,A,Buy,1,9,%s", day, label)
+		}
+		return text
+	}
+	for _, r := range []route{direct, served} {
+		s := emptySite(t)
+		for day, labels := range []string{"K1 K2 K1", "K3", "a\x01b", "K1"} {
+			must(s.infer(r, importer.Options{}, file("Kunde", day+1, strings.Fields(labels)...)))
+		}
+		if got := strings.Join(s.columns("kunde_label"), " "); got != "K1 K2 K1 K3 0 K1" {
+			t.Errorf("%s: the labels are %s", r, got)
+		}
+	}
+
+	// So many labels are stored as IDs, which need no dictionary.
+	var blocks []string
+	for i := range 200 {
+		blocks = append(blocks, fmt.Sprint(7000+i/2))
+	}
+	notes := must(emptySite(t).infer(direct, importer.Options{DryRun: true}, file("Block", 1, blocks...)))
+	wantDoubt(t, "blocks", notes, "--map block_label=Block:char24")
+	notes = must(emptySite(t).infer(direct, importer.Options{DryRun: true, Map: []string{"block_label="}},
+		file("Block", 1, blocks...)))
+	wantDoubt(t, "blocks", notes, "columns that are not kept: Block")
 }

@@ -23,30 +23,22 @@ type checker struct {
 	comparesFiles  bool               // see Plan.ComparesFiles
 }
 
-// findings are the result of the checks.
-type findings struct {
-	questions     []*importing.Question
-	accepted      []string // the doubts that a flag has ended, now or earlier
-	entries       []string // about symbols, for importing.MemoryField
-	comparesFiles bool     // see Plan.ComparesFiles
-}
-
 // check stops early if ctx ends.
-func check(ctx context.Context, m mapping) findings {
+func check(ctx context.Context, m mapping) *checker {
 	c := &checker{mapping: m, accepted: m.known.Accept}
 	c.dropped = where(m.table.columns, func(column *column) bool { return !m.kept[column] && column.title != "" })
-	steps := []func(){c.checkOwnColumns}
+	steps := []func(){c.checkOwnColumns, c.checkSpareFields}
 	if m.hasTrades {
 		steps = []func(){c.checkRows, c.checkTimesOfDay, c.checkSymbol, c.checkSides, c.checkQuantities, c.checkPrices,
 			c.checkFees, c.checkAccounts, c.checkListOfRecords, c.checkDroppedColumns,
 			func() { c.checkRunningTotals(ctx) }}
 	}
-	for _, step := range append(steps, c.checkSpareFields, c.checkParts, c.checkMemory) {
+	for _, step := range append(steps, c.checkParts, c.checkMemory) {
 		if ctx.Err() == nil {
 			step()
 		}
 	}
-	return findings{c.questions, c.accepted, append(c.multipleEntries(), c.termEntries()...), c.comparesFiles}
+	return c
 }
 
 func (ck *checker) checkDroppedColumns() {
@@ -80,13 +72,10 @@ func (ck *checker) checkOwnColumns() {
 }
 
 // doubtColumn asks for the column of a role. Naming that column ends the doubt, but an earlier guess does not.
-func (ck *checker) doubtColumn(role string, c *column, topic, text string, others ...answer) {
-	if ck.isGiven(role) {
-		ck.accept(topic, c.name)
-	}
+func (ck *checker) doubtColumn(role string, c *column, topic, text string) {
+	ck.acceptIf(ck.isGiven(role), topic, c.name)
 	if !ck.isAccepted(topic, c.name) {
-		name := ck.naming("name the column of the "+roles.Word(role)+", which may be the same", role)
-		ck.ask(text, append([]answer{name}, others...)...)
+		ck.ask(text, ck.naming("name the column of the "+roles.Word(role)+", which may be the same", role))
 	}
 }
 

@@ -19,9 +19,7 @@ func (ck *checker) checkPrices() {
 	field := ck.field(roles.Price)
 	dropsSign := slices.Contains(strings.Split(ck.specOf(field), ":"), "abs")
 	if !dropsSign && ck.hasNegatives(ck.records, ck.px) {
-		if ck.isGiven(roles.Price) {
-			ck.accept(aboutSigns, ck.px.name)
-		}
+		ck.acceptIf(ck.isGiven(roles.Price), aboutSigns, ck.px.name)
 		ck.doubt(aboutSigns, ck.px.name, fmt.Sprintf("%q has negative values, which may be prices or payments", ck.px.name),
 			"store negative prices",
 			with("drop their signs", "--map", fmt.Sprint(field, "=", ck.px.name, ":abs:", usualScale)))
@@ -81,9 +79,7 @@ func (ck *checker) doubtProducts() {
 		} else if p.amount != ck.qty || p.px != ck.px {
 			continue
 		}
-		if ck.isGiven(roles.Price) && ck.isGiven(roles.Quantity) {
-			ck.accept(aboutProduct, p.amount.name)
-		}
+		ck.acceptIf(ck.isGiven(roles.Price) && ck.isGiven(roles.Quantity), aboutProduct, p.amount.name)
 		take := func(c *column) string { return fmt.Sprintf("take the %s from %q", roles.Word(role), c.name) }
 		ck.doubt(aboutProduct, p.amount.name, fmt.Sprintf("%q is %q times %q, so it may be money", p.amount.name,
 			p.qty.name, p.px.name), take(p.amount), with(take(factor), "--map", ck.field(role)+"="+factor.name))
@@ -130,7 +126,7 @@ func (ck *checker) doubtLimits() {
 }
 
 // doubtMismatch asks about an amount that no fee, multiplier, currency or further factor explains. Beside plain names,
-// the amount must show that it belongs to the trade: it repeats one of the two columns, or follows their product.
+// the amount must show that it belongs to the trade: it repeats one of the two columns.
 func (ck *checker) doubtMismatch() {
 	const rowsMax = 300
 	amount := ck.mismatch
@@ -151,32 +147,14 @@ func (ck *checker) doubtMismatch() {
 		return isContract || isCharge || ck.multiple(r, amount, fees, factors) == 1 || ck.hasOtherCurrency(r, amount)
 	}
 	hasPlainNames := ck.priceRank(ck.px) >= usual && ck.quantityRank(ck.qty) >= usual
-	isEvidence := !hasPlainNames || most(rows, repeatsFactor) || ck.followsWorth(rows, amount)
+	isEvidence := !hasPlainNames || most(rows, repeatsFactor)
 	if len(rows) == 0 || most(rows, isExplained) || !isEvidence {
 		return
 	}
-	if ck.isGiven(roles.Price) && ck.isGiven(roles.Quantity) {
-		ck.accept(aboutProduct, amount.name)
-	}
+	ck.acceptIf(ck.isGiven(roles.Price) && ck.isGiven(roles.Quantity), aboutProduct, amount.name)
 	ck.doubt(aboutProduct, amount.name, fmt.Sprintf("%q times %q differs from %q, and no fee, currency or multiplier "+
 		"explains that", ck.px.name, ck.qty.name, amount.name), "store those two columns",
 		ck.naming("name the price and the quantity", roles.Price, roles.Quantity))
-}
-
-// followsWorth reports whether an amount stays about the same multiple of price times quantity for each symbol.
-func (ck *checker) followsWorth(rows []*row, amount *column) bool {
-	const tolerance = 0.2
-	first := map[string]float64{}
-	var isNear []bool
-	for _, r := range rows {
-		ratio := math.Abs(ck.approximate(r, amount)) / ck.worth(r)
-		if earlier, ok := first[r.cell(ck.sym)]; !ok {
-			first[r.cell(ck.sym)] = ratio
-		} else {
-			isNear = append(isNear, math.Abs(ratio/earlier-1) < tolerance)
-		}
-	}
-	return len(isNear) > 0 && !cashBalance.names(amount) && !slices.Contains(isNear, false)
 }
 
 // checkListOfRecords finds the quantity or the price of an order beside the list of its fills.

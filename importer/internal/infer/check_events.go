@@ -51,7 +51,7 @@ func (ck *checker) doubtEvents() {
 	identifies := func(c *column) bool {
 		return (c == ck.trade || ck.holdsTradeIDs(c)) && all(trades, func(r *row) bool { return isID(r.cell(c)) })
 	}
-	if !ck.hasPositions() || slices.ContainsFunc(ck.table.columns, identifies) {
+	if !ck.hasPositions() || ck.px == nil || slices.ContainsFunc(ck.table.columns, identifies) {
 		return
 	}
 	for _, c := range ck.table.columns {
@@ -65,10 +65,9 @@ func (ck *checker) doubtEvents() {
 		if !ck.holdsEvents(c, rows) {
 			continue
 		}
-		if slices.ContainsFunc(skipped, func(r *row) bool { return r.filter.isGiven }) {
-			for _, word := range words {
-				ck.accept(aboutEvents, c.name+"="+word)
-			}
+		isAnswered := slices.ContainsFunc(skipped, func(r *row) bool { return r.filter.isGiven })
+		for _, word := range words {
+			ck.acceptIf(isAnswered, aboutEvents, c.name+"="+word)
 		}
 		if open := where(words, func(word string) bool { return !isAccepted(word) }); len(open) > 0 {
 			ck.doubt(aboutEvents, c.name, fmt.Sprintf("%s in %q may be events of orders, and not all of them trades",
@@ -99,12 +98,14 @@ func (ck *checker) holdsEvents(c *column, rows []*row) bool {
 	switch {
 	case len(ck.excluded) == 0 && ck.repeatsSide(c, rows):
 		return false
-	case order == nil:
-		return beginsWithEvent || (isKind && all(words, func(word string) bool { return len(word) == 1 }))
-	case isKind, beginsWithEvent:
+	case order != nil && (isKind || beginsWithEvent):
 		return variesWithin(rows, order, c.in) != ""
+	case beginsWithEvent, isKind && all(words, func(word string) bool { return len(word) == 1 }):
+		return true
+	case order == nil && len(words) > 2: // an entry, a fill and a deletion share a price, a symbol and a side
+		order = &column{index: ck.px.index, terms: []*column{ck.sym, ck.side}}
 	}
-	return all(words, isWord) && ck.beginsOrders(c, order, rows)
+	return order != nil && all(words, isWord) && ck.beginsOrders(c, order, rows)
 }
 
 // repeatsSide reports whether a column has one word for the purchases, and another for the sales.
@@ -115,9 +116,10 @@ func (ck *checker) repeatsSide(c *column, rows []*row) bool {
 }
 
 // beginsOrders reports whether orders begin with one word, which no later row has. No later row of those orders has a
-// larger quantity either. A few orders may have begun before the file, but the proof then needs more rows.
+// larger quantity either. Each such row is evidence, and more so if it uses up the first quantity exactly. A few orders
+// may have begun before the file, but the proof then needs more evidence.
 func (ck *checker) beginsOrders(c, order *column, rows []*row) bool {
-	const laterMin = 4
+	const evidenceMin, ofExactEnd = 4, 2
 	first := map[string]*row{}
 	var entries, later []*row
 	for _, r := range where(rows, func(r *row) bool { return isID(r.cell(order)) }) {
@@ -129,14 +131,24 @@ func (ck *checker) beginsOrders(c, order *column, rows []*row) bool {
 	}
 	return slices.ContainsFunc(c.valuesIn(entries), func(opening string) bool {
 		opens := func(r *row) bool { return r.cell(c) == opening }
-		followers := where(later, func(r *row) bool { return opens(first[r.cell(order)]) })
-		hasGrown := func(r *row) bool { return math.Abs(ck.bought(r)) > math.Abs(ck.bought(first[r.cell(order)])) }
-		if slices.ContainsFunc(later, opens) || slices.ContainsFunc(followers, hasGrown) {
-			return false
+		evidence, used := 0, map[*row]float64{}
+		for _, r := range later {
+			entry := first[r.cell(order)]
+			size, part := math.Abs(ck.bought(entry)), math.Abs(ck.bought(r))
+			if opens(r) || (opens(entry) && part > size) {
+				return false
+			}
+			used[entry] += part
+			if opens(entry) {
+				evidence++
+			}
+			if opens(entry) && math.Abs(used[entry]-size) < noise {
+				evidence += ofExactEnd
+			}
 		}
 		if all(entries, opens) {
-			return len(followers) >= laterMin
+			return evidence >= evidenceMin
 		}
-		return most(entries, opens) && len(followers) >= 3*laterMin
+		return most(entries, opens) && evidence >= 3*evidenceMin
 	})
 }

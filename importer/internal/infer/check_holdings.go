@@ -93,9 +93,7 @@ func (a audit) isSkippedKnowingly(r *row) bool {
 	}
 	g := group{f.column, textio.Comparable(r.cell(f.column))}
 	subject := strings.Join(append([]string{g.String()}, a.otherWords(r, f.column)...), "/")
-	if f.Not && f.isGiven {
-		a.accept(aboutRows, subject)
-	}
+	a.acceptIf(f.Not && f.isGiven, aboutRows, subject)
 	return a.isAccepted(aboutRows, subject)
 }
 

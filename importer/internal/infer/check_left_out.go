@@ -145,7 +145,8 @@ func (a audit) movesCash(r *row) bool {
 	case a.hasWord(r, dividendWord.hasWord):
 		return a.paysPerShare(r)
 	}
-	return a.hasWord(r, isCharge) && (isTraded || !a.hasFraction(r)) && a.paysPerShare(r)
+	isWhole := math.Mod(a.approximate(r, a.qty), 1) == 0
+	return a.hasWord(r, isCharge) && (isTraded || isWhole) && a.paysPerShare(r)
 }
 
 // mayNameSecurity judges a row with a quantity and no symbol, whose remark may say what it has moved. A row that
@@ -254,5 +255,3 @@ func (a audit) pricesOf(trades []*row, symbol *column) map[string]float64 {
 	}
 	return prices
 }
-
-func (a audit) hasFraction(r *row) bool { return math.Mod(a.approximate(r, a.qty), 1) != 0 }

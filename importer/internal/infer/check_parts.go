@@ -93,6 +93,9 @@ func (ck *checker) partsOfJSON() (parts []part) {
 			if time == "" {
 				instead = withValue(instead.Label, "--time-column", list+"[].KEY", "KEY")
 			}
+			if mayChangeHolding && rows != "" { // the next import would ask about it
+				instead.Flags = append(instead.Flags, "--accept", aboutList+"="+rows)
+			}
 			ck.doubt(aboutList, list, fmt.Sprintf("the list %q is not read, but may change a holding", list),
 				"leave that list out", instead)
 		}

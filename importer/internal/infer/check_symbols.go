@@ -16,11 +16,6 @@ func (ck *checker) checkSymbol() {
 	if ck.sym == nil {
 		return
 	}
-	if ck.recalled && !ck.isStated(roles.Symbol) {
-		ck.doubt(aboutColumn, ck.sym.name, fmt.Sprintf("earlier files with these columns had no column of symbols, and "+
-			"this one takes %q", ck.sym.name), "store this file, whose positions lack the earlier trades",
-			ck.inNewStream(with("give all trades a symbol")))
-	}
 	ck.doubtSpellings(roles.Symbol, ck.sym)
 	if ck.sym.hasGapsIn(ck.records) {
 		ck.doubtColumn(roles.Symbol, ck.sym, aboutSymbol, fmt.Sprintf("some trades have no symbol in %q", ck.sym.name))

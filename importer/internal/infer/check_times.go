@@ -24,9 +24,7 @@ func (ck *checker) checkTimesOfDay() {
 		if !hasTimes {
 			continue
 		}
-		if ck.given.TimeColumn != "" {
-			ck.accept(aboutTime, c.name)
-		}
+		ck.acceptIf(ck.given.TimeColumn != "", aboutTime, c.name)
 		ck.doubt(aboutTime, c.name, fmt.Sprintf("ts is only the date in %q, without the time of day in %q", ck.time.name,
 			c.name), "store only the date", with("store both, with --time-format if need be", "--date-column",
 			ck.time.name, "--time-column", c.name))
@@ -61,88 +59,78 @@ func (ck *checker) checkOrderOfFile(written []*row, datesFall bool) {
 		isPosition := ck.runningOrder(written, c, ck.sym, ck.bought) == other
 		return !ck.kept[c] && (isPosition || ck.runningOrder(written, c, nil, cash) == other)
 	})
-	ids := where(ck.table.columns, func(c *column) bool { return ck.holdsTradeIDs(c) || c.key == "id" })
-	witnesses = append(witnesses, where(ids, func(c *column) bool { return ck.fallsEachDay(rows, c) })...)
-	clocks := where(ck.table.columns, func(c *column) bool { return ck.clockFallsEachDay(rows, c) })
-	witnesses = append(witnesses, clocks...)
+	isOneDay := len(ck.time.valuesIn(rows)) == 1 // several dates show the order of the file
+	witnesses = append(witnesses, where(ck.table.columns, func(c *column) bool {
+		idFalls := ck.fallsWithinDays(rows, ck.serialsIn(rows, c))
+		return idFalls > 1 || (isOneDay && idFalls > 0) || ck.fallsWithinDays(rows, ck.clocksIn(rows, c)) > 0
+	})...)
 	text := ""
 	if len(witnesses) > 0 {
 		text = fmt.Sprintf("%q shows that the rows of a day are %s first, but their dates do not", witnesses[0].name, word)
-	} else if len(ck.time.valuesIn(rows)) == 1 { // several dates show the order of the file
-		text = ck.describeOrder(rows, ids)
+	} else if sale := ck.saleBeforePurchase(rows); isOneDay && sale != nil {
+		text = fmt.Sprintf("line %d sells what a later line of its date buys, so the rows may be newest first", sale.line)
 	}
 	if text == "" {
 		return
 	}
-	if ck.given.TimeColumn != "" {
-		ck.accept(aboutOrder, ck.time.name)
-	}
+	ck.acceptIf(ck.given.TimeColumn != "", aboutOrder, ck.time.name)
 	ck.doubt(aboutOrder, ck.time.name, text, "let positions match the rows in the order of the dates",
 		byHand("sort the file oldest first"))
 }
 
-// describeOrder finds a sale that precedes the purchase that covers it, or IDs that only fall. It returns "" for none.
-func (ck *checker) describeOrder(rows []*row, ids []*column) string {
-	const noise = 1e-9
-	falls := func(c *column) bool {
-		numbers := ck.numbersIn(rows, []*column{c})[c]
-		slices.Reverse(numbers)
-		return slices.IsSorted(numbers) && numbers[0] > 0 && numbers[0] < numbers[len(numbers)-1]
-	}
-	hasFallingIDs := slices.ContainsFunc(ids, falls)
+// saleBeforePurchase returns a sale that the next row of its symbol covers, or nil. A stream with records may hold
+// what is sold.
+func (ck *checker) saleBeforePurchase(rows []*row) *row {
 	held, last := map[string]float64{}, map[string]*row{}
 	for _, r := range rows {
 		symbol := r.cell(ck.sym)
-		if above := last[symbol]; above != nil {
-			// A stream with records may hold what is sold.
-			covers := held[symbol] < -noise && ck.direction(above) < 0 && ck.direction(r) > 0 && !ck.dest.HasRecords
-			if covers || hasFallingIDs {
-				return fmt.Sprintf("positions would take line %d before line %d, which has the same date, but the rows "+
-					"may be newest first", above.line, r.line)
-			}
+		if held[symbol] < -noise && ck.direction(last[symbol]) < 0 && ck.direction(r) > 0 && !ck.dest.HasRecords {
+			return last[symbol]
 		}
 		held[symbol] += ck.bought(r)
 		last[symbol] = r
 	}
-	return ""
+	return nil
 }
 
-// clockFallsEachDay reports whether an unused column has times on the days of the trades that fall within each.
-func (ck *checker) clockFallsEachDay(rows []*row, c *column) bool {
-	if ck.kept[c] || otherTime.names(c) || ofStatement.names(c) || !ck.holdsTimes(c) || !ck.hasClock(c) {
-		return false
-	}
-	times, falls := ck.read(c, nil, ck.readings(c, nil, "")[0].format, rows).values, false
-	days := ck.read(ck.time, nil, ck.times.format, rows).values
-	if !slices.EqualFunc(times, days, func(ts, day int64) bool { return ts >= day && ts-day < int64(24*time.Hour) }) {
-		return false
-	}
-	for i, r := range rows[1:] {
-		if rows[i].cell(ck.time) != r.cell(ck.time) {
-			continue
+// fallsWithinDays returns how often the numbers of some rows fall within a day, or 0 if they ever rise.
+func (ck *checker) fallsWithinDays(rows []*row, numbers []int64) (falls int) {
+	for i := 1; i < len(numbers); i++ {
+		switch {
+		case rows[i].cell(ck.time) != rows[i-1].cell(ck.time):
+		case numbers[i] > numbers[i-1]:
+			return 0
+		case numbers[i] < numbers[i-1]:
+			falls++
 		}
-		if times[i+1] > times[i] {
-			return false
-		}
-		falls = falls || times[i+1] < times[i]
 	}
 	return falls
 }
 
-// fallsEachDay reports whether the numbers at the ends of the IDs fall within every day, and at least twice.
-func (ck *checker) fallsEachDay(rows []*row, c *column) bool {
-	number := func(r *row) uint64 {
-		n, _ := strconv.ParseUint(r.cell(c)[len(strings.TrimRight(r.cell(c), "0123456789")):], 10, 64)
-		return n
+// clocksIn returns the times of an unused column if they are on the days of the trades, or else nil.
+func (ck *checker) clocksIn(rows []*row, c *column) []int64 {
+	if ck.kept[c] || otherTime.names(c) || ofStatement.names(c) || !ck.holdsTimes(c) || !ck.hasClock(c) {
+		return nil
 	}
-	steps := 0
-	for i, r := range rows[1:] {
-		if above := rows[i]; above.cell(ck.time) == r.cell(ck.time) {
-			if number(r) >= number(above) {
-				return false
-			}
-			steps++
+	times := ck.read(c, nil, ck.readings(c, nil, "")[0].format, rows).values
+	days := ck.read(ck.time, nil, ck.times.format, rows).values
+	if !slices.EqualFunc(times, days, func(ts, day int64) bool { return ts >= day && ts-day < int64(24*time.Hour) }) {
+		return nil
+	}
+	return times
+}
+
+// serialsIn returns the numbers at the ends of the trades' IDs, or nil if one lacks that number.
+func (ck *checker) serialsIn(rows []*row, c *column) (numbers []int64) {
+	if !namesTradeID(c) && c.key != "id" {
+		return nil
+	}
+	for _, r := range rows {
+		n, err := strconv.ParseInt(r.cell(c)[len(strings.TrimRight(r.cell(c), "0123456789")):], 10, 64)
+		if err != nil {
+			return nil
 		}
+		numbers = append(numbers, n)
 	}
-	return steps >= 2
+	return numbers
 }

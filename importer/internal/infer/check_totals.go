@@ -27,7 +27,6 @@ type orderTotal struct {
 }
 
 func (o *orderTotal) addsUp() bool {
-	const noise = 1e-9
 	return !o.hasRepeat && math.Abs(o.most-o.least-o.sum) <= noise*o.most
 }
 func (ck *checker) checkRunningTotals(ctx context.Context) {

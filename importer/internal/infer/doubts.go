@@ -86,9 +86,9 @@ func (iq *inquiry) isAccepted(topic, subject string) bool {
 	return slices.Contains(iq.accepted, topic+"="+subject)
 }
 
-// accept ends a doubt that another flag has answered, also for later files.
-func (iq *inquiry) accept(topic, subject string) {
-	if !iq.isAccepted(topic, subject) {
+// acceptIf ends a doubt if another flag has answered it, also for later files.
+func (iq *inquiry) acceptIf(isAnswered bool, topic, subject string) {
+	if isAnswered && !iq.isAccepted(topic, subject) {
 		iq.accepted = append(iq.accepted, topic+"="+subject)
 	}
 }

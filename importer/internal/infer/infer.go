@@ -93,34 +93,31 @@ func inferTable(ctx context.Context, t *table, asked request) (Plan, error) {
 		return Plan{}, err
 	}
 	proposed, questions := propose(ctx, sample)
+	found := check(ctx, proposed)
 	if err := ctx.Err(); err != nil {
 		return Plan{}, err
 	}
 	if len(proposed.changes) > 0 && proposed.qty == nil && len(questions) == 0 {
 		return Plan{}, undecided("--change is for a list of trades, which %s is not", t.files[0].Name)
 	}
-	found := check(ctx, proposed)
-	if err := ctx.Err(); err != nil {
-		return Plan{}, err
-	}
 	if questions = append(questions, found.questions...); len(questions) > 0 {
 		return Plan{}, proposed.refusal(questions)
 	}
-	return planOf(&proposed, found), nil
+	return planOf(found), nil
 }
 
-func planOf(m *mapping, found findings) Plan {
+func planOf(m *checker) Plan {
 	plan := Plan{Settings: m.Settings, Notes: m.notes, Table: new(m.choices()), Unused: m.describeUnused(),
 		Lists: m.table.unreadLists(), Keep: m.keepRows, IsUnconfirmed: m.isUnconfirmed, AsBefore: m.asBefore,
-		HasPositions: m.hasPositions(), ComparesFiles: found.comparesFiles}
+		HasPositions: m.hasPositions(), ComparesFiles: m.comparesFiles}
 	// The import itself knows only one doubt.
-	plan.Settings.Accept = where(found.accepted, func(name string) bool { return name == importing.OverlapDoubt })
+	plan.Settings.Accept = where(m.accepted, func(name string) bool { return name == importing.OverlapDoubt })
 	if plan.HasPositions && !slices.Contains(m.given.Accept, aboutRejects) {
 		plan.AskAboutRejects = m.askAboutRejects
 	}
 	isChanged := false
 	if m.memory == keepsMapping {
-		plan.Remember, isChanged = m.entries(found)
+		plan.Remember, isChanged = m.entries(m.accepted, append(m.multipleEntries(), m.termEntries()...))
 	}
 	if isChanged && m.recalled {
 		plan.Notes = append(plan.Notes, "this changes the mapping that the stream remembers for files with these columns")
@@ -137,7 +134,7 @@ func (mp *mapping) describeUnused() string {
 	} else if mp.px != nil && mp.qty != nil && !mp.pxIsAmount {
 		parts = append(parts, fmt.Sprintf("the price is in %q, and the quantity in %q", mp.px.name, mp.qty.name))
 	}
-	isUnused := func(c *column) bool { return !mp.kept[c] && (c.title != "" || len(c.valuesIn(mp.rows)) > 0) }
+	isUnused := func(c *column) bool { return !mp.isStored(c) && (c.title != "" || len(c.valuesIn(mp.rows)) > 0) }
 	if names := slices.Concat(mp.table.lists, namesOf(where(mp.table.columns, isUnused))); len(names) > 0 {
 		parts = append(parts, importing.UnusedNote+strings.Join(names, ", "))
 	}
@@ -152,7 +149,7 @@ func (mp *mapping) choices() importing.Table {
 	var empty []importing.Column
 	for _, c := range mp.table.columns {
 		texts := c.valuesIn(rows)
-		shown := importing.Column{Name: c.name, Values: texts[:min(len(texts), valuesMax)], IsKept: mp.kept[c],
+		shown := importing.Column{Name: c.name, Values: texts[:min(len(texts), valuesMax)], IsKept: mp.isStored(c),
 			Scale: usualScale}
 		shown.HasNumbers = len(texts) == 0 || slices.ContainsFunc(shown.Values, mp.isNumber)
 		for _, text := range where(texts, func(text string) bool { return len(text) > usualScale }) {

@@ -42,12 +42,24 @@ type mapping struct {
 	pxIsAmount  bool // the price is px divided by qty
 	lacksPrices bool // all records are changes, and no column has a price
 	fees        []*column
-	proven      []charge // see provenCharges
+	proven      []charge  // see provenCharges
+	labels      []*column // see holdsLabels
 }
 
 // hasPositions reports whether the records are trades with sides.
 func (mp *mapping) hasPositions() bool {
 	return mp.hasTrades && (mp.side != nil || mp.cash != nil || mp.Settings.Values.SignedQty || mp.lacksPrices)
+}
+
+// hasRole reports whether a column gives a part of each trade.
+func (mp *mapping) hasRole(c *column) bool {
+	isOfSymbol := mp.sym != nil && (c.index == mp.sym.index || slices.Contains(mp.sym.terms, c))
+	return isOfSymbol || slices.Contains([]*column{mp.time, mp.side, mp.px, mp.qty, mp.trade, mp.order}, c)
+}
+
+// isStored is also true of a column of labels that has a field.
+func (mp *mapping) isStored(c *column) bool {
+	return mp.kept[c] || columnOf(mp.specOf(labelField(c))) == c.name
 }
 
 // specOf returns what follows "FIELD=" in the --map of a field, or "".
@@ -72,6 +84,15 @@ func (mp *mapping) allRecords(test func(*row) bool) bool {
 // trades returns the records without the changes.
 func (mp *mapping) trades() []*row {
 	return where(mp.records, func(r *row) bool { return r.change == "" })
+}
+
+// firstRecords returns the records between which the sample has no gaps, the oldest first.
+func (mp *mapping) firstRecords() []*row {
+	rows := slices.Clone(mp.records[:min(len(mp.records), firstRows)])
+	if times := mp.times.values; len(times) > 0 && times[0] > times[len(rows)-1] {
+		slices.Reverse(rows)
+	}
+	return rows
 }
 
 // filledIn returns the records that have a number other than 0 in a column.
@@ -138,8 +159,7 @@ func (mp *mapping) unitPrice(r *row) float64 {
 
 // isUnexplained reports whether a column may have a role under an unknown name.
 func (mp *mapping) isUnexplained(c *column) bool {
-	hasRole := mp.kept[c] || c == mp.px || c == mp.qty || c == mp.side
-	return !hasRole && !idName.names(c) && !fee.names(c) && c.title != ""
+	return !mp.kept[c] && !mp.hasRole(c) && !idName.names(c) && !fee.names(c) && c.title != ""
 }
 
 func (mp *mapping) unexplained() []*column { return where(mp.table.columns, mp.isUnexplained) }

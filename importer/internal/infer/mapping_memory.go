@@ -17,9 +17,9 @@ const (
 )
 
 // entries returns the strings that the stream lacks of this import's decisions, and whether the mapping is among them.
-func (mp *mapping) entries(found findings) (byConsent map[importing.Consent][]string, isChanged bool) {
+func (mp *mapping) entries(accepted, ofSymbols []string) (byConsent map[importing.Consent][]string, isChanged bool) {
 	decisions := mp.decisions
-	decisions.Accept = where(found.accepted, lasts)
+	decisions.Accept = where(accepted, lasts)
 	text := encode(decisions)
 	if len(mp.fees) > 1 && !mp.hasOldFee {
 		text += "&" + soundSum + "=1"
@@ -29,7 +29,7 @@ func (mp *mapping) entries(found findings) (byConsent map[importing.Consent][]st
 	byConsent = map[importing.Consent][]string{}
 	for _, consent := range []importing.Consent{importing.Unasked, importing.Accepted, importing.TimedOut} {
 		// The mapping comes last, so that no crash leaves it without its mark as unconfirmed.
-		byConsent[consent] = slices.Concat(found.entries, mp.entriesOf(id+watchSuffix, mp.nextWatch(consent)), own)
+		byConsent[consent] = slices.Concat(ofSymbols, mp.entriesOf(id+watchSuffix, mp.nextWatch(consent)), own)
 	}
 	return byConsent, own != nil
 }

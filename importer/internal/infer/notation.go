@@ -114,6 +114,9 @@ func unitInName(c *column) string {
 	return codeAtEnd.FindStringSubmatch(c.title)[1]
 }
 
+// noise is the difference below which two quantities are equal.
+const noise = 1e-9
+
 // noisyDigits is how many digits a float64 always keeps.
 const noisyDigits = 15
 

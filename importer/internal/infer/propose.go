@@ -75,8 +75,12 @@ func (pr *proposer) mapTrades(ctx context.Context) {
 		return
 	}
 	pr.hasTrades = true
-	for _, step := range []func(){pr.selectTrades, pr.mapTime, pr.mapSymbol, pr.mapSide, pr.mapQuantity, pr.mapPrice,
-		pr.mapFee, pr.mapLabels, pr.protectOtherFields} {
+	pr.selectTrades()
+	if len(pr.records) == 0 && !pr.recalled { // checkRows asks, and no other question has rows to go by
+		return
+	}
+	for _, step := range []func(){pr.mapTime, pr.mapSymbol, pr.mapSide, pr.mapQuantity, pr.mapPrice,
+		pr.mapFee, pr.mapNames, pr.keepLabels, pr.protectOtherFields} {
 		if ctx.Err() == nil {
 			step()
 		}

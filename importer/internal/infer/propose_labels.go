@@ -5,15 +5,12 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/schema"
 )
 
 // The symbol of a trade, and the fields that a trade can do without.
 
 const currencyField = "currency"
-
-func (pr *proposer) hasSymbolOfFile() bool {
-	return pr.given.Symbol != "" || strings.Contains(pr.Settings.FileName, "{symbol}")
-}
 
 func (pr *proposer) mapSymbol() {
 	if pr.hasSymbolOfFile() {
@@ -94,8 +91,8 @@ func (pr *proposer) symbolByPrices(named []*column) *column {
 	return sorters[0]
 }
 
-// mapLabels keeps the account, the currency and the IDs, where one column has each.
-func (pr *proposer) mapLabels() {
+// mapNames keeps the account, the currency and the IDs, where one column has each.
+func (pr *proposer) mapNames() {
 	for _, label := range []struct {
 		role   string
 		names  *pattern
@@ -138,6 +135,66 @@ func (pr *proposer) mapLabels() {
 		}
 		pr.mapColumn(pr.field(label.role), c, pr.labelConversion(pr.field(label.role), conversion))
 	}
+}
+
+// keepLabels gives each column of labels a field of a new stream, because a few rows cannot tell customers or events
+// from moods. Such a column still counts as unused, so every check judges it.
+func (pr *proposer) keepLabels() {
+	const stringsMax, spareFields = 64, 4 // a side and the memory may follow, and later a fee or an account
+	if pr.account == nil || !slices.ContainsFunc(pr.table.columns, namesTradeID) {
+		pr.labels = where(pr.table.columns, pr.holdsLabels)
+	}
+	for _, c := range pr.table.columns {
+		field, texts := labelField(c), c.valuesIn(pr.records)
+		_, exists := pr.member(field)
+		hasRoom := len(pr.Settings.Maps)+len(pr.stated)+spareFields < schema.MaxFields
+		isNew := pr.dest.History == nil && hasRoom && slices.Contains(pr.labels, c) && !pr.isMapped(c)
+		conversion := "text"
+		if isNew && len(texts) > stringsMax { // a long file might fill the dictionary
+			conversion = idKind(texts)
+		}
+		isTaken := pr.isStated(field) || hasLeft(pr.Settings.Maps, field)
+		canBeKept := fitsString(texts) && conversion != "" && !strings.Contains(c.name, ":")
+		if (!exists && !isNew) || isTaken || !canBeKept {
+			continue
+		}
+		spec := c.name + ":" + pr.labelConversion(field, conversion)
+		pr.Settings.Maps = append(pr.Settings.Maps, field+"="+strings.TrimSuffix(spec, ":"))
+		if field == pr.field(roles.Account) {
+			pr.account = c
+		} else if isNew {
+			pr.note("%q is kept as %s, in case it tells accounts or events apart", c.name, field)
+		}
+	}
+}
+
+// labelField has a suffix, so that no header gives the field a role.
+func labelField(c *column) string {
+	const suffix = "_label"
+	name := fieldName(c)
+	return name[:min(len(name), schema.LongNameMax-len(suffix))] + suffix
+}
+
+// holdsLabels reports whether a column that nothing explains gives each trade a word or a whole number, which repeats
+// and differs within a symbol. Only such a column can divide a position.
+func (pr *proposer) holdsLabels(c *column) bool {
+	trades := pr.trades()
+	texts := c.valuesIn(trades)
+	isOfOrders := idName.names(c) && strings.Contains(c.key, "order")
+	isNamed := venueName.names(c) || otherSide.names(c) || feeCurrency.names(c) || isOfOrders
+	isExplained := pr.kept[c] || pr.hasRole(c) || c.sorts || c.title == "" || isNamed
+	isFlag := len(texts) == 2 && (fold(texts[0]) == "false" || fold(texts[1]) == "false")
+	if isExplained || isFlag || len(texts) < 2 || len(texts) == len(trades) || c.hasGapsIn(trades) {
+		return false
+	}
+	mayHaveCodes := !anyPrice.names(c) && !anyQuantity.names(c) && !money.names(c) && !anyTime.names(c) && !fee.names(c)
+	isLabel := func(text string) bool {
+		if pr.isNumber(text) && (unitOf(text) == "" || !mayHaveCodes) {
+			return mayHaveCodes && strings.Trim(text, "0123456789") == ""
+		}
+		return !writtenDate.MatchString(text) && !timeOfDay.MatchString(text) && !contractCode.MatchString(text)
+	}
+	return all(texts, isLabel) && (pr.sym == nil || variesWithin(trades, pr.sym, c.in) != "")
 }
 
 // labelConversion leaves the meaning of a value to the field, if that is an ID or may hold numbers.

@@ -108,10 +108,15 @@ func (pr *proposer) mapSide() {
 		pr.addMap(field, pr.side, "side")
 	case signsAgree && !isHandy:
 		pr.Settings.Values.SignedQty = true
+		if pr.table.find(field) == pr.side { // its name alone would fill the field
+			pr.Settings.Maps = append(pr.Settings.Maps, field+"=")
+		}
 	case beginnings != nil && (!isHandy || hasFigures):
 		pr.addMap(field, pr.side, "begins={"+strings.Join(beginnings, ",")+"}")
 	case fitsTable:
 		pr.addMap(field, pr.side, "{"+strings.Join(pairs, ",")+"}")
+	case strings.HasPrefix(pr.statedSideConversion(), "begins="):
+		pr.addMap(field, pr.side, pr.statedSideConversion())
 	default:
 		pr.ask(fmt.Sprintf("the sides in %q have commas or braces", pr.side.name), answer{IsManual: true,
 			Label: "list the words with which they begin",

@@ -29,10 +29,15 @@ func (mp *mapping) refusal(others []*importing.Question) error {
 	var first inquiry
 	isInvalid := func(r *row) bool { return !utf8.ValidString(strings.Join(r.cells, ",")) }
 	if mp.table.hasOtherEncoding || slices.ContainsFunc(mp.rows, isInvalid) {
-		first.ask("the text is not valid UTF-8", with("read it as Windows-1252"),
-			byHand("convert it from another encoding, as with iconv -f GBK -t UTF-8"))
+		answers := []answer{byHand("convert it from its encoding, as with iconv -f GBK -t UTF-8")}
+		if !mp.anyRecord(func(r *row) bool { return !utf8.ValidString(r.cell(mp.sym) + r.cell(mp.account)) }) {
+			answers = append(answers, with("read its headers and words as Windows-1252"))
+		}
+		first.ask("the text is not valid UTF-8", answers...)
 	}
-	if lacking := mp.lackingRoles; len(lacking) > 0 && len(mp.numericColumns(mp.records)) > 1 {
+	lacking := mp.lackingRoles
+	// checkOwnColumns asks about a table with a product.
+	if len(lacking) > 0 && len(mp.numericColumns(mp.records)) > 1 && mp.products(mp.records, fee) == nil {
 		first.ask("are the rows trades? No column is known to have the "+roles.Word(lacking[0])+" of a fill",
 			mp.naming("store them as trades", lacking...), with("keep all columns as they are"))
 	}
@@ -44,10 +49,11 @@ func (mp *mapping) refusal(others []*importing.Question) error {
 
 // askAboutRejects is Plan.AskAboutRejects.
 func (mp *mapping) askAboutRejects(count uint64, first []string) error {
-	text := fmt.Sprintf("positions would lack the trades among %s, such as %s", units.Plural(count, "bad row"),
-		strings.Join(first, "; "))
-	return mp.refusal([]*importing.Question{{Text: text,
-		Answers: []answer{byHand("correct those rows"), with("store the file without them", "--accept", aboutRejects)}}})
+	var iq inquiry
+	iq.ask(fmt.Sprintf("positions would lack the trades among %s, such as %s", units.Plural(count, "bad row"),
+		strings.Join(first, "; ")), byHand("correct those rows"),
+		with("store the file without them", "--accept", aboutRejects))
+	return mp.refusal(iq.questions)
 }
 
 func describeQuestions(questions []*importing.Question, command string) (lines []string) {

@@ -113,3 +113,7 @@ func (rq *request) alterCommand(flag, value string) string {
 func (rq *request) importCommand(flags []string) string {
 	return source.ShellWords(slices.Concat([]string{"ledgerctl", "import", rq.given.Location}, rq.paths, flags)...)
 }
+
+func (rq *request) hasSymbolOfFile() bool {
+	return rq.given.Symbol != "" || strings.Contains(rq.known.FileName, "{symbol}")
+}

@@ -107,6 +107,9 @@ func TestProposedMappings(t *testing.T) {
 			maps: "sym=Symbol:text side=Side:side qty=Qty:8 px=Price:8"},
 		{file: trades(",Account,id", "A,Buy,3,10.5,K1,7"),
 			maps: "sym=Symbol:text side=Side:side qty=Qty:8 px=Price:8 account=Account:text trade=id:char24"},
+		{file: trades(",Desk,Level,Sent", "A,Buy,3,9,K1,1.5,2026-03-17", "A,Buy,3,9,K2,1.5,2026-03-17",
+			"A,Buy,3,9,K1,2.5,2026-03-18"),
+			maps: "sym=Symbol:text side=Side:side qty=Qty:8 px=Price:8 desk_label=Desk:text"},
 		{file: "Time,payer,side,amount" + at + ",ada,debit,1.50" + at + ",bob,credit,2.50",
 			maps: "payer=payer:text side=side:text amount=amount:8"},
 		{file: "Kdy,Bid,Ask" + at + ",1,2", maps: "bid=Bid:8 ask=Ask:8"},
@@ -151,40 +154,31 @@ func checked(t *testing.T, content string, given source.Settings) string {
 }
 
 func TestChecksOfAMapping(t *testing.T) {
-	members := slices.Repeat([]string{"A,Buy,1,9,71", "A,Sell,2,9,85", "B,Buy,3,9,71", "B,Buy,3,9,85"}, 2)
-	batches := slices.Concat(slices.Repeat([]string{"A,Buy,1,9,71", "B,Buy,3,9,71"}, 2),
-		slices.Repeat([]string{"A,Buy,1,9,85", "B,Buy,3,9,85"}, 2))
-	labelled := func(header, a, b string) string {
-		return trades(","+header, "A,Buy,1,9,"+a, "A,Sell,2,9,"+b, "A,Buy,3,9,"+b, "A,Sell,1,9,"+a)
+	books := func(header string, rounds int, round ...string) string {
+		return trades(","+header, slices.Repeat(round, rounds)...)
+	}
+	ownSales := []string{"A,Buy,5,9,K1", "A,Buy,3,8,K2", "A,Sell,5,7,K1", "A,Sell,3,6,K2"}
+	var lots []string
+	for lot := 10; lot < 50; lot += 2 {
+		lots = append(lots, strings.NewReplacer("K1", fmt.Sprint(lot), "K2", fmt.Sprint(lot+1)).Replace(
+			strings.Join(ownSales, "\n"+tradedAt+",")))
 	}
 	var lives []string
 	for order := range 13 {
 		lives = append(lives, fmt.Sprintf("A,Buy,5,9,1%d,Neu", order), fmt.Sprintf("A,Buy,5,9,1%d,Weg", order))
 	}
-	respelled := func(a, b string) string {
-		return strings.NewReplacer("71", a, "85", b).Replace(trades(",X", members...))
-	}
 	for _, c := range []struct{ file, mapped, doubts string }{
 		{file: trades(",user_id", "A,Buy,1,9,ada", "A,Sell,1,9,bob"), doubts: "accounts=user_id"},
 		{file: trades(",Customer Name", "A,Buy,1,9,ada", "B,Buy,1,9,bob"), doubts: "accounts=Customer Name"},
-		{file: trades(",member_id", members...), doubts: "accounts=member_id"},
-		{file: trades(",Name", members...), doubts: "accounts=Name"},
 		{file: trades(",user_id", "A,Buy,1,9,ada", "A,Sell,1,9,ada")},
 		{file: trades(",user_id,Account", "A,Buy,1,9,ada,K1", "A,Sell,1,9,bob,K1")},
-		{file: trades(",batch_id", batches...)},
-		{file: labelled("Kunde", "ada", "bob"), doubts: "accounts=Kunde"},
-		{file: labelled("fund", "Income Fund", "Macro"), doubts: "accounts=fund"},
-		{file: respelled("4711", "5120"), doubts: "accounts=X"},
-		{file: respelled("K-001", "K-002"), doubts: "accounts=X"},
-		{file: respelled("1000", "2500")},
-		{file: labelled("Venue", "Xetra", "Tradegate")},
-		{file: labelled("X", "PlusTick", "MinusTick")},
-		{file: labelled("X", "Open", "Close")},
-		{file: labelled("X", "Yes", "No")},
-		{file: trades(",X", "A,Buy,1,9,swing", "A,Sell,1,9,swing", "A,Buy,2,9,scalp", "A,Sell,2,9,scalp")},
-		{file: trades(",X", "A,Buy,1,9,paid", "A,Sell,1,9,got", "A,Buy,2,9,paid", "A,Sell,2,9,got")},
-		{file: trades(",Desk", "A,Buy,1,9,x", "A,Sell,1,9,y", "A,Buy,1,9,y"), mapped: "desk=Desk", doubts: "spare=Desk"},
-		{file: trades(",Venue", "A,Buy,1,9,x", "A,Sell,1,9,y", "A,Buy,1,9,y"), mapped: "venue=Venue"},
+		{file: books("X", 9, ownSales...), doubts: "accounts=X"},
+		{file: books("Desk", 9, ownSales...), mapped: "desk=Desk", doubts: "accounts=Desk"},
+		{file: books("X", 2, ownSales...)},
+		{file: books("Venue", 9, ownSales...)},
+		{file: trades(",X", lots...)},
+		{file: books("X", 9, "A,Buy,5,9,swing", "A,Sell,5,8,swing", "A,Buy,2,7,scalp", "A,Sell,2,6,scalp")},
+		{file: books("X", 9, ownSales...) + "\n" + tradedAt + ",A,Buy,1,9,K1\n" + tradedAt + ",A,Sell,1,9,K2"},
 
 		{file: trades(",action,order_id", "A,Buy,5,9,A,11", "A,Buy,5,9,C,11"), doubts: "events=action"},
 		{file: trades(",type,order_id", "A,Buy,5,9,1,11", "A,Buy,5,9,3,11"), doubts: "events=type"},
@@ -192,6 +186,10 @@ func TestChecksOfAMapping(t *testing.T) {
 		{file: trades(",what", "A,Buy,5,9,placed", "A,Buy,2,9,hit"), doubts: "events=what"},
 		{file: trades(",order_id,msg", "A,Buy,5,9,11,ADD", "A,Buy,2,9,11,EXEC"), doubts: "events=msg"},
 		{file: trades(",order_id,X", "A,Buy,5,9,11,new", "A,Buy,2,9,12,more")},
+		{file: trades(",order_id,X", "A,Buy,9,9,11,A", "A,Sell,5,10,12,A", "A,Buy,4,9,11,E", "A,Sell,5,10,12,D"),
+			doubts: "events=X"},
+		{file: trades(",X", "A,Buy,9,9,A", "A,Sell,5,10,A", "A,Buy,4,9,E", "A,Buy,5,9,D"), doubts: "events=X"},
+		{file: trades(",order_id,X", "A,Buy,9,9,11,A", "A,Sell,5,10,12,A", "A,Buy,4,9,11,E", "A,Sell,2,10,12,D")},
 		{file: trades(",order_id,Vorgang", lives[:8]...), doubts: "events=Vorgang"},
 		{file: trades(",order_id,Vorgang", lives[1:]...), doubts: "events=Vorgang"},
 		{file: trades(",type,order_id", "A,Buy,5,9,L,11", "A,Buy,5,9,L,11", "A,Buy,5,9,M,12")},

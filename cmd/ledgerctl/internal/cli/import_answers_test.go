@@ -56,8 +56,8 @@ var puzzles = []puzzle{
 		"leave out the events that are no trades, with commas between them A": "EVENT +5",
 		"store each row as a trade": "EVENT +5, EVENT +9"}},
 	{"COINUSD", []cells{{"Fee": "0.005", "Fee Coin": "COIN"}}, "changes the holding", cells{
-		`store "Qty" after the fees, the first as 4.995`: "COINUSD +4.995",
-		"store the quantities before fees":               "COINUSD +5"}},
+		`store "Qty" after the fees, the first as 4.995`:                          "COINUSD +4.995",
+		"store the quantities as written, so that holdings are off by those fees": "COINUSD +5"}},
 	{"SIGN", []cells{{"Action": "Sell"}, {"Action": "Sell", "Qty": "-2"}}, "both signs", cells{
 		"store all of them as sales": "SIGN -2, SIGN -5"}},
 	{"MINUS", []cells{{"Price": "-3"}}, "negative values", cells{
