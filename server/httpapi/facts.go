@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -57,6 +58,9 @@ type facts struct {
 	DirectoryBytes *int64 `json:"directory_bytes"` // null if unknown
 
 	Index *stream.IndexStatus `json:"index,omitempty"` // of a plain stream or a partition
+
+	// The latest time of the oldest records that retention has dropped. The list of streams lacks it.
+	DroppedUntil *string `json:"dropped_until,omitempty"`
 
 	// Only for a set, whose counts and sequence numbers are sums.
 	Key        string   `json:"key,omitempty"`
@@ -257,14 +261,32 @@ func (c *call) facts() error {
 	if err != nil {
 		return err
 	}
+	whole := all[0]
 	if layout := c.stream.Layout(); layout.Partitions > 0 {
-		sum := sumFacts(c.name, layout, all)
-		sum.Index = nil
+		whole = sumFacts(c.name, layout, all)
+		whole.Index = nil
 		// The set's directory has files of its own.
-		sum.DirectoryBytes = host.DirectoryBytes(partition.Path(c.h.registry.Root(), c.name))
-		return c.json(sum)
+		whole.DirectoryBytes = host.DirectoryBytes(partition.Path(c.h.registry.Root(), c.name))
 	}
-	return c.json(all[0])
+	whole.DroppedUntil = c.droppedUntil()
+	return c.json(whole)
+}
+
+// droppedUntil returns facts.DroppedUntil. A stream whose records cannot be read still has its other facts.
+func (c *call) droppedUntil() *string {
+	v, err := c.stream.Source().View(c.r.Context())
+	if err != nil {
+		return nil
+	}
+	defer v.Close()
+	latest := int64(math.MinInt64)
+	for _, snap := range v.Snapshots {
+		latest = max(latest, snap.RetainedAfter())
+	}
+	if latest == math.MinInt64 {
+		return nil
+	}
+	return timeText(latest, c.stream.Schema().Unit())
 }
 
 // sumFacts returns the facts of a set. Lag is that of the partition that lags most.

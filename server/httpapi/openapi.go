@@ -123,7 +123,7 @@ func schemas() object {
 		"writer": of("poisoned", writer), "tiered_records": whole, "tiered_bytes": whole, "tier": text,
 		"compaction": object{"type": "object"}, "key": text, "partitions": list(ref("Stream")),
 		"directory_bytes": null(whole), "index": object{"type": "object"}, "roles": object{"type": "object"},
-		"meanings": object{"type": "object"}, "problems": whole, "verified": yes,
+		"meanings": object{"type": "object"}, "problems": whole, "verified": yes, "dropped_until": text,
 		"parties": object{"type": "object"}, "order_fields": object{"type": "object"},
 		"schema_versions": list(of("version from_seq schema",
 			object{"version": whole, "from_seq": exact, "schema": object{"type": "object"}})),

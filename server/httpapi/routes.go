@@ -145,7 +145,7 @@ func recordRoutes() []route {
 		path: "/tail", summary: "Records as they are published",
 		params: []param{
 			{"from", "integer", "begin at this sequence number; without it with the next record"},
-			{"latest", "integer", "at most this many records at a time, the newest, and a gap for the others"},
+			{"latest", "integer", "at most this many matching records at a time, the newest, and a gap for the others"},
 			paramWhere, paramZone, paramColumns, paramRaw,
 		},
 		headers: []param{{"Last-Event-ID", "string",

@@ -141,25 +141,30 @@ func (t *tail) scan(ctx context.Context) error {
 	return nil
 }
 
-// skip applies the parameter latest to the records since the last checkpoint, and reports whether
-// it moved the request. The next scan is then delivered in any case, however fast the writer is.
-func (t *tail) skip(now store.Cursor) (moved bool) {
+// skip reports whether more records than the parameter latest have come since the last checkpoint. The next scan then
+// begins at the newest of those that match. It is delivered in any case, however fast the writer is.
+func (t *tail) skip(now store.Cursor) bool {
 	if t.latest == 0 || t.request.Limit < tailRecords {
 		t.request.Limit = tailRecords
 		return false
 	}
-	for i := range t.request.Resume {
-		if next := &t.request.Resume[i].Next.Seq; now[i].End > *next+stream.Seq(t.latest) {
-			if !moved {
-				t.buf.Reset() // unsent gaps are either skipped or found again by the next scan
-			}
-			to := now[i].End - stream.Seq(t.latest)
-			t.gap(stream.DroppedError{From: *next, To: to, Reason: reasonSkipped})
-			t.request.Resume[i].Next.Session = now[i].Next.Session // a later writer may have appended the gap
-			*next, t.request.Limit, moved = to, min(t.latest*uint64(len(now)), tailRecords-1), true
+	for i, span := range t.request.Resume {
+		if now[i].End > span.Next.Seq+stream.Seq(t.latest) {
+			t.buf.Reset() // unsent gaps are either skipped or found again by the next scan
+			t.request.Last, t.request.Limit = &t.latest, min(t.latest, tailRecords-1)
+			return true
 		}
 	}
-	return moved
+	return false
+}
+
+// reportSkipped adds a gap for each partition in which the scan after skip begins later than the last checkpoint.
+func (t *tail) reportSkipped(start store.Cursor) {
+	for i, span := range t.request.Resume {
+		if from, to := span.Next.Seq, start[i].Next.Seq; from < to {
+			t.gap(stream.DroppedError{From: from, To: to, Reason: reasonSkipped})
+		}
+	}
 }
 
 // checkpoint sends what has been collected. For a set, next is the sum over its partitions.
@@ -171,6 +176,8 @@ func (t *tail) checkpoint(cursor store.Cursor) error {
 	switch {
 	case t.request.Resume == nil: // from here on nothing is missing: the client may read what was before
 		fmt.Fprintf(&t.buf, "event: start\nid: %s\ndata: {\"next\":\"%d\"}\n\n", id, next)
+	case t.request.Last != nil:
+		t.reportSkipped(cursor)
 	case t.count > 0:
 		if err := t.sink.close(); err != nil {
 			return err

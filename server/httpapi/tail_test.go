@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -125,6 +126,24 @@ func TestTailLatest(t *testing.T) {
 		t.Errorf("first comes %+v", e)
 	}
 	if got := next().seqs(t); len(got) != 3 || got[0] != 97 {
+		t.Errorf("the latest are %v", got)
+	}
+}
+
+// TestTailLatestCountsMatches: records that the condition rejects push no matching record out.
+func TestTailLatestCountsMatches(t *testing.T) {
+	a := newAPI(t, 100)
+	next := a.events(tradesPath + "/tail?from=0&latest=3&where=px<64000.02")
+	next()
+	if e := next(); e.name != "records" || !slices.Equal(e.seqs(t), []int{0, 1}) {
+		t.Errorf("of two matching records come %+v", e)
+	}
+	next = a.events(tradesPath + "/tail?from=0&latest=3&where=qty==1")
+	next()
+	if e := next(); e.data != `{"from":"0","to":"84","reason":"skipped"}` {
+		t.Errorf("first comes %+v", e)
+	}
+	if got := next().seqs(t); !slices.Equal(got, []int{84, 91, 98}) {
 		t.Errorf("the latest are %v", got)
 	}
 }

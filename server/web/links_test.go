@@ -115,7 +115,7 @@ var tour = []struct {
 	}},
 	{"trades/positions", ".rows td", []step{
 		{"marks_stream", "trades"}, {"sort-cost", ""}, {"next", ""}, {"previous", ""},
-		{"method", "average", "where", "qty > 1", "since", "2026-10-12 06:00", "until", "2026-10-13 09:00"},
+		{"method", "average"}, {"where", "qty > 1", "since", "2026-10-12 06:00", "until", "2026-10-13 09:00"},
 		{"instruments", "symbol,multiplier,currency\n*,50,USD", "marks", "symbol,price\nACME,99\nBOLT,98"},
 		{"sort-trades", ""}, {"sort-trades", ""}, {".rows a", ""}, {"next", ""},
 	}},

@@ -88,9 +88,11 @@ func TestQueryLink(t *testing.T) {
 	if got := value(b, chromedp.Evaluate[string]("location.href")); got != want {
 		t.Errorf("the link is %s, want %s", got, want)
 	}
-	for _, request := range []chromedp.Action[chromedp.Void]{chromedp.Click("#run"), chromedp.Reload()} {
-		b.eval(`sessionStorage.clear(); localStorage.clear()`)
-		b.do(request)
+	for _, isReloaded := range []bool{false, true} {
+		b.eval(`sessionStorage.clear(); localStorage.clear(); document.querySelector('#run').click()`)
+		if isReloaded {
+			b.do(chromedp.Reload())
+		}
 		b.wait(`document.querySelector('#token')`)
 		b.submit("token", token)
 		b.shows(".rows td", "200")
@@ -142,7 +144,9 @@ func TestQueryWarnings(t *testing.T) {
 	b.goTo("#/fills/query?select=count()", formReady)
 	b.shows(".rows td", "8192")
 	b.mentions(".warn", "Records 0 to 4,095 are missing")
-	b.shows(".warn + .warn", `a "quoted" note, é 😀`)
+	b.mentions(".warn + .warn", "lacks any row that only they would give")
+	b.downloads("fills.csv", `"Incomplete: Records 0 to 4,095 are missing`)
+	b.shows(".warn + .warn + .warn", `a "quoted" note, é 😀`)
 	b.check("query-warnings")
 }
 

@@ -65,7 +65,7 @@ func TestExpiredSignIn(t *testing.T) {
 	b := market(t)
 	for screen, ready := range map[string]string{
 		"#/": "tbody a", "#/fills": ".tape td", "#/fills/storage": ".facts", "#/fills/consumers": ".empty pre",
-		"#/orders/orders?fills=fills": ".rows td",
+		"#/orders/orders?fills=fills": ".rows td", "#/orders/book": ".link", "#/orders/order?id=2": ".answer",
 	} {
 		isReady := `document.querySelector('` + ready + `')`
 		b.goTo(screen, isReady)
@@ -75,10 +75,26 @@ func TestExpiredSignIn(t *testing.T) {
 		b.submit("token", token)
 		b.wait(isReady)
 	}
-	b.goTo("#/orders/book", `document.querySelector('.link')`)
-	b.site.late.Add(int64(13 * time.Hour))
-	b.pick("symbol", "BOLT")
-	b.mentions("main [role=alert]", "Your sign-in has ended")
-	b.submit("token", token)
-	b.shows(bookBids, "50")
+}
+
+func TestTabsShareTheSignIn(t *testing.T) {
+	const signedOut = "You have signed out."
+	first := market(t)
+	second := open(t, browser(t), first.site, 1280)
+	second.do(chromedp.Navigate(first.site.URL + "/icon.svg"))
+	second.eval(`sessionStorage.clear()`) // as in a new tab
+	second.do(chromedp.Navigate(first.site.URL + "/#/orders/book"))
+	second.shows(bookBids, "10|9")
+	second.check("signed-in")
+
+	second.do(chromedp.Click("#sign-out"))
+	for _, b := range []*tab{first, second} {
+		b.shows("main [role=alert]", signedOut)
+		b.wait(`!sessionStorage.length && document.querySelector('#sign-out').hidden`)
+	}
+	second.do(chromedp.Reload())
+	second.shows("h1", "Sign in")
+	second.submit("token", token)
+	second.shows(bookBids, "10|9")
+	first.wait(`document.querySelector('h1').textContent !== 'Sign in' || document.hidden && sessionStorage.length`)
 }

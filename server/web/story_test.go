@@ -6,7 +6,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
 )
 
 // answers searches a stream for an ID, and waits for the first lines of its orders.
@@ -176,4 +178,35 @@ func TestStoryOfAProgramsReports(t *testing.T) {
 	b.answers("reports", "7", "Partly filled, then cancelled · ordered 100 · filled 60 · open 0 · average price 10")
 	b.shows(".story td:nth-child(2)", "Accepted for 100 at 11|Filled 60 at 10|Cancelled")
 	b.shows(".story td[data-label='Filled so far']", "0|60|60")
+}
+
+// The fills name their orders by sequence number, and the ID 1 is also the number of another order's record.
+func TestSearchKeepsIDsAndSequenceNumbersApart(t *testing.T) {
+	const listed = "[aria-label=Records] td:is([data-label=Price], [data-label=Side], [data-label=Role])"
+	root := t.TempDir()
+	create(t, filepath.Join(root, "orders"), "order", []shapes.Order{
+		{TS: begin, Order: 50, Kind: shapes.Limit, Side: shapes.Buy, Px: 1, Qty: 5},
+		{TS: begin, Order: 60, Kind: shapes.Limit, Side: shapes.Buy, Px: 12, Qty: 5},
+		{TS: begin, Order: 1, Kind: shapes.Limit, Side: shapes.Buy, Px: 11, Qty: 5},
+		{TS: begin, Order: 70, Kind: shapes.Limit, Side: shapes.Sell, Px: 11, Qty: 7},
+	})
+	dir := filepath.Join(root, "fills")
+	create(t, dir, "fill", []shapes.Fill{
+		{TS: begin, Taker: 3, Maker: 1, Side: shapes.Sell, Px: 12, Qty: 5},
+		{TS: begin, Taker: 3, Maker: 2, Side: shapes.Sell, Px: 11, Qty: 2},
+	})
+	s, err := stream.Open(dir, stream.OpenOptions{})
+	must(t, err)
+	_, err = s.Alter(stream.Change{
+		Meanings: &schema.Meanings{Roles: map[string]string{"taker_seq": "taker", "maker_seq": "maker"}}})
+	must(t, err, s.Close())
+	b := open(t, browser(t), serve(t, root), 1280)
+	for _, name := range []string{"", "fills"} {
+		b.goTo("#/"+name+"/order?id=1", "true")
+		b.shows(listed, "11|buy|maker")
+		b.search("70")
+		b.shows(listed, "12|sell|taker|11|sell|taker")
+		b.search("3")
+		b.shows("#found", "No record has this ID.")
+	}
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/chromedp"
+
 	"example.com/ledger/shapes"
 )
 
@@ -87,4 +89,42 @@ func TestChartNamesDaysInAnyZone(t *testing.T) {
 		}`)
 	b.goTo(`#/fills?zone=America/New_York&symbol=sym == "CRUX"&every=1h`, tapeReady)
 	b.wait(`drawn.has('01-12 20:00')`)
+}
+
+func TestTypedTimesStayInTheirZone(t *testing.T) {
+	const typed = "2026-10-12 05:30:00"
+	b := open(t, browser(t), exchange(t), 1280)
+	for screen, id := range map[string]string{
+		"trades": "at", "trades/positions": "since", "orders/orders": "until", "trades/query": "since",
+	} {
+		input := `document.getElementById('` + id + `')`
+		b.goTo("#/"+screen+"?zone=America/New_York", input+" && "+isLoaded)
+		b.submit(id, typed)
+		b.wait(`decodeURIComponent(location.hash).includes('2026-10-12T09:30:00Z')`)
+		b.do(chromedp.Reload())
+		b.wait(input + `?.value === '` + typed + `'`)
+	}
+	// The second 01:30 of that night has no other text.
+	b.goTo("#/trades/query?zone=America/New_York&since=2026-11-01T06:30:00Z", formReady)
+	b.wait(`document.getElementById('since').value === '2026-11-01T06:30:00Z'`)
+}
+
+// The last of many candles begins a day, and so has a label.
+func TestChartShowsItsLastTimeWhole(t *testing.T) {
+	midnight := evening + int64(3*time.Hour)
+	var minutes []shapes.Fill
+	for i := range int64(600) {
+		minutes = append(minutes, shapes.Fill{TS: midnight - (599-i)*int64(time.Minute), Px: 10, Qty: 1})
+	}
+	root := t.TempDir()
+	create(t, filepath.Join(root, "fills"), "fill", minutes)
+	b := open(t, browser(t), serve(t, root), 1280)
+	b.eval(`const canvas = CanvasRenderingContext2D.prototype, { fillText } = canvas;
+		canvas.fillText = function (text, x, y) {
+			if (text === '10-13') window.room = this.canvas.clientWidth - x - this.measureText(text).width / 2;
+			fillText.call(this, text, x, y);
+		}`)
+	b.goTo("#/fills?every=1m", tapeReady)
+	b.wait(`window.room >= 0`)
+	b.check("chart-last-time")
 }

@@ -1,9 +1,10 @@
 // The HTTP API: requests, the session's token, and the live tail.
 
 import { NoAnswer, pause, retrying } from './retry.js';
+import { beginSession, forgetSession, sessionToken } from './session.js';
 import { clock, zone } from './time.js';
+import { withLabels } from './wording.js';
 
-const tokenKey = 'ledger.token';
 let signedOut = () => {};
 
 // onSignedOut registers who ends the screen and asks for a token. It gets the reason, or '' at a first visit.
@@ -27,7 +28,7 @@ function refusalOf(token, session) {
 
 // request makes one try. Without a token, it sends that of the session.
 async function request(path, { token, headers, ...options }) {
-  const session = sessionStorage.getItem(tokenKey);
+  const session = sessionToken();
   const bearer = token ?? session;
   const all = new Headers({ ...headers, ...(bearer && { Authorization: `Bearer ${bearer}` }) });
   const res = await fetch(`api/v1/${path}`, { cache: 'no-store', ...options, headers: all }).catch(() => {
@@ -39,6 +40,7 @@ async function request(path, { token, headers, ...options }) {
   options.signal?.throwIfAborted();
   const isOfProxy = [502, 503, 504].includes(res.status) && !problem.code;
   if (isOfProxy || problem.code === 'closing') throw new NoAnswer();
+  if (res.status === 401 && !token) forgetSession(session);
   if (res.status === 401) signedOut(refusalOf(token, session));
   throw new ApiError(problem, res.status);
 }
@@ -47,7 +49,7 @@ async function request(path, { token, headers, ...options }) {
 export async function signIn(token, signal) {
   if (/[^ -~]/.test(token)) return signedOut(refusalOf(token)); // no header can carry it
   const res = await retrying(() => request('session', { method: 'POST', token, signal }), signal);
-  sessionStorage.setItem(tokenKey, (await res.json()).token);
+  beginSession((await res.json()).token);
 }
 
 // The parameters that a time zone applies to. The server refuses a zone without one of them.
@@ -87,6 +89,9 @@ async function readJSON(res, answerMiB) {
 // The server also breaks an answer off if a query fails late, which no further try would change.
 const breaksMax = 3;
 
+// In other answers, note may be a field of the user's.
+const hasOwnNotes = /^streams\/[^/]+\/(positions|orders|book|candles)(\/|$)/;
+
 // get returns an answer in JSON: get('streams/fills/candles', {every: '1m'}). While the server does not answer, it
 // tries again, and calls onFailure.
 export function get(path, params = {}, signal, { answerMiB = usualMiB, onFailure } = {}) {
@@ -99,6 +104,7 @@ export function get(path, params = {}, signal, { answerMiB = usualMiB, onFailure
     const res = await ask().catch((err) => (err.code === 'undecided' ? ask({ empty_cells: 1 }) : Promise.reject(err)));
     const answer = await readJSON(res, answerMiB);
     signal?.throwIfAborted();
+    if (answer && hasOwnNotes.test(path)) for (const row of answer.rows) row.note &&= withLabels(row.note);
     if (answer) return { ...answer, notes: [...notes(res), ...staleNotes(res)] };
     breaks++;
     throw breaks < breaksMax ? new NoAnswer() : new Error('The server broke off its answer. Its log has the cause.');

@@ -6,6 +6,7 @@ import { isID } from './codes.js';
 import { h, notice } from './dom.js';
 import { onWaiting, retrying } from './retry.js';
 import { codesOf, hasRole, holdsExecutions, holdsOf, roleOf } from './roles.js';
+import { endSession, sessionToken, shareSession } from './session.js';
 import { useZone, zone, zonePicker } from './time.js';
 // The screens are loaded at once, because a browser never tries again to load a module that a network cut has failed.
 import * as book from './book.js';
@@ -89,12 +90,16 @@ function leaveScreen() {
   return leave.signal;
 }
 
+let isSigningIn = false; // with a token of the user's, which the session of another tab must not interrupt
+
 // show shows what the address names. A token signs in first.
 async function show(token = takeToken()) {
   const signal = leaveScreen();
   keepFocus(signal);
   try {
-    if (token) await signIn(token, signal);
+    isSigningIn = Boolean(token);
+    if (token) await signIn(token, signal).finally(() => (isSigningIn = false));
+    $('sign-out').hidden = !sessionToken();
     // A stream that is locked, or a node that has just started, may be ready soon.
     await retrying(() => showScreen(signal), signal, { when: (err) => err.status === 503, onFailure: cannotShow });
   } catch (err) {
@@ -137,6 +142,7 @@ function cannotShow(err) {
 
 function askToken(reason) {
   leaveScreen();
+  $('sign-out').hidden = !sessionToken();
   const input = h('input', { type: 'password', id: 'token', autocomplete: 'off', required: true });
   const onsubmit = (e) => {
     e.preventDefault();
@@ -160,6 +166,11 @@ function askToken(reason) {
 }
 
 onSignedOut(askToken);
+
+function showSignedOut() {
+  $('path').replaceChildren();
+  askToken('You have signed out.');
+}
 
 onWaiting((err) => {
   const cause = err?.status ? 'The server is busy' : 'No connection';
@@ -207,6 +218,11 @@ async function start() {
     place().params.update({ zone: chosen });
     show();
   });
+  $('sign-out').addEventListener('click', () => {
+    endSession();
+    showSignedOut();
+  });
+  shareSession({ began: () => isSigningIn || show(), ended: showSignedOut });
   addEventListener('hashchange', reload);
   matchMedia('(prefers-color-scheme: dark)').addEventListener('change', reload);
   await show();

@@ -5,15 +5,19 @@ import { get, streamPath } from './api.js';
 import { named } from './codes.js';
 import { appendCommand, empty, group, h, noteColumns, notice, partNote, row, saveRows, table } from './dom.js';
 import { warnings, WarningList } from './form.js';
+import { lacking, missingLines } from './missing.js';
 import { saveRecords } from './record-file.js';
 import { amountCell } from './records.js';
 import { byRole, hasRole } from './roles.js';
-import { chooseSymbol, listSymbols } from './symbols.js';
+import { addSymbols, chooseSymbol, listSymbols } from './symbols.js';
 import { full, timeCell } from './time.js';
+import { changesSince, redraw, watch } from './watch.js';
+import { messageOf } from './wording.js';
 
 const before = 30; // records shown before the number
 const depth = 15; // levels shown
 const allLevels = 2 ** 31 - 1; // in HTTP, 0 stands for the default
+const lacksOrders = 'The book lacks the orders of the missing records, so its levels may be short or absent.';
 const levels = [
   { name: 'Bid orders', heading: 'Orders', num: true, kind: 'fine' },
   { name: 'Bid quantity', heading: 'Quantity', num: true },
@@ -32,12 +36,14 @@ const eventColumns = [
 
 export async function show(main, context) {
   const { name, facts, params } = context;
-  if (!facts.records) {
+  if (!facts.records && !facts.dropped_until) {
+    const warned = new WarningList();
     main.replaceChildren(
       h('h1', {}, 'Book'),
+      warned.box,
       empty('This journal has no orders yet:', appendCommand(name, facts, 'orders.csv')),
     );
-    return;
+    return watch([facts], context.reload, warned, context.signal);
   }
   const screen = new Screen(context);
   const { symbol } = screen;
@@ -46,6 +52,7 @@ export async function show(main, context) {
   if (params.has('symbol')) chooseSymbol(symbol, params.get('symbol'));
   symbol.parentElement.hidden = symbol.length === 0;
   await Promise.all([screen.draw(), params.has('order') && screen.follow(params.get('order'))]);
+  await screen.keepUp(facts);
 }
 
 // A Screen shows the book of the symbol and before the record that the address names. Without a record, it shows the
@@ -60,12 +67,15 @@ class Screen {
   #life = h('div', { 'aria-live': 'polite' });
   #warned = new WarningList();
   #turns = new Map();
+  #isEdited = false; // the user has begun to choose another record
 
   constructor({ name, facts, params, signal }) {
     Object.assign(this, { name, facts, params, signal });
     this.#slider.addEventListener('input', () => (this.#number.value = this.#slider.value));
     for (const control of [this.#slider, this.#number]) {
+      control.addEventListener('input', () => (this.#isEdited = true));
       control.addEventListener('change', () => {
+        this.#isEdited = false;
         params.update({ before: control.value || undefined });
         this.draw();
       });
@@ -102,75 +112,103 @@ class Screen {
     for (const part of [this.#book, this.#requests, this.#time]) part.replaceChildren();
   }
 
-  // settle returns the record that the book ends before, and makes the controls and the address say so.
-  async #settle(signal, options) {
+  // keepUp refreshes the screen until it is left. A book before a record changes only if records are dropped or lost.
+  keepUp(known) {
+    const { name, params, signal } = this;
+    const changed = async ([facts], [earlier]) => {
+      this.facts = facts;
+      const { symbols, from } = await changesSince(earlier, facts, signal);
+      if (hasRole(facts, 'sym')) await addSymbols(this.symbol, { name, facts, signal }, symbols);
+      this.symbol.parentElement.hidden = this.symbol.length === 0;
+      this.#slider.max = this.#number.max = facts.next_seq;
+      if (!params.has('before') || from === -Infinity) await this.draw(true);
+      if (params.has('order')) await this.follow(params.get('order'));
+    };
+    return watch([known], changed, this.#warned, signal);
+  }
+
+  // settle returns the record that the book ends before, and makes the controls and the address say so. A refresh
+  // leaves a control alone while the user is changing it.
+  async #settle(signal, options, isRefresh) {
     const asked = this.params.get('before');
     const wanted = Math.floor(parseFloat(asked));
-    const isStored = wanted <= Number(this.facts.next_seq);
-    if (!isStored) this.facts = await get(streamPath(this.name), {}, signal, options); // the stream may have grown
-    const [min, max] = [Number(this.facts.first_seq) + 1, Number(this.facts.next_seq)];
+    const needsFacts = !isRefresh && !(wanted <= Number(this.facts.next_seq)); // the stream may have grown
+    if (needsFacts) this.facts = await get(streamPath(this.name), {}, signal, options);
+    const max = Number(this.facts.next_seq);
+    const min = Math.min(Number(this.facts.first_seq) + 1, max);
     const at = Number.isNaN(wanted) ? max : Math.min(Math.max(wanted, min), max);
-    for (const control of [this.#slider, this.#number]) Object.assign(control, { min, max, value: at });
+    const isBeingChanged = isRefresh && this.#isEdited;
+    for (const control of [this.#slider, this.#number]) Object.assign(control, { min, max });
+    if (!isBeingChanged) this.#slider.value = this.#number.value = at;
     this.params.update({ before: Number.isNaN(wanted) ? undefined : at });
     const note = `There is no book before record ${asked}. This is the nearest, before record ${at}.`;
     this.#warned.set('range', { notes: wanted < min || wanted > max ? [note] : [] });
     return at;
   }
 
-  async draw() {
-    const { name, facts } = this;
+  // draw shows the book, or why it cannot. A refresh that fails keeps the previous book, and throws the error.
+  async draw(isRefresh = false) {
     const signal = this.#turn(this.#book);
-    const where = this.symbol.value;
     // The previous book stays faintly for a moment, so that the screen does not jump with each step of the slider.
-    const options = { onFailure: () => this.#clear() };
-    this.#book.ariaBusy = this.#requests.ariaBusy = true;
-    this.params.update({ symbol: where || undefined });
+    const options = isRefresh ? {} : { onFailure: () => this.#clear() };
+    if (!isRefresh) this.#book.ariaBusy = this.#requests.ariaBusy = true;
+    this.params.update({ symbol: this.symbol.value || undefined });
     try {
-      const selection = { to: await this.#settle(signal, options), where };
-      const readBook = (count, stop, more) =>
-        get(streamPath(name, 'book'), { ...selection, levels: count, partial: 1 }, stop, more);
-      const saveBook = async ({ cancelled, say }) => {
-        const { rows, gaps } = await readBook(allLevels, AbortSignal.any([this.signal, cancelled]));
-        const notes = noteColumns(rows);
-        saveRows('Levels', [...levels, ...notes], rows.map((l) => levelCells(l, notes)));
-        say(...warnings({ gaps }));
-      };
-      const [b, r] = await Promise.all([
-        readBook(depth, signal, options),
-        get(streamPath(name, 'records'), { ...selection, last: before }, signal, options),
-      ]);
-      drawBook(this.#book, b.rows, saveBook);
-      const lacking = b.gaps.length ? ['The book lacks the orders of the missing records.'] : [];
-      this.#warned.set('book', { gaps: b.gaps, notes: [...lacking, ...b.notes] });
-      this.#warned.set('records', r);
-      this.#time.textContent = full(r.rows.at(-1)?.ts);
-      const source = { name, facts, signal: this.signal, selection };
-      drawRequests(this.#requests, r.rows, source, (order) => this.follow(order));
+      const selection = { to: await this.#settle(signal, options, isRefresh), where: this.symbol.value };
+      await this.#drawAt(selection, signal, options);
     } catch (err) {
       if (signal.aborted) return;
+      if (isRefresh) throw err;
       this.#clear();
-      this.#book.replaceChildren(notice(err.message, true));
+      this.#book.replaceChildren(notice(messageOf(err), true));
     }
     this.#book.ariaBusy = this.#requests.ariaBusy = null;
+  }
+
+  async #drawAt(selection, signal, options) {
+    const { name, facts } = this;
+    const readBook = async (count, stop, more) => {
+      const params = { ...selection, levels: count, partial: 1 };
+      return lacking(await get(streamPath(name, 'book'), params, stop, more), lacksOrders);
+    };
+    const saveBook = async ({ cancelled, say }) => {
+      const { rows, gaps, lacks } = await readBook(allLevels, AbortSignal.any([this.signal, cancelled]));
+      const notes = noteColumns(rows);
+      saveRows('Levels', [...levels, ...notes], rows.map((l) => levelCells(l, notes)), missingLines({ gaps, lacks }));
+      say(...warnings({ gaps, lacks }));
+    };
+    const [b, r] = await Promise.all([
+      readBook(depth, signal, options),
+      get(streamPath(name, 'records'), { ...selection, last: before }, signal, options),
+    ]);
+    const source = { name, facts, signal: this.signal, selection };
+    await redraw(this.#book, () => drawBook(this.#book, b.rows, saveBook), signal);
+    await redraw(this.#requests, () => drawRequests(this.#requests, r.rows, source, (id) => this.follow(id)), signal);
+    this.#warned.set('book', b);
+    this.#warned.set('records', r);
+    this.#time.textContent = full(r.rows.at(-1)?.ts);
   }
 
   // follow shows what happened to an order.
   async follow(order) {
     const signal = this.#turn(this.#life);
-    const title = h('h2', {}, `Order ${order}`);
     const href = address(this.name, 'order', { id: order });
     const story = h('a', { href }, 'Its story, with the fills in other streams');
+    const head = [h('h2', {}, `Order ${order}`), h('p', {}, story)];
+    if (order !== this.params.get('order')) this.#life.replaceChildren(...head);
     this.params.update({ order });
-    this.#life.replaceChildren(title, h('p', {}, story));
     try {
-      const response = await get(streamPath(this.name, `orders/${encodeURIComponent(order)}`), { partial: 1 }, signal);
+      const path = streamPath(this.name, `orders/${encodeURIComponent(order)}`);
+      const response = lacking(await get(path, { partial: 1 }, signal), 'Events of this order may be among them.');
       const notes = noteColumns(response.rows);
       const amounts = (e) => [e.px, e.qty].map((n) => amountCell(e.event, n ?? ''));
       const cells = (e) => [timeCell(e.ts), e.event, ...amounts(e), e.seq, ...notes.map(() => e.note)];
-      const events = table(`Order ${order}`, [...eventColumns, ...notes], response.rows.map(cells));
-      this.#life.append(...warnings(response), events.box);
+      const rows = response.rows.map(cells);
+      const [label, columns] = [`Order ${order}`, [...eventColumns, ...notes]];
+      const events = table(label, columns, rows, '', () => saveRows(label, columns, rows, missingLines(response)));
+      await redraw(this.#life, () => this.#life.replaceChildren(...head, ...warnings(response), events.box), signal);
     } catch (err) {
-      if (!signal.aborted) this.#life.append(notice(err.message, true));
+      if (!signal.aborted) this.#life.replaceChildren(...head, notice(messageOf(err), true));
     }
   }
 }

@@ -3,11 +3,13 @@
 import { get, streamPath } from './api.js';
 import { amount, decimalsOf, rounded, written } from './decimal.js';
 import { h } from './dom.js';
+import { droppedInWords, lacking, mayBeDropped } from './missing.js';
 import { NoAnswer, retrying } from './retry.js';
 import { chartTick, chartTime, startOfDay } from './time.js';
 
 const candlesShown = 1440; // a day of minutes
 const candlesAround = 60; // on each side of a jump's time
+const labelRoom = 40; // pixels, for the half of a time that reaches beyond the last candle
 const seconds = { s: 1, m: 60, h: 3600, d: 86400 };
 export const toSeconds = (every) => Number(every.slice(0, -1)) * seconds[every.at(-1)];
 
@@ -45,6 +47,14 @@ function rangeOf({ every, around, since: earliest }, facts) {
     until: around && startOf(every, time, candlesAround),
     isCut: first > Date.parse(earliest ?? facts.min_ts),
   };
+}
+
+// withoutDropped empties what lacks records that retention has dropped: a candle, or its day's average so far.
+function withoutDropped(candle, facts) {
+  const start = Date.parse(candle.ts);
+  if (mayBeDropped(facts, start)) return { ...candle, close: null, note: droppedInWords(facts) };
+  const isDayCut = Boolean(facts.dropped_until) && mayBeDropped(facts, startOfDay(start));
+  return isDayCut ? { ...candle, running_vwap: null } : candle;
 }
 
 export class Chart {
@@ -85,7 +95,7 @@ export class Chart {
         attributionLogo: false,
       },
       grid: { vertLines: { color: line }, horzLines: { color: line } },
-      timeScale: { borderColor: line, timeVisible: true, rightOffset: 2, tickMarkFormatter: chartTick },
+      timeScale: { borderColor: line, timeVisible: true, rightOffsetPixels: labelRoom, tickMarkFormatter: chartTick },
       rightPriceScale: { borderColor: line, scaleMargins: { top: 0.15, bottom: 0.2 } },
       localization: { timeFormatter: chartTime },
     });
@@ -145,13 +155,15 @@ export class Chart {
     const isFirst = !this.rows.size;
     const { query } = this;
     const { since, until, isCut } = rangeOf(query, facts);
+    if (until && from >= until) return;
     try {
-      const rows = (await this.readLastDays(since, from, signal)) ?? (await this.readAll(since, until, signal));
+      const lastDays = until ? null : await this.readLastDays(since, from, signal);
+      const rows = lastDays ?? (await this.readAll(since, until, signal));
       if (query !== this.query) return; // another length was chosen meanwhile
       const candles = rows.filter((r) => r.ts && (r.close || r.note));
       this.isMixed = new Set(candles.map((r) => r[this.query.by])).size > 1;
       if (this.isMixed) return this.clear('These trades have several symbols. Choose one to see its candles.');
-      this.setRows(candles);
+      this.setRows(candles.map((candle) => withoutDropped(candle, facts)));
     } catch (err) {
       signal.throwIfAborted();
       return this.clear(err.message);
@@ -162,10 +174,11 @@ export class Chart {
     performance.mark('ledger-candles');
   }
 
-  read(since, until, signal) {
+  async read(since, until, signal) {
     const { every, where, by } = this.query;
     const params = { every, where, by, running: 1, partial: 1, since: timeText(since), until: timeText(until) };
-    return get(streamPath(this.name, 'candles'), params, signal);
+    const response = await get(streamPath(this.name, 'candles'), params, signal);
+    return lacking(response, 'The chart lacks the trades of the missing records.');
   }
 
   async readAll(since, until, signal) {

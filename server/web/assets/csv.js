@@ -24,11 +24,14 @@ function cell({ value, isText }) {
 // csvLines returns a part of a file for rows of {value, isText}. A browser can keep a blob on the disk.
 export const csvLines = (rows) => new Blob([rows.map((r) => `${r.map(cell).join()}\r\n`).join('')]);
 
-// download saves parts from csvLines. The byte order mark tells spreadsheets that the file is UTF-8.
-export function download(file, names, parts) {
-  const header = csvLines([names.map((value) => ({ value, isText: true }))]);
+// download saves parts from csvLines. The byte order mark tells spreadsheets that the file is UTF-8. missing are
+// sentences about rows that the file lacks. Each becomes a last row, because a file travels without its screen.
+export function download(file, names, parts, missing = []) {
+  const texts = (values) => names.map((_, at) => ({ value: values[at] ?? '', isText: true }));
+  const header = csvLines([texts(names)]);
+  const footer = csvLines(missing.map((sentence) => texts([`Incomplete: ${sentence}`])));
   const link = document.createElement('a');
-  link.href = URL.createObjectURL(new Blob(['\ufeff', header, ...parts], { type: 'text/csv' }));
+  link.href = URL.createObjectURL(new Blob(['\ufeff', header, ...parts, footer], { type: 'text/csv' }));
   link.download = file;
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);

@@ -84,13 +84,13 @@ export function savedRow(columns, cells) {
   });
 }
 
-// saveFile downloads parts from csvLines under the name of a table.
-export const saveFile = (label, columns, parts) =>
-  download(`${label.split(',')[0]}.csv`, columns.map((c) => c.name), parts);
+// saveFile downloads parts from csvLines under the name of a table. missing is that of download.
+export const saveFile = (label, columns, parts, missing) =>
+  download(`${label.split(',')[0]}.csv`, columns.map((c) => c.name), parts, missing);
 
 // saveRows downloads lists of cells.
-export const saveRows = (label, columns, rows) =>
-  saveFile(label, columns, [csvLines(rows.map((cells) => savedRow(columns, cells)))]);
+export const saveRows = (label, columns, rows, missing) =>
+  saveFile(label, columns, [csvLines(rows.map((cells) => savedRow(columns, cells)))], missing);
 
 // downloadButton returns a button and its status. It calls save with say, which sets the status, and the signal
 // cancelled, which a second click raises.
@@ -103,6 +103,7 @@ export function downloadButton(save, id) {
     if (running) return running.abort();
     running = new AbortController();
     control.textContent = 'Cancel the download';
+    control.classList.add('saving');
     say();
     try {
       await save({ say, cancelled: running.signal });
@@ -111,6 +112,7 @@ export function downloadButton(save, id) {
       say(h('p', { class: 'down' }, `Nothing was saved: ${reason}`));
     }
     running = undefined;
+    control.classList.remove('saving');
     control.textContent = 'Download CSV';
   });
   return [control, status];

@@ -1,11 +1,20 @@
 // Inputs whose values are kept in the URL, and the errors and warnings that a request returns.
 
-import { group, h, notice } from './dom.js';
-import { toUTC } from './time.js';
+import { h, notice } from './dom.js';
+import { missingLines } from './missing.js';
+import { fromUTC, toUTC } from './time.js';
+import { forDesk, messageOf } from './wording.js';
 
 // input returns a text input with the value that the URL has for its name.
 export const input = (name, params, placeholder) =>
   h('input', { id: name, name, value: params.get(name), placeholder, spellcheck: 'false', autocapitalize: 'off' });
+
+// timeInput is input for a time. The URL has it in UTC, and the input in a zone, which is the page's by default.
+export function timeInput(name, params, placeholder, timeZone) {
+  const control = input(name, params, placeholder);
+  control.value = fromUTC(control.value, timeZone);
+  return control;
+}
 
 export const field = (label, control, size = '') => h('label', { class: size }, label, control);
 
@@ -48,8 +57,10 @@ export function clearError(form) {
 }
 
 // explain returns a notice for an error, and marks the input and the position that the error names.
-export function explain(err, form) {
-  const box = notice(err.status || err instanceof RangeError ? err.message : `Request failed: ${err.message}`, true);
+export function explain(err, form, reword = forDesk) {
+  const isExplained = err.status || err instanceof RangeError;
+  const message = messageOf(err, reword);
+  const box = notice(isExplained ? message : `Request failed: ${message}`, true);
   const [, name = err.input, column] = err.message.match(/^([a-z_]+): (?:column (\d+):)?/) ?? [];
   const control = name && form.elements.namedItem(name);
   if (!control) return box;
@@ -88,22 +99,11 @@ export async function runPeriodForm(form, output, { facts, params, signal, reloa
   await withArgs(async (args) => output.replaceChildren(...(await result(args))));
 }
 
-const advice =
-  /; [^;"]*\b(where|amendments|partial|carry|ledgerctl|order (seq|time)|\w+_field|taker and maker)\b[^;]*$/;
+const warning = (text) => h('p', { class: 'warn' }, text);
 
-// forDesk removes from a server's message a last clause that advises options, which these screens do not have.
-export const forDesk = (text) => text.replace(advice, '');
-
-const gapsShown = 5;
-
-// warnings returns notices for a response's missing records and notes.
-export function warnings({ gaps = [], notes = [] }) {
-  const lines = gaps
-    .slice(0, gapsShown)
-    .map((g) => `Records ${group(g.from)} to ${group(BigInt(g.to) - 1n)} are missing: ${g.reason}`);
-  if (gaps.length > gapsShown) lines.push(`${group(gaps.length)} ranges are missing in total.`);
-  return [...lines, ...notes].map((text) => h('p', { class: 'warn' }, text));
-}
+// warnings returns notices for a response's missing records and notes. reword adapts each note to the screen.
+export const warnings = (response, reword = forDesk) =>
+  [...missingLines(response), ...(response.notes ?? []).map(reword)].map(warning);
 
 // A WarningList shows the warnings of a screen that makes several requests, each text once.
 export class WarningList {
@@ -111,8 +111,8 @@ export class WarningList {
   #responses = new Map();
 
   // set replaces the warnings of one kind of request.
-  set(request, { gaps = [], notes = [] }) {
-    this.#responses.set(request, { gaps, notes });
+  set(request, { gaps = [], lacks, notes = [] }) {
+    this.#responses.set(request, { gaps, notes: lacks ? [lacks, ...notes] : notes });
     const all = [...this.#responses.values()];
     const distinct = new Map(all.flatMap((r) => r.gaps).map((g) => [JSON.stringify(g), g]));
     const lines = warnings({ gaps: [...distinct.values()], notes: [...new Set(all.flatMap((r) => r.notes))] });

@@ -4,31 +4,45 @@ import { address } from './address.js';
 import { accepts, get, streamPath } from './api.js';
 import { isID, literal, numberedIDs } from './codes.js';
 import { button, copyLink, group, h, notice, partNote, table } from './dom.js';
-import { chosenStream, forDesk, warnings } from './form.js';
+import { chosenStream, warnings } from './form.js';
+import { droppedInWords, lackingDropped } from './missing.js';
 import { rolesOf, seenBy } from './parties.js';
 import { saveRecords } from './record-file.js';
 import { recordCell, recordColumns } from './records.js';
 import { fieldFor, holdsExecutions, roleOf } from './roles.js';
-import { tell } from './story.js';
-import { holdsOrders, readStory } from './story-source.js';
+import { tell, tellKept } from './story.js';
+import {
+  fillFieldsOf,
+  holdsOrders,
+  holdsSeqs,
+  mayHoldSeqs,
+  namesInFills,
+  readKept,
+  readStory,
+} from './story-source.js';
+import { liveBox } from './watch.js';
+import { forDesk } from './wording.js';
 
 const clientOrdersMax = 3; // a sender may use its number for thousands of orders
 const clientRecordsMax = 100; // in which they are sought
 
-// holders returns the fields that can hold an ID. The server decides, by a condition on an empty range.
+const fitsPath = (id) => id !== '.' && id !== '..';
+
+// holders returns the fields that can hold an ID, or its order's sequence number. The server decides, by a condition on
+// an empty range.
 async function holders({ name, facts, fields, signal }, id) {
   const isNumbered = (f) => numberedIDs.includes(roleOf(facts, f.name)) || /(^|_)id$/.test(f.name);
   const found = [];
   for (const field of fields.filter((f) => isID(f) || isNumbered(f))) {
-    if (await accepts({ name, signal }, `${field.name} == ${literal(id)}`)) found.push(field.name);
+    const where = `${field.name} == ${literal(id)}`;
+    if (holdsSeqs(facts, field.name) || (await accepts({ name, signal }, where))) found.push(field.name);
   }
   return found;
 }
 
 // storyOf returns the story of an ID in a stream of orders, or null.
 async function storyOf(stream, allStreams, id) {
-  const fitsPath = id !== '.' && id !== '..';
-  if (!fitsPath || !holdsOrders(stream)) return null;
+  if (!fitsPath(id) || !holdsOrders(stream)) return null;
   const otherShape = (err) => (err.status === 400 && !holdsExecutions(stream.facts) ? null : Promise.reject(err));
   const story = await readStory(stream, allStreams, id).catch(otherShape);
   return story?.states.length ? story : null;
@@ -63,9 +77,29 @@ async function stories(stream, allStreams, id, names) {
   return { parts: parts.filter(Boolean), told };
 }
 
+// keptStates returns the parts that tell the open orders with an ID whose first records are dropped.
+async function keptStates(stream, allStreams, id, names) {
+  const fields = ['order', 'client'].map((role) => fieldFor(stream.facts, role)).filter((f) => names.includes(f));
+  if (!fields.length || !holdsOrders(stream)) return [];
+  const states = await readKept(stream, allStreams, fields.map((field) => `${field} == ${literal(id)}`).join(' || '));
+  return states.slice(-clientOrdersMax - 1).flatMap((state) => tellKept(stream.facts, state));
+}
+
+// soughtValues returns a function that gives the values to look for in a field, and notes about them. A fill may name
+// its order by a sequence number, which is never compared with the ID.
+async function soughtValues(stream, allStreams, id, names) {
+  const { name, facts } = stream;
+  const unclear = names.filter((field) => mayHoldSeqs(facts, field));
+  const own = unclear.length && fitsPath(id) ? await namesInFills(stream, allStreams, id) : [];
+  const unstated = own.length ? [] : unclear.filter((field) => !holdsSeqs(facts, field));
+  const valuesOf = (field) => (unclear.includes(field) && !unstated.includes(field) ? own : [id]);
+  const note = `${name} does not state whether ${unstated.join(' and ')} hold the IDs of orders or sequence numbers.`;
+  return { valuesOf, notes: unstated.length ? [note] : [] };
+}
+
 // recordTable shows the records of a response that have an ID. Each leads to its order.
-function recordTable({ name, facts, signal }, selection, { rows, complete }, id) {
-  const roles = (r) => rolesOf(facts, r, new Set([id]));
+function recordTable({ name, facts, signal }, selection, { rows, complete }, valuesOf) {
+  const roles = (r) => rolesOf(facts, r, valuesOf);
   const isParty = rows.some((r) => roles(r).length);
   const rolesOrTaker = (r) => (roles(r).length ? roles(r) : ['taker']);
   const columns = isParty ? seenBy(recordColumns(facts), rolesOrTaker) : recordColumns(facts);
@@ -84,21 +118,26 @@ function recordTable({ name, facts, signal }, selection, { rows, complete }, id)
 async function search(stream, allStreams, id) {
   const { name, facts, signal } = stream;
   const names = await holders(stream, id);
-  const { parts, told } = await stories(stream, allStreams, id, names);
+  const kept = await keptStates(stream, allStreams, id, names);
+  const { parts: ofRecords, told } = await stories(stream, allStreams, id, names);
+  const between = kept.length && ofRecords.length ? [h('h2', {}, 'What the remaining records show')] : [];
+  const parts = [...kept, ...between, ...ofRecords];
   const isStory = parts.length > 0;
+  const { valuesOf, notes } = await soughtValues(stream, allStreams, id, names);
   const order = fieldFor(facts, 'order');
-  const untold = told.has(id) ? names.filter((field) => field !== order) : names;
+  const untold = names.filter((field) => valuesOf(field).length && !(told.has(id) && field === order));
   const isAllTold = isStory && holdsExecutions(stream.facts);
   if (!untold.length || isAllTold) return { found: isStory, isStory, parts };
 
-  const where = untold.map((field) => `${field} == ${literal(id)}`).join(' || ');
+  const where = untold.flatMap((field) => valuesOf(field).map((value) => `${field} == ${literal(value)}`)).join(' || ');
   const selection = { where, amendments: 'ignore' };
   const response = await get(streamPath(name, 'records'), selection, signal);
-  if (!isStory) parts.push(...warnings({ gaps: response.gaps, notes: response.notes.map(forDesk) }));
+  if (!isStory) parts.push(...warnings(response));
   const hasMore = !isStory || !response.complete || response.rows.some((r) => !told.has(String(r[order])));
   if (!response.rows.length || !hasMore) return { found: isStory, isStory, parts };
   if (isStory) parts.push(h('h2', {}, `All records with this ID in ${untold.join(' or ')}`));
-  return { found: true, isStory, parts: [...parts, ...recordTable(stream, selection, response, id)] };
+  parts.push(...warnings(lackingDropped({ gaps: [], notes }, facts)));
+  return { found: true, isStory, parts: [...parts, ...recordTable(stream, selection, response, valuesOf)] };
 }
 
 async function allNames(signal, onFailure) {
@@ -122,35 +161,50 @@ export async function describeAll(signal, onFailure) {
   return Promise.all((await allNames(signal, onFailure)).map(describe));
 }
 
-// show searches one stream, or all of them if it has no name. Stories come before plain records. The parameter
-// fills names the only stream whose fills count, as the blotter does.
+// searchAll returns the parts for an ID in some streams, and a sentence if none has it. Stories come before plain
+// records. namesStreams says whether each part names its stream.
+async function searchAll(streams, allStreams, id, namesStreams) {
+  const [told, others] = [[], []];
+  const dropped = streams.filter((s) => s.facts?.dropped_until).map((s) => `${droppedInWords(s.facts)}.`);
+  let outcome = dropped.length ? `No remaining record has this ID. ${dropped.join(' ')}` : 'No record has this ID.';
+  for (const stream of streams) {
+    const link = h('a', { href: address(stream.name) }, stream.name);
+    try {
+      if (stream.error) throw stream.error;
+      const { found, isStory, parts } = await search(stream, allStreams, id);
+      if (isStory) told.push(h('section', {}, parts, namesStreams && h('p', { class: 'faint' }, 'Found in ', link)));
+      else if (parts.length) others.push(h('section', {}, namesStreams && h('h2', {}, link), parts));
+      if (found) outcome = '';
+    } catch (err) {
+      if (!err.status || stream.signal?.aborted) throw err;
+      others.push(h('h2', {}, link), notice(forDesk(err.message), true));
+      outcome &&= 'The search is incomplete.';
+    }
+  }
+  return { parts: [...told, ...others], outcome };
+}
+
+// show searches one stream, or all of them if it has no name. The parameter fills names the only stream whose fills
+// count, as the blotter does.
 export async function show(main, { name, facts, params, signal }) {
   const id = params.get('id') ?? '';
   const status = h('span', { id: 'found', role: 'status' }, id ? 'Searching…' : 'Enter an ID in the search box.');
   const everywhere = name && id && h('a', { href: address('', 'order', { id }) }, 'Search all streams');
   const tools = h('div', { class: 'tools' }, status, button('share', 'Copy link', copyLink), everywhere);
-  const [told, others] = [h('div'), h('div')];
-  main.replaceChildren(h('h1', {}, `ID ${id}`), told, others, tools);
+  main.replaceChildren(h('h1', {}, `ID ${id}`), tools);
   if (!id) return;
-  let described;
   const fills = name && chosenStream(params.get('fills'));
-  const isWanted = (stream) => !fills || stream.name === fills;
-  const allStreams = () => (described ??= describeAll(signal).then((streams) => streams.filter(isWanted)));
-  let outcome = 'No record has this ID.';
-  for (const stream of name ? [streamOf(name, facts, signal)] : await allStreams()) {
-    const link = h('a', { href: address(stream.name) }, stream.name);
-    try {
-      if (stream.error) throw stream.error;
-      const { found, isStory, parts } = await search(stream, allStreams, id);
-      if (signal.aborted) return;
-      if (isStory) told.append(h('section', {}, parts, !name && h('p', { class: 'faint' }, 'Found in ', link)));
-      else if (parts.length) others.append(h('section', {}, !name && h('h2', {}, link), parts));
-      if (found) outcome = '';
-    } catch (err) {
-      if (!err.status || signal.aborted) throw err;
-      others.append(h('h2', {}, link), notice(forDesk(err.message), true));
-      outcome &&= 'The search is incomplete.';
-    }
-  }
-  status.textContent = outcome;
+  const joins = (stream) => Boolean(stream.error) || holdsOrders(stream) || fillFieldsOf(stream).length > 0;
+  const isWanted = (stream) => !name || (stream.name !== name && (fills ? stream.name === fills : joins(stream)));
+  const own = name ? [streamOf(name, facts, signal)] : [];
+  const others = own.every(joins) ? (await describeAll(signal)).filter(isWanted) : [];
+  const unreadable = others.filter((stream) => stream.error);
+  const read = async (now) => {
+    const all = [...now.map((f) => streamOf(f.stream, f, signal)), ...unreadable];
+    const { parts, outcome } = await searchAll(name ? all.slice(0, 1) : all, all, id, !name);
+    if (status.textContent !== outcome) status.textContent = outcome;
+    return parts;
+  };
+  const known = [...own, ...others].filter((stream) => !stream.error).map((stream) => stream.facts);
+  tools.before(...(await liveBox(known, read, signal)));
 }

@@ -5,12 +5,13 @@ import { get, streamPath } from './api.js';
 import { named } from './codes.js';
 import { aligned, amount, averages, written } from './decimal.js';
 import { badge, group, h, notice, saveRows } from './dom.js';
-import { WarningList, chosenStream, field, forDesk, input, runPeriodForm, streamChoice } from './form.js';
+import { WarningList, chosenStream, field, input, runPeriodForm, streamChoice, timeInput } from './form.js';
+import { lacking, missingLines } from './missing.js';
 import { describeAll } from './order.js';
 import { pagedTable } from './paged.js';
 import { hasRole, holdsExecutions } from './roles.js';
 import { offerSorting, sorted } from './sorting.js';
-import { fillFieldsOf } from './story-source.js';
+import { fillFieldsOf, joinedWith } from './story-source.js';
 import { stamp } from './time.js';
 import { watch } from './watch.js';
 
@@ -25,11 +26,9 @@ const allColumns = [
   ...columnsOf({ note: 'Note' }, { kind: 'note' }),
 ];
 const newestFirst = '-last_ts';
+const lacksOrders = 'The list may lack any order that was entered in the missing records, even if it is still open.';
 const sideColours = { buy: 'up', sell: 'down' };
 const statusColours = { open: 'live', partial: 'live', filled: 'up', rejected: 'down', unknown: 'warn' };
-
-// forBlotter is forDesk with this screen's way to name a stream of fills.
-const forBlotter = (note) => forDesk(note).replace(/name that too$/, 'choose it under “Fills in”');
 
 // writerOf returns a function that writes a column's cell. The first ID of an order leads to its story, whose link
 // storyOf returns.
@@ -59,14 +58,17 @@ class Blotter {
   #shown = [];
   #columns = [];
   #writers = [];
+  #missing = [];
   #table;
 
   constructor({ name, params }, noneText) {
     Object.assign(this, { name, params, noneText });
   }
 
-  set({ rows, gaps, notes }) {
-    this.warned.set('orders', { gaps, notes: notes.map(forBlotter) });
+  set(response) {
+    const { rows } = response;
+    this.warned.set('orders', response);
+    this.#missing = missingLines(response);
     this.#all = rows.toReversed(); // so that the later order comes first at equal times
     const isUsed = (column) => this.#columns.includes(column) || rows.some((r) => named(column.key, r[column.key]));
     const columns = allColumns.filter((column) => column.num || isUsed(column));
@@ -120,7 +122,8 @@ class Blotter {
       if (key === 'avg_px') return amount(r[key]) === null ? '' : written(amount(r[key]));
       return num ? this.#writers[at](r) : named(key, r[key]);
     };
-    saveRows('Orders', this.#columns, this.#shown.map((r) => this.#columns.map((column, at) => cell(r, column, at))));
+    const rows = this.#shown.map((r) => this.#columns.map((column, at) => cell(r, column, at)));
+    saveRows('Orders', this.#columns, rows, this.#missing);
   }
 }
 
@@ -128,8 +131,8 @@ async function orders(context, { show: shown, ...args }, candidates, form) {
   const { name, facts, signal } = context;
   const fills = candidates.find((s) => s.name === args.fills);
   const options = { ...args, fills: chosenStream(args.fills), open: shown === 'open' ? 1 : '', partial: 1 };
-  if (fills) options.fill_field = fillFieldsOf(fills).join();
-  const read = () => get(streamPath(name, 'orders'), options, signal, { answerMiB });
+  if (fills) Object.assign(options, joinedWith(facts, fills));
+  const read = async () => lacking(await get(streamPath(name, 'orders'), options, signal, { answerMiB }), lacksOrders);
   const blotter = new Blotter(context, shown === 'open' ? 'No order is known to be open.' : 'No order matches.');
   blotter.set(await read());
   watch(fills ? [facts, fills.facts] : [facts], async () => blotter.set(await read()), blotter.warned, signal);
@@ -147,7 +150,7 @@ async function fillStreams({ name, facts, signal, onFailure }) {
 export async function show(main, context) {
   const { params } = context;
   const candidates = await fillStreams(context);
-  if (params.has('status') && !params.has('show')) params.update({ show: 'all' });
+  if (!params.has('show')) params.update({ show: params.has('status') ? 'all' : 'open' });
   if (!params.has('sort')) params.update({ sort: newestFirst });
   const offersFills = candidates.length > 0 || Boolean(chosenStream(params.get('fills')));
   const shown = ['open', 'all'].map((text) => h('option', { selected: text === params.get('show') }, text));
@@ -155,8 +158,8 @@ export async function show(main, context) {
     'form',
     { class: 'tools period', 'aria-label': 'Orders to show' },
     field('Filter ', input('where', params, 'e.g. sym == "ACME"'), 'grow'),
-    field('Since ', input('since', params, 'e.g. 2026-10-12')),
-    field('Until ', input('until', params, 'e.g. 16:00')),
+    field('Since ', timeInput('since', params, 'e.g. 2026-10-12')),
+    field('Until ', timeInput('until', params, 'e.g. 16:00')),
     field('Show ', h('select', { id: 'show', name: 'show', onchange: () => form.requestSubmit() }, shown)),
     offersFills && field('Fills in ', streamChoice(context, 'fills', candidates.map((s) => s.name))),
     h('button', { id: 'apply' }, 'Apply'),

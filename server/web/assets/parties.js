@@ -24,9 +24,9 @@ export function sideOf(record, role) {
   return sides[role] ?? (role === 'maker' ? (opposites.get(side) ?? side) : side);
 }
 
-// rolesOf returns the roles in which a match names one of some orders.
-export function rolesOf(facts, record, orders) {
-  const naming = orderFieldsOf(facts).filter(([field]) => orders.has(String(record[field])));
+// rolesOf returns the roles in which a match names an order. namesIn returns the order's names in a field.
+export function rolesOf(facts, record, namesIn) {
+  const naming = orderFieldsOf(facts).filter(([field]) => namesIn(field).includes(String(record[field])));
   return [...new Set(naming.map(([, role]) => role))];
 }
 
@@ -66,4 +66,11 @@ export function forRecords(facts, where = '') {
   if (hasField || accountFieldsOf(facts).length < 2) return where;
   const ofRecords = termsOf(where).filter((term) => !term.includes('account'));
   return ofRecords.map((term) => term.join('').trim()).join(' && ');
+}
+
+// ofPositions returns the part of a filter that selects whole positions by their accounts and symbols.
+export function ofPositions(facts, where = '') {
+  const names = ['account', 'sym', 'symbol', fieldFor(facts, 'account'), fieldFor(facts, 'sym')];
+  const terms = termsOf(where).filter((term) => term.some((token) => names.includes(token)));
+  return terms.map((term) => term.join('').trim()).join(' && ');
 }

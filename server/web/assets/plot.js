@@ -39,8 +39,9 @@ export async function library(signal) {
   return window.uPlot;
 }
 
-// timeAxis returns the options that write a plot's times in the page's zone.
+// timeAxis returns the options that write a plot's times in the page's zone, with room for the last one.
 export const timeAxis = (uPlot) => ({
+  padding: [null, 40, null, null],
   tzDate: (s) => uPlot.tzDate(new Date(s * 1000), zone),
   fmtDate: (pattern) =>
     uPlot.fmtDate(pattern.replace(/\{h\}(:\{mm\})?\{aa\}/, '{HH}:{mm}').replace('{M}/{D}/{YY}', '{YYYY}-{MM}-{DD}')),

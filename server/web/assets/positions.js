@@ -4,16 +4,18 @@ import { address } from './address.js';
 import { accepts, get, streamPath } from './api.js';
 import { aligned, amount, averages, quotient, sum, written } from './decimal.js';
 import { group, h, noteColumns, notice, partNote, saveRows, table } from './dom.js';
-import { chosenStream, field, forDesk, input, none, runPeriodForm, streamChoice, warnings } from './form.js';
+import { chosenStream, field, input, none, runPeriodForm, streamChoice, timeInput, warnings } from './form.js';
+import { lackingDropped } from './missing.js';
 import { describeAll } from './order.js';
 import { pagedTable } from './paged.js';
-import { accountFieldsOf, forRecords, seenBy } from './parties.js';
+import { accountFieldsOf, forRecords, ofPositions, seenBy } from './parties.js';
 import { saveRecords } from './record-file.js';
 import { recordCell, recordColumns } from './records.js';
 import { fieldFor, hasRole, holdsExecutions, holdsOf } from './roles.js';
 import { offerSorting, sorted } from './sorting.js';
 import { equalsFor } from './symbols.js';
 import { stamp } from './time.js';
+import { liveBox } from './watch.js';
 
 const fillsMax = 10_000;
 const columnsOf = (titles, num) => Object.entries(titles).map(([key, name]) => ({ key, name, num }));
@@ -40,8 +42,6 @@ const writers = (columns, rows) =>
     const isLoss = (r) => key.endsWith('realised') && amount(r[key]) < 0n;
     return (r) => (isLoss(r) ? h('span', { class: 'down' }, write(r[key])) : write(r[key]));
   });
-
-const deskWarnings = ({ gaps, notes }) => warnings({ gaps, notes: notes.map(forDesk) });
 
 // fillsFor returns a function that writes the condition for the fills in the symbol of one of some positions.
 async function fillsFor(stream, rows) {
@@ -95,14 +95,14 @@ function positionTable(rows, params, target) {
   return list;
 }
 
-// markStreams returns the names of the streams that can give marks.
+// markStreams returns the streams that can give marks.
 async function markStreams({ facts, signal, onFailure }) {
   const fits = (s) =>
     !s.error &&
     hasRole(s.facts, 'px') &&
     hasRole(s.facts, 'sym') === hasRole(facts, 'sym') &&
     holdsOf(s.facts).what !== 'orders';
-  return (await describeAll(signal, onFailure)).filter(fits).map((s) => s.name);
+  return (await describeAll(signal, onFailure)).filter(fits);
 }
 
 async function positions({ name, facts, params, signal }, args) {
@@ -111,7 +111,7 @@ async function positions({ name, facts, params, signal }, args) {
   const response = await get(streamPath(name, 'positions'), options, signal);
   // The server gives the average price only beside marks. With instruments, the cost is in other units.
   if (!args.instruments) for (const p of response.rows) p.avg_px ??= quotient(p.cost, p.quantity);
-  if (!response.rows.length) return [...deskWarnings(response), notice('There are no fills.')];
+  if (!response.rows.length) return [...warnings(response), notice('There are no fills.')];
   const fillsOf = await fillsFor({ name, facts, signal }, response.rows);
   const target = (p) =>
     address(name, 'positions', { ...args, ...params.only('sort'), fills: fillsOf(p), account: p.account ?? '' });
@@ -122,7 +122,7 @@ async function positions({ name, facts, params, signal }, args) {
   let marks = marksFrom ? ` Marks are the last prices in ${marksFrom}.` : '';
   if (args.marks) marks = ' Marks are those under Own marks.';
   const meaning = h('p', { class: 'faint' }, units + period + marks);
-  return [...deskWarnings(response), totals(response.rows), positionTable(response.rows, params, target), meaning];
+  return [...warnings(response), totals(response.rows), positionTable(response.rows, params, target), meaning];
 }
 
 // fillColumns returns the columns of an account's fills. A match has the account's side, and not the taker's.
@@ -153,12 +153,25 @@ async function fills({ name, facts, params, signal }, args) {
   const back = h('a', { href: address(name, 'positions', { ...args, ...params.only('sort') }) }, 'All positions');
   return [
     h('p', {}, back, ' · ', h('span', { class: 'mono' }, where)),
-    ...deskWarnings(response),
+    ...warnings(lackingDropped(response, facts, args.since)),
     response.complete ? '' : partNote(`the first ${group(fillsMax)} fills`),
     rows.length
       ? pagedTable({ label: 'Fills', columns: all, rows, cells, save, params, boxKind: 'cards' })
       : notice('There are no fills.'),
   ];
+}
+
+// followFilter moves from the fills of a position that the filter does not select to those of the position that it
+// does. If that may be one of several, it moves to the list of positions.
+async function followFilter({ name, facts, params, signal }, args) {
+  const where = ofPositions(facts, args.where);
+  if (!where || !params.has('fills') || !params.has('account')) return;
+  const { rows } = await get(streamPath(name, 'positions'), { where }, signal);
+  const fillsOf = await fillsFor({ name, facts, signal }, rows);
+  const all = rows.map((p) => ({ fills: fillsOf(p), account: String(p.account ?? '') }));
+  const sharing = (...keys) => all.filter((p) => keys.every((key) => p[key] === params.get(key)));
+  const nearest = [sharing('fills', 'account'), sharing('fills'), sharing('account'), all].find((some) => some.length);
+  params.update(nearest?.length === 1 ? nearest[0] : { fills: undefined, account: undefined });
 }
 
 // tableInput takes a table as text, so that a link can hold it.
@@ -172,30 +185,37 @@ function tableInput(params, name, title, placeholder) {
 }
 
 export async function show(main, context) {
-  const { params } = context;
+  const { facts, params, signal } = context;
+  if (!params.has('method')) params.update({ method: 'fifo' });
   const output = h('div', { id: 'result' }, h('p', { class: 'faint', role: 'status' }, 'Loading…'));
   const methods = ['fifo', 'average'].map((m) => h('option', { selected: m === params.get('method') }, m));
   // There is one source of marks: own marks replace a stream, and the choice of a stream replaces them.
   if (params.get('marks')) params.update({ marks_stream: none });
-  const marksStream = streamChoice(context, 'marks_stream', await markStreams(context));
+  const candidates = await markStreams(context);
+  const marksStream = streamChoice(context, 'marks_stream', candidates.map((s) => s.name));
   marksStream.addEventListener('change', () => (form.elements.marks.value = ''), { capture: true });
   const form = h(
     'form',
     { class: 'tools period', 'aria-label': 'Fills to count' },
     field('Filter ', input('where', params, 'e.g. account == "alice"'), 'grow'),
-    field('Since ', input('since', params, 'e.g. 2026-10-12')),
-    field('Until ', input('until', params, 'e.g. 16:00')),
-    field('Method ', h('select', { id: 'method', name: 'method' }, methods)),
+    field('Since ', timeInput('since', params, 'e.g. 2026-10-12')),
+    field('Until ', timeInput('until', params, 'e.g. 16:00')),
+    field('Method ', h('select', { id: 'method', name: 'method', onchange: () => form.requestSubmit() }, methods)),
     field('Marks ', marksStream),
     h('button', { id: 'apply' }, 'Apply'),
     tableInput(params, 'instruments', 'Instruments', 'symbol,multiplier,currency\nESZ6,50,USD'),
     tableInput(params, 'marks', 'Own marks', 'symbol,price\nESZ6,5010'),
   );
-  const chosen = params.has('fills');
-  main.replaceChildren(h('h1', {}, chosen ? 'Net fills' : 'Positions'), form, output);
+  const title = () => (params.has('fills') ? 'Net fills' : 'Positions');
+  const heading = h('h1', {}, title());
+  main.replaceChildren(heading, form, output);
 
-  await runPeriodForm(form, output, context, {
-    keeps: ['fills', 'account', 'sort'],
-    result: (args) => (chosen ? fills : positions)(context, args),
-  });
+  const result = async (args) => {
+    await followFilter(context, args);
+    heading.textContent = title();
+    const marks = candidates.filter((s) => s.name === args.marks_stream).map((s) => s.facts);
+    const read = ([now]) => (params.has('fills') ? fills : positions)({ ...context, facts: now }, args);
+    return liveBox([facts, ...marks], read, signal);
+  };
+  await runPeriodForm(form, output, context, { keeps: ['fills', 'account', 'sort'], result });
 }

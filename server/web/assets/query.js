@@ -2,10 +2,14 @@
 
 import { get, streamPath } from './api.js';
 import { h } from './dom.js';
-import { clearError, explain, field, input, timeOf, values, warnings } from './form.js';
+import { clearError, explain, field, input, timeInput, timeOf, values, WarningList, warnings } from './form.js';
 import { functionHelp } from './functions.js';
+import { lacking, missingLines } from './missing.js';
 import { showResult } from './result.js';
+import { lastRetry } from './retry.js';
 import { zone } from './time.js';
+import { redraw, watch } from './watch.js';
+import { forQuery } from './wording.js';
 
 // Each input is a parameter, its label, an example and its size.
 const basic = [
@@ -35,9 +39,14 @@ const advanced = [
   ['amendments', 'Busts and corrections', 'apply'],
 ];
 const ofResult = ['chart', 'page']; // the parameters that the form does not have
+const lacksRecords = 'The result does not count them, and lacks any row that only they would give.';
+const repeatedMax = 10_000; // ms that a query may take, to be repeated without the user
 
 function queryForm(facts, params, ...tools) {
-  const control = ([name, label, example, size]) => field(label, input(name, params, `e.g. ${example}`), size);
+  const control = ([name, label, example, size]) => {
+    const make = ['since', 'until'].includes(name) ? timeInput : input;
+    return field(label, make(name, params, `e.g. ${example}`, params.get('tz') ?? zone), size);
+  };
   const names = ['seq', 'ts', ...(facts.schema.fields ?? []).map((f) => f.name)];
   return h(
     'form',
@@ -61,6 +70,38 @@ function withZoneAdvice(err) {
   return Object.assign(new RangeError(advice), { input: 'tz' });
 }
 
+// joinedStreams returns the names of the streams in an as-of join, such as q=quotes.
+const joinedStreams = (asof = '') => asof.split(',').map((join) => join.split('=').at(-1).trim()).filter(Boolean);
+
+// showLive shows the result of a query in output until the signal, and repeats it when one of its streams has changed.
+// It returns when the first result is shown. onAnswer gets the ms that the first answer has taken.
+async function showLive(output, { name, params, signal }, args, onAnswer) {
+  const describe = (stream) => get(streamPath(stream), {}, signal);
+  const joined = joinedStreams(args.asof).map((stream) => describe(stream).catch(() => [])); // the query says why
+  const known = (await Promise.all([describe(name), ...joined])).flat();
+  const [warned, box] = [new WarningList(), h('div')];
+  let took;
+  let drawn;
+  const refresh = async ([facts]) => {
+    if (took > repeatedMax) throw new Error(`the query takes more than ${repeatedMax / 1000} seconds. Press Run.`);
+    const start = performance.now();
+    const response = lacking(await get(streamPath(name, 'query'), args, signal), lacksRecords);
+    took = performance.now() - Math.max(start, lastRetry);
+    if (!drawn) onAnswer(took);
+    const draw = () => {
+      drawn?.abort();
+      drawn = new AbortController();
+      box.replaceChildren(...warnings(response, forQuery));
+      const shown = { name, facts, args, params, signal: AbortSignal.any([signal, drawn.signal]) };
+      return showResult(box, response.rows, missingLines(response), shown);
+    };
+    await redraw(box, draw, signal);
+  };
+  output.replaceChildren(warned.box, box);
+  await refresh(known);
+  watch(known, refresh, warned, signal);
+}
+
 export async function show(main, { name, facts, params, signal }) {
   const cancel = h('button', { type: 'button', id: 'cancel', hidden: true }, 'Cancel');
   const status = h('span', { class: 'faint', role: 'status' });
@@ -82,22 +123,20 @@ export async function show(main, { name, facts, params, signal }) {
     reset('Running…');
     cancel.hidden = false;
     const turn = AbortSignal.any([signal, current.signal]);
-    const start = performance.now();
     try {
       const args = { select: 'count()', ...values(form) };
       const unknown = params.names.find((key) => !ofResult.includes(key) && !form.elements.namedItem(key));
       if (unknown && !submitted) throw new RangeError(`The link has a parameter that this screen lacks: ${unknown}`);
       for (const end of ['since', 'until']) args[end] &&= timeOf(end, args[end], facts.max_ts, args.tz);
       if (submitted) params.push({ ...args, ...params.only('chart') });
-      const response = await get(streamPath(name, 'query'), args, turn);
-      status.textContent = `${Math.round(performance.now() - start)} ms`;
-      cancel.hidden = true;
-      output.replaceChildren(...warnings(response));
-      await showResult(output, response.rows, { name, facts, args, params, signal: turn });
+      await showLive(output, { name, params, signal: turn }, args, (took) => {
+        status.textContent = `${Math.round(took)} ms`;
+        cancel.hidden = true;
+      });
     } catch (err) {
       if (turn.aborted) return;
       reset('');
-      output.append(explain(withZoneAdvice(err), form));
+      output.append(explain(withZoneAdvice(err), form, forQuery));
     }
   };
   cancel.addEventListener('click', () => reset('Cancelled'));

@@ -3,7 +3,9 @@
 import { get, streamPath } from './api.js';
 import { csvLines } from './csv.js';
 import { group, saveFile, savedRow } from './dom.js';
-import { forDesk, warnings } from './form.js';
+import { warnings } from './form.js';
+import { lackingDropped, missingLines } from './missing.js';
+import { full } from './time.js';
 
 const pageRecords = 5000; // so that a page of wide records fits an answer
 
@@ -23,13 +25,15 @@ export async function saveRecords({ name, signal, selection, label, columns, cel
     const page = await get(streamPath(name, 'records'), params, stop);
     parts.push(csvLines(ordered(page.rows).map((record) => savedRow(columns, cells(record)))));
     for (const gap of page.gaps) gaps.set(JSON.stringify(gap), gap);
-    for (const note of page.notes) notes.add(forDesk(note));
+    for (const note of page.notes) notes.add(note);
     count += page.rows.length;
     if (page.complete) break;
     say(`${group(count)} records so far…`);
     params = { ...params, to: undefined, next: page.next }; // the cursor has the end
   }
-  saveFile(label, columns, ordered(parts));
-  const period = selection.since ? ` since ${selection.since}` : '';
-  say(`Records saved${period}: ${group(count)}`, ...warnings({ gaps: [...gaps.values()], notes: [...notes] }));
+  const facts = await get(streamPath(name), {}, stop);
+  const whole = lackingDropped({ gaps: [...gaps.values()], notes: [...notes] }, facts, selection.since);
+  saveFile(label, columns, ordered(parts), missingLines(whole));
+  const period = selection.since ? ` since ${full(selection.since)}` : '';
+  say(`Records saved${period}: ${group(count)}`, ...warnings(whole));
 }

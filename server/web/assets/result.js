@@ -21,8 +21,9 @@ function fieldOf(column, select, facts) {
 
 const flagsText = (value) => (typeof value === 'number' ? flagNames(value).join(', ') || 'none' : value);
 
-// showResult appends the rows of the query args. params name the page, and the column to draw.
-export async function showResult(output, rows, { name, facts, args, params, signal }) {
+// showResult appends the rows of the query args. params name the page, and the column to draw. missing is that of
+// download.
+export async function showResult(output, rows, missing, { name, facts, args, params, signal }) {
   if (!rows.length) return output.append(notice('The query returned no rows.'));
   const names = Object.keys(rows[0]);
   const by = (args.by ?? '').split(',').map((key) => key.trim()).filter(Boolean);
@@ -45,7 +46,7 @@ export async function showResult(output, rows, { name, facts, args, params, sign
   const writers = new Map(columns.map((column, at) => [column.name, writerOf(column, at)]));
   const cells = (r) => names.map((n) => writers.get(n)(r));
   const saved = (r) => names.map((n, i) => ({ value: text(r, n), isText: isText(fields[i], r[n]) }));
-  const save = () => download(`${name}.csv`, names, [csvLines(rows.map(saved))]);
+  const save = () => download(`${name}.csv`, names, [csvLines(rows.map(saved))], missing);
   const panes = h('div', { class: 'pair' }, pagedTable({ label: 'Result', columns, rows, cells, save, params }));
   output.append(panes);
   if (!keys.length || !numeric.length) return;

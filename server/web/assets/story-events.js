@@ -3,18 +3,22 @@
 import { named } from './codes.js';
 import { amount, averagePrice, decimalsOf, rounded, sum, written } from './decimal.js';
 import { orderFieldsOf, rolesOf, sideOf } from './parties.js';
-import { isAmendment, isExecution } from './story-source.js';
+import { holdsSeqs, isAmendment, isExecution, mayHoldSeqs } from './story-source.js';
 
 const isRequest = (e) => !isExecution(e) && !isAmendment(e);
 
 // stated returns a symbol or an account, or '' for the code 0.
 const stated = (value) => (value === '0' || value === 0 ? '' : String(value ?? ''));
 
-// partyOf returns the symbol, side and account of an event, as the order sees them. ids are the order's.
-function partyOf(e, order, ids) {
+// partyOf returns the symbol, side and account of an event, as the order sees them.
+function partyOf(e, order) {
   const { facts, record } = e;
   const orderSide = named('side', order.request?.record.side);
-  const roles = rolesOf(facts, record, ids);
+  const namesIn = (field) => [
+    ...(holdsSeqs(facts, field) ? [] : [order.id]),
+    ...(mayHoldSeqs(facts, field) ? order.seqs : []),
+  ];
+  const roles = rolesOf(facts, record, namesIn);
   const parties = orderFieldsOf(facts).map(([, party]) => party);
   let role = roles[0];
   const isUnclear = parties.length > 0 && roles.length !== 1;
@@ -30,12 +34,11 @@ const filledIn = (party, other = {}) =>
 
 // addParties gives each of an order's events its party. A bust has that of its fill.
 function addParties(events, id) {
-  const ids = new Set([id, ...events.filter(isRequest).map((e) => e.seq)]); // a match can name either
-  const order = {};
+  const order = { id, seqs: events.filter(isRequest).map((e) => e.seq) };
   const fills = new Map(); // by what an amendment names
   for (const e of events) {
     const amended = isAmendment(e) ? fills.get(e.ref ?? e.record.trade) : undefined;
-    const own = partyOf(e, order, ids);
+    const own = partyOf(e, order);
     if (amended && e.event === 'correct') amended.netParty = filledIn({ ...own, side: '' }, amended.netParty);
     e.party = amended ? amended.netParty : filledIn(own, order.request?.party);
     if (isRequest(e)) order.request ??= e;

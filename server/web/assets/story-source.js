@@ -3,6 +3,7 @@
 
 import { get, streamPath } from './api.js';
 import { isID, literal } from './codes.js';
+import { mayBeDropped } from './missing.js';
 import { orderFieldsOf } from './parties.js';
 import { byRole, codesOf, fieldFor, holdsExecutions, holdsOf, roleOf } from './roles.js';
 
@@ -20,6 +21,26 @@ export function fillFieldsOf(stream) {
   const ofMatches = orderFieldsOf(stream.facts).map(([field]) => field);
   const ofOrders = [...new Set([fieldFor(stream.facts, 'order'), 'order_id'])];
   return ofMatches.length ? ofMatches : ofOrders.filter((name) => has(stream, name));
+}
+
+// joinedWith returns the parameters that join a stream of orders with one of fills. They name the fields only if the
+// server would not find them, because the state that a stream keeps serves only the parameters of its own query.
+export function joinedWith(ordersFacts, fills) {
+  const orderField = (facts) => facts.schema.fields?.find((f) => f.name === fieldFor(facts, 'order'));
+  const [ours, theirs] = [ordersFacts, fills.facts].map(orderField);
+  const fields = fillFieldsOf(fills).join();
+  const hasLikeField = fields === theirs?.name && theirs.kind === ours?.kind && !holdsExecutions(fills.facts);
+  const areKnown = orderFieldsOf(fills.facts).length > 0 || hasLikeField;
+  return { fills: fills.name, fill_field: areKnown ? '' : fields };
+}
+
+// holdsSeqs reports whether a stream states that a field names orders by the sequence numbers of their records.
+export const holdsSeqs = (facts, field) => ['taker_seq', 'maker_seq'].includes(roleOf(facts, field));
+
+// mayHoldSeqs is holdsSeqs that is also true where the shape fill leaves that open.
+export function mayHoldSeqs(facts, field) {
+  const isOpen = ['taker', 'maker'].includes(field) && roleOf(facts, field) === field;
+  return holdsSeqs(facts, field) || (isOpen && orderFieldsOf(facts).some(([name]) => name === field));
 }
 
 export const isExecution = (e) => ['fill', 'execute', 'print'].includes(e.event);
@@ -45,7 +66,7 @@ async function addRecords({ name, facts, signal }, events) {
 async function read(orders, fills, id) {
   const path = streamPath(orders.name, `orders/${encodeURIComponent(id)}`);
   const params = { partial: 1, exec: holdsExecutions(orders.facts) ? 1 : '' };
-  if (fills) Object.assign(params, { fills: fills.name, fill_field: fillFieldsOf(fills).join() });
+  if (fills) Object.assign(params, joinedWith(orders.facts, fills));
   const { rows: events, gaps, notes } = await get(path, { ...params, history: 1 }, orders.signal);
   const isOfFills = (e) => Boolean(fills) && (e.event === 'fill' || isAmendment(e));
   await addRecords(orders, events.filter((e) => !isOfFills(e)));
@@ -72,13 +93,14 @@ function isJoinable(orders, fills) {
     return isID(field) ? field.kind : 'number';
   };
   const kind = kindOf(orders, fieldFor(orders.facts, 'order'));
-  const holdsSeqs = (name) => ['taker_seq', 'maker_seq'].includes(roleOf(fills.facts, name));
-  return fillFieldsOf(fills).every((name) => holdsSeqs(name) || kindOf(fills, name) === kind);
+  return fillFieldsOf(fills).every((name) => holdsSeqs(fills.facts, name) || kindOf(fills, name) === kind);
 }
 
 // namesAny reports whether a stream has a fill of one of some orders.
 async function namesAny(fills, ids) {
-  const named = fillFieldsOf(fills).map((field) => `${field} in [${ids.map(literal)}]`).join(' || ');
+  const fields = fillFieldsOf(fills).filter((field) => !holdsSeqs(fills.facts, field));
+  if (!fields.length) return false;
+  const named = fields.map((field) => `${field} in [${ids.map(literal)}]`).join(' || ');
   const onlyFills = holdsOf(fills.facts).fills;
   const where = onlyFills ? `(${named}) && ${onlyFills}` : named;
   try {
@@ -87,6 +109,38 @@ async function namesAny(fills, ids) {
     if (err.status !== 400) throw err;
     return false; // its fields cannot hold these IDs
   }
+}
+
+// namesInFills returns the values by which a stream's fills name the orders with an ID: the sequence numbers of their
+// records, or the ID itself. The server decides which. The list is empty if no stream of orders has such fills.
+export async function namesInFills(fills, others, id) {
+  const names = new Set();
+  for (const orders of others.filter((s) => s.name !== fills.name && holdsOrders(s) && isJoinable(s, fills))) {
+    const story = await read(orders, fills, id).catch((err) => (err.status === 400 ? null : Promise.reject(err)));
+    if (!story || !hasOwnFills(story)) continue;
+    const idFields = fillFieldsOf(fills).filter((field) => !holdsSeqs(fills.facts, field));
+    const hasID = (e) => idFields.some((field) => String(e.record[field]) === id);
+    if (story.events.filter((e) => e.event === 'fill').every(hasID)) names.add(id);
+    else for (const e of story.events.filter((event) => event.facts === orders.facts)) names.add(e.seq);
+  }
+  return [...names];
+}
+
+// readKept returns the open orders that match a condition and began in dropped records, from the state that their
+// stream keeps. That state belongs to one stream of fills or to none, and the server refuses any other.
+export async function readKept(orders, allStreams, where) {
+  const { name, facts, signal } = orders;
+  if (!facts.dropped_until) return [];
+  const others = allStreams.filter((s) => s.name !== name && fillFieldsOf(s).length);
+  for (const joined of [...others.map((fills) => joinedWith(facts, fills)), {}]) {
+    try {
+      const { rows } = await get(streamPath(name, 'orders'), { ...joined, open: 1, where }, signal);
+      return rows.filter((r) => mayBeDropped(facts, Date.parse(r.entry_ts)));
+    } catch (err) {
+      if (!err.status || err.status >= 500 || signal.aborted) throw err;
+    }
+  }
+  return [];
 }
 
 // withFills looks for the fills in the other streams. Two of them often have the same fills, so only one counts.
@@ -154,7 +208,7 @@ async function successorOf(orders, id) {
   return rows[0]?.[order];
 }
 
-// readStory returns null if a stream of orders has no story for the ID. allStreams returns the streams that may have
+// readStory returns null if a stream of orders has no story for the ID. allStreams are the streams that may have
 // the fills. Of those, the result names the counted, the uncounted that have fills too, and the unreadable.
 export async function readStory(orders, allStreams, id) {
   const alone = await read(orders, null, id);
@@ -163,8 +217,8 @@ export async function readStory(orders, allStreams, id) {
   if (!alone.events.length || hasUnstatedStrings) return null;
   const isReports = holdsExecutions(orders.facts);
   let story = alone;
-  if (isReports) story = await withNamesakes(orders, await allStreams(), withoutEarlierGaps(alone));
-  else if (!alone.events.some(isExecution)) story = await withFills(orders, await allStreams(), id, alone);
+  if (isReports) story = await withNamesakes(orders, allStreams, withoutEarlierGaps(alone));
+  else if (!alone.events.some(isExecution)) story = await withFills(orders, allStreams, id, alone);
   const successor = await successorOf(orders, id);
   const { rows: states } = await story.readStates();
   return { counted: [orders.name], uncounted: [], unreadable: [], ...story, successor, states };

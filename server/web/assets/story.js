@@ -1,17 +1,21 @@
 // An order's story in the words of a support desk: the answer first, then what it leaves out, then the events.
 
 import { address } from './address.js';
-import { isUnstated } from './codes.js';
+import { isUnstated, named } from './codes.js';
 import { aligned, amount, grouped } from './decimal.js';
-import { exact, h, noteColumns, shownAs, table } from './dom.js';
-import { forDesk, warnings } from './form.js';
+import { exact, h, noteColumns, saveRows, shownAs, table } from './dom.js';
+import { warnings } from './form.js';
+import { droppedInWords, lacking, missingLines } from './missing.js';
 import { ordersOf } from './story-events.js';
 import { full } from './time.js';
+import { forDesk } from './wording.js';
 
 const idTitles = { order: 'Order', client: 'Client order', exec: 'ExecID', partition: 'Partition', seq: 'Record' };
 const partyTitles = { sym: 'Symbol', side: 'Side', account: 'Account' };
 // The server's notes on what this screen shows by itself: several orders with one ID.
 const settledNotes = /orders have this id|count as one order|several symbols|venues have records with this id/;
+
+const lacksEvents = 'Events of this order may be among them.';
 
 const number = (text) => grouped(amount(text));
 
@@ -100,21 +104,21 @@ function doubts(order) {
 
 // sources says which fills count, and what is missing.
 function sources(name, story) {
-  const { counted, uncounted, unreadable, successor, gaps, notes } = story;
+  const { counted, uncounted, unreadable, successor, notes } = story;
   const lines = [];
   if (uncounted.length) lines.push(`Fills with this ID in ${uncounted.join(', ')} are not counted here.`);
   if (unreadable.length) lines.push(`Fills may be missing: those in ${unreadable.join(', ')} could not be matched.`);
   if (!lines.length && !counted.length) lines.push('The fills are missing: no stream that you can read has any.');
-  const kept = notes.filter((note) => !settledNotes.test(note)).map(forDesk);
+  const kept = notes.filter((note) => !settledNotes.test(note));
   const link = successor && h('a', { href: address(name, 'order', { id: successor }) }, successor);
   return [
     link && h('p', {}, 'It continues as order ', link, '.'),
-    ...warnings({ gaps, notes: [...lines, ...kept] }),
+    ...warnings({ ...lacking(story, lacksEvents), notes: [...lines, ...kept] }),
     counted.length > 0 && h('p', { class: 'faint' }, `Streams whose fills count: ${counted.join(', ')}`),
   ];
 }
 
-function eventTable({ events, filled, status }) {
+function eventTable({ events, filled, status }, story) {
   const ids = Object.keys(idTitles).filter((key) => key in events[0]);
   const parts = Object.keys(partyTitles).filter((key) => events.some((e) => e.party[key]));
   const happened = (e) =>
@@ -132,7 +136,8 @@ function eventTable({ events, filled, status }) {
     ...noteColumns(events).map((column) => ({ ...column, cell: (e) => e.note && forDesk(e.note) })),
   ];
   const rows = events.map((e) => columns.map((column) => column.cell(e)));
-  return table('Order', columns, rows, 'story cards').box;
+  const save = () => saveRows('Order', columns, rows, missingLines(lacking(story, lacksEvents)));
+  return table('Order', columns, rows, 'story cards', save).box;
 }
 
 function twinOf(orders, at) {
@@ -149,7 +154,22 @@ export function tell(name, story, id) {
     ...answer(order, story, twinOf(orders, at)),
     ...doubts(order),
     ...sources(name, at === orders.length - 1 ? story : { ...story, successor: undefined }),
-    eventTable(order),
+    eventTable(order, story),
   ]);
   return parts.filter(Boolean);
+}
+
+// tellKept returns the parts that show a row of readKept. Such an order has its figures, but not its first events.
+export function tellKept(facts, state) {
+  const [ordered, filled, open, price] = [state.qty, state.filled, state.open, state.avg_px].map(amount);
+  const notes = state.note?.split('; ') ?? [];
+  const party = { side: named('side', state.side), sym: state.sym, account: state.account };
+  const order = { status: state.status, ordered, filled, open, price, notes, party, legs: [] };
+  const terms = state.px ? ` at the price ${number(state.px)}` : '';
+  const source = `Order ${state.order} was entered at ${full(state.entry_ts)}${terms}. ${droppedInWords(facts)}.`;
+  return [
+    ...answer(order, { gaps: [], notes: [] }, 0),
+    ...doubts(order),
+    h('p', { class: 'warn' }, `${source} These figures continue the state that the stream has kept.`),
+  ];
 }

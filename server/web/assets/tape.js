@@ -3,11 +3,11 @@
 import { get, staleNote, streamPath, tail } from './api.js';
 import { isID, isTrade, numberedIDs } from './codes.js';
 import { appendCommand, button, empty, h, partNote, row, table } from './dom.js';
-import { clearError, explain, field, input, timeOf, values, WarningList } from './form.js';
+import { clearError, explain, field, input, timeInput, timeOf, values, WarningList } from './form.js';
 import { saveRecords } from './record-file.js';
 import { kindOf, recordCell, recordColumns } from './records.js';
 import { addSymbols, chooseSymbol, listSymbols } from './symbols.js';
-import { full, newestDay, timeCell } from './time.js';
+import { fromUTC, full, newestDay, timeCell } from './time.js';
 import { Chart, toSeconds } from './candles.js';
 import { fieldFor, hasRole, holdsOf } from './roles.js';
 import { changesSince, watch } from './watch.js';
@@ -15,7 +15,6 @@ import { changesSince, watch } from './watch.js';
 const lines = 100; // of the tape
 const drawEvery = 250; // ms: nobody reads faster, and drawing takes processors from a writer
 const lengths = ['1s', '10s', '1m', '5m', '1h', '1d']; // of candles
-const burstMax = 10_000; // records that a filter examines per event before the tail skips ahead
 const noMatch = 'No records match';
 
 const both = (a, b) => (a && b ? `(${a}) && ${b}` : a || b);
@@ -69,7 +68,7 @@ class Screen {
       e.preventDefault();
       this.run(true);
     };
-    const at = input('at', params, 'e.g. 14:30:05');
+    const at = timeInput('at', params, 'e.g. 14:30:05');
     this.symbol = h('select', { id: 'symbol', name: 'symbol', onchange: onsubmit });
     const every = lengths.find((d) => d === params.get('every')) ?? length(this.facts);
     this.every = h(
@@ -121,7 +120,7 @@ class Screen {
 
   // jump moves to a time. If a whole page of records shares the current time, it loads more of them.
   jump(time) {
-    this.form.elements.at.value = time;
+    this.form.elements.at.value = fromUTC(time);
     this.run(true, time === this.around ? this.limit + lines : lines);
   }
 
@@ -154,7 +153,7 @@ class Screen {
       // An empty range checks the filter alone, so that an error's position refers to what the user typed.
       if (args.where) await this.records({ where: args.where, limit: 1, until: '0ns' }, signal);
       this.body.hidden = this.waiting.isConnected;
-      await (args.at ? this.showAround(args.at, signal) : this.follow(args.where ? burstMax : lines, signal));
+      await (args.at ? this.showAround(args.at, signal) : this.follow(signal));
     } catch (err) {
       if (signal.aborted) return;
       turn.abort();
@@ -193,7 +192,8 @@ class Screen {
 
   // keepUp draws the chart, and keeps it and the symbols up to date until the signal. It does not depend on the tail,
   // which skips records in a burst and lacks those that the filter rejects, such as another symbol or a bust.
-  async keepUp(signal) {
+  // onChange gets the time in ms before which nothing has changed, and whether retention has dropped records.
+  async keepUp(signal, onChange) {
     const { name, around, since } = this;
     const by = this.symbol.isConnected && !this.symbol.value ? fieldFor(this.facts, 'sym') : undefined;
     const query = { every: this.every.value, where: both(this.where, this.trades), by, around, since };
@@ -201,7 +201,8 @@ class Screen {
     const changed = async ([facts], [before]) => {
       const { symbols, from } = await changesSince(before, facts, signal);
       if (this.symbol.isConnected) await addSymbols(this.symbol, { name, facts, signal }, symbols);
-      if (!this.paused && !around) await this.chart?.refresh(facts, from, signal);
+      if (!this.paused) await this.chart?.refresh(facts, from, signal);
+      await onChange(from, facts.first_seq !== before.first_seq);
       this.facts = facts;
     };
     await watch([this.facts], changed, this.warnings, signal);
@@ -221,6 +222,16 @@ class Screen {
   }
 
   async showAround(time, signal) {
+    await this.readAround(time, signal);
+    const onChange = async (from) => {
+      const isPageFull = !this.steps[1].disabled;
+      if (isPageFull && from > Date.parse(this.shown.at(-1).ts)) return;
+      await this.readAround(time, signal);
+    };
+    await this.keepUp(signal, onChange);
+  }
+
+  async readAround(time, signal) {
     const after = await this.records({ since: time, limit: this.limit }, signal);
     const before = await this.records({ until: time, last: this.limit }, signal);
     this.replace([...before.rows, ...after.rows]);
@@ -231,19 +242,20 @@ class Screen {
     this.around = (after.rows[0] ?? before.rows.at(-1))?.ts;
     this.tape.note.textContent = after.rows.length ? `At ${full(this.around)}` : 'No records at or after this time';
     this.tape.mark(after.rows.length - 1);
-    await this.keepUp(signal);
   }
 
   // follow shows the newest records until the signal.
-  async follow(latest, signal) {
+  async follow(signal) {
     this.around = undefined;
     // A partitioned stream has no single sequence number to load up to, so its tail may repeat records.
     const { partitions } = this.facts;
     let loaded = new Map();
+    let end; // of the records that the tail has passed
     const handle = async (kind, data) => {
       if (this.paused || signal.aborted) return;
-      if (kind === 'start') {
-        const { rows, gaps, notes } = await this.records({ last: lines, to: partitions ? '' : data.next }, signal);
+      end = data?.next ?? end;
+      if (kind === 'start' || kind === 'drop') {
+        const { rows, gaps, notes } = await this.records({ last: lines, to: partitions ? '' : end }, signal);
         this.warnings.set('records', { gaps, notes });
         if (partitions) loaded = new Map(rows.map((r) => [r.partition, BigInt(r.seq)]));
         this.replace(rows);
@@ -262,7 +274,9 @@ class Screen {
         .then(() => handle(kind, data))
         .catch((err) => signal.aborted || this.tape.gap({ reason: err.message }));
     };
-    await Promise.all([tail(this.name, { latest, where: this.where }, enqueue, signal), this.keepUp(signal)]);
+    const arriving = tail(this.name, { latest: lines, where: this.where }, enqueue, signal);
+    const onChange = (_, hasDropped) => hasDropped && end && enqueue('drop');
+    await Promise.all([arriving, this.keepUp(signal, onChange)]);
   }
 }
 
@@ -337,8 +351,8 @@ class Tape {
     }, drawEvery);
   }
 
-  gap(g) {
-    this.note.textContent =
-      g.reason === 'skipped' ? 'Records come faster than they can be read: the newest are shown' : g.reason;
+  // The tail skips only records for which the table has no room.
+  gap({ reason }) {
+    if (reason !== 'skipped') this.note.textContent = reason;
   }
 }

@@ -137,6 +137,19 @@ export function toUTC(text, near, timeZone = zone) {
   return `${new Date(ms).toISOString().slice(0, 19)}${digits}Z`;
 }
 
+// fromUTC is the reverse of toUTC. It leaves other texts as they are, and a time that a clock change makes ambiguous.
+export function fromUTC(text, timeZone = zone) {
+  const ms = Date.parse(text);
+  if (!text.endsWith('Z') || Number.isNaN(ms)) return text;
+  try {
+    const p = parts(ms, 'time', timeZone);
+    const wall = `${day(ms, timeZone)} ${p.hour}:${p.minute}:${p.second}${fraction(text)}`;
+    return Date.parse(toUTC(wall, text, timeZone)) === ms ? wall : text;
+  } catch {
+    return text; // the request says that the zone is unknown
+  }
+}
+
 // startOfDay returns when the zone's day of a time begins, both in ms.
 export function startOfDay(ms) {
   const step = 15 * 60_000; // every zone's offset is a multiple of it, and a clock change can skip midnight

@@ -2,6 +2,8 @@
 
 import { get, streamPath } from './api.js';
 import { amendmentFlags } from './codes.js';
+import { h } from './dom.js';
+import { WarningList } from './form.js';
 import { lastRetry, pause, poll } from './retry.js';
 import { fieldFor, hasRole, holdsOf } from './roles.js';
 import { clock } from './time.js';
@@ -35,6 +37,35 @@ export function watch(known, changed, warned, signal) {
     await pause(Math.min(work * restPerWork, longestRest), signal);
   };
   return poll(checkEvery, check, signal);
+}
+
+const glance = 100; // ms
+const focusable = 'a, button, select, [tabindex]';
+
+// redraw calls draw, which gives a box new content. The focus and the scroll positions keep their places. It first
+// waits for the end of a click and of a download, which would be lost with their elements.
+export async function redraw(box, draw, signal) {
+  while (!signal.aborted && (box.matches(':active') || box.querySelector('.saving'))) await pause(glance, signal);
+  signal.throwIfAborted();
+  const all = (selector) => [...box.querySelectorAll(selector)];
+  const focusAt = all(focusable).indexOf(document.activeElement);
+  const places = all('.scroll').map((table) => [table.scrollLeft, table.scrollTop]);
+  await draw();
+  all('.scroll').forEach((table, at) => places[at] && table.scrollTo(...places[at]));
+  all(focusable)[focusAt]?.focus({ preventScroll: true });
+}
+
+// liveBox returns a box with the parts that read returns, and reads them again whenever a stream has changed. read gets
+// the facts of the streams. known are those with which it begins.
+export async function liveBox(known, read, signal) {
+  const warned = new WarningList();
+  const box = h('div', {}, await read(known));
+  const changed = async (now) => {
+    const parts = await read(now);
+    await redraw(box, () => box.replaceChildren(...parts), signal);
+  };
+  watch(known, changed, warned, signal);
+  return [warned.box, box];
 }
 
 // amendingIn returns a condition for the records that change an earlier trade, or ''.
