@@ -35,7 +35,7 @@ func appendTo[T any](t *testing.T, s *site, name string, records ...T) {
 	rows, err := binary.Append(nil, binary.LittleEndian, records)
 	must(t, err)
 	_, _, err = w.Append(rows)
-	must(t, err)
+	must(t, err, w.Sync())
 }
 
 func (s *site) query(t *testing.T, name, query string, args report.Args) (result *report.Table) {

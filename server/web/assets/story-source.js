@@ -12,7 +12,8 @@ const seqsMax = 500; // in one request
 const has = (stream, name) => stream.fields.some((f) => f.name === fieldFor(stream.facts, name));
 
 // holdsOrders tells a stream of orders from one of fills.
-export const holdsOrders = (stream) => has(stream, 'order') && ['orders', 'events'].includes(holdsOf(stream.facts).what);
+export const holdsOrders = (stream) =>
+  has(stream, 'order') && ['orders', 'events'].includes(holdsOf(stream.facts).what);
 
 // fillFieldsOf returns the fields in which a stream of fills names orders. Another stream has none.
 export function fillFieldsOf(stream) {

@@ -41,11 +41,12 @@ export function watch(known, changed, warned, signal) {
 
 const glance = 100; // ms
 const focusable = 'a, button, select, [tabindex]';
+const inUse = ':is(:active, .saving, select:open)'; // :is skips a selector that the browser does not know
 
 // redraw calls draw, which gives a box new content. The focus and the scroll positions keep their places. It first
-// waits for the end of a click and of a download, which would be lost with their elements.
+// waits for the end of a click, a download or a choice, which would be lost with its element.
 export async function redraw(box, draw, signal) {
-  while (!signal.aborted && (box.matches(':active') || box.querySelector('.saving'))) await pause(glance, signal);
+  while (!signal.aborted && box.querySelector(inUse)) await pause(glance, signal);
   signal.throwIfAborted();
   const all = (selector) => [...box.querySelectorAll(selector)];
   const focusAt = all(focusable).indexOf(document.activeElement);
