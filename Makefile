@@ -148,6 +148,9 @@ demo: ## an exchange's day: journal, match, kill -9, recover, report, verify
 	@echo "== A broker's FIX log, and an order with a replacement, a bust and a correction."
 	bin/ledgerctl import $(DEMO)/executions examples/fix/broker.log --quiet > /dev/null
 	bin/ledgerctl lifecycle $(DEMO)/executions DESK-1 --history --format table
+	@echo "== From now on, the open orders and the book outlive retention, as the positions do by default."
+	bin/ledgerctl orders $(DEMO)/orders $(DEMO)/fills --open --keep --quiet > /dev/null
+	bin/ledgerctl book $(DEMO)/orders --keep --quiet > /dev/null
 	@echo "== The day in a browser: run bin/ledgerctl serve $(DEMO), and search for DESK-1."
 
 check: ## format, vet, lint and short tier for what differs from BASE=commit, and its importers; needs git and python3
