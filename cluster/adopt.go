@@ -27,9 +27,13 @@ func adopt(fsys disk.FS, root string, to *state.State) error {
 		return err
 	}
 	plans := make([]adoption, len(names))
+	var keptBytes int64
 	for i, name := range names { // before any is changed
 		if plans[i], err = planAdoption(fsys, root, name); err != nil {
 			return fmt.Errorf("stream %s: %w", name, err)
+		}
+		if keptBytes += plans[i].keptBytes; keptBytes > keptBytesMax {
+			return fmt.Errorf("%w: the files kept.json exceed a cluster's limit of 256 MiB", stream.ErrOption)
 		}
 	}
 	for _, p := range plans {
@@ -53,6 +57,7 @@ type adoption struct {
 	infos      []stream.Info // of the streams
 	set        *state.Set    // nil for a single stream
 	dictionary []byte        // merged from all streams, with the first one's ID
+	keptBytes  int64         // of their files kept.json
 }
 
 // planAdoption checks a stream or a set without changing it.
@@ -77,10 +82,6 @@ func planAdoption(fsys disk.FS, root, name string) (p adoption, err error) {
 }
 
 func (p *adoption) add(fsys disk.FS, root, name string) error {
-	if dir := partition.Path(root, name); statefile.HasOpenings(fsys, dir) {
-		return fmt.Errorf("%w: a cluster cannot carry the positions and orders that %s keeps; write them to files with "+
-			"--save, and erase them with ledgerctl alter DIR --no-state", stream.ErrOption, dir)
-	}
 	info, err := stream.ReadInfoOn(fsys, partition.Path(root, name))
 	if err != nil {
 		return err
@@ -106,6 +107,12 @@ func (p *adoption) add(fsys disk.FS, root, name string) error {
 	}
 	if err := CheckRetention(info.Retention); err != nil {
 		return err
+	}
+	if _, err := statefile.Read(fsys, info.Dir, info.ID); err != nil { // no repair reaches it in the cluster's state
+		return err
+	}
+	if file, err := fsys.Stat(filepath.Join(info.Dir, metafile.StateFile)); err == nil {
+		p.keptBytes += file.Size
 	}
 	return p.mergeDictionary(fsys, info)
 }
@@ -179,7 +186,20 @@ func adoptStream(fsys disk.FS, root, name string, to *state.State) error {
 			Lineage: c.Position.Lineage, Hold: c.Hold, At: c.At.UnixNano(), Horizon: uint64(c.Position.Horizon)})
 	}
 	slices.SortFunc(a.Consumers, func(a, b state.Consumer) int { return cmp.Compare(a.Name, b.Name) })
-	for _, name := range []string{metafile.DictionaryFile, metafile.ImportsFile} {
+	if a.Sidecars, err = sidecarsIn(fsys, dir); err != nil {
+		return err
+	}
+	kept, err := statefile.Read(fsys, dir, info.ID)
+	if err != nil {
+		return err
+	}
+	a.Reach = state.ReachOf(kept)
+	return to.Adopt(a)
+}
+
+// sidecarsIn returns the files of a stream that the cluster's state takes.
+func sidecarsIn(fsys disk.FS, dir string) (files []state.Sidecar, _ error) {
+	for _, name := range []string{metafile.StateFile, metafile.DictionaryFile, metafile.ImportsFile} {
 		b, err := streamdir.Read(fsys, filepath.Join(dir, name), metafile.SidecarMax)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -188,11 +208,11 @@ func adoptStream(fsys disk.FS, root, name string, to *state.State) error {
 			b, err = metafile.DictionaryAsJSON(filepath.Join(dir, name), b)
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
-		a.Sidecars = append(a.Sidecars, state.Sidecar{Name: name, Content: b})
+		files = append(files, state.Sidecar{Name: name, Content: b})
 	}
-	return to.Adopt(a)
+	return files, nil
 }
 
 // ownerIn returns the name under which a stream has written to its bucket. Without one the cluster is

@@ -210,16 +210,9 @@ func (a *applier) follow(c command.Command, o state.Outcome) (err error) {
 	case command.Declare:
 		err = a.e.store.DeclareKeys(o.Stream)
 	case command.Drop:
-		var d state.Dropped
-		if err = json.Unmarshal(c.Body, &d); err == nil {
-			a.e.summarize(o.Stream, d)
-			// The stream counts unread records by the files of its consumers.
-			a.e.showConsumers()
-			_ = a.e.store.DeclareKeys(o.Stream) // in case their file was lost; a full disk must not stop the drop
-			err = a.e.store.Drop(o.Stream.Number, d, time.Unix(0, a.state.Clock))
-		}
-		a.e.health.learn(o.Stream, a.e.n.id.Node)
-		a.e.store.ShowSettings(o.Stream) // in case the disk was full
+		err = a.drop(o.Stream, c.Body)
+	case command.Carry:
+		err = a.carry(o)
 	case command.Alter:
 		err = a.alter(o.Stream)
 	case command.AlterSchema:
@@ -242,6 +235,34 @@ func (a *applier) follow(c command.Command, o state.Outcome) (err error) {
 		a.e.keepers.with((*keeper).signSoon, o.Stream)
 	case command.Remove, command.RemoveSet:
 		a.removed = append(a.removed, o.Stream.Group()...) // when the entry is done
+	}
+	return err
+}
+
+func (a *applier) drop(st *state.Stream, body []byte) error {
+	var d state.Dropped
+	err := json.Unmarshal(body, &d)
+	if err == nil {
+		a.e.summarize(st, d)
+		// The stream counts unread records by the files of its consumers.
+		a.e.showConsumers()
+		_ = a.e.store.DeclareKeys(st) // in case their file was lost; a full disk must not stop the drop
+		err = a.e.store.Drop(st.Number, d, time.Unix(0, a.state.Clock))
+	}
+	a.e.health.learn(st, a.e.n.id.Node)
+	a.e.store.ShowSettings(st)  // in case the disk was full
+	_ = a.e.store.WriteKept(st) // likewise; distrust reports a failure
+	return err
+}
+
+// carry writes a stream's new kept.json. A full disk must not stop the drop that follows, and the log has the file.
+func (a *applier) carry(o state.Outcome) error {
+	if o.Stream.Tier.Settings != "" { // its worker uploads when the listing changes
+		a.e.catalog.add(o.Stream)
+	}
+	err := a.e.store.WriteKept(o.Stream)
+	if o.IsAdvance && errors.Is(err, stream.ErrNoSpace) {
+		return nil
 	}
 	return err
 }

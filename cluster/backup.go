@@ -10,6 +10,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"example.com/ledger/cluster/internal/replica"
@@ -19,6 +20,7 @@ import (
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -227,12 +229,27 @@ func (from backupSource) copyStream(ctx context.Context, fsys disk.FS, dest stri
 		return x, fmt.Errorf("%w: %s ends at %d, and the checkpoint has it up to %d",
 			stream.ErrCorrupt, st.Name, x.EndSeq, st.Next)
 	}
+	if from.hasOvertaken(fsys, dest, st) {
+		return x, fmt.Errorf("%w in %s", errOvertaken, st.Name)
+	}
 	copies := replica.New(fsys, dest, stream.OpenOptions{})
 	err = errors.Join(copies.WriteVersions(st.Name, backupVersions(fsys, dest, st)), copies.Sidecars(st))
 	if log := st.Evidence.Newest(); err == nil && log.Length > 0 {
 		err = copies.CheckEvidence(st.Name, log)
 	}
 	return x, err
+}
+
+// hasOvertaken reports whether the node has dropped records after the checkpoint, which are then neither in the copy of
+// a stream nor in the checkpoint's kept.json.
+func (from backupSource) hasOvertaken(fsys disk.FS, dest string, st *state.Stream) bool {
+	now, _ := statefile.Read(fsys, partition.Path(from.root, st.Name), st.StreamID()) // the copy gets the checkpoint's
+	reached, hasCheckpoints := now.Covered()
+	included := st.Carried.Reach.Covered
+	drops, _ := backup.ReadDrops(fsys, partition.Path(dest, st.Name)) // they have just been written
+	return hasCheckpoints && reached > included && slices.ContainsFunc(drops.Ranges, func(d metafile.Drop) bool {
+		return d.To > included && !d.Tiered() && metafile.KindOf(d.Reason).ByRetention()
+	})
 }
 
 // backupVersions returns the schema versions for the copy of a stream. The node may be changing the schema, so
@@ -280,7 +297,7 @@ func checkFinished(fsys disk.FS, root string) error {
 }
 
 // errOvertaken means that a stream no longer has the records of a backup's checkpoint.
-var errOvertaken = fmt.Errorf("%w: compaction has passed the node's last checkpoint", ErrStale)
+var errOvertaken = fmt.Errorf("%w: compaction or retention has passed the node's last checkpoint", ErrStale)
 
 // backupTries bounds the checkpoints that one backup asks for.
 const backupTries = 5

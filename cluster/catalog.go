@@ -35,6 +35,8 @@ type listed struct {
 	// retaining is held while the policy changes or drops are logged. All listings of a stream share it, and it comes
 	// before the locks of keepers.
 	retaining turnLock
+	// carrying is held while kept.json is replaced. It is shared likewise, and comes after retaining.
+	carrying turnLock
 }
 
 func (c *catalog) add(streams ...*state.Stream) {
@@ -44,13 +46,13 @@ func (c *catalog) add(streams ...*state.Stream) {
 		c.byName = make(map[string]*listed)
 	}
 	for _, st := range streams {
-		retaining := make(turnLock, 1)
+		retaining, carrying := make(turnLock, 1), make(turnLock, 1)
 		if old := c.byName[st.Name]; old != nil {
-			retaining = old.retaining
+			retaining, carrying = old.retaining, old.carrying
 		}
 		c.byName[st.Name] = &listed{name: st.Name, set: setID(st), number: st.Number, id: st.StreamID(),
 			batchMax: st.BatchMax(), versions: st.Versions(), policy: st.Retention, tier: st.Tier, compaction: st.Compaction,
-			evidence: st.Evidence, retaining: retaining}
+			evidence: st.Evidence, retaining: retaining, carrying: carrying}
 	}
 }
 

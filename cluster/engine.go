@@ -98,6 +98,7 @@ func (n *Node) newEngine() (*engine, error) {
 		failed := make(map[[16]byte]time.Time)
 		e.every(summariesEvery*n.o.ElectionTimeout, func() { e.completeSummaries(failed) })
 	})
+	e.done.Go(func() { e.every(n.o.ElectionTimeout/2*retainEvery, func() { e.retain(false) }) })
 	e.done.Go(e.heal)
 	e.done.Go(func() { e.every(n.o.trust, e.distrust) })
 	e.done.Go(func() { e.every(n.o.ElectionTimeout, e.reportFiles) })
@@ -245,9 +246,6 @@ func (e *engine) tend() {
 		}
 		e.tellApplied(&told)
 		beat++
-		if beat%retainEvery == 0 {
-			e.retain(false)
-		}
 	})
 }
 

@@ -113,7 +113,7 @@ func (ks *keepers) forget(st *state.Stream) {
 // supervise runs the keeper of each stream that has evidence.
 func (ks *keepers) supervise() {
 	running := make(map[uint32]bool)
-	retaining := sync.OnceFunc(func() { // apart from tend, which must not wait for signatures
+	retaining := sync.OnceFunc(func() { // apart from the other streams, which must not wait for signatures
 		ks.e.done.Go(func() { ks.e.every(ks.owner.o.ElectionTimeout/2*retainEvery, func() { ks.e.retain(true) }) })
 	})
 	for {

@@ -85,6 +85,9 @@ func (e *engine) distrust() {
 	if err := e.n.look(e.ctx, e.store.WriteLayouts); err != nil && e.ctx.Err() == nil {
 		e.n.o.Logger.Warn("cannot restore partitions.json", "err", err)
 	}
+	if err := e.n.look(e.ctx, e.store.WriteAllKept); err != nil && e.ctx.Err() == nil {
+		e.n.o.Logger.Warn("cannot restore kept.json", "err", err)
+	}
 	if dirs, err := e.store.RestoreMeta(); (err != nil || len(dirs) > 0) && e.ctx.Err() == nil {
 		e.n.o.Logger.Warn("rewrote a corrupt stream.json or drops.json", "dirs", dirs, "err", err)
 	}

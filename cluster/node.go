@@ -68,6 +68,7 @@ type Node struct {
 	evidence tamperEvidence
 	tiers    tiering
 	backups  backups
+	kept     keptStates
 }
 
 // A nodeView is the part of a Node that tamperEvidence and tiering both use. The engines that it returns are
@@ -176,7 +177,9 @@ func openOn(fsys disk.FS, root string, o Options) (*Node, error) {
 	n.evidence = tamperEvidence{node: n, o: &n.o, fsys: fsys, roles: &n.roles, level: &n.level,
 		replaced: &n.healed.replaced, readOptions: n.tiers.readOptions}
 	n.tiers = tiering{node: n, o: &n.o, fsys: fsys, roles: &n.roles, level: &n.level, cluster: id.Cluster,
-		ctx: n.ctx, done: &n.done}
+		ctx: n.ctx, done: &n.done, kept: &n.kept}
+	n.kept = keptStates{node: n, log: o.Logger, failures: map[[16]byte]carryFailures{}}
+	n.kept.carrier.Remote = n.tiers.remoteOf
 	n.backups = backups{node: n, fsys: fsys}
 	n.secret.n = n
 	err = n.secret.load()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"time"
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
@@ -112,6 +113,14 @@ func (e *engine) retainOne(ctx context.Context, l *listed, r retainRequest) ([]r
 	}
 	if r.dryRun || len(chosen) == 0 {
 		return chosen, nil
+	}
+	if l.tier.Settings == "" { // otherwise the records end when they expire
+		if r.standing && time.Now().Before(e.n.kept.failuresOf(l.id).retry) {
+			return nil, nil
+		}
+		if _, err := e.n.kept.carry(ctx, e, l, chosen[len(chosen)-1].End); err != nil {
+			return nil, err
+		}
 	}
 	st.Replica().SaveKeysAhead(chosen) // in the applier, this would delay every stream's appends
 	return e.logDrops(ctx, l, st, r, chosen)

@@ -34,6 +34,7 @@ type AlterOptions struct {
 	Capacity  *int              // see Node.Alter
 	Retention *retention.Policy // see Node.SetRetention
 	Meanings  *schema.Meanings  // see stream.Change; they need format level 15
+	NoState   bool              // see Node.EraseState, which comes first
 	Principal string            // see Node.Alter
 }
 
@@ -69,7 +70,11 @@ func (p Pinned) AlterSchemaWith(ctx context.Context, c schema.Change, o AlterOpt
 			return err
 		}
 	}
-	change := stream.Change{Schema: &c, Capacity: o.Capacity, Retention: o.Retention, Meanings: o.Meanings}
+	change := stream.Change{Schema: &c, Capacity: o.Capacity, Retention: o.Retention, Meanings: o.Meanings,
+		NoState: o.NoState}
+	if err := n.alterState(ctx, e, l, p.name, change); err != nil {
+		return err
+	}
 	err = e.keepers.alter(ctx, p.name, o.Principal, change,
 		command.Command{Kind: command.AlterSchema, Stream: l.number},
 		state.NewSchema{Change: c, Capacity: o.Capacity, Retention: o.Retention, Meanings: o.Meanings})

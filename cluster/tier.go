@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -43,6 +44,7 @@ type tiering struct {
 	ctx     context.Context // the node's
 	done    *sync.WaitGroup // the goroutines that Close waits for
 	pacer   pacer
+	kept    *keptStates
 
 	removals sync.Map // by the ID of a removed stream: whether its bucket has been told
 
@@ -153,11 +155,12 @@ func locationOf(settings string) (at struct{ URL, Endpoint string }) {
 func (t *tiering) upload(ctx context.Context, name, principal string) (TierReport, error) {
 	return t.each(ctx, name, func(j *tierJob) (TierReport, error) {
 		j.principal = principal
+		errSeen := j.uploadSeen(ctx)
 		r, err := j.uploadSealed(ctx)
 		if err == nil {
 			r.Reinstated, err = j.reinstate(ctx)
 		}
-		return r, err
+		return r, cmp.Or(err, errSeen)
 	})
 }
 

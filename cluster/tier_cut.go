@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/remote/tierapi"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -54,14 +55,14 @@ func (j *tierJob) cut(ctx context.Context) (c tierapi.Cut, err error) {
 		return c, err
 	}
 	var sidecars func() ([]state.Sidecar, error)
-	target := j.target()
+	target, isStateAhead := j.target(), false
 	err = j.inState(ctx, func(s *state.State, st *state.Stream) {
 		c = tierapi.Cut{Target: target, Index: s.Index, End: st.Next, Retention: st.Retention,
 			Producers: st.ProducersFile(), Previous: st.Tier.Previous, Sidecars: make(map[string][]byte)}
 		for _, x := range st.Consumers {
 			c.Consumers = append(c.Consumers, replica.ConsumerFile(st.ID, x))
 		}
-		sidecars = st.LateFiles()
+		sidecars, isStateAhead = st.LateFiles(), len(s.NotUploadedFor(st)) > 0
 	})
 	if err != nil {
 		return c, err
@@ -72,6 +73,9 @@ func (j *tierJob) cut(ctx context.Context) (c tierapi.Cut, err error) {
 	}
 	for _, x := range files {
 		c.Sidecars[x.Name] = x.Content
+	}
+	if isStateAhead { // the bucket keeps the earlier file
+		delete(c.Sidecars, metafile.StateFile)
 	}
 	st := j.e.store.Stream(j.l.number)
 	if st == nil {

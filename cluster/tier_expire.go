@@ -60,6 +60,9 @@ func (j *tierJob) expire(ctx context.Context, days int) (none TierReport, _ erro
 	}
 	a := audit{principal: j.principal}
 	if floor > 0 {
+		if err := j.carryState(ctx, floor); err != nil {
+			return none, err
+		}
 		describe := func(k *keeper) (stream.Action, error) { return k.expiry(ctx, floor) }
 		if err := j.moveFloor(ctx, &a, describe, state.Progress{Below: floor}); err != nil {
 			return none, a.end(err)

@@ -156,10 +156,11 @@ type leaderTurn struct {
 	keepDays int
 	begun    chan struct{} // closed after the first upload, which the tail continues
 
-	published *listed   // the settings of the last upload that succeeded
-	idle      int       // turns since the last request
-	expiry    time.Time // when the next one is due
-	backlog   uint64    // the end of the segments that the last expiry missed because they were not uploaded, or 0
+	published  *listed   // the settings of the last upload that succeeded
+	lacksState bool      // that upload has left kept.json out
+	idle       int       // turns since the last request
+	expiry     time.Time // when the next one is due
+	backlog    uint64    // the end of the segments that the last expiry missed because they were not uploaded, or 0
 }
 
 func (t *leaderTurn) run(ctx context.Context) (err error) {
@@ -176,7 +177,8 @@ func (t *leaderTurn) run(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if _, sealed := j.e.store.Next(l.number, l.tier.Uploaded); sealed || l != t.published {
+	errSeen := j.uploadSeen(ctx)
+	if _, sealed := j.e.store.Next(l.number, l.tier.Uploaded); sealed || l != t.published || t.lacksState {
 		t.idle = 0
 		if _, err := j.upload(ctx); err != nil {
 			return err
@@ -184,7 +186,7 @@ func (t *leaderTurn) run(ctx context.Context) (err error) {
 		if t.published == nil {
 			close(t.begun)
 		}
-		t.published = l
+		t.published, t.lacksState = l, errSeen != nil
 	} else if t.idle++; t.idle >= checkTurns {
 		if err := j.check(ctx); err != nil {
 			return err
@@ -194,7 +196,7 @@ func (t *leaderTurn) run(ctx context.Context) (err error) {
 	if !l.policy.IsZero() {
 		err = j.e.applyPolicy(ctx, l)
 	}
-	return errors.Join(err, t.expire(ctx))
+	return errors.Join(errSeen, err, t.expire(ctx))
 }
 
 // expire runs once a day. If sealed segments were then still waiting for a quorum, it runs again after their upload.

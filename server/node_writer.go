@@ -191,9 +191,9 @@ func (s *nodeSession) Newest(ctx context.Context) (uint64, error) {
 }
 
 func (w nodeWriter) Maintain(ctx context.Context, principal string, f func(host.Maintainer) error) error {
-	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
+	limited, cancel := context.WithTimeout(ctx, replicateTimeout)
 	defer cancel()
-	return fromCluster(f(replicatedStream{ctx, w.node, w.h, principal}))
+	return fromCluster(f(replicatedStream{limited, ctx, w.node, w.h, principal}))
 }
 
 const (

@@ -67,7 +67,7 @@ func (n clustered) completeSettings(name string, info *stream.Info) {
 }
 
 func (n clustered) completeStats(h *Handle, s *stream.Stats) {
-	s.Tier = n.node.TierStats(h.Name())
+	s.Tier, s.StateErrors = n.node.TierStats(h.Name()), n.node.StateErrors(h.Name())
 	if n.node.HasEvidenceKey() {
 		s.Evidence = n.node.EvidenceStats(h.Name())
 	}

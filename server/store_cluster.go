@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/dictionary"
@@ -95,12 +96,14 @@ func (n clustered) alterSchema(ctx context.Context, s *served, d *host.Driver, c
 // alterReplicatedSchema changes the schema, the meanings and the settings with one log entry.
 func alterReplicatedSchema(ctx context.Context, p cluster.Pinned, c stream.Change, principal string) error {
 	return p.AlterSchemaWith(ctx, valueOr(c.Schema, schema.Change{}),
-		cluster.AlterOptions{Capacity: c.Capacity, Retention: c.Retention, Meanings: c.Meanings, Principal: principal})
+		cluster.AlterOptions{Capacity: c.Capacity, Retention: c.Retention, Meanings: c.Meanings, NoState: c.NoState,
+			Principal: principal})
 }
 
 // A replicatedStream is the host.Maintainer of a cluster's stream, for one request.
 type replicatedStream struct {
-	ctx       context.Context
+	ctx       context.Context // ends after replicateTimeout
+	request   context.Context
 	node      *cluster.Node
 	h         *Handle
 	principal string
@@ -125,7 +128,29 @@ func (s replicatedStream) Seal() (from, to stream.Seq, err error) {
 
 // Retain implements host.Maintainer.
 func (s replicatedStream) Retain(p retention.Policy, dryRun bool) ([]retention.Dropped, error) {
-	return s.node.Retain(s.ctx, s.h.Name(), p, dryRun, s.principal)
+	ctx, cancel := s.whileLeading()
+	defer cancel()
+	return s.node.Retain(ctx, s.h.Name(), p, dryRun, s.principal)
+}
+
+// Keep implements host.Maintainer.
+func (s replicatedStream) Keep(state []byte) error {
+	ctx, cancel := s.whileLeading()
+	defer cancel()
+	return s.node.Keep(ctx, s.h.Name(), state)
+}
+
+// whileLeading returns the context of work that may wait for the kept state, which reads all retained records. It
+// outlasts s.ctx for as long as this node leads.
+func (s replicatedStream) whileLeading() (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(s.request)
+	context.AfterFunc(s.ctx, func() {
+		for ctx.Err() == nil && s.node.Leader().Here {
+			time.Sleep(leaderCheck)
+		}
+		cancel()
+	})
+	return ctx, cancel
 }
 
 // Compact implements host.Maintainer. A pass may take longer than other changes, so only ctx limits it.
@@ -169,6 +194,9 @@ func (s replicatedStream) Alter(c stream.Change) (stream.Info, error) {
 		now := s.h.Settings()
 		info.Schema, info.History, info.Meanings = now.Schema, now.History, now.Meanings
 		return info, err
+	}
+	if err == nil && c.NoState {
+		err = s.node.EraseState(s.ctx, s.h.Name())
 	}
 	if err == nil && c.Capacity != nil {
 		err = s.node.Alter(s.ctx, s.h.Name(), *c.Capacity, s.principal)

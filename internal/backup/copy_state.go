@@ -13,6 +13,9 @@ import (
 // have seen any beyond its end. So call it after copying the segments, and before writing the copy's drops. If
 // retention has replaced the file meanwhile, the newer one is taken if it fits, and otherwise b.earlierState.
 func (b *backup) state(drops metafile.Drops, end uint64) error {
+	if b.o.Replica != nil { // the cluster writes the file of its log
+		return nil
+	}
 	content, err := readSidecar(b.fsys, b.dir, metafile.StateFile)
 	if err != nil {
 		return err

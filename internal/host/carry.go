@@ -112,7 +112,8 @@ func (s Source) SyncSeen(ctx context.Context, f statefile.File) error {
 	for i := range max(1, s.d.Layout().Partitions) {
 		info := s.d.Settings(i)
 		id := metafile.FormatID(info.ID)
-		if id == f.Stream || info.Durability == stream.Commit { // whose readers see only durable records
+		showsOnlyDurable := info.Durability == stream.Commit || info.Durability == stream.Replicated
+		if id == f.Stream || showsOnlyDurable {
 			continue
 		}
 		stats, err := read(ctx, s.log(i), View.Stats)

@@ -50,18 +50,9 @@ func (s Source) KeepingPlace(ctx context.Context) (string, error) {
 	if err := s.d.CheckChange(0, stream.Change{}); err != nil {
 		return "", err
 	}
-	refuse := func(what string) (string, error) {
-		return "", fmt.Errorf("%w: keep is not available for %s; save the state to a file, and pass that as the opening",
-			stream.ErrOption, what)
-	}
 	if isPlain := s.d.Layout().Partitions == 0; s.isMember() || (isPlain && s.checkOutsideSet(ctx) != nil) {
-		return refuse("one partition of a set")
-	}
-	for i := range max(1, s.d.Layout().Partitions) {
-		switch info := s.d.Settings(i); {
-		case info.Durability == stream.Replicated:
-			return refuse("a cluster")
-		}
+		return "", fmt.Errorf("%w: keep is not available for one partition of a set; save the state to a file, and pass "+
+			"that as the opening", stream.ErrOption)
 	}
 	return placeOf(s.d.Settings(0))
 }
@@ -71,20 +62,12 @@ func (s Source) HasBucket(ctx context.Context, index int) (bool, error) {
 	return read(ctx, s.log(index), func(v View) (bool, error) { return v.Info().Tier != "", nil })
 }
 
-// A stateWriter is the Maintainer of a stream in a directory.
-type stateWriter interface{ Keep(state []byte) error }
-
 // Keep adds checkpoints to a partition. Call KeepingPlace first.
 func (s Source) Keep(ctx context.Context, index int, added statefile.File) error {
 	content, err := added.Encode()
 	if err != nil {
 		return err
 	}
-	_, err = maintain(ctx, s.log(index), NeedManage, func(m Maintainer) (any, error) {
-		if w, ok := m.(stateWriter); ok {
-			return nil, w.Keep(content)
-		}
-		return nil, fmt.Errorf("%w: keep is not available here", stream.ErrOption)
-	})
+	_, err = maintain(ctx, s.log(index), NeedManage, func(m Maintainer) (any, error) { return nil, m.Keep(content) })
 	return err
 }

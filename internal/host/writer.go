@@ -82,4 +82,6 @@ type Maintainer interface {
 	Retain(p retention.Policy, dryRun bool) ([]retention.Dropped, error)
 	Compact(ctx context.Context) (stream.CompactReport, error)
 	Alter(c stream.Change) (stream.Info, error)
+	// Keep adds the checkpoints of a file in the format of kept.json.
+	Keep(state []byte) error
 }

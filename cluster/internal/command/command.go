@@ -104,8 +104,10 @@ const (
 	Keys Kind = 27
 	// Declare makes drops save unique keys: its body is the JSON of a savedkeys.Window.
 	Declare Kind = 28
+	// Carry has a piece of the stream's next kept.json: its body is the JSON of a state.KeptPiece.
+	Carry Kind = 29
 
-	kindMax = Declare
+	kindMax = Carry
 )
 
 // ErrMalformed: bytes that are no entry. No leader writes them.

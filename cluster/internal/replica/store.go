@@ -209,20 +209,25 @@ func (s *Store) Sidecars(want *state.Stream) error {
 		return err
 	}
 	for _, x := range files {
-		path := filepath.Join(s.Dir(want.Name), x.Name)
-		if b, err := streamdir.Read(s.fsys, path, metafile.SidecarMax); err == nil && bytes.Equal(b, x.Content) {
-			continue
-		}
-		if x.Name == metafile.DictionaryFile {
-			if x.Content, err = metafile.IndexDictionary(path, x.Content); err != nil {
-				return err
-			}
-		}
-		if err := disk.Replace(s.fsys, path, disk.Content(x.Content)); err != nil {
+		if err := s.writeSidecar(want, x); err != nil {
 			return err
 		}
 	}
 	return s.listStrings(want)
+}
+
+func (s *Store) writeSidecar(of *state.Stream, x state.Sidecar) error {
+	path := filepath.Join(s.Dir(of.Name), x.Name)
+	b, err := streamdir.Read(s.fsys, path, metafile.SidecarMax)
+	if err == nil && bytes.Equal(b, x.Content) {
+		return nil
+	}
+	if x.Name == metafile.DictionaryFile {
+		if x.Content, err = metafile.IndexDictionary(path, x.Content); err != nil {
+			return err
+		}
+	}
+	return disk.Replace(s.fsys, path, disk.Content(x.Content))
 }
 
 // Create makes a stream, or opens the one that an earlier try made.

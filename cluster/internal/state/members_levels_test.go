@@ -33,7 +33,7 @@ func TestEveryMemberHasALevel(t *testing.T) {
 	found := map[string]bool{}
 	for _, body := range []any{saved{}, Definition{}, NewSet{}, Growth{}, Alteration{}, Adopted{}, NewTexts{},
 		NewSchema{}, NewTier{}, Progress{}, ConsumerChange{}, Claim{}, Release{}, Report{}, Conf{}, Pass{}, Built{},
-		Keys{}, Frame{}} {
+		Keys{}, Frame{}, KeptPiece{}} {
 		jsonMembers(reflect.TypeOf(body), found)
 	}
 	content, err := os.ReadFile("testdata/members.txt")

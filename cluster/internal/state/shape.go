@@ -74,6 +74,9 @@ const LevelParties = 17
 // LevelReadings adds the time in force and the declaration of a plain table, which an older release would refuse too.
 const LevelReadings = 18
 
+// LevelKept adds command.Carry.
+const LevelKept = LevelReadings
+
 // LevelToState returns the format level that some meanings need, and a name for them in a message.
 func LevelToState(m *schema.Meanings) (level uint32, what string) {
 	switch {
@@ -90,6 +93,8 @@ func LevelToState(m *schema.Meanings) (level uint32, what string) {
 // levelOf returns the format level below which a command is refused.
 func levelOf(c command.Command) uint32 {
 	switch {
+	case c.Kind >= command.Carry:
+		return LevelKept
 	case c.Kind >= command.Declare:
 		return LevelWindows
 	case c.Group != nil:
@@ -195,6 +200,7 @@ type Adopted struct {
 	Tier      Tier
 	Passes    Passes
 	Evidence  Evidence
+	Reach     Reach // of a kept.json among the Sidecars
 }
 
 // A Sidecar is a file next to a stream that the engine doesn't read, such as its dictionary.
@@ -207,9 +213,12 @@ type Sidecar struct {
 func (s *State) Adopt(a Adopted) error {
 	st := &Stream{Definition: a.Definition, Number: uint32(len(s.streams)) + 1, CreatedAt: a.CreatedAt, Next: a.Next,
 		Sealed: a.Next, Retention: a.Retention, Consumers: a.Consumers, Sidecars: a.Sidecars, Tier: a.Tier,
-		Passes: a.Passes, Evidence: a.Evidence}
+		Passes: a.Passes, Evidence: a.Evidence, Carried: Carried{Reach: a.Reach}}
 	if a.Evidence.Enabled && s.Level < LevelEvidence {
 		return fmt.Errorf("%w: tamper evidence needs level %d", ErrLevel, LevelEvidence)
+	}
+	if st.KeptFile() != nil && s.Level < LevelKept {
+		return fmt.Errorf("%w: kept positions and orders need level %d", ErrLevel, LevelKept)
 	}
 	if a.Tier.Settings != "" && s.Level < LevelTiers {
 		return fmt.Errorf("%w: a bucket needs level %d", ErrLevel, LevelTiers)

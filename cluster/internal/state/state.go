@@ -60,11 +60,12 @@ type Stream struct {
 	Removed   bool             `json:"removed,omitempty"`
 	Retention retention.Policy `json:"retention,omitzero"`
 	Consumers []Consumer       `json:"consumers,omitempty"` // by name
-	Sidecars  []Sidecar        `json:"sidecars,omitempty"`  // its dictionary, and what it had before the cluster
+	Sidecars  []Sidecar        `json:"sidecars,omitempty"`  // its dictionary, its kept.json, and older imports
 	Dropped   []Dropped        `json:"dropped,omitempty"`   // ascending, and apart
 	Tier      Tier             `json:"tier,omitzero"`
 	Passes    Passes           `json:"passes,omitzero"`
 	Evidence  Evidence         `json:"evidence,omitzero"`
+	Carried   Carried          `json:"carried,omitzero"`
 	// Declared has the fields that were declared to hold strings; in a set, only the first member has it. A leader
 	// declares none below LevelCompressed. It is never changed in place.
 	Declared metafile.Strings `json:"declared,omitempty"`
@@ -146,6 +147,7 @@ type Outcome struct {
 	Changed    []uint64  // the codes of that field that are new or have other details
 	Moves      uint64    // how often the position of command.Consumer's was set
 	Created    []*Stream // the new streams
+	IsAdvance  bool      // see KeptPiece
 	Err        error
 }
 
@@ -213,6 +215,8 @@ func (s *State) change(st *Stream, c command.Command) Outcome {
 		}
 	case command.Declare:
 		o.Err = st.declareWindow(c.Body)
+	case command.Carry:
+		o = st.carry(c.Body)
 	case command.Alter:
 		o.Err = st.alter(c.Body)
 	case command.AlterSchema:
@@ -254,7 +258,7 @@ func (s *State) remove(target *Stream, kind command.Kind) error {
 	for _, st := range target.Group() {
 		st.Removed, st.producers, st.sums, st.Consumers, st.Sidecars = true, producer.Table{}, sums{}, nil, nil
 		st.liveDictionary = liveDictionary{}
-		st.owners, st.Evidence = producer.Owners{}, Evidence{}
+		st.owners, st.Evidence, st.Carried = producer.Owners{}, Evidence{}, Carried{}
 		delete(s.byName, st.Name)
 	}
 	return nil

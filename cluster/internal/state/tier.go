@@ -87,13 +87,15 @@ func (s *Stream) advance(c command.Command) error {
 		t.Uploaded = max(t.Uploaded, p.Below)
 	case p.Back:
 		t.Floor = min(t.Floor, p.Below)
+	case !s.Carried.Reach.allows(p.Below):
+		return ErrNotCarried
 	default:
 		t.Floor = max(t.Floor, p.Below)
 	}
 	return nil
 }
 
-// mayDrop refuses a drop of records that consumers hold, or that the bucket must have and may not.
+// mayDrop refuses a drop of records that consumers hold, or that the bucket or the kept state must have and may not.
 func (s *Stream) mayDrop(d Dropped) error {
 	switch {
 	case d.To > s.Kept(false):
@@ -102,6 +104,8 @@ func (s *Stream) mayDrop(d Dropped) error {
 		return ErrTierChanged
 	case d.Tier != 0 && d.To > s.Tier.Uploaded:
 		return ErrNotUploaded
+	case d.Tier == 0 && !s.Carried.Reach.allows(d.To):
+		return ErrNotCarried
 	}
 	return nil
 }

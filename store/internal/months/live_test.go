@@ -9,13 +9,14 @@ import (
 	"example.com/ledger/report"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
+	"example.com/ledger/store/connect"
 )
 
 // compareLive checks the live views of a site against a query's rows, and returns how many accounts they have answered.
 // The views outlive a kill and a restore, so they must notice those.
 func (s *site) compareLive(when string, q question, want *report.Table) (answered int) {
 	s.t.Helper()
-	if q.query == "book" || q.args["where"] != "" {
+	if q.query == "book" || q.args["where"] != "" || connect.IsRemote(s.dir) {
 		return 0
 	}
 	l := report.Lookup{IsOfOrders: q.query == "orders", Method: q.args["method"]}

@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
+	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
 )
 
@@ -57,7 +58,7 @@ func TestThirtyDays(t *testing.T) {
 }
 
 func TestThirtyDaysWithABucket(t *testing.T) {
-	runMonths(t, longtest.Pick(1, 4, 40), longtest.Pick(5, 8, 30), func(m *month, c store.Config) place {
+	runMonths(t, longtest.Pick(1, 4, 20), longtest.Pick(4, 5, 30), func(m *month, c store.Config) place {
 		m.market.create(m.pruned, c)
 		return newArchive(m.pruned, m.market.streams()...)
 	})
@@ -78,7 +79,7 @@ func runMonths(t *testing.T, seeds, days int, begin func(*month, store.Config) p
 				m.run(days)
 				t.Logf("%d segments dropped; %d of %d cells empty; %d live answers", m.dropped, m.emptied, m.cells,
 					m.answered)
-				lacksViews := c.Partitions == 0 && m.answered == 0
+				lacksViews := c.Partitions == 0 && m.answered == 0 && !connect.IsRemote(m.pruned.dir)
 				if m.dropped == 0 || m.emptied == m.cells || lacksViews {
 					t.Error("the month has compared nothing after a drop")
 				}

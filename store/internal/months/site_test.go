@@ -3,10 +3,12 @@ package months
 import (
 	"errors"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"testing"
 
+	"example.com/ledger/client"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host/dirbackup"
 	"example.com/ledger/report"
@@ -25,7 +27,9 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// A site is a store in a directory.
+const token = "secret"
+
+// A site is a store in a directory, or at the address of a cluster.
 type site struct {
 	t         *testing.T
 	drops     bool
@@ -55,7 +59,8 @@ func (s *site) open(dir string) {
 	if s.db != nil {
 		s.check(s.db.Close())
 	}
-	o := connect.Options{Stream: stream.OpenOptions{OnEvent: func(stream.Event) {}}, OnNote: func(string) {}}
+	o := connect.Options{Stream: stream.OpenOptions{OnEvent: func(stream.Event) {}}, OnNote: func(string) {},
+		Client: client.Options{Token: token, Logger: slog.New(slog.DiscardHandler)}}
 	if s.hasBucket { // the test decides when to upload
 		o.Stream.Tier = tier.Attend(tier.Options{})
 	}

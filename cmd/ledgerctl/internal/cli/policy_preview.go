@@ -74,8 +74,6 @@ func (a *app) noteKeptState(ctx context.Context, s *store.Stream) {
 	kept, isKnown := report.KeptQueries(ctx, s.Source())
 	switch {
 	case !hasDefaults && !hasOrders && kept == nil:
-	case described[0].Config.Durability == stream.Replicated:
-		a.note("ledgerctl: a cluster keeps no positions or open orders: --save them before their records are dropped")
 	case kept != nil:
 		a.noteOutlooks(kept)
 	case isKnown || !hasDefaults:

@@ -1,0 +1,25 @@
+package replica
+
+import (
+	"errors"
+
+	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/format/metafile"
+)
+
+// WriteKept makes a stream's kept.json the one that the log has.
+func (s *Store) WriteKept(want *state.Stream) error {
+	content := want.KeptFile()
+	if content == nil {
+		return nil
+	}
+	return s.writeSidecar(want, state.Sidecar{Name: metafile.StateFile, Content: content})
+}
+
+// WriteAllKept is WriteKept for each stream.
+func (s *Store) WriteAllKept(all *state.State) (err error) {
+	for _, st := range all.Streams() {
+		err = errors.Join(err, s.WriteKept(st))
+	}
+	return err
+}
