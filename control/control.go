@@ -95,9 +95,9 @@ func carryOut(s *stream.Stream, r request) (a answer, err error) {
 		info, err = s.Alter(r.Change)
 		a.Info = &info
 	case r.Do == "keep":
-		err = stream.Internal(access.Key{}).Keep(s, r.state)
+		err = stream.Internal(access.Key{}).KeptState(s).Add(r.state)
 	case r.Do == "carry":
-		err = stream.Internal(access.Key{}).Carry(s, r.End)
+		err = stream.Internal(access.Key{}).KeptState(s).Carry(r.End)
 	case r.Do == "stats":
 		var stats stream.Stats
 		stats, err = s.Stats()

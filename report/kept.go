@@ -9,7 +9,6 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/statefile"
@@ -76,7 +75,7 @@ func (k *keptStreams) add(ctx context.Context, source Source, v *View) (err erro
 			own = states[i]
 		}
 		latestBelow := func(end stream.Seq) int64 { return own.LatestBelow(uint64(end)) }
-		stream.Internal(access.Key{}).ShowExpired(snap, k.asksBucket, latestBelow)
+		snap.ShowExpired(k.asksBucket, latestBelow)
 	}
 	return err
 }

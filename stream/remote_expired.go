@@ -14,8 +14,8 @@ import (
 // them from the catalogue, and with asksBucket also from the bucket. latestBelow returns a time that no record below a
 // number exceeds, or 0. Call it before Substitute, and before another goroutine uses the snapshot.
 //
-// Not public: other readers do not need the request.
-func (internalAPI) ShowExpired(snap *Snapshot, asksBucket bool, latestBelow func(end Seq) int64) {
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+func (snap *Snapshot) ShowExpired(asksBucket bool, latestBelow func(end Seq) int64) {
 	drops := snap.drops()
 	var expired Range
 	if slices.ContainsFunc(drops, metafile.Drop.Tiered) {

@@ -116,16 +116,6 @@ func (k *stateKeeper) carry(s *Stream, p retention.Policy) error {
 	return k.include(s, due[len(due)-1].End)
 }
 
-// Carry stores the checkpoints that include the records below end, which are about to expire in the bucket.
-//
-// Not public: only package tier ends records without the engine.
-func (internalAPI) Carry(s *Stream, end Seq) error { return s.state.include(s, uint64(end)) }
-
-// Carrier returns OpenOptions.Carrier.
-//
-// Not public: applications have no use for one.
-func (internalAPI) Carrier(s *Stream) Carrier { return s.state.carrier }
-
 // include stores the checkpoints for the records below end, if any are needed, and reports a failure.
 func (k *stateKeeper) include(s *Stream, end uint64) error {
 	isNeeded, err := k.isNeeded(s)
@@ -206,10 +196,26 @@ func (k *stateKeeper) replace(s *Stream, hasCheckpoints bool, next func() ([]byt
 	return err
 }
 
-// Keep adds the checkpoints of a file in the format of kept.json to the stream's own.
+// KeptState returns the operations on the stream's kept.json that retention does not start by itself.
 //
-// Not public: only package report knows what a checkpoint must contain.
-func (internalAPI) Keep(s *Stream, content []byte) error {
+// Not public: only package report knows what a checkpoint must contain, and only package tier ends records without
+// the engine.
+func (internalAPI) KeptState(s *Stream) keptState { return keptState{s} }
+
+type keptState struct{ s *Stream }
+
+// IsNeeded reports whether Carry may store anything.
+func (k keptState) IsNeeded() bool {
+	isNeeded, _ := k.s.state.isNeeded(k.s) // Carry reports the error
+	return isNeeded
+}
+
+// Carry stores the checkpoints that include the records below end, which are about to expire in the bucket.
+func (k keptState) Carry(end Seq) error { return k.s.state.include(k.s, uint64(end)) }
+
+// Add adds the checkpoints of a file in the format of kept.json to the stream's own.
+func (k keptState) Add(content []byte) error {
+	s := k.s
 	added, err := statefile.Decode("the new checkpoints", content, metafile.FormatID(s.id))
 	if err != nil {
 		return err

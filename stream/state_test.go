@@ -128,7 +128,7 @@ func TestWriterWithoutCarrierDropsNothing(t *testing.T) {
 	put(t, s, 8, 1)
 	must[[]retention.Dropped](t)(s.Retain(retention.Policy{BeforeSeq: 4}, false))
 	overtaken := must[[]byte](t)(c.Carry(t.Context(), s.Info(), 0))
-	if err := Internal(access.Key{}).Keep(s, overtaken); !errors.Is(err, ErrBusy) {
+	if err := Internal(access.Key{}).KeptState(s).Add(overtaken); !errors.Is(err, ErrBusy) {
 		t.Errorf("a checkpoint from before the drop: %v", err)
 	}
 	if err := s.Close(); err != nil {

@@ -11,7 +11,6 @@ package tier
 // A cluster keeps the same order through its log.
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -50,16 +49,15 @@ func (t *Tier) carryState(ctx context.Context, o ExpireOptions) (end *uint64, _ 
 
 // mayKeepState is false if the writer would store no checkpoint.
 func (t *Tier) mayKeepState() bool {
+	if s := t.ownWriter(); s != nil {
+		return stream.Internal(access.Key{}).KeptState(s).IsNeeded()
+	}
 	_, kept, err := t.readState()
 	if err != nil || kept.Version != 0 {
 		return err != nil || len(kept.Checkpoints) > 0 // the writer reports the error
 	}
-	carrier := t.o.Carrier
-	if s := t.ownWriter(); s != nil {
-		carrier = cmp.Or(stream.Internal(access.Key{}).Carrier(s), carrier)
-	}
 	info, err := t.currentInfo()
-	return carrier != nil && (err != nil || carrier.Begins(info))
+	return t.o.Carrier != nil && (err != nil || t.o.Carrier.Begins(info))
 }
 
 // readState returns the stream's kept.json. Without one, content is nil.
