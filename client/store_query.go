@@ -45,6 +45,11 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 	})
 }
 
+// KeptQueries is for report.KeptQueries.
+func (s source) KeptQueries(ctx context.Context) ([]report.Outlook, error) {
+	return wirecall.OpKept.Send(ctx, s, wirecall.Request{})
+}
+
 // A remoteQuery passes a query's items to a writer, across reconnects.
 type remoteQuery struct {
 	request   report.Request // that continues after the delivered items

@@ -194,6 +194,11 @@ func (k *keptStates) requireLevel(ctx context.Context) error {
 	return k.node.requireLevel(ctx, state.LevelKept, "kept positions and orders")
 }
 
+// CheckKeeping returns ErrLevel if the cluster cannot keep positions and orders yet.
+//
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+func (n *Node) CheckKeeping(ctx context.Context) error { return n.kept.requireLevel(ctx) }
+
 // StateErrors returns how often this node has failed to carry the positions and orders of a stream forward.
 func (n *Node) StateErrors(name string) uint64 {
 	if e := n.newest(); e != nil {

@@ -10,17 +10,31 @@ import (
 //
 // Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 type Outlook struct {
-	Query     string
-	Refusal   error // nil if the state is carried forward
-	StopsDrop bool  // with a refusal; otherwise the drop ends the state
+	Query     string `json:"query"`
+	Refusal   string `json:"refusal,omitempty"`    // "" if the state is carried forward
+	StopsDrop bool   `json:"stops_drop,omitempty"` // with a refusal; otherwise the drop ends the state
+}
+
+// An outlookSource is the Source of a client, which asks its server.
+type outlookSource interface {
+	KeptQueries(ctx context.Context) ([]Outlook, error)
 }
 
 // KeptQueries returns the outlook of each query that a source keeps, or would keep by default. Before the first drop
-// it runs the latter. isKnown is false if the source cannot tell, as that of a client.
+// it runs the latter. isKnown is false if the source cannot tell, or the caller may not change the stream.
 //
 // Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 func KeptQueries(ctx context.Context, source Source) (all []Outlook, isKnown bool) {
-	if _, ok := source.(stateSource); !ok {
+	if remote, ok := source.(outlookSource); ok {
+		all, err := remote.KeptQueries(ctx)
+		return all, err == nil
+	}
+	keeper, ok := source.(keepingSource)
+	if !ok {
+		return nil, false
+	}
+	_, unable := keeper.KeepingPlace(ctx) // a server's limits do not apply to the queries below, so they need its admin
+	if unable != nil && !errors.Is(unable, errors.ErrUnsupported) {
 		return nil, false
 	}
 	k, err := openKept(ctx, source)
@@ -34,13 +48,16 @@ func KeptQueries(ctx context.Context, source Source) (all []Outlook, isKnown boo
 	}
 	for _, name := range []string{positionsQuery.Name, ordersQuery.Name, bookQuery.Name} {
 		outlook := Outlook{Query: name}
+		isDefault := slices.ContainsFunc(defaults, func(r Request) bool { return r.Name == name })
 		switch {
 		case k.hasQuery(name):
-		case slices.ContainsFunc(defaults, func(r Request) bool { return r.Name == name }):
+		case isDefault && unable != nil:
+			outlook.Refusal = unable.Error()
+		case isDefault:
 			r := Request{name, Args{}}
 			_, err := saveState(ctx, []Source{source}, r, Options{}, keptUse{isOff: true, isCarrying: true})
 			if err != nil {
-				outlook.Refusal = err
+				outlook.Refusal = err.Error()
 				outlook.StopsDrop = !errors.As(err, new(*ArgumentError)) || awaitsStatusWord(ctx, source, k.histories()[0], r)
 			}
 		default:

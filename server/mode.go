@@ -36,6 +36,8 @@ type mode interface {
 	// evidenceLog returns the Log that signs the stream, or else one that the stream's users share.
 	evidenceLog(ctx context.Context, h *Handle) (*evidence.Log, error)
 	enableEvidence(ctx context.Context, p *servedPart, wholeSet bool) (evidencecall.Response, error)
+	// checkKeeping returns errors.ErrUnsupported if no positions and orders can be kept yet.
+	checkKeeping(ctx context.Context) error
 	// manage changes the cluster itself.
 	manage(ctx context.Context, do protocol.Change) error
 

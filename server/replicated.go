@@ -58,6 +58,10 @@ func (n clustered) staleness() (time.Duration, bool) {
 
 func (n clustered) serves(name string) error { return fromCluster(n.node.Serves(name)) }
 
+func (n clustered) checkKeeping(ctx context.Context) error {
+	return fromCluster(n.throughLeader(ctx, n.node.CheckKeeping))
+}
+
 func (n clustered) showConsumers() { n.node.WriteConsumers() }
 
 func (n clustered) completeSettings(name string, info *stream.Info) {

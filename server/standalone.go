@@ -102,3 +102,5 @@ func (standalone) leads(context.Context) error                           { retur
 func (standalone) whileFresh(ctx context.Context, _ *time.Duration, f func(context.Context) error) error {
 	return f(ctx)
 }
+
+func (standalone) checkKeeping(context.Context) error { return nil }

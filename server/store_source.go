@@ -126,6 +126,15 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 	return s.d.r.memoryFailure(r.Args, err)
 }
 
+// KeepingPlace also refuses while a cluster's level is too low.
+func (s source) KeepingPlace(ctx context.Context) (string, error) {
+	place, err := s.Source.KeepingPlace(ctx)
+	if err != nil {
+		return "", err
+	}
+	return place, s.d.r.mode.checkKeeping(ctx)
+}
+
 // QueryMemory gives a scan the limits of a query.
 func (s source) QueryMemory() (shared *query.Budget, each int64) {
 	return s.d.r.memory, s.d.r.o.QueryMemory

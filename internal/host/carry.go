@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
@@ -136,7 +137,7 @@ func syncDir(ctx context.Context, dir string) error {
 }
 
 // CheckChange implements stream.Carrier.
-func (Carrier) CheckChange(old, next stream.Info) error {
+func (carrier Carrier) CheckChange(old, next stream.Info) error {
 	dir, err := placeOf(old)
 	if err != nil {
 		return err
@@ -154,6 +155,38 @@ func (Carrier) CheckChange(old, next stream.Info) error {
 	if slices.ContainsFunc(dirs, losesState) {
 		return fmt.Errorf("%w: the change gives the fields other meanings, with which the positions and orders of the "+
 			"dropped records cannot be continued; %s", stream.ErrOption, statefile.Remedy)
+	}
+	hasOpenings := func(dir string) bool { return statefile.HasOpenings(disk.OS(), dir) }
+	if old.Meanings.Equal(next.Meanings) || !slices.ContainsFunc(dirs, hasOpenings) {
+		return nil
+	}
+	return carrier.checkStatuses(old, next)
+}
+
+// checkStatuses refuses the first words for a stream's statuses if they leave out one that was a plain word.
+func (carrier Carrier) checkStatuses(old, next stream.Info) error {
+	ctx := context.Background() // only files are read
+	c, err := carrier.begin(ctx, old)
+	if err != nil {
+		return err
+	}
+	defer c.dirs.Close()
+	d, err := c.own.Dictionary(ctx)
+	if err != nil {
+		return err
+	}
+	h := old.Versions()
+	was := roles.Resolve(h, h.Newest().Schema, d, nil).Codes(roles.Status)
+	field := was.Field.Name
+	stated := next.Meanings.Clone().Values[h.Original(field)]
+	if was.IsStated || len(stated) == 0 || !d.Has(field) {
+		return nil
+	}
+	for _, v := range was.Values {
+		if stated[v.Text] == "" {
+			return fmt.Errorf("%w: the kept positions and orders have read the %s %q as %s, which the change would end; "+
+				"give --values that word too", stream.ErrOption, field, v.Text, roles.PlainWord(roles.Status, v.Text))
+		}
 	}
 	return nil
 }

@@ -64,6 +64,7 @@ type Failure struct {
 	Argument *report.ArgumentError `json:"argument,omitzero"`
 	Corrupt  *stream.CorruptError  `json:"corrupt,omitzero"`  // without Err
 	Producer *stream.ProducerError `json:"producer,omitzero"` // without Err
+	Unserved report.UnservedError  `json:"unserved,omitempty"`
 }
 
 // NewFailure converts an error, which may be nil. redact removes what a client must not see.
@@ -90,6 +91,9 @@ func NewFailure(err error, redact func(string) string) *Failure {
 		f.Producer = new(*e)
 		f.Producer.Err = nil
 	}
+	if e, ok := errors.AsType[report.UnservedError](err); ok {
+		f.Unserved = report.UnservedError(redact(string(e)))
+	}
 	return f
 }
 
@@ -115,6 +119,9 @@ func (f *Failure) Unwrap() (errs []error) {
 	if e, ok := errors.AsType[*stream.ProducerError](&f.Wire); ok && f.Producer != nil {
 		e.Producer, e.First, e.End = f.Producer.Producer, f.Producer.First, f.Producer.End
 		errs = append(errs, e)
+	}
+	if f.Unserved != "" {
+		errs = append(errs, f.Unserved)
 	}
 	for _, name := range f.Kinds {
 		if err := sentinels[name]; err != nil {

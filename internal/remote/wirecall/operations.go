@@ -2,6 +2,7 @@ package wirecall
 
 import (
 	"context"
+	"fmt"
 
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/engine/unique"
@@ -105,6 +106,18 @@ var (
 		return s.Alter(ctx, c.Change)
 	})
 )
+
+// OpKept says what the next drop does to the kept state.
+var OpKept = define("kept", Reads|OnSets, func(ctx context.Context, s *store.Stream, c Call) ([]report.Outlook, error) {
+	all, isKnown := report.KeptQueries(ctx, s.Source())
+	if !isKnown {
+		return nil, fmt.Errorf("%w: only an admin of all streams gets the outlook of a whole stream or set", stream.ErrOption)
+	}
+	for i := range all {
+		all[i].Refusal = c.Redact(all[i].Refusal)
+	}
+	return all, nil
+})
 
 var opNewestBatch = define("producer_batch", 0, newestBatch)
 

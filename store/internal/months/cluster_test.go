@@ -254,3 +254,17 @@ func TestStateMovesIntoACluster(t *testing.T) {
 	must(s.stream("fills").Alter(t.Context(), change))
 	s.expectError(positions(nil), stream.ErrDropped, "")
 }
+
+func TestClientLearnsWhatTheStateServes(t *testing.T) {
+	s := withFills(t)
+	newReplicated(s, 1)
+	outlook, isKnown := report.KeptQueries(t.Context(), s.stream("fills").Source())
+	if !isKnown || !slices.Equal(outlook, []report.Outlook{{Query: "positions"}}) {
+		t.Errorf("the outlook is %v, %v", outlook, isKnown)
+	}
+	s.dropAll("fills")
+	_, err := s.stream("fills").Query(t.Context(), "positions", report.Args{"fees": "fee"})
+	if unserved, _ := errors.AsType[report.UnservedError](err); !strings.Contains(string(unserved), "other flags") {
+		t.Errorf("positions with fees: %v", err)
+	}
+}

@@ -238,3 +238,23 @@ func TestRejectionAfterADroppedReplacement(t *testing.T) {
 	appendTo(s, "requests", []request{order(shapes.Reject, 0)})
 	s.expectError(question{"requests", "book", report.Args{"records": "requests"}}, report.ErrUndecided, "rejection")
 }
+
+func TestFirstWordsForStatusesOfDroppedReports(t *testing.T) {
+	s := newSite(t, true)
+	new(broker).create(s, store.Config{Capacity: capacity})
+	appendTo(s, "reports", []execReport{{on(12), "A", "alice", "ACME", true, "FILLED", 1000, 100, 100, 1000, 100},
+		{on(12), "B", "alice", "ACME", true, "NEW", 1000, 100, 0, 0, 0}})
+	s.dropAll("reports")
+	state := func(words map[string]string) error {
+		m := s.stream("reports").Versions().Meanings().Clone()
+		m.Values["status"] = words
+		_, err := s.stream("reports").Alter(t.Context(), stream.Change{Meanings: m})
+		return err
+	}
+	if err := state(map[string]string{"FILLED": "filled", "PARKED": "open"}); !strings.Contains(fmt.Sprint(err), `"NEW"`) {
+		t.Errorf("without a word for NEW: %v", err)
+	}
+	s.check(state(map[string]string{"FILLED": "filled", "NEW": "open", "PARKED": "open"}))
+	s.open(s.dir)
+	s.expect(question{"reports", "orders", report.Args{"open": "true"}}, "B")
+}

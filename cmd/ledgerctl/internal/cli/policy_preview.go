@@ -85,10 +85,10 @@ func (a *app) noteKeptState(ctx context.Context, s *store.Stream) {
 func (a *app) noteOutlooks(all []report.Outlook) {
 	var kept []string
 	for _, o := range all {
-		if o.Refusal == nil {
+		if o.Refusal == "" {
 			kept = append(kept, o.Query)
 		} else if o.StopsDrop {
-			a.warnTier("retention drops nothing while %s fails: %s", o.Query, printable(oneLine(o.Refusal)))
+			a.warnTier("retention drops nothing while %s fails: %s", o.Query, printable(oneLine(errors.New(o.Refusal))))
 		}
 	}
 	if kept != nil {
@@ -99,9 +99,9 @@ func (a *app) noteOutlooks(all []report.Outlook) {
 
 func (a *app) warnOfEndingState(all []report.Outlook) {
 	for _, o := range all {
-		if o.Refusal != nil && !o.StopsDrop {
+		if o.Refusal != "" && !o.StopsDrop {
 			a.warnTier("the first drop ends %s for good, unless that query works by then: %s", o.Query,
-				printable(oneLine(o.Refusal)))
+				printable(oneLine(errors.New(o.Refusal))))
 		}
 	}
 }

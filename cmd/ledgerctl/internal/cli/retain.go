@@ -110,7 +110,7 @@ func (a *app) previewEndingState(ctx context.Context, s *store.Stream, f *retain
 		return nil
 	}
 	described, err := s.Describe(ctx)
-	if err != nil || described[0].Config.Tier != "" || described[0].Config.Durability == stream.Replicated {
+	if err != nil || described[0].Config.Tier != "" {
 		return err
 	}
 	p, err := f.policy.policy(a, s.Schema().Unit())
