@@ -38,17 +38,18 @@ func (r *run) audit(pause func() error) (*audit, error) {
 		return nil, err
 	}
 	var pairs []pair
+	var repeats repeatFilter
 	for slot := range r.slots() {
 		if err := pause(); err != nil {
 			return nil, err
 		}
-		pairs, err = in.slot(pairs[:0], slot, allHashes)
+		pairs, err = in.slot(pairs[:0], slot)
 		if errors.Is(err, ErrUnusable) {
 			a.corrupt[slot] = true
 		} else if err != nil {
 			return nil, err
 		}
-		for _, p := range pairs {
+		for _, p := range repeats.distinct(pairs) {
 			a.sums[positionOf(p)] += maphash.Comparable(a.seed, p)
 		}
 	}
@@ -81,7 +82,7 @@ func (a *audit) sumsAgree(h head, position int, g segment.Segment) (bool, error)
 		return false, err
 	}
 	sum := uint64(0)
-	for _, p := range new(sorter).distinct(pairs, 0, awaitedPace) {
+	for _, p := range new(repeatFilter).distinct(pairs) {
 		if !a.corrupt[a.slotOf(p)] {
 			sum += maphash.Comparable(a.seed, p)
 		}
@@ -111,7 +112,7 @@ func (a *audit) fieldsFound(position int, g segment.Segment) (Fields, error) {
 		if i < 0 {
 			continue
 		}
-		stored, err := in.slot(nil, a.slotOf(keys[i]), allHashes)
+		stored, err := in.slot(nil, a.slotOf(keys[i]))
 		if err != nil {
 			return 0, err
 		}

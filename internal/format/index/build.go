@@ -53,11 +53,12 @@ type Builder struct {
 	KeepFree int64        // bytes of the disk that no new run may take
 	Pause    func() error // is called between small steps; an error ends the work
 
-	runs   []*run
-	head   head // of the run in the making
-	batch  []Segment
-	pairs  []pair
-	sorter sorter
+	runs    []*run
+	head    head // of the run in the making
+	batch   []Segment
+	divided []divided // the pairs of each segment of batch; later elements keep their memory
+	pairs   []pair    // of the last segment, with repeats
+	repeats repeatFilter
 }
 
 // Begin removes what interrupted work has left, damaged runs, and those for whose range gone is true. With thorough,
@@ -151,14 +152,21 @@ func (b *Builder) Add(s Segment, g segment.Segment) error {
 		return err
 	}
 	h := head{Fields: b.Fields, HashBits: hashBitsFor(b.Capacity)}
-	pairs, err := h.appendPairs(b.pairs, g, len(b.batch), b.pace())
+	pairs, err := h.appendPairs(b.pairs[:0], g, len(b.batch), b.pace())
 	if err != nil {
 		return err
 	}
+	if len(b.divided) == len(b.batch) {
+		b.divided = append(b.divided, divided{})
+	}
+	own := &b.divided[len(b.batch)]
+	own.fill(pairs, &b.repeats, b.pace())
+	h.Pairs = uint64(len(own.pairs))
 	// The run also has all stored values of fields that are added later, namely none. So it outlasts such a change.
 	h.Fields |= ^Fields(0) << g.Stored().Schema().NumFields()
 	if len(b.batch) > 0 {
 		h.Fields &= b.head.Fields
+		h.Pairs += b.head.Pairs
 	}
 	b.head, b.pairs = h, pairs
 	b.batch = append(b.batch, s)
@@ -174,7 +182,7 @@ func (b *Builder) Step() error {
 	for r := runAt(b.runs, b.batch[0].First-1); r != nil && r.Segments < fanIn; r = runAt(b.runs, r.First-1) {
 		waiting += int(r.Segments)
 	}
-	if waiting%fanIn == 0 || len(b.pairs) >= batchPairs {
+	if waiting%fanIn == 0 || b.head.Pairs >= batchPairs {
 		if err := b.Finish(); err != nil {
 			return err
 		}
@@ -199,15 +207,16 @@ func (b *Builder) flush() error {
 	if len(b.batch) == 0 {
 		return nil
 	}
-	pairs := b.sorter.distinct(b.pairs, 0, b.pace())
-	if free, err := b.FS.Free(b.Dir); err == nil && free-pairBytesMax*int64(len(pairs)) < b.KeepFree {
-		b.pairs = append(b.pairs[:0], pairs...) // for a later try
+	if free, err := b.FS.Free(b.Dir); err == nil && free-pairBytesMax*int64(b.head.Pairs) < b.KeepFree {
 		return fmt.Errorf("%w: the index stops at record %d, and leaves %d bytes to appends", disk.ErrNoSpace,
 			b.batch[0].First, free)
 	}
-	b.head.Pairs = uint64(len(pairs))
-	r, err := b.writeRun(b.head, b.batch, func(w *runWriter) error { return w.put(pairs, w.slots()) })
-	b.batch, b.pairs = b.batch[:0], b.pairs[:0]
+	inputs := make([]input, len(b.batch))
+	for i := range inputs {
+		inputs[i] = input{bits: b.divided[i].bits, appendPart: b.divided[i].appendPart}
+	}
+	r, err := b.writeRun(b.head, b.batch, inputs, func() error { return nil }) // a pause could lose the batch
+	b.batch = b.batch[:0]
 	if err != nil {
 		return err
 	}

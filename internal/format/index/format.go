@@ -1,7 +1,7 @@
 // Package index finds the segments that may hold an ID. docs/spec/format.md has its bytes, and ADR 0066 the reasons.
 //
 // The index of a stream is a folder of runs. A run lists some consecutive segments, and has one pair of a hash and a
-// segment's position for each distinct key in each of them. A Builder writes small runs from records, and merges them
+// segment's position for each key in each of them. A Builder writes small runs from records, and merges them
 // into larger ones. A Lookup reads one slot of each run.
 //
 // All of it is derived, and may be missing, corrupt or stale. So the index only ever rules out a segment, and only
@@ -41,7 +41,8 @@ const (
 var (
 	le         = binary.LittleEndian
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
-	runMagic   = [4]byte{'L', 'I', 'X', '1'}
+	runMagic   = [4]byte{'L', 'I', 'X', '2'}
+	riceMagic  = [4]byte{'L', 'I', 'X', '1'}
 )
 
 // ErrUnusable means that a run is corrupt, of another stream, or of an unknown version.
@@ -99,7 +100,7 @@ func decodeHead(b []byte, size int64) (h head, digest uint32, err error) {
 	n, _ := binary.Decode(b, le, &h) // b is long enough
 	digest = le.Uint32(b[n:])
 	switch {
-	case h.Magic != runMagic, digest != crc32.Checksum(b[:n], castagnoli),
+	case h.Magic != runMagic && h.Magic != riceMagic, digest != crc32.Checksum(b[:n], castagnoli),
 		h.First >= h.End, h.Segments < 1, h.Segments > segmentsMax,
 		h.HashBits < hashBitsMin, h.HashBits > hashBitsMax,
 		h.SlotBits > h.HashBits, h.SlotBits != slotBitsFor(h.Pairs), h.offsetAt(h.slots()+1) > size:

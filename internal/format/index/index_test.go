@@ -1,9 +1,12 @@
 package index
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
 	"math"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -180,9 +183,9 @@ func TestSize(t *testing.T) {
 	m, p := newModel(16, 2048, math.MaxUint64), placeOn(sim.New())
 	check(t, m[:7].build(p))
 	m.wantComplete(t, p)
-	records, bytes := new(Cache).View(p, m).Coverage(1)
-	if records != 16*2048 || float64(bytes) > 3.2*float64(records) {
-		t.Errorf("%d bytes for %d keys", bytes, records)
+	records, size := new(Cache).View(p, m).Coverage(1)
+	if records != 16*2048 || float64(size) > 4.2*float64(records) {
+		t.Errorf("%d bytes for %d keys", size, records)
 	}
 }
 
@@ -241,21 +244,102 @@ func TestDamageHidesNothingAndIsReported(t *testing.T) {
 	m.wantComplete(t, p)
 }
 
-// If this fails, stored runs would hide records. Change the magic instead of the expected value.
+func frozenRun(t testing.TB, version int) []byte {
+	return must(os.ReadFile(fmt.Sprintf("testdata/version%d.run", version)))
+}
+
+// If this fails, stored runs would hide records. Change the magic instead of the file.
 func TestFormatIsFrozen(t *testing.T) {
-	_, _, _, file := smallRun(t)
-	sum := Hash(3, 1, 2)
-	for _, b := range file {
-		sum = sum*31 + uint64(b)
+	if _, _, _, file := smallRun(t); !bytes.Equal(file, frozenRun(t, 2)) {
+		t.Errorf("the run is\n%x", file)
 	}
-	if sum != 0xc67bbaa7414a9b8d {
-		t.Errorf("sum %#x", sum)
+}
+
+func TestVersion1IsSearchedVerifiedAndMerged(t *testing.T) {
+	m, p, path, _ := smallRun(t)
+	check(t, disk.Make(p.FS, path, false, disk.Content(frozenRun(t, 1))))
+	m.wantComplete(t, p)
+	m.wantExactRuns(t, p)
+	if runs := p.list(nil).runs; len(runs) != 1 || runs[0].Magic != riceMagic {
+		t.Fatal("the old run was built again")
+	}
+	m = slices.Concat(m, newModel(fanIn-len(m), len(m[0]), 1<<40))
+	m.wantComplete(t, p)
+	m.wantExactRuns(t, p)
+	if runs := p.list(nil).runs; len(runs) != 1 || runs[0].Magic != runMagic {
+		t.Errorf("%d runs, want one of the new version", len(runs))
+	}
+}
+
+// wantExactRuns compares the pairs of each run with those of the model.
+func (m model) wantExactRuns(t *testing.T, p Place) {
+	t.Helper()
+	for _, r := range p.list(nil).runs {
+		var got, want []pair
+		check(t, r.read(func(in *runReader) (err error) {
+			for slot := uint64(0); slot < r.slots() && err == nil; slot++ {
+				got, err = in.slot(got, slot)
+			}
+			return err
+		}))
+		for position, keys := range m[r.First/m.each() : r.End/m.each()] {
+			for _, key := range keys {
+				want = append(want, r.cut(Hash(0, key))|uint64(position))
+			}
+		}
+		slices.Sort(got)
+		slices.Sort(want)
+		stored, want := len(got), slices.Compact(want)
+		if !slices.Equal(slices.Compact(got), want) || stored > len(want)+len(want)/16 {
+			t.Fatalf("%s has %d pairs, want %d", r.file.Name, stored, len(want))
+		}
+	}
+}
+
+// Segments with few and with many keys make inputs whose parts differ in size, and the capacities vary the entries.
+func TestRunsOfUnevenSegmentsAreExact(t *testing.T) {
+	for _, capacity := range []int{1, 1 << 12, 1 << 16, 1 << 24} {
+		random := rand.New(rand.NewPCG(uint64(capacity), 185))
+		var m model
+		for i := range 2*fanIn + 3 {
+			values := []uint64{1, 3, 500, math.MaxUint64 - 100}[random.IntN(4)] + uint64(i%2)
+			m = append(m, newModel(1, 6000, values)...)
+			clear(m[i][:random.IntN(2)*3000]) // one frequent key
+		}
+		p := placeOn(sim.New())
+		check(t, p.FS.Mkdir(p.folder()))
+		b := &Builder{Place: p, Cache: new(Cache), Source: m, Fields: 1, Capacity: capacity, Pause: noPause}
+		for i := range m {
+			check(t, b.Add(m.segment(i), m.records(i)))
+			if random.IntN(3) == 0 || i == len(m)-1 {
+				check(t, b.Finish())
+				m.wantExactRuns(t, p)
+			}
+		}
+		m.lookUp(t, p)
+	}
+}
+
+func TestRareRepeatsStayAndPassAnAudit(t *testing.T) {
+	m, p := newModel(1, 1<<14, math.MaxUint64), placeOn(sim.New())
+	copy(m[0], m[0][1000:1020])
+	check(t, m.build(p))
+	r := p.list(nil).runs[0]
+	if distinct := uint64(len(m[0]) - 20); r.Pairs == distinct {
+		t.Errorf("all %d pairs were searched for repeats", distinct)
+	}
+	a := must(r.audit(noPause))
+	check(t, a.compare(0, m.records(0)))
+	m[0][5000]++
+	if err := a.compare(0, m.records(0)); !errors.Is(err, ErrWrong) {
+		t.Errorf("another key: %v", err)
 	}
 }
 
 func FuzzRun(f *testing.F) {
 	m, _, path, file := smallRun(f)
 	f.Add(file)
+	f.Add(frozenRun(f, 1))
 	f.Fuzz(func(t *testing.T, file []byte) {
 		p := placeOn(sim.New())
 		check(t, p.FS.Mkdir(p.folder()))
@@ -265,22 +349,34 @@ func FuzzRun(f *testing.F) {
 	})
 }
 
-// FuzzSlot gives the decoder right checksums, which FuzzRun cannot find.
+// FuzzSlot gives the decoders right checksums, which FuzzRun cannot find.
 func FuzzSlot(f *testing.F) {
 	f.Add(uint8(0), uint16(2), uint16(300), []byte{2, 1, 2, 3, 4, 5, 6, 7, 8})
+	f.Add(uint8(16), uint16(15), uint16(60_000), []byte{2, 1, 2, 3, 4, 5, 6, 7, 8, 9})
 	f.Fuzz(func(t *testing.T, hashBits uint8, segments, count uint16, body []byte) {
 		h := head{HashBits: min(hashBitsMin+hashBits%32, hashBitsMax), Segments: 1 + uint32(segments)%segmentsMax,
 			Pairs: uint64(count), SlotBits: slotBitsFor(uint64(count))}
 		c, slot := newSlotCodec(&h, 7), h.slots()-1
-		pairs, err := c.decode(nil, slot, allHashes, append(le.AppendUint32(nil, c.checksum(slot, body)), body...))
-		if err != nil {
-			return
-		}
+		rice, sum := c, le.AppendUint32(nil, c.checksum(slot, body))
+		rice.isRice = true
+		ofVersion1, _ := rice.decode(nil, slot, slices.Concat(sum, body)) // nil after an error
+		ofVersion2, _ := c.decode(nil, slot, slices.Concat(body, sum))
 		outside := func(p pair) bool { return h.slotOf(p) != slot || positionOf(p) >= int(h.Segments) }
-		again := must(c.decode(nil, slot, allHashes, c.append(nil, slot, slices.Clone(pairs))))
-		if !slices.IsSorted(pairs) || slices.ContainsFunc(pairs, outside) || !slices.Equal(pairs, again) {
-			t.Fatalf("%x, and encoded again %x", pairs, again)
+		for _, pairs := range [][]pair{ofVersion1, ofVersion2} {
+			again := must(c.decode(nil, slot, c.encode(nil, pairs, slot, make([]uint32, 1))))
+			if slices.ContainsFunc(pairs, outside) || !slices.Equal(pairs, again) {
+				t.Fatalf("%x, and encoded again %x", pairs, again)
+			}
 		}
+		for _, wanted := range ofVersion2[:min(3, len(ofVersion2))] {
+			hash := h.cut(wanted)
+			found := must(c.search(nil, slot, []uint64{hash | 1}, slices.Concat(body, sum)))
+			want := slices.DeleteFunc(slices.Clone(ofVersion2), func(p pair) bool { return h.cut(p) != hash })
+			if !slices.Equal(found, want) {
+				t.Fatalf("found %x, want %x", found, want)
+			}
+		}
+		_, _ = c.search(nil, slot, []uint64{slot << (64 - h.SlotBits)}, slices.Concat(body, sum)) // it must not panic
 	})
 }
 

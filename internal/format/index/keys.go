@@ -2,7 +2,6 @@ package index
 
 import (
 	"math"
-	"math/bits"
 	"slices"
 	"unsafe"
 
@@ -13,9 +12,12 @@ import (
 	"example.com/ledger/segment"
 )
 
+// goldenRatio is 2^64 over that ratio. Its multiples are spread evenly.
+const goldenRatio = 0x9e3779b97f4a7c15
+
 // Hash returns the hash of a value of a stored field: the words of an ID, or an integer widened to 64 bits.
 func Hash(field int, words ...uint64) uint64 {
-	hash := uint64(field+1) * 0x9e3779b97f4a7c15
+	hash := uint64(field+1) * goldenRatio
 	for _, word := range words {
 		hash = kernel.MixOne(hash ^ word)
 	}
@@ -113,8 +115,14 @@ func fill(words []uint64, word uint64) {
 //
 //go:noinline
 func toPairs(hashes, present []uint64, dense bool, mask, position uint64) (n int) {
+	if dense {
+		for i, hash := range hashes {
+			hashes[i] = hash&mask | position
+		}
+		return len(hashes)
+	}
 	for i, hash := range hashes {
-		if dense || present[i] != 0 {
+		if present[i] != 0 {
 			hashes[n] = hash&mask | position
 			n++
 		}
@@ -145,116 +153,4 @@ func wordsOf(g segment.Segment, m schema.Member, w, lo int, scratch []uint64) ([
 		column.Copy(unsafe.Slice((*byte)(unsafe.Pointer(&scratch[0])), 8*len(scratch)), lo)
 	}
 	return scratch, nil
-}
-
-// A sorter sorts pairs in linear time, which the even spread of hashes allows. It keeps its memory.
-type sorter struct {
-	out, part []pair
-	ends      []uint32
-}
-
-// cachedPairs can be sorted within the processor's cache. More are first divided by their top partBits.
-const (
-	cachedPairs = 1 << 14
-	piecePairs  = 1 << 15
-	partBits    = 8
-)
-
-// distinct returns the distinct pairs in order, valid until the next call. They all have the same top shared bits.
-// It overwrites pairs.
-func (s *sorter) distinct(pairs []pair, shared uint8, pace pace) []pair {
-	s.out = slices.Grow(s.out[:0], len(pairs))[:len(pairs)]
-	if len(pairs) <= cachedPairs {
-		pace(len(pairs))
-		s.sort(s.out, pairs, shared)
-		return slices.Compact(s.out)
-	}
-	// Each pass over all pairs waits for memory. So pieces that fit the cache are divided by themselves, and a part is
-	// finished as soon as it is collected from them.
-	ends := make([][1 + 1<<partBits]uint32, (len(pairs)+piecePairs-1)/piecePairs)
-	for i := range ends {
-		piece := pairs[i*piecePairs : min((i+1)*piecePairs, len(pairs))]
-		s.part = slices.Grow(s.part[:0], len(piece))[:len(piece)]
-		spread(s.part, piece, ends[i][1:], shared)
-		copy(piece, s.part)
-		pace(len(piece))
-	}
-	n := 0
-	for part := range 1 << partBits {
-		s.part = s.part[:0]
-		for i := range ends {
-			s.part = append(s.part, pairs[i*piecePairs:][ends[i][part]:ends[i][part+1]]...)
-		}
-		sorted := s.out[n:][:len(s.part)]
-		clear(sorted) // brings it into the cache in order
-		s.sort(sorted, s.part, shared+partBits)
-		n += len(slices.Compact(sorted))
-		pace(len(sorted))
-	}
-	return s.out[:n]
-}
-
-// spread orders pairs by the bits after the shared ones that choose an element of ends, whose length is a power of
-// two. Each element gets the end of its pairs in out. It reports whether more than a few pairs have the same bits.
-func spread(out, pairs []pair, ends []uint32, shared uint8) (crowded bool) {
-	down, mask := uint(64-int(shared)-bits.TrailingZeros(uint(len(ends))))&63, uint64(len(ends)-1)
-	clear(ends)
-	for _, p := range pairs {
-		ends[p>>down&mask]++
-	}
-	var sum, all uint32
-	for i, n := range ends {
-		ends[i] = sum
-		sum += n
-		all |= n
-	}
-	for _, p := range pairs {
-		end := &ends[p>>down&mask]
-		at := *end
-		*end = at + 1
-		out[at] = p
-	}
-	return all >= crowd
-}
-
-// crowd is how many pairs with the same bits are too many for insertion, which takes quadratic time.
-const crowd = 32
-
-// sort puts the pairs into out in order.
-func (s *sorter) sort(out, pairs []pair, shared uint8) {
-	size := 1 << min(max(1, bits.Len(uint(len(pairs)*2/3))), 18)
-	s.ends = slices.Grow(s.ends[:0], size)[:size]
-	if spread(out, pairs, s.ends, shared) { // by repeated keys
-		begin := uint32(0)
-		for _, end := range s.ends {
-			if end-begin >= crowd {
-				slices.Sort(out[begin:end])
-			}
-			begin = end
-		}
-	}
-	insert(out)
-}
-
-// insert sorts pairs that are nearly in order. Whether a pair belongs before the last two cannot be predicted, so
-// that takes no branch.
-func insert(pairs []pair) {
-	if len(pairs) < 2 {
-		return
-	}
-	second, highest := min(pairs[0], pairs[1]), max(pairs[0], pairs[1])
-	var third pair
-	for i, p := range pairs[2:] {
-		p, highest = min(p, highest), max(p, highest)
-		p, second = min(p, second), max(p, second)
-		if p >= third {
-			pairs[i], third = p, p
-			continue
-		}
-		for ; i > 0 && pairs[i-1] > p; i-- {
-			pairs[i] = pairs[i-1]
-		}
-		pairs[i] = p
-	}
-	pairs[len(pairs)-2], pairs[len(pairs)-1] = second, highest
 }

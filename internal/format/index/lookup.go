@@ -146,7 +146,7 @@ type candidates struct {
 
 // Lookup begins a lookup.
 func (v View) Lookup(m *Match) *Lookup {
-	return &Lookup{view: v, match: m, found: make(map[*run]candidates, len(v.runs)), pairs: make([]pair, 0, slotPairs)}
+	return &Lookup{view: v, match: m, found: make(map[*run]candidates, len(v.runs))}
 }
 
 // Skip returns how far the records from seq on exist and cannot match, at most to end, and the number of their
@@ -245,29 +245,20 @@ func (l *Lookup) searchField(in *runReader, m *Match) (c candidates, err error) 
 	if !in.Fields.Has(m.Field) || l.costsMoreThanScan(in.run, len(m.Hashes)) {
 		return candidates{all: true}, nil
 	}
-	loaded := in.slots()
-	for k, hash := range m.Hashes {
-		hash = in.cut(hash)
-		if slot := in.slotOf(hash); slot != loaded {
-			last := k
-			for last+1 < len(m.Hashes) && in.slotOf(m.Hashes[last+1]) == slot {
-				last++
-			}
-			if l.pairs, err = in.slot(l.pairs[:0], slot, m.Hashes[last]); err != nil {
-				return c, err
-			}
-			loaded = slot
+	for rest := m.Hashes; len(rest) > 0 && len(c.positions) < int(in.Segments); {
+		slot, n := in.slotOf(rest[0]), 1
+		for n < len(rest) && in.slotOf(rest[n]) == slot {
+			n++
 		}
-		i, _ := slices.BinarySearch(l.pairs, hash)
-		for ; i < len(l.pairs) && in.cut(l.pairs[i]) == hash; i++ {
-			position := positionOf(l.pairs[i])
-			if at, known := slices.BinarySearch(c.positions, position); !known {
-				c.positions = slices.Insert(c.positions, at, position)
+		if l.pairs, err = in.search(l.pairs, rest[:n]); err != nil {
+			return c, err
+		}
+		for _, p := range l.pairs {
+			if at, known := slices.BinarySearch(c.positions, positionOf(p)); !known {
+				c.positions = slices.Insert(c.positions, at, positionOf(p))
 			}
 		}
-		if len(c.positions) == int(in.Segments) {
-			break // nothing is left to rule out
-		}
+		rest = rest[n:]
 	}
 	return c, nil
 }

@@ -139,16 +139,31 @@ func (r *runReader) segments() ([]Segment, error) {
 	return list, r.noted(err)
 }
 
-// slot appends the pairs of a slot to dst.
-func (r *runReader) slot(dst []pair, slot, last uint64) ([]pair, error) {
+func (r *runReader) slotBytes(slot uint64) ([]byte, error) {
 	b, err := r.bytes(&r.offsets, r.offsetAt(slot), r.offsetAt(slot+2))
 	if err != nil {
 		return nil, err
 	}
-	b, err = r.bytes(&r.data, int64(le.Uint64(b)), int64(le.Uint64(b[offsetSize:])))
+	return r.bytes(&r.data, int64(le.Uint64(b)), int64(le.Uint64(b[offsetSize:])))
+}
+
+// slot appends the pairs of a slot to dst.
+func (r *runReader) slot(dst []pair, slot uint64) ([]pair, error) {
+	b, err := r.slotBytes(slot)
 	if err != nil {
 		return nil, err
 	}
-	dst, err = r.codec.decode(dst, slot, last, b)
+	dst, err = r.codec.decode(dst, slot, b)
 	return dst, r.noted(err)
+}
+
+// search returns the pairs that have one of some sorted hashes of one slot, in the memory of found.
+func (r *runReader) search(found []pair, hashes []uint64) ([]pair, error) {
+	slot := r.slotOf(hashes[0])
+	b, err := r.slotBytes(slot)
+	if err != nil {
+		return nil, err
+	}
+	found, err = r.codec.search(found, slot, hashes, b)
+	return found, r.noted(err)
 }

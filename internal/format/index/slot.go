@@ -1,29 +1,42 @@
 package index
 
 import (
-	"encoding/binary"
 	"math"
 	"math/bits"
 	"slices"
+	"unsafe"
 
 	"github.com/klauspost/crc32"
 )
 
-// A slotCodec converts between the sorted pairs of a slot and its bytes: a CRC, their number, and the Rice codes of
-// their differences. The CRC is seeded with the run and the slot, so a wrong offset or a replaced file fails it too.
+// entrySizeMin lets an entry be loaded and stored as one word, because the slot's CRC follows the last one.
+const entrySizeMin = 8 - crcSize
+
+// A slotCodec converts between the pairs of a slot and its bytes: entries of one size in no order, and a CRC. The CRC
+// is seeded with the run and the slot, so a wrong offset or a replaced file fails it too.
+//
+// A value is a pair without the gap between its hash and its position. An entry has its low valueBits, and the bits
+// above those are the number of the slot.
 type slotCodec struct {
 	digest       uint32
-	hashShift    uint // from the top of a pair to the bottom
+	gap          uint
 	positionBits uint
-	valueBits    uint // of a hash and a position, without the bits that choose the slot
-	riceBits     uint
+	positions    uint64 // a mask of those bits
+	valueBits    uint
+	entrySize    int
 	segments     uint64
+
+	isRice   bool // the run has version 1, which is only read
+	riceBits uint
 }
 
 func newSlotCodec(h *head, digest uint32) slotCodec {
-	c := slotCodec{digest: digest, hashShift: uint(64 - h.HashBits), segments: uint64(h.Segments)}
+	c := slotCodec{digest: digest, segments: uint64(h.Segments), isRice: h.Magic == riceMagic}
 	c.positionBits = uint(bits.Len32(h.Segments - 1))
+	c.positions = 1<<c.positionBits - 1
+	c.gap = uint(64-h.HashBits) - c.positionBits
 	c.valueBits = uint(h.HashBits-h.SlotBits) + c.positionBits
+	c.entrySize = max(entrySizeMin, int(c.valueBits+7)/8)
 	c.riceBits = c.valueBits - min(c.valueBits, uint(bits.Len64(h.Pairs>>h.SlotBits)))
 	return c
 }
@@ -32,133 +45,84 @@ func (c *slotCodec) checksum(slot uint64, b []byte) uint32 {
 	return crc32.Update(c.digest+uint32(slot), castagnoli, b)
 }
 
-// append appends the bytes of a slot. It overwrites pairs.
-//
-// Here and in decode, each step has a loop in a function of its own. Together they need more registers than there
-// are. The masks of the shifts change no count, but save the compiler a check.
-func (c *slotCodec) append(b []byte, slot uint64, pairs []pair) []byte {
-	start := len(b)
-	b = binary.AppendUvarint(le.AppendUint32(b, 0), uint64(len(pairs)))
-	toDifferences(pairs, slot<<c.valueBits, c.hashShift-c.positionBits)
-	zerosMax := 1 << (c.valueBits - c.riceBits) // of all codes together
-	at := len(b)
-	b = append(b, make([]byte, (len(pairs)*int(c.riceBits+1)+zerosMax)/8+16)...)
-	b = b[:at+putCodes(b[at:], pairs, c.riceBits)]
-	le.PutUint32(b[start:], c.checksum(slot, b[start+crcSize:]))
+// encode deals pairs into the slots from first on, and returns their bytes in the memory of b. There is one slot for
+// each element of ends, which gets the slot's end. Their number is a power of two, and first is a multiple of it.
+func (c *slotCodec) encode(b []byte, pairs []pair, first uint64, ends []uint32) []byte {
+	countParts(ends, pairs, c.gap+c.valueBits)
+	size := uint32(0)
+	for i, count := range ends {
+		ends[i] = size
+		size += count*uint32(c.entrySize) + crcSize
+	}
+	b = slices.Grow(b[:0], int(size))[:size]
+	c.putEntries(b, ends, pairs)
+	start := uint32(0)
+	for i, end := range ends {
+		le.PutUint32(b[end:], c.checksum(first+uint64(i), b[start:end]))
+		start = end + crcSize
+		ends[i] = start
+	}
 	return b
 }
 
-// toDifferences closes the gap of so many bits in each pair, and subtracts the value before.
+// putEntries writes each pair at the place of its slot, and advances that place. In its caller, the loop would lose its
+// registers. The masks of the shifts change no count, but save the compiler a check.
 //
 //go:noinline
-func toDifferences(pairs []pair, previous uint64, gap uint) {
-	for i, p := range pairs {
-		position := p % segmentsMax
-		value := (p-position)>>(gap&63) | position
-		pairs[i], previous = value-previous, value
+func (c *slotCodec) putEntries(b []byte, places []uint32, pairs []pair) {
+	gap, down, entrySize := c.gap&63, (c.gap+c.valueBits)&63, uint32(c.entrySize)
+	hashMask, slotMask := c.hashMask(), uint64(len(places)-1)
+	for _, p := range pairs {
+		place := &places[p>>down&slotMask]
+		at := *place
+		*place = at + entrySize
+		le.PutUint64(wordAt(b, uint(at)), p>>gap&hashMask|p%segmentsMax)
 	}
 }
 
-// putCodes writes Rice codes into zeros, and returns their size. Bits are written lowest first, a word at a time: the
-// word at the end is written again with each code, and no code needs a branch.
-func putCodes(b []byte, differences []uint64, riceBits uint) int {
-	low := uint64(1)<<riceBits - 1
-	var pending uint64 // the bits from byte at on
-	var at, n uint     // n is how many those are
-	for _, difference := range differences {
-		n += uint(difference >> (riceBits & 63))
-		if n+riceBits > 62 { // the zeros end in a later byte, and those before it are complete
-			at += n / 8
-			pending, n = 0, n&7
-		}
-		pending |= (difference&low<<1 + 1) << (n & 63)
-		n += 1 + riceBits
-		le.PutUint64(b[at:at+8:at+8], pending)
-		at += n / 8
-		pending >>= n & 56
-		n &= 7
+// hashMask has the bits of an entry that come from the hash.
+func (c *slotCodec) hashMask() uint64 { return (1<<c.valueBits - 1) &^ c.positions }
+
+// wordAt returns the eight bytes from an entry on. It checks only the first, which nearly doubles the speed of a loop.
+func wordAt(b []byte, entry uint) []byte { return (*[8]byte)(unsafe.Pointer(&b[entry]))[:] }
+
+// count checks a slot, and returns the number of its entries.
+func (c *slotCodec) count(slot uint64, b []byte) (int, error) {
+	size := len(b) - crcSize
+	if size < 0 || size%c.entrySize != 0 || le.Uint32(b[size:]) != c.checksum(slot, b[:size]) {
+		return 0, ErrUnusable
 	}
-	return int(at + (n+7)/8)
+	return size / c.entrySize, nil
 }
 
-// bitsAt returns at least 57 bits of b from a bit on. Those beyond its end are 0.
-func bitsAt(b []byte, at uint) uint64 {
-	first := at / 8
-	if first+8 <= uint(len(b)) {
-		return le.Uint64(b[first:first+8:first+8]) >> (at % 8)
+// decode appends the pairs of a slot to dst.
+func (c *slotCodec) decode(dst []pair, slot uint64, b []byte) ([]pair, error) {
+	if c.isRice {
+		return c.decodeRice(dst, slot, math.MaxUint64, b)
 	}
-	var word uint64
-	for i := uint(len(b)); i > first; i-- { // a call of copy would make the callers spill their registers
-		word = word<<8 | uint64(b[i-1])
+	count, err := c.count(slot, b)
+	if err != nil {
+		return nil, err
 	}
-	return word >> (at % 8)
-}
-
-// allHashes makes decode read a whole slot.
-const allHashes = math.MaxUint64
-
-// decode appends the pairs of a slot to dst, up to those of the hash last.
-func (c *slotCodec) decode(dst []pair, slot, last uint64, b []byte) ([]pair, error) {
-	if len(b) <= crcSize || le.Uint32(b) != c.checksum(slot, b[crcSize:]) {
+	dst = slices.Grow(dst, count)
+	if highest := c.getEntries(dst[len(dst):][:count], b, slot); highest >= c.segments {
 		return nil, ErrUnusable
 	}
-	count, n := binary.Uvarint(b[crcSize:])
-	if n <= 0 {
-		return nil, ErrUnusable
-	}
-	b = b[crcSize+n:]
-	if count > 8*uint64(len(b)) {
-		return nil, ErrUnusable
-	}
-	positions, up := uint64(1)<<c.positionBits-1, (c.hashShift-c.positionBits)&63
-	first, limit := slot<<c.valueBits, (slot+1)<<c.valueBits
-	dst = slices.Grow(dst, int(count))
-	values := dst[len(dst):][:count]
-	n, ok := getValues(values, b, c.riceBits, first, min(last>>up|positions, limit-1))
-	if !ok || (n < len(values) && values[n] >= limit) {
-		return nil, ErrUnusable
-	}
-	for i, value := range values[:n] {
-		position := value & positions
-		if position >= c.segments {
-			return nil, ErrUnusable
-		}
-		values[i] = (value-position)<<up | position
-	}
-	return dst[:len(dst)+n], nil
+	return dst[:len(dst)+count], nil
 }
 
-// getValues adds up Rice codes from a value on, and stops after the first sum above highest. It returns how many
-// precede that one.
-func getValues(values []uint64, b []byte, riceBits uint, value, highest uint64) (n int, ok bool) {
-	unit, at := uint64(1)<<riceBits, uint(0)
-	for ; n < len(values); n++ {
-		word := bitsAt(b, at)
-		zeros := uint(bits.TrailingZeros64(word | 1<<63))
-		word = word >> (zeros & 63) >> 1
-		if zeros+riceBits > 56 { // the code does not fit in one load
-			zeros = zerosAt(b, at)
-			word = bitsAt(b, at+zeros+1)
-			if zeros > slotPairs {
-				return 0, false
-			}
-		}
-		value += uint64(zeros)*unit | word&(unit-1)
-		at += zeros + 1 + riceBits
-		values[n] = value
-		if value > highest {
-			break
-		}
+// getEntries fills pairs from the entries of a slot, and returns their highest position.
+//
+//go:noinline
+func (c *slotCodec) getEntries(pairs []pair, b []byte, slot uint64) (highest uint64) {
+	positions, gap, entrySize := c.positions, c.gap&63, uint(c.entrySize)
+	hashMask, ofSlot := c.hashMask(), slot<<c.valueBits<<gap
+	at := uint(0)
+	for i := range pairs {
+		entry := le.Uint64(wordAt(b, at))
+		pairs[i] = ofSlot | entry&hashMask<<gap | entry&positions
+		highest = max(highest, entry&positions)
+		at += entrySize
 	}
-	return n, at <= 8*uint(len(b))
-}
-
-// zerosAt counts the zeros from a bit on, until they are more than a code can have.
-func zerosAt(b []byte, at uint) (zeros uint) {
-	for ; at/8 < uint(len(b)) && zeros <= slotPairs; at, zeros = at+1, zeros+1 {
-		if b[at/8]>>(at%8)&1 != 0 {
-			return zeros
-		}
-	}
-	return slotPairs + 1
+	return highest
 }

@@ -2,6 +2,7 @@ package index
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"io"
 	"path/filepath"
@@ -18,16 +19,17 @@ type runWriter struct {
 	codec         slotCodec
 	offsets, data *bufio.Writer // each keeps its first error
 	at            int64         // where the next slot begins
-	next          uint64        // its number
-	scratch       []byte
 }
+
+// writtenAtOnce is large, because the system takes less time for each byte of a large write.
+const writtenAtOnce = 512 << 10
 
 // syncedFrom is the number of segments from which a run is synced. A smaller one is soon built again if a power loss
 // tears it, but the segments of a large one may be only in the bucket.
 const syncedFrom = 256
 
-// writeRun stores a run of the segments, with the Fields, Pairs and HashBits of h. fill puts all slots.
-func (p Place) writeRun(h head, list []Segment, fill func(*runWriter) error) (*run, error) {
+// writeRun stores a run of the segments, with the Fields, Pairs and HashBits of h, and the pairs of the inputs.
+func (p Place) writeRun(h head, list []Segment, inputs []input, pause func() error) (*run, error) {
 	segments := encodeSegments(list)
 	h.Magic, h.Stream = runMagic, p.Stream
 	h.First, h.End = list[0].First, list[len(list)-1].End()
@@ -38,10 +40,10 @@ func (p Place) writeRun(h head, list []Segment, fill func(*runWriter) error) (*r
 	write := func(f disk.File) error {
 		w := &runWriter{head: h, codec: newSlotCodec(&h, digest), at: h.offsetAt(h.slots() + 1)}
 		w.offsets = bufio.NewWriter(io.NewOffsetWriter(f, 0))
-		w.data = bufio.NewWriterSize(io.NewOffsetWriter(f, w.at), runfile.Sequential)
+		w.data = bufio.NewWriterSize(io.NewOffsetWriter(f, w.at), int(min(writtenAtOnce, pairBytesMax*h.Pairs)))
 		_, _ = w.offsets.Write(append(start, segments...))
-		w.putOffset()
-		if err := fill(w); err != nil {
+		w.putOffset(w.at)
+		if err := w.fill(inputs, p.pace(), pause); err != nil {
 			return err
 		}
 		return errors.Join(w.data.Flush(), w.offsets.Flush())
@@ -59,89 +61,93 @@ func (p Place) writeRun(h head, list []Segment, fill func(*runWriter) error) (*r
 	return openRun(p.FS, p.folder(), disk.Entry{Name: h.name()}, p.Stream)
 }
 
-func (w *runWriter) putOffset() {
-	_, _ = w.offsets.Write(le.AppendUint64(w.offsets.AvailableBuffer(), uint64(w.at)))
+func (w *runWriter) putOffset(at int64) {
+	_, _ = w.offsets.Write(le.AppendUint64(w.offsets.AvailableBuffer(), uint64(at)))
 }
 
-// put writes the slots below end. pairs has all their pairs, in order, and is overwritten.
-func (w *runWriter) put(pairs []pair, end uint64) error {
-	for ; w.next < end; w.next++ {
-		n := countUpTo(pairs, (w.next+1)<<(64-w.SlotBits)-1)
-		w.scratch = w.codec.append(w.scratch[:0], w.next, pairs[:n])
-		pairs = pairs[n:]
-		if _, err := w.data.Write(w.scratch); err != nil {
+// An input is a segment or a run whose pairs go into a new run.
+type input struct {
+	bits       uint8 // the top ones of a hash, which choose a part
+	appendPart func(dst []pair, part uint64) ([]pair, error)
+	wide       []pair // a part that spans several steps
+}
+
+// appendStep appends the pairs whose top bits, which are so many, have the value step. Each step follows the last.
+func (in *input) appendStep(dst []pair, step uint64, bits uint8) (_ []pair, err error) {
+	if in.bits >= bits {
+		for part := step << (in.bits - bits); part < (step+1)<<(in.bits-bits) && err == nil; part++ {
+			dst, err = in.appendPart(dst, part)
+		}
+		return dst, err
+	}
+	if steps := uint64(1) << (bits - in.bits); step%steps == 0 {
+		in.wide, err = in.appendPart(in.wide[:0], step/steps)
+	}
+	for _, p := range in.wide {
+		if p>>(64-bits) == step {
+			dst = append(dst, p)
+		}
+	}
+	return dst, err
+}
+
+// stepSlotBits makes a step fill 32 slots, which fit in the processor's cache, unless all inputs have larger parts.
+const stepSlotBits = 5
+
+// fill writes all slots. An error of pause ends it.
+func (w *runWriter) fill(inputs []input, pace pace, pause func() error) (err error) {
+	finest := slices.MaxFunc(inputs, func(a, b input) int { return cmp.Compare(a.bits, b.bits) })
+	bits := min(finest.bits, w.SlotBits-min(w.SlotBits, stepSlotBits))
+	ends := make([]uint32, 1<<(w.SlotBits-bits))
+	var pairs []pair
+	var slots []byte
+	for step := range uint64(1) << bits {
+		if err := pause(); err != nil {
 			return err
 		}
-		w.at += int64(len(w.scratch))
-		w.putOffset()
+		pairs = pairs[:0]
+		for i := range inputs {
+			if pairs, err = inputs[i].appendStep(pairs, step, bits); err != nil {
+				return err
+			}
+		}
+		slots = w.codec.encode(slots, pairs, step*uint64(len(ends)), ends)
+		if _, err := w.data.Write(slots); err != nil {
+			return err
+		}
+		for _, end := range ends {
+			w.putOffset(w.at + int64(end))
+		}
+		w.at += int64(len(slots))
+		pace(len(pairs))
 	}
 	return nil
 }
 
-// countUpTo returns how many of the sorted pairs are at most last, which are few.
-func countUpTo(pairs []pair, last pair) (n int) {
-	for step := 16; step > 0; step /= 16 {
-		for n+step <= len(pairs) && pairs[n+step-1] <= last {
-			n += step
-		}
-	}
-	return n
-}
-
-// A mergeInput yields the pairs of a run with the positions that they have in the merged run.
-type mergeInput struct {
-	*runReader
-	shift   uint64 // is added to positions
-	kept    int    // the pairs of later positions are left out
-	next    uint64 // slot
-	decoded []pair
-	taken   int // of decoded
-}
-
-// take appends the remaining pairs up to last to dst.
-func (in *mergeInput) take(dst []pair, last pair) (_ []pair, err error) {
-	for {
-		rest := in.decoded[in.taken:]
-		n := countUpTo(rest, last)
-		dst = in.moved(dst, rest[:n])
-		if n < len(rest) {
-			in.taken += n
-			return dst, nil
-		}
-		in.decoded, in.taken = in.decoded[:0], 0
-		if in.next == in.slots() {
-			return dst, nil
-		}
-		if in.decoded, err = in.slot(in.decoded, in.next, allHashes); err != nil {
+// inputOf returns the pairs of a run's first segments, with positions that begin at shift.
+func inputOf(in *runReader, segments, shift int) input {
+	isCut := func(p pair) bool { return positionOf(p) >= segments }
+	return input{bits: in.SlotBits, appendPart: func(dst []pair, slot uint64) ([]pair, error) {
+		all, err := in.slot(dst, slot)
+		if err != nil {
 			return nil, err
 		}
-		in.next++
-	}
-}
-
-// moved appends the pairs of the kept segments to dst, with their new positions. In its caller, the loop would lose its
-// registers.
-//
-//go:noinline
-func (in *mergeInput) moved(dst, pairs []pair) []pair {
-	n, kept, shift := len(dst), in.kept, in.shift
-	dst = slices.Grow(dst, len(pairs))[:n+len(pairs)]
-	for _, p := range pairs {
-		if dst[n] = p + shift; positionOf(p) < kept {
-			n++
+		added := all[len(dst):]
+		if segments < int(in.Segments) {
+			added = slices.DeleteFunc(added, isCut)
 		}
-	}
-	return dst[:n]
+		for i := range added {
+			added[i] += uint64(shift)
+		}
+		return all[:len(dst)+len(added)], nil
+	}}
 }
-
-// mergeStepBits makes a merge sort the pairs of 16 slots at a time, which fit in the processor's cache.
-const mergeStepBits = 4
 
 // merge writes one run of those segments of consecutive runs that end by end. It returns nil if there are none.
 // An error of pause ends it.
 func (p Place) merge(runs []*run, end uint64, pause func() error) (*run, error) {
 	h := head{Fields: ^Fields(0), HashBits: runs[0].HashBits}
-	var inputs []*mergeInput
+	var inputs []input
 	var all []Segment
 	for _, r := range runs {
 		in, err := r.open(runfile.Sequential)
@@ -156,7 +162,7 @@ func (p Place) merge(runs []*run, end uint64, pause func() error) (*run, error) 
 		for len(list) > 0 && list[len(list)-1].End() > end {
 			list = list[:len(list)-1]
 		}
-		inputs = append(inputs, &mergeInput{runReader: in, shift: uint64(len(all)), kept: len(list)})
+		inputs = append(inputs, inputOf(in, len(list), len(all)))
 		all = append(all, list...)
 		h.Fields &= r.Fields
 		h.Pairs += r.Pairs
@@ -164,25 +170,5 @@ func (p Place) merge(runs []*run, end uint64, pause func() error) (*run, error) 
 	if len(all) == 0 {
 		return nil, nil
 	}
-	return p.writeRun(h, all, func(w *runWriter) (err error) {
-		var pairs []pair
-		var sorted sorter
-		shared := w.SlotBits - min(w.SlotBits, mergeStepBits)
-		for step := range uint64(1) << shared {
-			if err := pause(); err != nil {
-				return err
-			}
-			pairs = pairs[:0]
-			for _, in := range inputs {
-				if pairs, err = in.take(pairs, (step+1)<<(64-shared)-1); err != nil {
-					return err
-				}
-			}
-			distinct := sorted.distinct(pairs, shared, p.pace())
-			if err := w.put(distinct, (step+1)<<(w.SlotBits-shared)); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	return p.writeRun(h, all, inputs, pause)
 }
