@@ -9,8 +9,8 @@
 	VPXOR      offset(SI), Y5, Y5; \
 	VPXOR      Y5, acc, acc
 
-// func fold(to *[128]byte, b []byte)
-TEXT ·fold(SB), NOSPLIT, $0-32
+// func fold(to *[128]byte, b []byte, state uint32)
+TEXT ·fold(SB), NOSPLIT, $0-36
 	MOVQ to+0(FP), DI
 	MOVQ b_base+8(FP), SI
 	MOVQ b_len+16(FP), CX
@@ -22,7 +22,7 @@ TEXT ·fold(SB), NOSPLIT, $0-32
 	VPINSRQ     $1, BX, X4, X4
 	VINSERTI128 $1, X4, Y4, Y4
 
-	MOVL    $0xffffffff, AX
+	MOVL    state+32(FP), AX
 	VMOVQ   AX, X0
 	VPXOR   (SI), Y0, Y0
 	VMOVDQU 32(SI), Y1
@@ -46,13 +46,4 @@ loop:
 	VMOVDQU Y2, 64(DI)
 	VMOVDQU Y3, 96(DI)
 	VZEROUPPER
-	RET
-
-// func hasVPCLMULQDQ() bool
-TEXT ·hasVPCLMULQDQ(SB), NOSPLIT, $0-1
-	MOVL  $7, AX
-	XORL  CX, CX
-	CPUID
-	BTL   $10, CX
-	SETCS ret+0(FP)
 	RET

@@ -4,4 +4,6 @@ package segment
 
 import "github.com/klauspost/crc32"
 
-func checksum(b []byte) uint32 { return crc32.ChecksumIEEE(b) }
+type summer struct{}
+
+func (*summer) update(crc uint32, b []byte) uint32 { return crc32.Update(crc, crc32.IEEETable, b) }

@@ -14,5 +14,8 @@ func TestChecksumMatchesStandardLibrary(t *testing.T) {
 		if got, want := checksum(b), crc32.ChecksumIEEE(b); got != want {
 			t.Fatalf("%d bytes: %08x, want %08x", n, got, want)
 		}
+		if got, want := new(summer).update(uint32(n), b), crc32.Update(uint32(n), crc32.IEEETable, b); got != want {
+			t.Fatalf("%d further bytes: %08x, want %08x", n, got, want)
+		}
 	}
 }

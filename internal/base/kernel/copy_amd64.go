@@ -8,8 +8,11 @@ import "golang.org/x/sys/cpu"
 func copyTwiceFast(a, b, src []byte, crc uint32) (int, uint32) {
 	const block, blocksMin = 256, 4
 	n := len(src) &^ (block - 1)
-	if n < blocksMin*block || !cpu.X86.HasAVX512VPCLMULQDQ || fast(n) == 0 {
+	if n < blocksMin*block || !cpu.X86.HasVPCLMULQDQ || fast(n) == 0 {
 		return 0, crc
 	}
-	return n, ^copyTwiceAVX512(&a[0], &b[0], &src[0], n, ^crc)
+	if cpu.X86.HasAVX512VPCLMULQDQ {
+		return n, ^copyTwiceAVX512(&a[0], &b[0], &src[0], n, ^crc)
+	}
+	return n, ^copyTwiceAVX2(&a[0], &b[0], &src[0], n, ^crc)
 }

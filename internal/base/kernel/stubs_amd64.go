@@ -388,3 +388,8 @@ func selectAVX2(dst *uint32, bytes *uint64, n int, table *[256]uint64)
 //
 //go:noescape
 func copyTwiceAVX512(a *byte, b *byte, src *byte, n int, state uint32) uint32
+
+// copyTwiceAVX2 copies n bytes, which are two or more blocks of 256, and advances the state of a CRC-32C.
+//
+//go:noescape
+func copyTwiceAVX2(a *byte, b *byte, src *byte, n int, state uint32) uint32

@@ -185,7 +185,8 @@ func main() {
 	rows()
 	inBitmap()
 	selectBits()
-	copyTwice()
+	copyTwice(avx512)
+	copyTwice(avx2)
 	Generate()
 }
 
