@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -35,6 +36,7 @@ func (s *Stream) Close() error {
 	if len(s.unsyncedFiles) > closeIndexEarlier { // their syncs leave the processor idle
 		indexing.Go(func() { indexTime -= s.indexer.finish(indexTime) })
 	}
+	s.startWritebackLocked()
 	err := s.settleLocked()
 	if err == nil {
 		s.showClosed()
@@ -72,6 +74,23 @@ func (s *Stream) Close() error {
 	s.closeFiles()
 	disk.Unpin(s.fsys)
 	return errors.Join(err, s.lock.Close())
+}
+
+// startWritebackLocked hands all unsynced files to the disk, which would otherwise be idle between their syncs.
+// Those syncs report any error. Under mu, which it releases.
+func (s *Stream) startWritebackLocked() {
+	if len(s.unsyncedFiles) < 2 || s.fail != nil {
+		return
+	}
+	files := slices.Clone(s.unsyncedFiles)
+	s.mu.Unlock()
+	defer s.mu.Lock()
+	for _, file := range files {
+		if f, err := s.fsys.Open(file.Path()); err == nil {
+			disk.StartWriteback(f, 0, 0)
+			_ = f.Close() // nothing was written through it
+		}
+	}
 }
 
 // settleLocked makes everything durable, drains the sealer and leaves the closing
