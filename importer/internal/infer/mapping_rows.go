@@ -83,7 +83,8 @@ func (j judge) judgeWords(c *column) map[string]fate {
 // hasOneHarmlessValue reports whether all rows with a quantity have the same status, which then sorts nothing.
 func (j judge) hasOneHarmlessValue(c *column) bool {
 	texts := c.valuesIn(where(j.rows, func(r *row) bool { return !r.misfit && !isNothing(r.cell(j.qty)) }))
-	if len(texts) != 1 || hasFailed(texts[0]) || failedCode.matches(fold(texts[0])) {
+	isSame := len(texts) > 0 && all(texts, func(text string) bool { return looks(text) == looks(texts[0]) })
+	if !isSame || hasFailed(texts[0]) || failedCode.matches(fold(texts[0])) {
 		return false
 	}
 	alarming := []*pattern{unfilledWord, partialWord, doubtfulWord, otherWord, orderEvent, negation}
