@@ -49,7 +49,7 @@ func (ck *checker) checkTerms(terms []*column, records []*row) {
 	symbol := ""
 	for _, c := range where(terms, func(c *column) bool { return !ck.isAccepted(aboutInstruments, c.name) }) {
 		hasCurrencies := slices.Contains(currencies, c)
-		for _, r := range records {
+		for _, r := range ck.withoutClosedLegs(c, records) {
 			name, value := r.cell(ck.sym), r.cell(c)
 			lacksTerm := value == "" && (hasCurrencies || r.change != "")
 			if name == "" || lacksTerm {
@@ -146,6 +146,19 @@ func (ck *checker) holdsLegs(c *column) bool {
 	isLeg := func(text string) bool { return fold(text) == "long" || fold(text) == "short" }
 	others := where(texts, func(text string) bool { return !isLeg(text) })
 	return len(others) < len(texts) && len(others) <= 1 && !ofJournal.names(c) && !tax.names(c) && symbolRank(c) == 0
+}
+
+// withoutClosedLegs leaves out the long and short positions of a new stream that end flat, unless both are ever open
+// at once. Legs that only follow each other give the same result in one position.
+func (ck *checker) withoutClosedLegs(c *column, records []*row) []*row {
+	if ck.dest.HasRecords || len(ck.records) >= firstRows || !ck.holdsLegs(c) || ck.opensBothLegs(c) {
+		return records
+	}
+	held := map[[2]string]float64{}
+	for _, r := range records {
+		held[[2]string{r.cell(ck.sym), r.cell(c)}] += ck.bought(r)
+	}
+	return where(records, func(r *row) bool { return math.Abs(held[[2]string{r.cell(ck.sym), r.cell(c)}]) > noise })
 }
 
 // doubtOpenLegs finds a long and a short position that are open at once, where the leg is a part of another word, or

@@ -226,6 +226,8 @@ func TestChecksOfAMapping(t *testing.T) {
 		{file: trades(",Amount,Note", "ES,Buy,1,10,500,bought 1 lot", "ES,Sell,2,11,1100,sold 2 lots")},
 		{file: trades(",Amount,Note", "ES,Buy,1,10,500,ESM6", "ES,Sell,2,11,1100,ESU6"), doubts: "instruments=Note"},
 		{file: trades(",Status", "A,Buy,5,10,Pass\u00e9", "A,Sell,5,11,passe\u0301")},
+		{file: trades(",X", "A,Buy,5,9,Long", "A,Sell,5,9,Long", "A,Sell,2,9,Short")},
+		{file: trades(",X", "A,Buy,5,9,Long", "A,Sell,2,9,Short", "A,Sell,5,9,Long"), doubts: "instruments=X"},
 		{file: trades(",Cost,Proceeds", "A,Buy,5,10,50,", "A,Sell,4,11,,44")},
 		{file: trades(",Amount", "A,Buy,5,10,50", "A,Buy,4,11,"), doubts: "amounts=Amount"},
 		{file: trades("", "A,Buy,5,10", "A,Split 2:1,5,", "A,Split 3:1,5,", "A,Expired,5,"), doubts: "Side=Expired"},
