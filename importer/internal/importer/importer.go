@@ -265,6 +265,7 @@ func (im *importer) resolve(ctx context.Context, inputs []input) error {
 	im.report.Unit = im.schema.Unit()
 	im.stats.init(im.schema, im.o.Preset.Key)
 	im.stats.findFields(im.versions)
+	im.stats.labels = im.labelFields()
 	switch keyless := im.o.Dedupe && im.stats.keys == nil; {
 	case keyless && len(im.o.Preset.Key) > 0:
 		return fmt.Errorf("the key %q is not up to %d fields of the stream: name them with --key, as in trade,sym",

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -50,6 +51,23 @@ func (im *importer) ruleOut(undecided []string) (err error) {
 	im.o.Note("no further field has a role, so the new stream states %s", strings.Join(flags, " "))
 	im.meanings, err = roles.State(schema.NewHistory(im.schema), stated)
 	return err
+}
+
+// labelFields returns the fields in which inference keeps labels beside trades, unless the user has given them a role.
+// They do not tell two trades apart: a later download may have other tags for the same trade, or lack that column.
+func (im *importer) labelFields() (labels []schema.Member) {
+	meanings := roles.Resolve(im.versions.History, im.schema, nil, nil)
+	_, isInferred := im.schema.Member(importing.MemoryField)
+	if !isInferred || !meanings.Has(roles.Price) || !meanings.Has(roles.Quantity) {
+		return nil
+	}
+	withRoles := slices.Collect(maps.Values(meanings.All()))
+	for _, m := range im.schema.Members() {
+		if strings.HasSuffix(m.Name, importing.LabelSuffix) && !slices.Contains(withRoles, m.Name) {
+			labels = append(labels, m)
+		}
+	}
+	return labels
 }
 
 // addEntries puts into a dictionary what the options add to it. That is stored before the first record.

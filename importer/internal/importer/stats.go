@@ -17,6 +17,7 @@ type stats struct {
 	seen            seen
 	qty, venue      int // fields; −1 for none
 	sym, flags      int
+	labels          []schema.Member // see labelFields
 	last, lastVenue int64
 	r               Report
 }

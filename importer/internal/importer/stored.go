@@ -124,9 +124,15 @@ func (im *importer) holdsAny(ctx context.Context, e extent) (bool, error) {
 }
 
 // hashValues returns a hash of a record's time and values. It ignores the flag that marks a replayed
-// trade, retired fields, and the time if the stream replaces that.
+// trade, retired fields, labels, and the time if the stream replaces that.
 func (im *importer) hashValues(record []byte) uint64 {
 	record = withoutRetired(im.versions.History, record)
+	if len(im.stats.labels) > 0 {
+		record = slices.Clone(record)
+		for _, m := range im.stats.labels {
+			clear(m.Bytes(record))
+		}
+	}
 	if i := im.stats.flags; i >= 0 && im.schema.Uint(record, i)&shapes.FlagReplay != 0 {
 		record = slices.Clone(record)
 		_ = im.schema.PutUint(record, i, im.schema.Uint(record, i)&^shapes.FlagReplay) // it fits

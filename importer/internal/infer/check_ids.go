@@ -35,7 +35,7 @@ func (ck *checker) doubtRepeatedIDs() {
 			owners[key.String()] = r
 		} else {
 			line = owner.line
-			differs := func(c *column) bool { return ck.kept[c] && r.cell(c) != owner.cell(c) }
+			differs := func(c *column) bool { return ck.isStored(c) && r.cell(c) != owner.cell(c) }
 			areCopies = areCopies && !slices.ContainsFunc(ck.table.columns, differs)
 		}
 		if line > 0 && text == "" {

@@ -1,10 +1,16 @@
 package infer
 
 import (
+	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
+	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/schema"
 )
 
@@ -142,25 +148,27 @@ func (pr *proposer) mapNames() {
 func (pr *proposer) keepLabels() {
 	const stringsMax, spareFields = 64, 4 // a side and the memory may follow, and later a fee or an account
 	if pr.account == nil || !slices.ContainsFunc(pr.table.columns, namesTradeID) {
-		pr.labels = where(pr.table.columns, pr.holdsLabels)
+		pr.labels = pr.withoutSpareContacts(where(pr.table.columns, pr.holdsLabels))
 	}
 	for _, c := range pr.table.columns {
 		field, texts := labelField(c), c.valuesIn(pr.records)
-		_, exists := pr.member(field)
+		m, exists := pr.member(field)
 		hasRoom := len(pr.Settings.Maps)+len(pr.stated)+spareFields < schema.MaxFields
 		isNew := pr.dest.History == nil && hasRoom && slices.Contains(pr.labels, c) && !pr.isMapped(c)
 		conversion := "text"
 		if isNew && len(texts) > stringsMax { // a long file might fill the dictionary
 			conversion = idKind(texts)
 		}
-		isTaken := pr.isStated(field) || hasLeft(pr.Settings.Maps, field)
-		canBeKept := fitsString(texts) && conversion != "" && !strings.Contains(c.name, ":")
+		isTaken := pr.isStated(field) || hasLeft(pr.Settings.Maps, field) || pr.table.find(field) != nil
+		// An odd label stops no import, unless positions depend on it.
+		isAccount := exists && m.Name == pr.field(roles.Account)
+		canBeKept := (isAccount || fitsLabels(m.Kind, texts)) && conversion != "" && !strings.Contains(c.name, ":")
 		if (!exists && !isNew) || isTaken || !canBeKept {
 			continue
 		}
 		spec := c.name + ":" + pr.labelConversion(field, conversion)
 		pr.Settings.Maps = append(pr.Settings.Maps, field+"="+strings.TrimSuffix(spec, ":"))
-		if field == pr.field(roles.Account) {
+		if isAccount {
 			pr.account = c
 		} else if isNew {
 			pr.note("%q is kept as %s, in case it tells accounts or events apart", c.name, field)
@@ -168,15 +176,57 @@ func (pr *proposer) keepLabels() {
 	}
 }
 
-// labelField has a suffix, so that no header gives the field a role.
+// fitsLabels reports whether a field of labels can take all texts.
+func fitsLabels(kind schema.Kind, texts []string) bool {
+	isTooLong := func(text string) bool { return len(text) > kind.Size() }
+	if kind.IsID() && (idKind(texts) == "" || slices.ContainsFunc(texts, isTooLong)) {
+		return false
+	}
+	return fitsString(texts) && !slices.ContainsFunc(texts, isPrivate)
+}
+
+// isPrivate is true of a sentence and of an IP address. Neither names a customer, and a journal never forgets them.
+func isPrivate(text string) bool {
+	const smallWordsMax = 4 // a name has a few, as "Banco de la Plata" does
+	smallWords := where(strings.Fields(text), func(word string) bool {
+		first, _ := utf8.DecodeRuneInString(word)
+		return unicode.IsLower(first)
+	})
+	_, err := netip.ParseAddr(text)
+	return len(smallWords) > smallWordsMax || err == nil
+}
+
+// contact matches an e-mail address, an international phone number and an IBAN.
+var contact = lazyregexp.New(`^(\S+@\S+\.\pL+|\+\d[\d ()-]{7,}|[A-Z]{2}\d\d[A-Z\d ]{11,})$`)
+
+// withoutSpareContacts leaves out each column of contacts that divides the trades just as another column does.
+func (pr *proposer) withoutSpareContacts(labels []*column) []*column {
+	trades := pr.trades()
+	hasContacts := func(c *column) bool { return all(c.valuesIn(trades), contact.MatchString) }
+	needed := where(labels, func(c *column) bool { return !hasContacts(c) })
+	for _, c := range where(labels, hasContacts) {
+		isAlike := func(other *column) bool {
+			return variesWithin(trades, other, c.in) == "" && variesWithin(trades, c, other.in) == ""
+		}
+		if !slices.ContainsFunc(needed, isAlike) {
+			needed = append(needed, c)
+		}
+	}
+	return needed
+}
+
+// labelField has a suffix, so that no header gives the field a role. It does not depend on the place of the column,
+// which another file may give to another column.
 func labelField(c *column) string {
-	const suffix = "_label"
 	name := fieldName(c)
-	return name[:min(len(name), schema.LongNameMax-len(suffix))] + suffix
+	if strings.HasPrefix(name, fmt.Sprint("column", c.index+1)) { // the title makes no name
+		name = "column_" + digest(c.title)[:4]
+	}
+	return name[:min(len(name), schema.LongNameMax-len(importing.LabelSuffix))] + importing.LabelSuffix
 }
 
 // holdsLabels reports whether a column that nothing explains gives each trade a word or a whole number, which repeats
-// and differs within a symbol. Only such a column can divide a position.
+// and differs within a symbol and an account. Only such a column can divide a position.
 func (pr *proposer) holdsLabels(c *column) bool {
 	trades := pr.trades()
 	texts := c.valuesIn(trades)
@@ -194,7 +244,11 @@ func (pr *proposer) holdsLabels(c *column) bool {
 		}
 		return !writtenDate.MatchString(text) && !timeOfDay.MatchString(text) && !contractCode.MatchString(text)
 	}
-	return all(texts, isLabel) && (pr.sym == nil || variesWithin(trades, pr.sym, c.in) != "")
+	differsWithin := func(group *column) bool { return group == nil || variesWithin(trades, group, c.in) != "" }
+	if !all(texts, isLabel) || slices.ContainsFunc(texts, isPrivate) {
+		return false
+	}
+	return differsWithin(pr.sym) && differsWithin(pr.account)
 }
 
 // labelConversion leaves the meaning of a value to the field, if that is an ID or may hold numbers.

@@ -13,6 +13,9 @@ const OverlapDoubt = "overlap"
 // record has. docs/spec/format.md has the entries.
 const MemoryField = "import_map"
 
+// LabelSuffix ends the name of each field in which an import keeps a column of labels that nobody has asked for.
+const LabelSuffix = "_label"
+
 // MultipleEntry returns the string of MemoryField which says that a symbol's amounts are a multiple of price times
 // quantity.
 func MultipleEntry(symbol string, multiple float64) string {
