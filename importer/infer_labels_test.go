@@ -40,6 +40,10 @@ func TestOtherLabelsMakeNoNewTrades(t *testing.T) {
 			if got := s.columns("setup_label"); len(got) != 4 || got[0] != "Gap" {
 				t.Errorf("%s: %s\ngives the labels %q", r, later, got)
 			}
+			_, err := s.infer(r, importer.Options{}, later)
+			if err == nil || !strings.Contains(err.Error(), "--dedupe") {
+				t.Errorf("%s: a further import gives %v", r, err)
+			}
 		}
 	}
 }

@@ -134,6 +134,10 @@ func (im *importer) sameWay(in *input, old *position) error {
 		return fmt.Errorf("%s was imported before in another way: %s; --again appends the executions that the stream "+
 			"lacks; a stream without remembered rules needs the same mappings as before", in.Name, old.Mapping)
 	}
+	if isSame && old.Records < in.records {
+		return fmt.Errorf("%s was imported before in another way, which stored %d of its %d rows: --dedupe appends "+
+			"only those that the stream lacks; %s", in.Name, old.Records, in.records, correctionAdvice)
+	}
 	return fmt.Errorf("%s was imported before in another way: %s; %s", in.Name, old.Mapping, correctionAdvice)
 }
 
