@@ -106,16 +106,31 @@ func (old loggedState) replace(ctx context.Context, content []byte, isAdvance bo
 		return fmt.Errorf("%w: the kept state of all streams would have %d bytes, and a cluster's limit is 256 MiB",
 			stream.ErrOption, total)
 	}
+	reach := state.ReachOf(f)
+	if err := old.e.checkSeen(reach); err != nil {
+		return err
+	}
 	piece := state.KeptPiece{Revision: old.revision}
 	for piece.Data = range slices.Chunk(content, keptPieceBytes) {
 		if piece.Offset+len(piece.Data) == len(content) {
-			piece.Reach, piece.Sum, piece.IsAdvance = new(state.ReachOf(f)), crc32.ChecksumIEEE(content), isAdvance
+			piece.Reach, piece.Sum, piece.IsAdvance = &reach, crc32.ChecksumIEEE(content), isAdvance
 		}
 		err := old.e.simpleJSON(ctx, old.l.name, command.Command{Kind: command.Carry, Stream: old.l.number}, piece)
 		if err != nil {
 			return err
 		}
 		piece.Offset += len(piece.Data)
+	}
+	return nil
+}
+
+// checkSeen refuses checkpoints that this node has computed from other records than a majority has. Those may be in any
+// partition, or in a second stream.
+func (e *engine) checkSeen(r state.Reach) error {
+	for _, l := range e.catalog.where(func(l *listed) bool { return r.Seen[metafile.FormatID(l.id)] > 0 }) {
+		if err := e.health.diverged(l.number); err != nil {
+			return fmt.Errorf("%s: %w", l.name, err)
+		}
 	}
 	return nil
 }
@@ -149,11 +164,13 @@ func (k *keptStates) carry(ctx context.Context, e *engine, l *listed, end uint64
 
 func (k *keptStates) advance(ctx context.Context, old loggedState, info stream.Info, end uint64) error {
 	e, l := old.e, old.l
-	if err := e.health.diverged(l.number); err != nil {
+	// The carrier reads the files of all partitions, which may have been lost.
+	err := e.lookAt(ctx, l.number, func(_ *state.State, st *state.Stream) (err error) {
+		for _, member := range st.Group() {
+			err = errors.Join(err, e.store.WriteKept(member))
+		}
 		return err
-	}
-	// The carrier reads the file, which may have been lost.
-	err := e.lookAt(ctx, l.number, func(_ *state.State, st *state.Stream) error { return e.store.WriteKept(st) })
+	})
 	if err != nil {
 		return err
 	}

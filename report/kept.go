@@ -277,8 +277,9 @@ func (k keptUse) retry(attempt int, failure error) (next keptUse, ok bool) {
 	const racesMax = 2
 	isOvertaken := errors.Is(k.unfit, errAhead) || (k.isInUse && errors.Is(failure, stream.ErrDropped))
 	isRefused := errors.Is(failure, ErrState) || errors.Is(failure, query.ErrCheckpoint)
+	mayHaveExpired := hasExpired(failure) || errors.Is(failure, stream.ErrTiered)
 	switch {
-	case k.isTried && !k.isCarrying && !k.asksBucket && hasExpired(failure): // the catalogue may be behind
+	case k.isTried && !k.isCarrying && !k.asksBucket && mayHaveExpired: // the catalogue may be behind, or gone
 		return keptUse{asksBucket: true}, true
 	case k.isOff:
 	case isOvertaken && attempt < racesMax:

@@ -220,7 +220,7 @@ func (k *keptStreams) saveUntil(ctx context.Context, sources []Source, base stat
 	if next.Opening, err = saveState(ctx, sources, Request{base.Query, args}, Options{}, use); err != nil {
 		return next, err
 	}
-	next.Streams, err = describeCuts(ctx, sources, cuts)
+	next.Streams, err = describeCuts(ctx, sources, cuts, base)
 	return next, err
 }
 
@@ -251,9 +251,10 @@ type stateCatcher struct{ Table }
 // Write implements Writer.
 func (*stateCatcher) Write(*Row) error { return nil }
 
-// describeCuts returns the streams of a checkpoint that has just been computed, and so has seen at most their present
-// records.
-func describeCuts(ctx context.Context, sources []Source, cuts [][]stream.Seq) (streams []statefile.Stream, _ error) {
+// describeCuts returns the streams of a checkpoint that has just been computed from base, and so has seen at most their
+// present records.
+func describeCuts(ctx context.Context, sources []Source, cuts [][]stream.Seq,
+	base statefile.Checkpoint) (streams []statefile.Stream, _ error) {
 	for i, source := range sources {
 		v, err := source.View(ctx)
 		if err != nil {
@@ -265,7 +266,11 @@ func describeCuts(ctx context.Context, sources []Source, cuts [][]stream.Seq) (s
 			s.Parts = append(s.Parts, statefile.Part{ID: metafile.FormatID(end.Stream), Lineage: end.Lineage,
 				Cut: uint64(seqAt(cuts[i], j)), Seen: uint64(end.Seq)})
 		}
+		s.Statuses, err = v.plainStatuses(ctx, base.Streams[i])
 		v.Close()
+		if err != nil {
+			return nil, err
+		}
 		streams = append(streams, s)
 	}
 	return streams, nil

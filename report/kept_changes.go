@@ -1,11 +1,15 @@
 package report
 
 import (
+	"context"
 	"maps"
+	"slices"
 
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
+	"example.com/ledger/stream"
 )
 
 // A checkpoint outlives each change of its stream that leaves the meaning of the dropped records as it was: a new name,
@@ -99,4 +103,38 @@ func losesNamedField(kept Request, was, now roles.Resolver) (isLost bool) {
 		return field
 	})
 	return isLost
+}
+
+// plainStatuses returns statefile.Stream.Statuses for the checkpoint that follows one with base.
+func (v *View) plainStatuses(ctx context.Context, base statefile.Stream) ([]string, error) {
+	h := v.Snapshots[0].Versions()
+	codes := roles.Resolve(h, h.Newest().Schema, nil, nil).Codes(roles.Status)
+	if codes.IsStated || !codes.Field.Kind.IsID() {
+		return base.Statuses, nil
+	}
+	found := slices.Clone(base.Statuses)
+	for i, snap := range v.Snapshots {
+		var from stream.Seq
+		if i < len(base.Parts) {
+			from = stream.Seq(base.Parts[i].Cut)
+		}
+		for from < snap.End() {
+			var unseen []string
+			for _, value := range codes.Values {
+				if !slices.Contains(found, value.Text) {
+					unseen = append(unseen, value.Text)
+				}
+			}
+			next := query.From(snap).Seqs(from, snap.End()).OnMissing(func(*stream.DroppedError) {})
+			from = snap.End()
+			for rows, err := range next.Where(query.In(codes.Field.Name, unseen...)).Limit(1).Rows(ctx, codes.Field.Name) {
+				if err != nil {
+					return nil, err
+				}
+				found, from = append(found, string(rows.AppendID(nil, 0, 0))), rows.Seq(0)+1
+			}
+		}
+	}
+	slices.Sort(found)
+	return found, nil
 }

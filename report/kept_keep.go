@@ -134,7 +134,7 @@ func (k *keeping) begin(ctx context.Context, streams *keptStreams, args Args) er
 		cuts = append(cuts, v.ends())
 	}
 	c.Opening, c.IsAdopted = saved, c.Query == positionsQuery.Name // saved orders have only what the records had
-	if c.Streams, err = describeCuts(ctx, k.sources, cuts); err != nil {
+	if c.Streams, err = describeCuts(ctx, k.sources, cuts, c); err != nil {
 		return err
 	}
 	now, err := openKept(ctx, k.sources...)

@@ -44,6 +44,7 @@ func (s *Stream) Close() error {
 	s.settled = true
 	s.stopWork()
 	s.mu.Unlock()
+	s.state.stop()
 	if s.attached.control != nil { // while the lock is held: its files are still this writer's
 		_ = s.attached.control.Close() // nobody's records depend on it
 	}

@@ -186,6 +186,7 @@ func open(fsys disk.FS, dir string, lock io.Closer, created bool, o OpenOptions)
 		return nil, fmt.Errorf("ledger: open %s: %w", dir, err)
 	}
 	s.lock = lock
+	s.state.start(s)
 	s.keepReserve()
 	s.keepSecondJournal()
 	go s.sealSegments()

@@ -12,14 +12,24 @@ import (
 
 // ShowExpired makes Dropped list the records that have expired in the bucket, as it would after a restore. It takes
 // them from the catalogue, and with asksBucket also from the bucket. latestBelow returns a time that no record below a
-// number exceeds, or 0. Call it before Substitute, and before another goroutine uses the snapshot.
+// number exceeds, or 0 if no checkpoint includes those. Call it before Substitute, and before another goroutine uses
+// the snapshot.
+//
+// A bucket that the stream has left cannot be asked. Its records count as expired if a checkpoint includes them all.
 //
 // Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 func (snap *Snapshot) ShowExpired(asksBucket bool, latestBelow func(end Seq) int64) {
 	drops := snap.drops()
 	var expired Range
-	if slices.ContainsFunc(drops, metafile.Drop.Tiered) {
+	if i := slices.IndexFunc(drops, metafile.Drop.Tiered); i >= 0 {
 		expired = snap.expiredInBucket(asksBucket)
+		oldest, c := drops[i].From, snap.bucketCatalogue()
+		mayHaveLeft := asksBucket || c == nil || c.Manifest.Start > oldest
+		if mayHaveLeft && latestBelow(Seq(oldest)+1) != 0 {
+			if end := snap.endOfEarlierBuckets(); end > 0 && latestBelow(end) != 0 {
+				expired = Range{To: max(expired.To, end)}
+			}
+		}
 	}
 	var shown []metafile.Drop
 	for _, d := range drops {
@@ -62,6 +72,29 @@ func (snap *Snapshot) expiredInBucket(asksBucket bool) (expired Range) {
 		expired = Range{From: start, To: max(expired.To, view.First())}
 	}
 	return expired
+}
+
+// endOfEarlierBuckets returns the end of the records that were moved to a bucket which the stream has left, or 0.
+func (snap *Snapshot) endOfEarlierBuckets() (end Seq) {
+	if snap.remote.source == nil {
+		return 0
+	}
+	view, err := snap.remote.open(snap.v)
+	if err != nil { // the next read reports it
+		return 0
+	}
+	start := view.First() // the highest number if there is no bucket, or an empty one
+	if archive, ok := view.(archiveView); ok && start != math.MaxUint64 {
+		if start, err = archive.Start(); err != nil {
+			return 0
+		}
+	}
+	for _, r := range snap.Tiered() {
+		if r.From < start {
+			end = min(r.To, start)
+		}
+	}
+	return end
 }
 
 // shownLatest returns the time that ShowExpired has got for a gap.

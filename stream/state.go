@@ -39,6 +39,9 @@ type Carrier interface {
 	Carry(ctx context.Context, info Info, end Seq) ([]byte, error)
 	// CheckChange refuses settings with which the checkpoints could no longer be continued.
 	CheckChange(old, next Info) error
+	// Attach makes an open writer known until detach is called. The checkpoints of another stream may have seen its
+	// records, and need them synced.
+	Attach(*Stream) (detach func())
 }
 
 var errNoCarrier = fmt.Errorf("%w: the stream keeps positions or orders, which only a writer of package store, a "+
@@ -47,6 +50,7 @@ var errNoCarrier = fmt.Errorf("%w: the stream keeps positions or orders, which o
 // A stateKeeper guards kept.json.
 type stateKeeper struct {
 	carrier Carrier // may be nil
+	detach  func()  // nil without a carrier
 
 	mu      sync.Mutex                 // held from reading the file to writing it; taken before obsoleteFiles.using
 	known   atomic.Pointer[knownState] // nil until the file has been read
@@ -56,6 +60,19 @@ type stateKeeper struct {
 
 // knownState is what the writer remembers of kept.json.
 type knownState struct{ exists, hasCheckpoints bool }
+
+// start and stop tell the carrier while the writer is open.
+func (k *stateKeeper) start(s *Stream) {
+	if k.carrier != nil {
+		k.detach = k.carrier.Attach(s)
+	}
+}
+
+func (k *stateKeeper) stop() {
+	if k.detach != nil {
+		k.detach()
+	}
+}
 
 // isNeeded reports whether the end of records must wait for this writer's checkpoints.
 func (k *stateKeeper) isNeeded(s *Stream) (bool, error) {

@@ -26,6 +26,8 @@ type countingCarrier struct {
 func (*countingCarrier) Begins(Info) bool            { return true }
 func (*countingCarrier) CheckChange(_, _ Info) error { return nil }
 
+func (*countingCarrier) Attach(*Stream) func() { return func() {} }
+
 func (c *countingCarrier) Carry(_ context.Context, info Info, end Seq) ([]byte, error) {
 	if c.failure != nil {
 		return nil, c.failure

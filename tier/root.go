@@ -21,7 +21,8 @@ import (
 
 // Versions of a root. A cluster writes the second: an older release would lose its Index. The third
 // is for a stream with several schema versions, which an older release cannot read. The fourth has Evidence.
-// The fifth is for a stream with IDs or long names. The sixth may list compressed objects.
+// The fifth is for a stream with IDs or long names. The sixth may list compressed objects. The seventh lists
+// kept.json, which an older release would take for corruption.
 const (
 	rootVersion           = 1
 	rootVersionIndexed    = 2
@@ -29,6 +30,7 @@ const (
 	rootVersionEvidence   = 4
 	rootVersionExtended   = 5
 	rootVersionCompressed = 6
+	rootVersionKept       = 7
 )
 
 // Limits of what is read from a bucket.
@@ -254,20 +256,23 @@ func (r *manifest) encode() ([]byte, error) {
 	if r.compressed {
 		r.Version = rootVersionCompressed
 	}
+	if slices.ContainsFunc(r.Files, isState) {
+		r.Version = rootVersionKept
+	}
 	return metafile.EncodeSidecar(r.stored())
 }
 
 // decodeRoot reads a root and checks that it can be one. It reads no object.
 func decodeRoot(b []byte) (*manifest, error) {
 	stored := new(storedRoot)
-	if err := metafile.DecodeSidecarUpTo(rootVersionCompressed, "", b, stored); err != nil {
+	if err := metafile.DecodeSidecarUpTo(rootVersionKept, "", b, stored); err != nil {
 		return nil, err
 	}
 	r := &stored.manifest
 	r.keys, r.Files = stored.Keys, slices.Insert(r.Files, 0, stored.KeyRuns...) // their names sort first
 	r.ignoresRemovals = !stored.Removals
 	r.extended = r.Version == rootVersionExtended
-	r.compressed = r.Version == rootVersionCompressed
+	r.compressed = r.Version >= rootVersionCompressed
 	if _, err := metafile.ParseID(r.Stream); err != nil {
 		return nil, err
 	}

@@ -5,8 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"sync"
 
 	"example.com/ledger/control"
 	"example.com/ledger/internal/backup"
@@ -119,7 +122,7 @@ func (s Source) SyncSeen(ctx context.Context, f statefile.File) error {
 		}
 		stats, err := read(ctx, s.log(i), View.Stats)
 		if err == nil && uint64(stats.DurableSeq) < f.SeenOf(id) {
-			err = syncDir(ctx, info.Dir)
+			err = syncWriter(ctx, info)
 		}
 		if err != nil {
 			return fmt.Errorf("sync %s: %w", info.Dir, err)
@@ -128,8 +131,40 @@ func (s Source) SyncSeen(ctx context.Context, f statefile.File) error {
 	return nil
 }
 
-func syncDir(ctx context.Context, dir string) error {
-	writer, err := control.Open(ctx, dir, stream.OpenOptions{FS: disk.Briefly()})
+// ownWriters has as its keys the open writers of this process that have a Carrier. They may have no control socket.
+var ownWriters sync.Map
+
+// Attach implements stream.Carrier.
+func (Carrier) Attach(w *stream.Stream) (detach func()) {
+	ownWriters.Store(w, nil)
+	return func() { ownWriters.Delete(w) }
+}
+
+// ownWriter returns this process's writer of a stream, or nil. A copy has the same ID, in another directory.
+func ownWriter(of stream.Info) *stream.Stream {
+	wanted, _ := os.Stat(of.Dir) // nothing is the same file as nil
+	for key := range ownWriters.Range {
+		w := key.(*stream.Stream)
+		if info := w.Info(); info.ID == of.ID {
+			if dir, _ := os.Stat(info.Dir); os.SameFile(dir, wanted) {
+				return w
+			}
+		}
+	}
+	return nil
+}
+
+// syncWriter syncs a stream through this process's writer, another process's, or one that it opens for the call.
+func syncWriter(ctx context.Context, info stream.Info) error {
+	if w := ownWriter(info); w != nil {
+		if err := w.WithContext(ctx).Sync(); !errors.Is(err, stream.ErrClosed) {
+			return err
+		}
+	}
+	writer, err := control.Open(ctx, info.Dir, stream.OpenOptions{FS: disk.Briefly()})
+	if errors.Is(err, control.ErrUnanswered) {
+		return fmt.Errorf("%w; have that program open the stream with control.Serve", err)
+	}
 	if err != nil {
 		return err
 	}
@@ -148,23 +183,25 @@ func (carrier Carrier) CheckChange(old, next stream.Info) error {
 			dirs = append(dirs, partition.Dir(dir, i))
 		}
 	}
+	var kept []statefile.Checkpoint
+	for _, dir := range dirs {
+		kept = append(kept, statefile.WithOpenings(disk.OS(), dir)...)
+	}
 	isEnded := func(c statefile.Checkpoint) bool {
 		return !report.KeptOutlives(report.Request{Name: c.Query, Args: c.Args}, old.Versions(), next.Versions())
 	}
-	losesState := func(dir string) bool { return slices.ContainsFunc(statefile.WithOpenings(disk.OS(), dir), isEnded) }
-	if slices.ContainsFunc(dirs, losesState) {
+	if slices.ContainsFunc(kept, isEnded) {
 		return fmt.Errorf("%w: the change gives the fields other meanings, with which the positions and orders of the "+
 			"dropped records cannot be continued; %s", stream.ErrOption, statefile.Remedy)
 	}
-	hasOpenings := func(dir string) bool { return statefile.HasOpenings(disk.OS(), dir) }
-	if old.Meanings.Equal(next.Meanings) || !slices.ContainsFunc(dirs, hasOpenings) {
+	if old.Meanings.Equal(next.Meanings) || len(kept) == 0 {
 		return nil
 	}
-	return carrier.checkStatuses(old, next)
+	return carrier.checkStatuses(old, next, kept)
 }
 
 // checkStatuses refuses the first words for a stream's statuses if they leave out one that was a plain word.
-func (carrier Carrier) checkStatuses(old, next stream.Info) error {
+func (carrier Carrier) checkStatuses(old, next stream.Info, kept []statefile.Checkpoint) error {
 	ctx := context.Background() // only files are read
 	c, err := carrier.begin(ctx, old)
 	if err != nil {
@@ -179,16 +216,24 @@ func (carrier Carrier) checkStatuses(old, next stream.Info) error {
 	was := roles.Resolve(h, h.Newest().Schema, d, nil).Codes(roles.Status)
 	field := was.Field.Name
 	stated := next.Meanings.Clone().Values[h.Original(field)]
-	if was.IsStated || len(stated) == 0 || !d.Has(field) {
+	if was.IsStated || len(stated) == 0 {
 		return nil
 	}
-	for _, v := range was.Values {
-		if stated[v.Text] == "" {
-			return fmt.Errorf("%w: the kept positions and orders have read the %s %q as %s, which the change would end; "+
-				"give --values that word too", stream.ErrOption, field, v.Text, roles.PlainWord(roles.Status, v.Text))
+	var read []string
+	for _, checkpoint := range kept {
+		read = append(read, checkpoint.StatusesOf(metafile.FormatID(old.ID))...)
+	}
+	var omitted []string
+	for _, v := range was.Values { // for a char field, these are all plain words
+		if stated[v.Text] == "" && (d.Has(field) || slices.Contains(read, v.Text)) {
+			omitted = append(omitted, fmt.Sprintf("%q as %s", v.Text, was.Word(v.Code)))
 		}
 	}
-	return nil
+	if len(omitted) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w: the kept positions and orders have read the %s %s, which the change would end; "+
+		"give --values those words too", stream.ErrOption, field, strings.Join(omitted, ", "))
 }
 
 // dropsNeedCarrier reports whether a stream that no writer has opened may be no backup, and would keep state. That is

@@ -50,6 +50,8 @@ type Checkpoint struct {
 type Stream struct {
 	ID    string `json:"id"`
 	Parts []Part `json:"parts"`
+	// Statuses has the plain words that the records below Part.Seen had in a char field, which no dictionary lists.
+	Statuses []string `json:"statuses,omitempty"`
 }
 
 // A Part says where a checkpoint lies in one partition.
@@ -69,6 +71,16 @@ func (c Checkpoint) IsOfSameQuery(other Checkpoint) bool {
 
 // CutOf returns the cut in the partition with an ID. It is 0 for a partition that is newer than the checkpoint.
 func (c Checkpoint) CutOf(id string) uint64 { return c.partOf(id).Cut }
+
+// StatusesOf returns Stream.Statuses for the partition with an ID.
+func (c Checkpoint) StatusesOf(id string) []string {
+	for _, s := range c.Streams {
+		if slices.ContainsFunc(s.Parts, func(p Part) bool { return p.ID == id }) {
+			return s.Statuses
+		}
+	}
+	return nil
+}
 
 func (c Checkpoint) partOf(id string) Part {
 	for _, s := range c.Streams {
