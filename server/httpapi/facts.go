@@ -16,6 +16,7 @@ import (
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/status"
@@ -59,7 +60,7 @@ type facts struct {
 
 	Index *stream.IndexStatus `json:"index,omitempty"` // of a plain stream or a partition
 
-	// The latest time of the oldest records that retention has dropped. The list of streams lacks it.
+	// The latest time of the oldest records that were dropped or have expired. The list of streams lacks it.
 	DroppedUntil *string `json:"dropped_until,omitempty"`
 
 	// Only for a set, whose counts and sequence numbers are sums.
@@ -274,19 +275,39 @@ func (c *call) facts() error {
 
 // droppedUntil returns facts.DroppedUntil. A stream whose records cannot be read still has its other facts.
 func (c *call) droppedUntil() *string {
-	v, err := c.stream.Source().View(c.r.Context())
+	const bucketTimeout = 3 * time.Second // facts are needed most when the bucket is down
+	ctx, cancel := context.WithTimeout(c.r.Context(), bucketTimeout)
+	defer cancel()
+	source := c.stream.Source()
+	v, err := source.View(ctx)
 	if err != nil {
 		return nil
 	}
 	defer v.Close()
 	latest := int64(math.MinInt64)
-	for _, snap := range v.Snapshots {
+	for i, snap := range v.Snapshots {
+		snap.ShowExpired(false, func(end stream.Seq) int64 { return keptLatestBelow(ctx, source, i, end) })
 		latest = max(latest, snap.RetainedAfter())
 	}
 	if latest == math.MinInt64 {
 		return nil
 	}
 	return timeText(latest, c.stream.Schema().Unit())
+}
+
+// keptLatestBelow returns a time that no record of a partition below end exceeds, or 0 if its kept state has none.
+func keptLatestBelow(ctx context.Context, source report.Source, index int, end stream.Seq) int64 {
+	own, ok := source.(interface {
+		States(context.Context) ([]statefile.File, error)
+	})
+	if !ok {
+		return 0
+	}
+	states, err := own.States(ctx)
+	if err != nil || index >= len(states) {
+		return 0
+	}
+	return states[index].LatestBelow(uint64(end))
 }
 
 // sumFacts returns the facts of a set. Lag is that of the partition that lags most.

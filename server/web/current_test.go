@@ -105,6 +105,19 @@ func TestBookStoryAndQueryFollowRecords(t *testing.T) {
 	b.shows(".rows td", "5")
 }
 
+func TestRefreshKeepsAnUnchangedStory(t *testing.T) {
+	const searches = `performance.getEntriesByType('resource').filter((e) => e.name.includes('state=1')).length`
+	b := market(t)
+	b.answers("orders", "2", "Open · ordered 5 · filled 0 · open 5")
+	b.eval(`getSelection().selectAllChildren(document.querySelector('.answer .status'))`)
+	for range 2 { // the second search begins after the first has been drawn
+		b.eval(`performance.clearResourceTimings()`)
+		b.fill("2026-10-12T21:02:00Z", "BOLT", 10, 1)
+		b.wait(searches)
+	}
+	b.wait(`getSelection().toString() === 'Open'`)
+}
+
 func TestBlotterKeepsItsDefaultAfterAReload(t *testing.T) {
 	b := market(t)
 	b.post("orders", orderHeader+"2026-10-12T16:00:00Z,1,cancel,0,0,0,0,ACME,0\n")

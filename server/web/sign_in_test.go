@@ -98,3 +98,22 @@ func TestTabsShareTheSignIn(t *testing.T) {
 	second.shows(bookBids, "10|9")
 	first.wait(`document.querySelector('h1').textContent !== 'Sign in' || document.hidden && sessionStorage.length`)
 }
+
+// A tab that shows another page, or that the browser has unloaded, gets no message.
+func TestSignOutReachesAnAbsentTab(t *testing.T) {
+	absent := market(t)
+	absent.do(chromedp.Navigate(absent.site.URL + "/icon.svg"))
+	b := open(t, browser(t), absent.site, 1280)
+	b.do(chromedp.Click("#sign-out"))
+	b.shows("h1", "Sign in")
+	absent.do(chromedp.Navigate(absent.site.URL + "/#/orders/book"))
+	absent.shows("h1", "Sign in")
+	absent.wait(`!sessionStorage.length`)
+}
+
+func TestTabWithAnEndedSignInTakesANewerOne(t *testing.T) {
+	first := market(t)
+	second := open(t, browser(t), first.site, 1280)
+	second.eval(`sessionStorage.setItem('ledger.token', 'ended'); location.hash = '#/orders/book'`)
+	second.shows(bookBids, "10|9")
+}

@@ -72,6 +72,23 @@ func TestTieredStream(t *testing.T) {
 	b.check("tiered")
 }
 
+func TestScreensAfterAnExpiry(t *testing.T) {
+	s, _ := tiered(t)
+	b := open(t, browser(t), s, 1280)
+	b.goTo("#/fills?every=1d&symbol=", tapeReady)
+	b.shows(tapePrices, "12|11|10")
+	h, err := s.registry.Acquire(t.Context(), "fills")
+	must(t, err)
+	defer h.Release()
+	archive, _, err := tier.OpenStream(h.Settings().Dir, tier.Options{})
+	must(t, err)
+	_, err = archive.Expire(t.Context(), tier.ExpireOptions{Before: begin + 1})
+	must(t, err)
+	b.shows(tapePrices, "12|11")
+	b.goTo("#/fills/order?id=77", "true")
+	b.mentions("#found", "Retention has dropped records of fills up to 2026-10-1")
+}
+
 // Without its bucket, a stream shows no figure that lacks the bucket's records.
 func TestTieredStreamWithoutItsBucket(t *testing.T) {
 	s, bucket := tiered(t)

@@ -82,12 +82,15 @@ async function showLive(output, { name, params, signal }, args, onAnswer) {
   const [warned, box] = [new WarningList(), h('div')];
   let took;
   let drawn;
+  let drawnText;
   const refresh = async ([facts]) => {
     if (took > repeatedMax) throw new Error(`the query takes more than ${repeatedMax / 1000} seconds. Press Run.`);
     const start = performance.now();
     const response = lacking(await get(streamPath(name, 'query'), args, signal), lacksRecords);
     took = performance.now() - Math.max(start, lastRetry);
     if (!drawn) onAnswer(took);
+    const text = JSON.stringify(response);
+    if (text === drawnText) return; // the chart keeps its zoom, and the table its selected text
     const draw = () => {
       drawn?.abort();
       drawn = new AbortController();
@@ -96,6 +99,7 @@ async function showLive(output, { name, params, signal }, args, onAnswer) {
       return showResult(box, response.rows, missingLines(response), shown);
     };
     await redraw(box, draw, signal);
+    drawnText = text;
   };
   output.replaceChildren(warned.box, box);
   await refresh(known);

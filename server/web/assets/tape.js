@@ -202,7 +202,7 @@ class Screen {
       const { symbols, from } = await changesSince(before, facts, signal);
       if (this.symbol.isConnected) await addSymbols(this.symbol, { name, facts, signal }, symbols);
       if (!this.paused) await this.chart?.refresh(facts, from, signal);
-      await onChange(from, facts.first_seq !== before.first_seq);
+      await onChange(from, facts.first_seq !== before.first_seq || facts.dropped_until !== before.dropped_until);
       this.facts = facts;
     };
     await watch([this.facts], changed, this.warnings, signal);

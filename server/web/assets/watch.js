@@ -12,7 +12,9 @@ const checkEvery = 1000; // ms
 const restPerWork = 4; // so that a large result does not keep the server and the tab busy
 const longestRest = 60_000; // ms
 
-const versionOf = (facts) => [facts.id, facts.records, facts.first_seq, facts.next_seq].join();
+let lastWaitForUser = 0; // when redraw last waited, in the time of performance.now
+
+const versionOf = (facts) => [facts.id, facts.records, facts.first_seq, facts.next_seq, facts.dropped_until].join();
 
 // watch calls changed with the new and the previous facts of some streams whenever one has changed, until the signal.
 // The facts that it begins with must be older than what the screen shows. warned is the screen's WarningList.
@@ -33,7 +35,7 @@ export function watch(known, changed, warned, signal) {
       if (signal.aborted) return;
       onFailure(err);
     }
-    const work = performance.now() - Math.max(began, lastRetry);
+    const work = performance.now() - Math.max(began, lastRetry, lastWaitForUser);
     await pause(Math.min(work * restPerWork, longestRest), signal);
   };
   return poll(checkEvery, check, signal);
@@ -46,7 +48,10 @@ const inUse = ':is(:active, .saving, select:open)'; // :is skips a selector that
 // redraw calls draw, which gives a box new content. The focus and the scroll positions keep their places. It first
 // waits for the end of a click, a download or a choice, which would be lost with its element.
 export async function redraw(box, draw, signal) {
-  while (!signal.aborted && box.querySelector(inUse)) await pause(glance, signal);
+  while (!signal.aborted && box.querySelector(inUse)) {
+    await pause(glance, signal);
+    lastWaitForUser = performance.now();
+  }
   signal.throwIfAborted();
   const all = (selector) => [...box.querySelectorAll(selector)];
   const focusAt = all(focusable).indexOf(document.activeElement);
@@ -57,13 +62,18 @@ export async function redraw(box, draw, signal) {
 }
 
 // liveBox returns a box with the parts that read returns, and reads them again whenever a stream has changed. read gets
-// the facts of the streams. known are those with which it begins.
+// the facts of the streams. known are those with which it begins. If the parts are the same as before, the old ones
+// stay, and with them any text that the user has selected.
 export async function liveBox(known, read, signal) {
   const warned = new WarningList();
   const box = h('div', {}, await read(known));
+  let drawn = box.cloneNode(true);
   const changed = async (now) => {
-    const parts = await read(now);
-    await redraw(box, () => box.replaceChildren(...parts), signal);
+    const fresh = h('div', {}, await read(now));
+    const hasOtherPages = Boolean(fresh.querySelector('#next')); // whose rows may have changed
+    if (fresh.isEqualNode(drawn) && !hasOtherPages) return;
+    await redraw(box, () => box.replaceChildren(...fresh.childNodes), signal);
+    drawn = box.cloneNode(true);
   };
   watch(known, changed, warned, signal);
   return [warned.box, box];
@@ -85,7 +95,7 @@ export async function changesSince(before, now, signal) {
   const amending = amendingIn(now);
   const select = amending ? `min(ts) as oldest, sum(if(${amending}, 1, 0)) as amending` : 'min(ts) as oldest';
   const symbols = new Set();
-  let from = Infinity;
+  let from = now.dropped_until === before.dropped_until ? Infinity : -Infinity; // an expiry changes no other fact
   for (const [at, part] of (now.partitions ?? [now]).entries()) {
     const old = (before.partitions ?? [before])[at];
     const isContinued = part.id === old?.id && BigInt(part.next_seq) >= BigInt(old.next_seq);
