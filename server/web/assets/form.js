@@ -109,13 +109,21 @@ export const warnings = (response, reword = forDesk) =>
 export class WarningList {
   box = h('div', { class: 'warnings', role: 'status' });
   #responses = new Map();
+  #result;
+
+  // result is an element with warnings of its own, which the list does not repeat.
+  constructor(result) {
+    this.#result = result;
+  }
 
   // set replaces the warnings of one kind of request.
   set(request, { gaps = [], lacks, notes = [] }) {
     this.#responses.set(request, { gaps, notes: lacks ? [lacks, ...notes] : notes });
     const all = [...this.#responses.values()];
     const distinct = new Map(all.flatMap((r) => r.gaps).map((g) => [JSON.stringify(g), g]));
-    const lines = warnings({ gaps: [...distinct.values()], notes: [...new Set(all.flatMap((r) => r.notes))] });
+    const own = warnings({ gaps: [...distinct.values()], notes: [...new Set(all.flatMap((r) => r.notes))] });
+    const ofResult = [...(this.#result?.querySelectorAll('.warn') ?? [])].map((line) => line.textContent);
+    const lines = own.filter((line) => !ofResult.includes(line.textContent));
     // A screen reader would read the same texts again.
     if (lines.map((line) => line.textContent).join('') !== this.box.textContent) this.box.replaceChildren(...lines);
   }

@@ -79,7 +79,8 @@ async function showLive(output, { name, params, signal }, args, onAnswer) {
   const describe = (stream) => get(streamPath(stream), {}, signal);
   const joined = joinedStreams(args.asof).map((stream) => describe(stream).catch(() => [])); // the query says why
   const known = (await Promise.all([describe(name), ...joined])).flat();
-  const [warned, box] = [new WarningList(), h('div')];
+  const box = h('div');
+  const warned = new WarningList(box);
   let took;
   let drawn;
   let drawnText;

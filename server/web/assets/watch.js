@@ -65,8 +65,8 @@ export async function redraw(box, draw, signal) {
 // the facts of the streams. known are those with which it begins. If the parts are the same as before, the old ones
 // stay, and with them any text that the user has selected.
 export async function liveBox(known, read, signal) {
-  const warned = new WarningList();
   const box = h('div', {}, await read(known));
+  const warned = new WarningList(box);
   let drawn = box.cloneNode(true);
   const changed = async (now) => {
     const fresh = h('div', {}, await read(now));
