@@ -236,6 +236,7 @@ func (d *drill) operate() {
 		m.run(strings.Replace(d.join, "join", "join --learner", 1))
 		m.serve(d.serve)
 	}
+	d.first.await("test $(ledgerctl cluster status $NODES | grep -c ,learner,up,) = 2")
 	d.first.run(d.block("Change the voters", 0), "5 of 5", "3 of 3")
 	spare := d.machines[3]
 	spare.kill()

@@ -233,7 +233,7 @@ func (carrier Carrier) checkStatuses(old, next stream.Info, kept []statefile.Che
 		return nil
 	}
 	return fmt.Errorf("%w: the kept positions and orders have read the %s %s, which the change would end; "+
-		"give --values those words too", stream.ErrOption, field, strings.Join(omitted, ", "))
+		"give those words too, as in ledgerctl alter DIR --values", stream.ErrOption, field, strings.Join(omitted, ", "))
 }
 
 // dropsNeedCarrier reports whether a stream that no writer has opened may be no backup, and would keep state. That is
