@@ -164,8 +164,8 @@ func (q *Query) allPositions(ctx context.Context, o PositionOptions) (iter.Seq[P
 		return nil, err
 	}
 	d := p.divide(ctx)
-	if d.shards <= twoPassShardsMax && p.gainsByTwoPasses(ctx) {
-		if list, err := p.bookTwice(ctx); !errors.Is(err, lots.ErrSumTooLarge) {
+	if first := p.firstOfTwoPasses(ctx, d.shards); first != nil {
+		if list, err := p.bookTwice(ctx, first); !errors.Is(err, lots.ErrNotSummed) {
 			return list, err
 		}
 	}

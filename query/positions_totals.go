@@ -17,27 +17,36 @@ const (
 	twoPassSparsestOne = 8 // of so many records, at least one must be selected
 )
 
-// gainsByTwoPasses reports whether the positions need only totals and their cost, and are of many fills.
-func (p *positionRun) gainsByTwoPasses(ctx context.Context) bool {
+// A firstPass adds the fills to accounts, or their sums.
+type firstPass func(context.Context, *accounts) (selectedTimes, error)
+
+// firstOfTwoPasses returns nil unless the positions need only totals and their cost, and two passes gain.
+func (p *positionRun) firstOfTwoPasses(ctx context.Context, shards int) firstPass {
 	q := p.all
 	needsLots := p.o.Lots || p.o.Fee != "" || p.o.Opening != nil
 	isWhole := q.several == nil && len(q.v.Dropped()) == 0 && q.v.Horizon() == 0 && q.wholeRange("positions") == nil
 	if p.o.Method != FIFO || needsLots || !isWhole || q.storedRecords() < int64(q.share) {
-		return false
+		return nil
+	}
+	if p.allowsAggregate(ctx) {
+		return p.bookAggregate
 	}
 	selected, err := q.recordPlan() // booking meets an error again
-	if err != nil {
-		return false
+	if err != nil || shards > twoPassShardsMax {
+		return nil
 	}
-	return q.expectedRecords(ctx, selected.where) >= q.survey(selected.where).records/twoPassSparsestOne
+	if q.expectedRecords(ctx, selected.where) < q.survey(selected.where).records/twoPassSparsestOne {
+		return nil
+	}
+	return func(ctx context.Context, a *accounts) (selectedTimes, error) { return p.bookStored(ctx, q, a) }
 }
 
-// bookTwice is bookAll for a run that gainsByTwoPasses. It fails with lots.ErrSumTooLarge if only bookAll can do it.
-func (p *positionRun) bookTwice(ctx context.Context) (iter.Seq[Position], error) {
+// bookTwice is bookAll in two passes. It fails with lots.ErrNotSummed if only bookAll can do it.
+func (p *positionRun) bookTwice(ctx context.Context, first firstPass) (iter.Seq[Position], error) {
 	a := new(p.empty)
 	a.rules.InTwoPasses = true
 	a.holdings = lots.New(a.rules, a.mem)
-	times, err := p.bookStored(ctx, p.all, a)
+	times, err := first(ctx, a)
 	if err != nil {
 		return nil, err
 	}

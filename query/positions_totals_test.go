@@ -11,6 +11,7 @@ import (
 )
 
 func TestTwoPassesEqualBookedFills(t *testing.T) {
+	aggregated := 0
 	for seed := range uint64(48) {
 		r := rand.New(rand.NewPCG(seed, 182))
 		parties := []string{"note other", "account other", "taker_acct maker_acct", "buyer seller"}[seed%4]
@@ -30,14 +31,19 @@ func TestTwoPassesEqualBookedFills(t *testing.T) {
 			q, order := From(v).Workers(1).Where(where), new(FillOrder)
 			q.share, q.env.ChecksFills = share, true
 			o := PositionOptions{ByTime: seed%3 != 0, Order: order}
-			if gains := orPanic(q.oneBudget().newPositionRun(o)).gainsByTwoPasses(t.Context()); gains != (share == 1) {
-				t.Fatalf("seed %d: gainsByTwoPasses is %v with the share %d", seed, gains, share)
+			run := orPanic(q.oneBudget().newPositionRun(o))
+			if gains := run.firstOfTwoPasses(t.Context(), 1) != nil; gains != (share == 1) {
+				t.Fatalf("seed %d: two passes are %v with the share %d", seed, gains, share)
 			}
+			aggregated += int(bit(run.allowsAggregate(t.Context())))
 			return fmt.Sprint(orPanic(q.Positions(t.Context(), o)), *order)
 		}
 		if got, want := positions(1), positions(shareMin); got != want {
 			t.Errorf("seed %d:\n got %s\nwant %s", seed, got, want)
 		}
+	}
+	if aggregated < 10 {
+		t.Errorf("only %d runs allow an aggregate", aggregated)
 	}
 }
 

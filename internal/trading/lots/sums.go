@@ -2,16 +2,20 @@ package lots
 
 import (
 	"errors"
+	"unsafe"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/kernel/prefetch"
 	"example.com/ledger/internal/format/exact"
 )
 
 // Under FIFO, the open lots of a holding are its newest trades of one side. So its totals need no queue: a first pass
 // adds the trades up, and a second one, from the newest trade on, finds the cost of the open quantity.
 
-// ErrSumTooLarge is the error about summed trades whose quantities add up to 2^62 or more.
-var ErrSumTooLarge = errors.New("the quantities are too large for two passes")
+// ErrNotSummed means that the trades must be booked in one pass, as when their quantities add up to tradedMax.
+var ErrNotSummed = errors.New("the trades cannot be booked in two passes")
+
+const tradedMax = 1 << 62
 
 // A sum has the totals of a holding that do not depend on the order of its trades.
 type sum struct {
@@ -31,19 +35,62 @@ type sums struct {
 }
 
 // book takes a batch of the present pass. Its legs belong to so many holdings, with those of the earlier batches.
-func (s *sums) book(mem *budget.Budget, b *legBatch, holdings int) (err error) {
+func (s *sums) book(mem *budget.Budget, b *legBatch, holdings int) error {
 	if s.lacking != nil {
 		s.cover(b)
 		return nil
 	}
+	if err := s.extend(mem, holdings); err != nil {
+		return err
+	}
+	return s.add(b)
+}
+
+func (s *sums) extend(mem *budget.Budget, holdings int) (err error) {
 	if s.all, err = budget.Grow(mem, s.all, holdings-len(s.all)); err != nil {
 		return err
 	}
 	s.all = s.all[:holdings]
-	return s.add(b)
+	return nil
+}
+
+// AddSum is Add for several trades of one side, in the first pass of Rules.InTwoPasses. Their quantity and what was
+// paid for them are negative for sales.
+func (hs *Holdings) AddSum(account, instrument uint64, trades, quantity int64, paid exact.Int) error {
+	ids, err := hs.find([]uint64{account}, []uint64{instrument})
+	if err != nil {
+		return err
+	}
+	s, size := hs.sums, max(quantity, -quantity)
+	if err := s.extend(hs.mem, hs.keys.Len()); err != nil {
+		return err
+	}
+	s.traded += uint64(size)
+	if s.traded >= tradedMax {
+		return ErrNotSummed
+	}
+	t := &s.all[ids[0]]
+	t.quantity, t.traded, t.trades = t.quantity+quantity, t.traded+size, t.trades+trades
+	t.paid.Add(paid)
+	return nil
+}
+
+// touch loads the items of a batch in a loop of its own, in which their cache misses overlap.
+func touch[T any](all []T, ids []uint32) {
+	const cachedBytes = 256 << 10
+	size := unsafe.Sizeof(all[0])
+	if uintptr(len(all))*size <= cachedBytes {
+		return
+	}
+	for _, id := range ids {
+		first := uintptr(unsafe.Pointer(&all[id]))
+		prefetch.Line(first)
+		prefetch.Line(first + size - 1)
+	}
 }
 
 func (s *sums) add(b *legBatch) error {
+	touch(s.all, b.ids[:b.n])
 	all, traded, highest := s.all, s.traded, uint64(0)
 	for i, id := range b.ids[:b.n] {
 		t, qty := &all[id], b.qty[i]
@@ -56,8 +103,8 @@ func (s *sums) add(b *legBatch) error {
 		highest |= traded
 	}
 	s.traded = traded
-	if highest >= 1<<62 {
-		return ErrSumTooLarge
+	if highest >= tradedMax {
+		return ErrNotSummed
 	}
 	return nil
 }
@@ -65,6 +112,7 @@ func (s *sums) add(b *legBatch) error {
 // cover overwrites b with the parts of its legs that are still open. Which those are is unpredictable, so the first loop
 // does not branch on it.
 func (s *sums) cover(b *legBatch) {
+	touch(s.lacking, b.ids[:b.n])
 	all, n := s.lacking, 0
 	for i, id := range b.ids[:b.n] {
 		lacking := all[id]
@@ -74,6 +122,7 @@ func (s *sums) cover(b *legBatch) {
 		b.ids[n], b.px[n], b.qty[n] = id, b.px[i], open
 		n += int(uint64(open|-open) >> 63)
 	}
+	touch(s.costs, b.ids[:n])
 	for i, id := range b.ids[:n] {
 		s.costs[id].AddProduct(b.px[i], b.qty[i])
 		s.uncovered -= max(b.qty[i], -b.qty[i])
