@@ -154,7 +154,8 @@ func (k *keptStates) carry(ctx context.Context, e *engine, l *listed, end uint64
 			return missing(l.name, false)
 		}
 		mayBegin := old.content == nil && old.deleted == 0 && k.carrier.Begins(st.Info())
-		if isKept = old.hasCheckpoints || mayBegin; !isKept {
+		isKept = old.hasCheckpoints || mayBegin
+		if !isKept {
 			return nil
 		}
 		return k.noteOutcome(ctx, l, k.advance(ctx, old, st.Info(), end))

@@ -302,6 +302,7 @@ func (k keptUse) explain(err error) error {
 // An UnservedError comes with an error about dropped records, and says why the stream's kept state cannot replace them.
 type UnservedError string
 
+// Error implements the interface error.
 func (e UnservedError) Error() string {
 	return "the state that the stream keeps does not serve this query: " + string(e)
 }
