@@ -79,7 +79,8 @@ CORE = $(shell GO=$(GO) .ci/core-packages)
 # Their full tier would take too long for .ci/run, and mostly adds seeds and cases to the short one.
 TESTED_LATER = ./query ./importer ./stream ./cmd/ledgerctl/internal/conformance ./cmd/ledgerctl/internal/compat \
 	./store/internal/everywhere ./store/internal/restart ./store/internal/months ./store/internal/views \
-	./cmd/ledgerctl/internal/cli ./cluster ./tier ./python ./report ./internal/testkit/clients ./store/internal/life
+	./cmd/ledgerctl/internal/cli ./cluster ./tier ./python ./report ./internal/testkit/clients ./store/internal/life \
+	./cmd/ledgerctl
 # The code outside the core that decodes lengths, for which the word size also matters.
 ENCODINGS = ./internal/remote/protocol ./replay ./internal/base/digits ./internal/text/units ./internal/remote/framing \
 	./internal/remote/wirecall ./cluster/internal/command ./cluster/internal/raftlog ./cluster/internal/transport
