@@ -415,8 +415,11 @@ func (r *Reader) Cursors() Cursors {
 	if err != nil || r.outlived(state) {
 		return Cursors{Appended: Seq(r.end), Published: Seq(r.end), Durable: Seq(min(r.end, r.durable))}
 	}
-	return Cursors{Appended: Seq(state.published), Published: Seq(state.published),
-		Durable: Seq(state.cursor.Durable)}
+	published := state.published
+	if state == r.state && r.info.Durability != Replicated { // a scan may have found more than the writer has announced
+		published = max(published, r.end)
+	}
+	return Cursors{Appended: Seq(published), Published: Seq(published), Durable: Seq(state.cursor.Durable)}
 }
 
 // Stats returns the figures that a reader can know: those of what is there.
