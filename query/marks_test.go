@@ -259,6 +259,39 @@ func TestKeyOfMarksHasAllRules(t *testing.T) {
 	add("a null", "", g, Environment{})
 }
 
+// A restore or a repair can put other records under the same sequence numbers.
+func TestMarksAreBoundToEachRecord(t *testing.T) {
+	const sealed, records = 96, 100
+	historyWith := func(changed int) history {
+		own := newTableOf("sym qty")
+		for n := range records {
+			own.add(n, 0, int(bit(n == changed)))
+		}
+		return own.history("")
+	}
+	g := newGrowingStream(t, historyWith(-1), 1)
+	g.backUp()
+	describe := func(changed int, old *savedMarks) (*savedMarks, bool) {
+		g.history, g.stored = historyWith(changed), 0
+		g.offline(func() { replaceDir(filepath.Join(g.dir, "live"), filepath.Join(g.dir, "backup")) })
+		g.growTo(1)
+		g.offline(func() {}) // Close waits for the seals
+		v := g.snapshots()[0]
+		defer v.Close()
+		now, isOldValid, err := describePrefixes([]*stream.Snapshot{v}, old)
+		if err != nil || now.prefixes[0].Sealed != sealed {
+			t.Fatalf("the prefix is %+v, want %d sealed records: %v", now, sealed, err)
+		}
+		return now, isOldValid
+	}
+	saved, _ := describe(-1, nil)
+	for _, changed := range []int{-1, 0, sealed - 1, records - 1} {
+		if _, isValid := describe(changed, saved); isValid != (changed < 0) {
+			t.Errorf("with another record %d, the marks are valid: %v", changed, isValid)
+		}
+	}
+}
+
 // regularReports returns a stream in which each order has an entry and a fill, and the first fill is repeated.
 func regularReports(t *testing.T, orders int) *stream.Snapshot {
 	own := newTableOf("order:text sym side:code order_qty cum_qty last_px last_qty")
