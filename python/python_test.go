@@ -104,6 +104,7 @@ func TestPackage(t *testing.T) {
 		"test_frames":     {"pyarrow", "pandas", "polars", "duckdb"},
 		"test_statements": {"pyarrow", "pandas", "polars", "duckdb"},
 		"test_arithmetic": {"pyarrow", "pandas", "polars", "duckdb"},
+		"test_frame_user": {"pyarrow", "pandas", "polars", "duckdb"},
 		"test_find":       {"pyarrow", "pandas", "polars"},
 		"test_batches":    {"pyarrow", "pandas"},
 		"test_meanings":   {"pyarrow", "pandas", "polars", "duckdb"},

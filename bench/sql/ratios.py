@@ -101,7 +101,7 @@ def by_hand(address: str, sql: str) -> Any:
     """Sets up what the one call does."""
     with ledger_client.connect(address, token=TOKEN) as client, database() as db:
         db.register("fills", client.stream("fills").dataset(decimals="duckdb").snapshot())
-        return db.sql(sql.replace("'buy'", "0")).fetchall()
+        return db.sql(sql).fetchall()
 
 
 def on_export(ledgerctl: str, url: str, file: Path, sql: str, *flags: str) -> Any:

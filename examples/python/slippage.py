@@ -27,7 +27,7 @@ db.sql("""
     select sym, ts_ns, (bid_px + ask_px) / 2 as mid from quotes where bid_px > 0 and ask_px > 0
     qualify seq = max(seq) over (partition by sym, ts_ns)
 """)
-db.sql("create view taken as select sym, ts, ts_ns, px, qty, if(side = 0, 1, -1) as direction from fills")
+db.sql("create view taken as select sym, ts, ts_ns, px, qty, if(side = 'buy', 1, -1) as direction from fills")
 
 # %% Slippage is the distance from the mid to the fill's price. It is positive when the taker pays.
 slippage = db.sql("""

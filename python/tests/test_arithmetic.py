@@ -40,7 +40,7 @@ class ArithmeticTest(ServerTest):
                     self.assertEqual(s.query(select="sum(a), sum(a*b), sum((1-2*side)*a)").rows, [want])
                     statement = f"select sum(a), sum(a * b), sum(if(side = 'buy', a, -a)) from {s.name}"
                     self.assertEqual(client.sql(statement).rows, [want])
-                    for f in s.read().to_pandas(), s.read().to_polars():
+                    for f in s.read().to_pandas(names=False), s.read().to_polars(names=False):
                         got = f["a"].sum(), (f["a"] * f["b"]).sum(), ((1 - 2 * f["side"]) * f["a"]).sum()
                         self.assertEqual([Decimal(str(value)) for value in got], list(want))
 
@@ -50,12 +50,12 @@ class ArithmeticTest(ServerTest):
         want = list(s.read())
         for convert in "to_pandas", "to_polars":
             self.assertEqual(getattr(s.read(), convert)(floats=True)["id"].sum(), 2**65 - 3)
-            frame = getattr(s.read(), convert)(names=True)
+            frame = getattr(s.read(), convert)()
             self.assertEqual([list(frame["side"]), list(frame["kind"])], [["buy", "sell"], ["execute", "cancel"]])
             copy = self.connect().create(convert, s.schema)
             copy.append_table(frame)
             self.assertEqual(list(copy.read()), want)
-        grouped = s.query(select="count() as kind", by="side").to_polars(names=True)
+        grouped = s.query(select="count() as kind", by="side").to_polars()
         self.assertEqual(grouped.rows(), [("buy", 1), ("sell", 1)])
 
     def test_u64_fields_compute_as_integers(self) -> None:
@@ -108,5 +108,5 @@ class ArithmeticTest(ServerTest):
                 self.assertEqual([len(result) for result in results], [0, 1, 1])
                 for result in results[1:]:
                     self.assertEqual(result.to_arrow().schema, results[0].to_arrow().schema)
-                joined = polars.concat(result.to_polars() for result in results).drop(polars.selectors.datetime())
+                joined = polars.concat(r.to_polars(names=False) for r in results).drop(polars.selectors.datetime())
                 self.assertEqual(joined.row(1), tuple(next(iter(results[2]))[column] for column in joined.columns))

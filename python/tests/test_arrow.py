@@ -16,7 +16,7 @@ class ArrowTest(ServerTest):
                 for raw in (False, True):
                     path = f"/api/v1/streams/{s.name}/records?format=arrow&raw={int(raw)}"
                     want = pyarrow.ipc.open_stream(self.servers[0].get(path)).read_all()
-                    got = s.read(raw=raw).to_arrow()
+                    got = s.read(raw=raw).to_arrow(names=False)
                     got.validate(full=True)
                     self.assertTrue(got.equals(want, check_metadata=True), f"{step}: {got}\n{want}")
                 s.append([(5, 1, 0, 1, "1.25", 1, 1, 1, "AAPL", "sell", 7)])
@@ -27,7 +27,7 @@ class ArrowTest(ServerTest):
         s = self.create("side:u8 paid:u64", "--values=side:{1=buy,0=sell}", "--role=price=paid", f"--null=paid={2**63}")
         want = pyarrow.ipc.open_stream(self.servers[0].get(f"/api/v1/streams/{s.name}/records?format=arrow")).schema
         self.assertIn(b"ledger.meanings", want.metadata)
-        self.assertEqual(s.read().to_arrow().schema.metadata, want.metadata)
+        self.assertEqual(s.read().to_arrow(names=False).schema.metadata, want.metadata)
 
     def test_nulls_and_batches(self) -> None:
         s = self.create("px:i32:2 sym:u8")
@@ -36,7 +36,7 @@ class ArrowTest(ServerTest):
         reader = s.read(nulls=nulls)
         next(reader)
         want = {"px": [None, Decimal("2.50")], "sym": ["B", None]}
-        self.assertEqual(reader.to_arrow().select(["px", "sym"]).to_pydict(), want)
+        self.assertEqual(next(reader.arrow_batches()).select(["px", "sym"]).to_pydict(), want)
         with s.tail(1, nulls=nulls) as tail:
             self.assertEqual(next(tail.arrow_batches()).select(["px", "sym"]).to_pydict(), want)
 

@@ -62,10 +62,10 @@ class MeaningsTest(ServerTest):
 
     def results(self, stream: lc.Stream, names: dict[str, str]) -> list[Any]:
         found: list[Any] = [self.client.sql(s.format(t=stream.name, **names)).rows for s in STATEMENTS]
-        found.append(stream.read().to_polars(names=True).rows())
+        found.append(stream.read().to_polars().rows())
         found.append(stream.dataset().to_table()[names["fee"]].to_pylist())
         counts = stream.query(select="count()", by=names["side"], where=f"{names['kind']} == execute")
-        found.append(sorted(counts.to_polars(names=True).rows()))
+        found.append(sorted(counts.to_polars().rows()))
         return found
 
     def test_every_encoding_equals_the_standard(self) -> None:
@@ -106,20 +106,20 @@ class MeaningsTest(ServerTest):
             for target_kind, others in stated.items():
                 with self.subTest(source=source_kind, target=target_kind):
                     target = self.create("side:u8", f"--values=side:{{{others}}}")
-                    table = source.read().to_arrow()
+                    table = source.read().to_arrow(names=False)
                     if (source_kind == "standard") != (target_kind == "standard"):
                         with self.assertRaisesRegex(ValueError, "row 0, column side: . means buy"):
                             target.append_table(table)
                         self.assertEqual(list(target.read()), [])
                     else:
                         target.append_table(table)
-                        self.assertEqual(target.read().to_polars(names=True)["side"].to_list(), ["buy", "sell"])
+                        self.assertEqual(target.read().to_polars()["side"].to_list(), ["buy", "sell"])
 
     def test_a_table_of_a_shape_has_the_standard_sides(self) -> None:
         source = self.client.stream(self.create("", "--shape=fill").name)
         source.append_table(pyarrow.table({"ts": [10**18], "side": ["sell"]}), defaults=True)
         target = self.create("side:u8", "--values=side:{1=buy,2=sell}")
-        table = source.read().to_arrow().select(["ts", "side"])
+        table = source.read().to_arrow(names=False).select(["ts", "side"])
         self.assertRaisesRegex(ValueError, "1 means sell", target.append_table, table)
 
     def test_words_become_the_streams_values(self) -> None:
@@ -139,10 +139,10 @@ class MeaningsTest(ServerTest):
         self.assertEqual(self.client.sql(f"select side from {s.name}").rows, [(1,)])
         purchases = f"from {s.name} where side = 'buy'"
         self.assertRaisesRegex(lc.UnsupportedError, "alter DIR --values", self.client.sql, purchases)
-        self.assertRaisesRegex(lc.UnsupportedError, "alter DIR --values", s.read().to_pandas, names=True)
+        self.assertRaisesRegex(lc.UnsupportedError, "alter DIR --values", s.read().to_pandas)
         self.client.sql(f"select px from {s.name}")
         self.ctl("alter", self.url(s.name), "--values=side:{1=buy,0=sell}", "--null=px=0")
-        self.assertEqual(s.read().to_polars(names=True).select("side", "px").rows(), [("buy", None)])
+        self.assertEqual(s.read().to_polars().select("side", "px").rows(), [("buy", None)])
         self.assertEqual([record["px"] for record in s.read()], [None])
         self.assertEqual(s.read(raw=True).to_arrow()["px"].to_pylist(), [0])
 

@@ -56,4 +56,4 @@ class ReadingTest(ServerTest):
             statement = f"select {key}, sum(amount), count(*) from {payments.name} group by all order by all"
             want = db.execute(statement).fetchall()
             self.assertEqual(self.client.sql(statement).rows, want)
-            self.assertEqual(payments.query(select="sum(amount), count()", by=key).to_polars(names=True).rows(), want)
+            self.assertEqual(payments.query(select="sum(amount), count()", by=key).to_polars().rows(), want)

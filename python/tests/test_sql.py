@@ -21,7 +21,7 @@ import test_cluster
 from harness import PATIENCE, ServerTest, until
 
 FIELDS = "sym:u16 px:i64:2 qty:u32 side:u8 hash:u64 fee:i32:8 venue_ts:i64 order_id:uuid note:char8"
-NATIVE = """seq bigint, ts_ns bigint, sym varchar, px decimal(19, 2), qty bigint, side integer, hash decimal(20, 0),
+NATIVE = """seq bigint, ts_ns bigint, sym varchar, px decimal(19, 2), qty bigint, side varchar, hash decimal(20, 0),
     fee decimal(10, 8), venue_ts_ns bigint, order_id varchar, note varchar"""
 NOON = int(datetime(2026, 10, 12, 12, tzinfo=UTC).timestamp()) * 10**9
 AT = "timestamptz '2026-10-12 12:10:00+00'"
@@ -51,13 +51,13 @@ QUERIES = [
     "select seq from t where px in (100, 100.5, -3.25) or px = 99.99",
     "select seq from t where px in (100, 100.5, -3.25)",
     "select seq from t where fee in (0.00000001, 0.00000005, -0.00000003)",
-    "select seq from t where fee < 0 and fee >= -0.00000004 and side = 1",
+    "select seq from t where fee < 0 and fee >= -0.00000004 and side = 'sell'",
     "select seq from t where hash in (1, 9223372036854775808, 18446744073709551615)",
     "select seq from t where hash >= 9223372036854775808 and hash != 18446744073709551615",
     "select seq from t where qty > -1 and qty < 5000000000 and qty not in (1, 2, 3)",
     "select seq from t where seq in (0, 1023, 1024, 2999, 5000)",
     "select seq from t where seq > 1000 and seq <= 2048 and sym = 'MSFT'",
-    "select seq from t where sym in ('AAPL', 'nobody', '7') and side != 0",
+    "select seq from t where sym in ('AAPL', 'nobody', '7') and side != 'buy'",
     "select seq from t where sym like 'M%' or sym > 'Z'",
     "select seq from t where order_id = '00000000-0000-0000-0000-000000000007'",
     "select seq from t where order_id::uuid = uuid '00000000-0000-0000-0000-000000000007'",
@@ -81,7 +81,7 @@ QUERIES = [
         f"select a.seq, b.seq from t a join (from u where seq in (3, 4, 1500, 2900)) b using ({column})"
         for column in ("px", "fee", "hash", "sym", "note", "order_id", "ts_ns", "qty")
     ),
-    "select sym from t where side = 0 intersect select sym from t where qty > 90",
+    "select sym from t where side = 'buy' intersect select sym from t where qty > 90",
 ]
 WITHOUT_SEQ = [
     "select count(*) from t",
@@ -102,7 +102,8 @@ def fills(count: int) -> list[tuple[Any, ...]]:
         key = r.choice([1, 2**63, 2**64 - 1, r.getrandbits(64)])
         fee, order = Decimal(r.randrange(-9, 9)).scaleb(-8), r.choice([None, str(uuid.UUID(int=r.randrange(1, 99)))])
         note = r.choice([None, "a", "b", "é"])
-        records.append((ts, sym, px, r.randrange(100), r.randrange(2), key, fee, ts - r.randrange(10**9), order, note))
+        side = r.choice(["buy", "sell"])
+        records.append((ts, sym, px, r.randrange(100), side, key, fee, ts - r.randrange(10**9), order, note))
     return records
 
 
@@ -287,7 +288,7 @@ print(len(unfinished[0].fetchone()[0]), next(unfinished[1]).num_columns)"""
         dataset, c = s.dataset(), polars.col
         live, frame = polars.scan_pyarrow_dataset(dataset), polars.DataFrame(dataset.to_table())
         listed, local = c("note").is_in(["a"]), frame["ts"][1500].astimezone(ZoneInfo("Asia/Kolkata"))
-        for condition in ~listed, listed.eq(False), listed.is_null(), ~(listed | (c("side") == 1)):
+        for condition in ~listed, listed.eq(False), listed.is_null(), ~(listed | (c("side") == "sell")):
             self.check_right_or_refused(live.filter(condition), frame.filter(condition), r"col\('note'\).is_not_null")
         utc, shift = frame["ts"][1500], "shifts a time in Asia/Kolkata"
         self.check_right_or_refused(live.filter(c("ts") > local), frame.filter(c("ts") > utc), shift)

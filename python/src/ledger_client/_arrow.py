@@ -1,12 +1,11 @@
 """Arrow tables. pyarrow is imported on first use."""
 
 import importlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from decimal import Decimal
 from typing import Any
 
 from ._dictionary import Dictionary, listed
-from ._meanings import Codes
 from ._schema import Field, Schema
 from ._target import Target
 from ._time import NANOSECONDS, epoch_ns
@@ -36,14 +35,16 @@ def field_type(field: Field, unit: str) -> Any:
 
 
 def records_table(target: Target, stored: Any, dictionary: Dictionary, nulls: dict[str, int], raw: bool) -> Any:
-    """Converts the result of stored_table."""
+    """Converts the result of stored_table, or some of its columns."""
     pa, schema = load(), target.schema
     declared = target.meanings.declared_nulls()
     fields, arrays = [], []
-    if target.parts:
+    if target.parts and "partition" in stored.column_names:
         fields.append(pa.field("partition", pa.uint16(), nullable=False))
         arrays.append(stored["partition"])
     for field in schema.columns:
+        if field.name not in stored.column_names:
+            continue
         if field.is_id:
             fields.append(pa.field(field.name, pa.string()))
             arrays.append(stored[field.name])
@@ -86,26 +87,6 @@ def typed(stored: Any, field: Field, unit: str, texts: list[str] | None) -> Any:
         names = [listed(texts, n) for n in codes.dictionary.to_pylist()]
         return pa.array(names, pa.string()).take(codes.indices)
     return stored.view(field_type(field, unit))
-
-
-def code_names(values: Any, codes: Codes) -> Any:
-    """Returns an array of the values of sides or kinds as their words."""
-    distinct = values.dictionary_encode()
-    names = [codes.name_of(value) for value in distinct.dictionary.to_pylist()]
-    return load().array(names, load().string()).take(distinct.indices)
-
-
-def with_names(table: Any, columns: Mapping[str, Codes]) -> Any:
-    """Translates integers, and the strings that the stream states."""
-    for at, field in enumerate(table.schema):
-        codes = columns.get(field.name)
-        if not codes:
-            continue
-        has_stated_strings = codes.are_own and field.type == load().string()
-        if has_stated_strings or load().types.is_integer(field.type):
-            names = code_names(table.column(at).combine_chunks(), codes)
-            table = table.set_column(at, field.with_type(names.type), names)
-    return table
 
 
 def narrowed(whole: Any) -> Any:

@@ -14,9 +14,10 @@ from ._schema import Field
 from ._target import Target
 from ._transpose import stored_table
 from ._values import to_decimal
+from ._words import code_names, stored_name, with_names
 
 PARTITION = Field("partition", "u16")
-FOR_SQL = "sql"  # DuckDB's decimals, names for sides and kinds, and null for no string or time
+FOR_SQL = "sql"  # DuckDB's decimals, and null for no string or time
 
 
 class Column(NamedTuple):
@@ -52,18 +53,20 @@ def for_engine(kind: Any, decimals: str | None) -> Any:
 class Columns:
     """The types never change, because an engine plans a query with the types before it scans."""
 
-    def __init__(self, target: Target, dictionary: Dictionary, nulls: dict[str, int], decimals: str | None) -> None:
-        self.named: dict[str, Codes] = {}  # the fields whose values are shown as words
+    def __init__(
+        self, target: Target, dictionary: Dictionary, nulls: dict[str, int], decimals: str | None, names: bool
+    ) -> None:
+        known = {name: c for name, c in target.meanings.named().items() if names and not c.warning}  # never a guess
+        # The fields whose values are shown as words.
+        self.named: dict[str, Codes] = {n: c for n, c in known.items() if c.are_own or n not in dictionary.texts}
         if decimals == FOR_SQL:
-            named = {name: c for name, c in target.meanings.named().items() if not c.warning}  # never a guess
-            self.named = {name: c for name, c in named.items() if c.are_own or name not in dictionary.texts}
             optional = [f for f in target.schema.fields if f.is_time or (f.name in dictionary.texts and not f.scale)]
             nulls = {f.name: 0 for f in optional} | target.meanings.nulls
         self._declared = target.meanings.declared_nulls()
         nulls = self._declared | nulls
         self.unit, self._stream, self._nulls = target.schema.unit, target.name, nulls
         empty = _arrow.records_table(target, stored_table(target, []), dictionary, nulls, raw=False)
-        portable = portable_table(_arrow.with_names(empty, self.named)).schema
+        portable = portable_table(with_names(empty, self.named, appendable=decimals != FOR_SQL)).schema
         # Polars adds up an int32 column in 32 bits, and wraps without an error.
         narrow = {f.name for f in portable if f.type == pyarrow.int32() and f.name in target.schema.names}
         widened = [f.with_type(pyarrow.int64()) if f.name in narrow else f for f in portable]
@@ -72,14 +75,16 @@ class Columns:
         self.schema = pyarrow.schema([f.with_type(for_engine(f.type, decimals)) for f in widened], portable.metadata)
         fields = {f.name: f for f in ((PARTITION,) if target.parts else ()) + target.schema.columns}
         times = {nanos_name(name, fields): f for name, f in fields.items() if f.is_time}
-        self.all = [Column(f.name, (times | fields)[f.name], f.type, f.nullable) for f in self.schema]
+        stored = {stored_name(name, fields): fields[name] for name in self.named}
+        self.all = [Column(f.name, (times | stored | fields)[f.name], f.type, f.nullable) for f in self.schema]
         self._strings: dict[str, tuple[list[str], Any]] = {}  # by field: its texts, and an array of them by code
 
     def check(self, columns: Iterable[Column], dictionary: Dictionary) -> None:
-        """Refuses to show codes as numbers."""
+        """Refuses to show the codes of a dictionary as numbers, or as the words of Ledger's own codes."""
         for column in columns:
-            field = column.field
-            if column.type != pyarrow.string() and field.name in dictionary.texts and not field.scale:
+            field, codes = column.field, self.named.get(column.name)
+            expects_numbers = column.type != pyarrow.string() or (codes is not None and not codes.are_own)
+            if expects_numbers and field.name in dictionary.texts and not field.scale:
                 raise LedgerError(
                     f"{self._stream}: {field.name} had no strings when the dataset was created: call dataset() again"
                 )
@@ -97,18 +102,19 @@ class Columns:
     def _convert(self, stored: Any, column: Column, dictionary: Dictionary) -> Any:
         field, codes = column.field, self.named.get(column.name)
         if field.is_id:
-            return _arrow.code_names(stored, codes) if codes else stored
+            return code_names(stored, codes) if codes else stored
         stored = _arrow.with_nulls(stored, self._nulls.get(field.name))
         if self._declared.get(field.name) != self._nulls.get(field.name):  # the caller has named a further one
             stored = _arrow.with_nulls(stored, self._declared.get(field.name))
-        if column.name != field.name:  # the nanoseconds keep their 0: with a null, pandas would round the column
+        # The nanoseconds keep their 0: with a null, pandas would round the column.
+        if field.is_time and column.name != field.name:
             return stored
         if field.name in self._optional_times:
             stored = _arrow.with_nulls(stored, 0)
         if codes:
             if codes.are_own and field.name in dictionary.texts:
                 stored = self._decode(stored, field, dictionary.texts[field.name])
-            return _arrow.code_names(stored, codes)
+            return code_names(stored, codes)
         if column.type == pyarrow.string():
             return self._decode(stored, field, dictionary.texts.get(field.name, []))
         return portable_column(column.name, _arrow.typed(stored, field, self.unit, None)).cast(column.type)

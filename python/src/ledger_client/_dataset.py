@@ -38,25 +38,20 @@ class Source:
         engine: str | None,
         first: Snapshot | None = None,
         partial: bool = False,
+        names: bool = True,
     ) -> None:
         if target.parts and "partition" in target.schema.names:
             target.require_single("reading a field named partition")
         self.name, self._nodes, self._target = target.name, nodes, target
         self._partial = partial
         self.options = options  # of each scan request
-        self.columns = Columns(target, (first or self.now()).dictionary, nulls, engine)
+        self.columns = Columns(target, (first or self.now()).dictionary, nulls, engine, names)
         self.fields_read: set[str] = set()  # by any scan so far
         self.on_scan: Callable[[Ranges], object] = lambda _: None
         self.failure: LedgerError | None = None  # the last one, of which an engine passes on only the text
 
     def now(self) -> Snapshot:
         return Snapshot(self._nodes, self._target, partial=self._partial)
-
-
-def open_dataset(
-    nodes: Nodes, target: Target, nulls: dict[str, int], options: dict[str, Any], decimals: str | None, partial: bool
-) -> Dataset:
-    return Dataset(Source(nodes, target, nulls, options, decimals, partial=partial), None, None)
 
 
 class Dataset(pyarrow.dataset.UnionDataset):  # type: ignore[misc, unused-ignore]

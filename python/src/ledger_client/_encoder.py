@@ -14,7 +14,7 @@ from ._dictionary import SPELLING, Dictionary, StringCode
 from ._ids import to_id
 from ._named_codes import NAMED_CODES, parse_code
 from ._outage import LOG
-from ._records import by_name, plain_values, values_of
+from ._records import by_name, plain_values, refuse_table, values_of
 from ._schema import Field
 from ._session import Nodes
 from ._target import Target
@@ -72,6 +72,7 @@ class Encoder:
         """Returns ts and the fields of each record. New strings are stored only if all records are valid."""
         if isinstance(records, Mapping):
             raise TypeError("expected a list of records, got one mapping")
+        refuse_table(records)
         rows = []
         for i, record in enumerate(records):
             if i == limit:

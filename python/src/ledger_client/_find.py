@@ -1,14 +1,44 @@
-"""The IDs that Stream.find is given. An empty result must mean that no record has them."""
+"""The IDs that Stream.find is given, and its result. An empty result must mean that no record has the IDs."""
 
+from collections.abc import Container
 from decimal import Decimal
 from numbers import Integral
 from typing import Any
 from uuid import UUID
 
+lazy import pyarrow
+
 from . import _notes
+from ._meanings import Codes
 from ._params import as_list, exact_item
+from ._reader import Reader
 from ._schema import Field
+from ._to_frames import ToFrames
 from ._values import is_missing
+
+
+class Found(list[dict[str, Any]], ToFrames):
+    """The records of Stream.find. Its frames and tables have all of them, even after a change to the list."""
+
+    def __init__(self, reader: Reader) -> None:
+        self._decoder, self._steps = reader._decoder, list(reader._remaining())
+        for step in self._steps:
+            self.extend(self._decoder.record(step, index) for index in range(step.length(reader._schema)))
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """A copy is a plain list, because it has no client."""
+        return list, (list(self),)
+
+    def to_arrow(self, *, portable: bool = False, names: bool = True) -> pyarrow.Table:
+        """Returns the records as a table. See Reader.to_arrow."""
+        self._decoder.check_table(portable)
+        return self._decoder.table(self._steps, portable, names)
+
+    def _named_columns(self) -> dict[str, Codes]:
+        return self._decoder.named_columns()
+
+    def _dictionary_columns(self) -> Container[str]:
+        return self._decoder.dictionary_columns()
 
 
 def id_list(ids: object, field: Field) -> list[Any]:

@@ -1,6 +1,7 @@
 """The kinds of tables that can be appended, cut into slices of bounded size."""
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+import json
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 import pyarrow
@@ -21,6 +22,7 @@ class Frame(NamedTuple):
     from_query: bool = False  # it has the metadata of a query's result, where "0" may be a string or none
     close: Callable[[], None] = lambda: None  # DuckDB refuses other queries until a result is closed
     words: Mapping[str, Mapping[str, str]] = {}  # by column: what its values mean in the stream that it was read from
+    named: Collection[str] = ()  # the columns that have words in place of that stream's codes
 
     def advice(self, remedy: str, name: str, places: int = 0) -> str:
         """Returns an expression of the frame's own library that repairs a column."""
@@ -109,7 +111,8 @@ def _from_arrow(schema: Any, batches: Iterable[Any], length: int | None = None) 
     slices = ([plain(part.column(at), schema.field(at).metadata) for at in names] for part in _regrouped(batches))
     metadata = schema.metadata or {}
     from_ledger, from_query = b"ledger.schema" in metadata, b"ledger.query" in metadata
-    return Frame([*names.values()], slices, length, "Arrow", from_ledger, from_query, words=words_in(metadata))
+    words, named = words_in(metadata), json.loads(metadata.get(b"ledger.named", b"[]"))
+    return Frame([*names.values()], slices, length, "Arrow", from_ledger, from_query, words=words, named=named)
 
 
 def _regrouped(batches: Iterable[Any]) -> Iterator[Any]:

@@ -30,6 +30,11 @@ class Codes:
         """Whether the words are more than a guess. The server warns of unstated sides outside its own shapes."""
         return self.stated or (self.role == "side" and bool(self.words) and self.standard and not self.warning)
 
+    @property
+    def share_words(self) -> bool:
+        """Whether two values have the same word."""
+        return self.are_own and len(set(self.words.values())) < len(self.words)
+
     def name_of(self, value: int | str) -> str:
         """Returns the word of a stored value, or else the value as text."""
         if isinstance(value, int) and not self.are_own:
@@ -45,7 +50,7 @@ class Codes:
         if not values:
             raise ValueError(f"{text!r:.80} has no code; use one of {', '.join(sorted(set(self.words.values())))}")
         if len(values) > 1:
-            raise ValueError(f"{word} may be {' or '.join(values)}: write the value")
+            raise ValueError(f"{word} may be {' or '.join(values)}: write the value, or read with names=False")
         return values[0] if self.strings else int(values[0])
 
     def _word(self, text: str) -> str:
@@ -133,9 +138,9 @@ class Meanings:
         return str(self._roles.get(role, {}).get("field", role))
 
     def named(self) -> dict[str, Codes]:
-        """Returns the fields that SQL and names=True show as words."""
+        """Returns the fields that frames, tables and SQL show as words."""
         integers = {f.name for f in self._schema.fields if not f.scale and not f.is_id}
-        return {name: c for name, c in self._shown.items() if c.role in NAMED_CODES and (c.stated or name in integers)}
+        return {name: c for name, c in self._shown.items() if c.stated or name in integers}
 
     def spelled(self) -> dict[str, Codes]:
         """Returns the fields whose strings are plain words in the program's own spelling, such as BUY."""

@@ -33,9 +33,10 @@ class Ranges:
         self._columns, self._expression = columns, expression
         self._fields: dict[Field, range] = {}
         for column in mentioned(columns, [] if expression is None else [expression]):
+            codes = columns.named.get(column.name)
             if column.is_ordered:
                 self._fields[column.field] = self._narrow(column, self.of(column.field))
-            elif column.name in columns.named and column.field.size == 1 and not column.nullable:
+            elif codes and not codes.strings and column.field.size == 1 and not column.nullable:
                 self._fields[column.field] = self._codes(column)
 
     def of(self, field: Field) -> range:

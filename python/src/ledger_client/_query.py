@@ -28,6 +28,7 @@ from ._time import Timestamp, epoch_ns, parse_rfc3339
 from ._to_frames import ToFrames
 from ._values import to_integer
 from ._wire import Code
+from ._words import with_names
 
 _KINDS: dict[int, type] = {0: str, 1: int, 2: Decimal, 3: Timestamp, 4: bool}  # by listing.Kind
 
@@ -70,11 +71,14 @@ class QueryResult(ToFrames):
     def __iter__(self) -> Iterator[dict[str, Any]]:
         return (dict(zip(self.columns, row, strict=True)) for row in self.rows)
 
-    def to_arrow(self, *, portable: bool = False) -> pyarrow.Table:
-        """Returns the rows as a table, with exact decimals and nulls. For SQL, set portable: see Reader.to_arrow."""
+    def to_arrow(self, *, portable: bool = False, names: bool = True) -> pyarrow.Table:
+        """Returns the rows as a table, with exact decimals and nulls. The arguments are as for Reader.to_arrow."""
         is_edited = "rows" in vars(self) and self.rows != self._received  # the caller may have sorted them
         arrays = [self._array(at, cells, is_edited) for at, cells in enumerate(self._printed.arrays(len(self._heads)))]
         table = _arrow.load().Table.from_arrays(arrays, names=self.columns, metadata={"ledger.query": "1"})
+        if names:
+            known = {name: codes for name, codes in self._named_columns().items() if not codes.warning}
+            table = with_names(table, known)
         return portable_table(table) if portable else table
 
     def _array(self, at: int, cells: Any, is_edited: bool) -> Any:
@@ -88,6 +92,8 @@ class QueryResult(ToFrames):
         return _arrow.result_column([row[at] for row in self.rows] if is_edited else values, kind, field, self._schema)
 
     def _named_columns(self) -> dict[str, Codes]:
+        if self._raw:
+            return {}
         # A computed column has the user's own heading, as in "count() as kind".
         own = [head["Name"] for head in self._heads if not head.get("Type", "").startswith("decimal")]
         return {name: codes for name, codes in self._codes().items() if name in own}

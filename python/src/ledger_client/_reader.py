@@ -3,29 +3,26 @@
 import itertools
 import threading
 import time
-from collections.abc import Callable, Iterable, Iterator
-from functools import cached_property
+from collections.abc import Callable, Container, Generator, Iterator, Sequence
 from typing import Any, Self
 
 lazy import pyarrow
 
-from . import _arrow
 from ._cursor import format_cursor
+from ._decoder import Decoder
 from ._errors import GapError, LedgerError, RewoundError, UnavailableError, UnsupportedError
-from ._ids import from_id
 from ._meanings import Codes
-from ._portable import portable_table
+from ._once import Once
 from ._scan import Pause, Scan, Step, Steps
 from ._session import Nodes
-from ._target import Target, with_meanings
-from ._time import from_stored
 from ._to_frames import ToFrames
-from ._transpose import stored_table
-from ._values import to_decimal
 
 
 class Reader(ToFrames):
     """Yields each record as a dict of seq, ts and the fields, and for a set also partition.
+
+    A reader gives each record once. A second loop continues where the first one has stopped. A loop that begins after
+    the end raises ValueError, and so does a table or a frame that would lack records which were already taken.
 
     After a GapError, a RewoundError or an UnavailableError, iteration may continue. Any other error is raised again by
     later calls. One thread may iterate. Any thread may call close.
@@ -38,79 +35,75 @@ class Reader(ToFrames):
         nulls: dict[str, int],
         on_gap: Callable[[GapError], object] | None,
         idle_timeout: float | None = None,
+        columns: Sequence[str] | None = None,
     ) -> None:
-        self._scan, self._schema, self._nulls = scan, scan.target.schema, nulls
-        self._raw, self._on_gap, self._idle_timeout = not scan.with_dictionary, on_gap, idle_timeout
-        self._decodes = bool(nulls) or not self._raw or any(f.is_id for f in self._schema.fields)
+        self._scan, self._schema = scan, scan.target.schema
+        self._on_gap, self._idle_timeout = on_gap, idle_timeout
         if scan.target.parts and "partition" in self._schema.names:
             scan.target.require_single("reading a field named partition")
+        self._decoder = Decoder(nodes, scan, nulls, columns)
         self._nodes = nodes
         self._steps = _steps(nodes, scan)
         self._lock = threading.Lock()  # held while _steps runs
         self._closed = False
+        self._ended = False  # a loop has reached the end
+        self._taken = False  # the caller has got a record
         self._failure: BaseException | None = None
         self._step = Step(())
         self._index = 0  # of the next record in _step
         while not self._step.cursor and (step := next(self._steps, None)) is not None:  # this fixes the start
             if isinstance(step, Step):
                 self._step = step
+        self._length = self._step.length(self._schema)
 
-    def __iter__(self) -> Reader:
-        return self
+    def __iter__(self) -> Iterator[dict[str, Any]]:
+        self._check_loop()
+        # Unlike a generator, this iterator continues after an error. Unlike the reader, islice can pass its end.
+        return iter(self.__next__, None)
 
     def __next__(self) -> dict[str, Any]:
         if not self._advance():
             raise StopIteration
-        step, layout = self._step, self._schema.record
-        record: dict[str, Any] = {"partition": step.partitions[self._index]} if step.partitions else {}
-        record.update(zip(self._schema.names, layout.unpack_from(step.rows, self._index * layout.size), strict=True))
-        if self._decodes:
-            self._decode(record)
+        record = self._decoder.record(self._step, self._index)
         self._index += 1
+        self._taken = True
         return record
 
-    def batches(self) -> Iterator[list[dict[str, Any]]]:
+    def batches(self) -> Once[list[dict[str, Any]]]:
         """Yields the remaining records in lists of those that have arrived. A consumer commits once for each."""
-        while self._advance():
-            waiting = len(self._step.rows) // self._schema.record.size - self._index
-            start = self._index
-            try:
-                records = list(itertools.islice(self, waiting))
-            except BaseException:
-                self._index = start  # the caller has got none of them
-                raise
-            if records:  # else another thread has closed the reader
-                yield records
+        self._check_loop()
+        return Once(self._batches(), self._remedy())
 
     @property
     def cursor(self) -> str:
         """The position after the records returned so far. Pass it as resume to Stream.read or Stream.tail."""
-        step, layout = self._step, self._schema.record
+        step = self._step
         spans, reverse = list(step.cursor), "reverse" in self._scan.filters
-        for i in reversed(range(self._index, len(step.rows) // layout.size)):
+        for i in reversed(range(self._index, self._length)):
             partition = step.partitions[i] if step.partitions else 0
-            seq, span = layout.unpack_from(step.rows, i * layout.size)[0], spans[partition]
+            seq, span = step.seq(i, self._schema), spans[partition]
             spans[partition] = span._replace(end=seq + 1) if reverse else span._replace(next=seq)
         return format_cursor(tuple(spans), self._scan.filters.get("amendments_to", ()))
 
-    def to_arrow(self, *, portable: bool = False) -> pyarrow.Table:
-        """Returns the remaining records as a table, with the types of the server's Arrow output.
+    def to_arrow(self, *, portable: bool = False, names: bool = True) -> pyarrow.Table:
+        """Returns all records as a table. names is as for to_pandas, and other columns have the server's Arrow types.
 
         DuckDB compares times in nanoseconds or milliseconds wrongly, without an error. For SQL, set portable, which
         gives the types of Stream.dataset, except that narrow integers are int32.
         """
         if self._scan.follow and self._idle_timeout is None and "limit" not in self._scan.filters:
             raise UnsupportedError("a tail has no end: use arrow_batches(), or set idle_timeout")
-        self._check_arrow(portable)
-        target = self._present_target  # before any record is consumed, since it may fail
-        return self._table(target, self._remaining(), portable)
+        if self._failure:
+            raise self._failure
+        if self._taken or self._closed:
+            raise self._used_error()
+        self._decoder.check_table(portable)
+        return self._decoder.table(self._remaining(), portable, names)
 
-    def arrow_batches(self, *, portable: bool = False) -> Iterator[pyarrow.RecordBatch]:
+    def arrow_batches(self, *, portable: bool = False, names: bool = True) -> Once[pyarrow.RecordBatch]:
         """Yields the remaining records in batches, as they arrive, with the types of to_arrow."""
-        self._check_arrow(portable)
-        target = self._present_target
-        for step in self._remaining():
-            yield from self._table(target, [step], portable).to_batches()
+        self._check_loop()
+        return Once(self._arrow_batches(portable, names), self._remedy())
 
     def close(self) -> None:
         """Ends the iteration, also in another thread."""
@@ -127,42 +120,47 @@ class Reader(ToFrames):
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    @cached_property
-    def _present_target(self) -> Target:
-        """Records and tables obey what was stated after the stream was opened too."""
-        target = self._scan.target
-        return target if self._raw else with_meanings(self._nodes, target, self._nodes.max_staleness)
+    def _check_loop(self) -> None:
+        # Another thread may close a tail just before its loop begins, which only means that the loop should stop.
+        if self._ended or (self._closed and not self._scan.follow):
+            raise self._used_error()
 
-    @cached_property
-    def _declared_nulls(self) -> dict[str, int]:
-        return {} if self._raw else self._present_target.meanings.declared_nulls()
+    def _used_error(self) -> ValueError:
+        return ValueError(f"this reader of {self._scan.target.name} is already used or closed: {self._remedy()}")
+
+    def _remedy(self) -> str:
+        method = "tail" if self._scan.follow else "read"
+        return f"a reader gives its records only once, so call {method}() again, or keep the first result"
 
     def _named_columns(self) -> dict[str, Codes]:
-        if self._raw:
-            raise ValueError("names and raw choose different values: leave out one")
-        return self._present_target.meanings.named()
+        return self._decoder.named_columns()
 
-    def _check_arrow(self, portable: bool) -> None:
-        _arrow.load()
-        if portable and self._raw:
-            raise ValueError("portable and raw choose different types: leave out one")
+    def _dictionary_columns(self) -> Container[str]:
+        return self._decoder.dictionary_columns()
 
-    def _table(self, target: Target, steps: Iterable[Step], portable: bool) -> pyarrow.Table:
-        nulls = self._nulls if self._raw else target.meanings.nulls | self._nulls
-        stored = stored_table(target, steps)  # which may bring a newer dictionary
-        table = _arrow.records_table(target, stored, self._scan.dictionary, nulls, self._raw)
-        if not portable:
-            return table
-        times = [f.name for f in target.schema.fields if f.is_time]
-        named = target.meanings.declared_nulls() | self._nulls
-        return portable_table(table, zeros=[name for name in times if name not in named])
+    def _batches(self) -> Generator[list[dict[str, Any]]]:
+        self._check_loop()
+        while self._advance():
+            start = self._index
+            try:
+                records = list(itertools.islice(iter(self.__next__, None), self._length - start))
+            except BaseException:
+                self._index = start  # the caller has got none of them
+                raise
+            if records:  # else another thread has closed the reader
+                yield records
+
+    def _arrow_batches(self, portable: bool, names: bool) -> Generator[pyarrow.RecordBatch]:
+        self._check_loop()
+        self._decoder.check_table(portable)
+        for step in self._remaining():
+            yield from self._decoder.table([step], portable, names).to_batches()
 
     def _remaining(self) -> Iterator[Step]:
-        width = self._schema.record.size
         while self._advance():
             step, start = self._step, self._index
-            self._index = len(step.rows) // width
-            yield step._replace(rows=step.rows[start * width :], partitions=step.partitions[start:])
+            self._index, self._taken = self._length, True
+            yield step.without_first(start, self._schema)
 
     def _advance(self) -> bool:
         """Makes a record available, and reports whether there is one."""
@@ -173,19 +171,21 @@ class Reader(ToFrames):
                 if not isinstance(problem, GapError) or self._on_gap is None:
                     raise problem
                 self._on_gap(problem)
-            if self._index * self._schema.record.size < len(self._step.rows):
+            if self._index < self._length:
                 return True
             step = self._pull()
             if step is None:
                 break
             if isinstance(step, Step):
                 self._step, self._index, connected = step, 0, True
-                if step.rows or step.problem:
+                self._length = step.length(self._schema)
+                if self._length or step.problem:
                     continue
             elif step is Pause.RECONNECTING:
                 connected = False
             if connected and self._is_idle(time.monotonic() - idle_since):
                 break
+        self._ended = True
         self.close()
         return False
 
@@ -208,24 +208,6 @@ class Reader(ToFrames):
             except BaseException as e:
                 self._failure = e if isinstance(e, Exception) else LedgerError("the read was interrupted")
                 raise
-
-    def _decode(self, record: dict[str, Any]) -> None:
-        dictionary, declared = self._scan.dictionary, self._declared_nulls
-        for field in self._schema.columns[1:]:
-            name = field.name
-            stored = record[name]
-            if stored in (self._nulls.get(name), declared.get(name)):
-                record[name] = None
-            elif field.is_id:
-                record[name] = from_id(stored, field)
-            elif self._raw:
-                continue
-            elif field.scale:
-                record[name] = to_decimal(stored, field.scale)
-            elif name in dictionary.texts:
-                record[name] = dictionary.decode(name, stored)
-            elif field.is_time:
-                record[name] = from_stored(stored, self._schema.unit) if stored or name == "ts" else None
 
 
 def _steps(nodes: Nodes, scan: Scan) -> Steps:

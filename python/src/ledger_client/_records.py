@@ -10,6 +10,15 @@ from ._versions import Default
 POSITIONS = ("seq", "partition")  # which the stream decides again
 
 
+def refuse_table(records: object) -> None:
+    """Recognizes what append_table takes, without importing a library. A single column of records is no table."""
+    kind = type(records)
+    if kind is list or not (hasattr(kind, "columns") or hasattr(kind, "schema")):
+        return
+    if any(hasattr(kind, method) for method in ("__arrow_c_stream__", "scanner", "sink_parquet")):
+        raise TypeError(f"expected a list of records, got a {kind.__name__}: pass it to the stream's append_table()")
+
+
 def plain_values(names: Sequence[str], defaults: Mapping[str, Default]) -> Callable[[Any], Sequence[Any] | None]:
     """Returns a quick values_of for a dict, tuple or list with nothing but the fields. Other records give None."""
     pick, count, omitted = itemgetter(*names), len(names), dict(defaults)

@@ -9,6 +9,8 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any, NamedTuple
 
+lazy import pyarrow
+
 from . import _call, _dictionary, _notes
 from ._call import Item
 from ._connection import Connection
@@ -16,6 +18,7 @@ from ._cursor import Cursor, Span, cursor_from_json, cursor_to_json, with_sessio
 from ._dictionary import Dictionary
 from ._errors import CompactedError, LedgerError, RewoundError, ServerError, code_of, from_failure
 from ._join import WITH_HORIZONS
+from ._schema import Schema
 from ._session import Retry, Session
 from ._target import Target, describe
 from ._wire import ANY, Code
@@ -30,7 +33,22 @@ class Step(NamedTuple):
     rows: bytes | memoryview = b""
     partitions: tuple[int, ...] = ()  # of each record, for a set
     problem: ServerError | None = None
-    arrow: bytes = b""  # an IPC stream, in place of rows
+    arrow: Any = None  # a table of stored values, in place of rows
+
+    def length(self, schema: Schema) -> int:
+        """Returns the number of records."""
+        return len(self.rows) // schema.record.size if self.arrow is None else len(self.arrow)
+
+    def seq(self, index: int, schema: Schema) -> int:
+        """Returns the sequence number of a record."""
+        if self.arrow is not None:
+            return int(self.arrow["seq"][index].as_py())
+        return int(schema.record.unpack_from(self.rows, index * schema.record.size)[0])
+
+    def without_first(self, count: int, schema: Schema) -> Step:
+        if self.arrow is not None:
+            return self._replace(arrow=self.arrow.slice(count))
+        return self._replace(rows=self.rows[count * schema.record.size :], partitions=self.partitions[count:])
 
 
 class Pause(Enum):
@@ -122,7 +140,7 @@ class Scan:
     def _keep_rest(self, step: Step) -> None:
         """Leaves the options with which another connection continues after a step."""
         if "limit" in self.filters:
-            self.filters["limit"] -= len(step.rows) // self.target.schema.record.size
+            self.filters["limit"] -= step.length(self.target.schema)
         if "reverse" in self.filters and self.filters.get("amendments") == "apply":  # the cursor's ends will move
             self.filters.setdefault("amendments_to", [span.end for span in step.cursor])
 
@@ -148,7 +166,7 @@ class Scan:
         call = self.target.call("scan", max_staleness, scan=request)
         if self.columns:
             call["arrow"] = {"columns": self.columns}
-        arrow = b""  # held until its cursor arrives, because a retry would repeat it
+        arrow = None  # held until its cursor arrives, because a retry would repeat it
         with contextlib.closing(_call.items(c, call)) as items:
             for kind, content in items:
                 if kind == Item.IDLE:
@@ -158,16 +176,16 @@ class Scan:
                 elif kind == Item.EVENT:
                     self.note(_notes.Note.of(json.loads(content), "scan"))
                 elif kind == Item.ARROW:
-                    arrow = content
+                    arrow = pyarrow.ipc.open_stream(content).read_all()
                 elif kind == Item.STEP:
                     step = _decode_step(content)
                     yield step._replace(cursor=with_sessions(step.cursor, sessions), arrow=arrow)
-                    arrow = b""
+                    arrow = None
                 elif kind == Item.PROBLEM:
                     problem = json.loads(content)
                     cursor = cursor_from_json(problem["cursor"])
                     yield Step(cursor, problem=from_failure(problem["failure"]), arrow=arrow)
-                    arrow = b""
+                    arrow = None
 
 
 def _within(cursor: Cursor, earlier: Cursor) -> bool:

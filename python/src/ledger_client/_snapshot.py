@@ -133,7 +133,7 @@ class Snapshot:
                 elif step.problem:
                     raise step.problem
                 if step.arrow:
-                    pages.append(pyarrow.ipc.open_stream(step.arrow).read_all())
+                    pages.append(step.arrow)
                 elif step.rows:
                     pages.append(stored_table(scan.target, [step]).select(fields))
                 else:

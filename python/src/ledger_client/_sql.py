@@ -10,12 +10,12 @@ from typing import Any
 import duckdb
 import pyarrow
 
-from ._arrow import with_names, with_nulls
+from ._arrow import with_nulls
 from ._columns import FOR_SQL, for_engine
 from ._dataset import Dataset, Source
 from ._dictionary import Dictionary
 from ._errors import LedgerError, NotFoundError, UnsupportedError
-from ._meanings import Codes, unstated_sides
+from ._meanings import unstated_sides
 from ._notes import Note
 from ._portable import portable_table
 from ._pruning import Ranges
@@ -156,7 +156,7 @@ class _Tables:
                 arguments["partial"] = True
             result = stream.query(schema, **arguments)
             symbol = stream._target.meanings.field_of("sym")
-            table = _for_sql(result.to_arrow(), result._named_columns(), snapshot.dictionary, symbol)
+            table = _for_sql(result.to_arrow(), snapshot.dictionary, symbol)
         else:
             source = Source(stream._nodes, stream._target, {}, _scan_options(schema, stream), FOR_SQL, snapshot)
             self._sources.append(source)
@@ -255,9 +255,9 @@ def _columns_of(stream: Stream) -> str:
     return f"* replace ({', '.join(replaced)})" if replaced else "*"
 
 
-def _for_sql(result: Any, named: dict[str, Codes], dictionary: Dictionary, symbol: str) -> Any:
+def _for_sql(result: Any, dictionary: Dictionary, symbol: str) -> Any:
     """Gives the result of a query the types and nulls that the tables of streams have."""
-    table = portable_table(with_names(result, named))
+    table = portable_table(result)
     for at, field in enumerate(table.schema):
         texts = dictionary.texts.get(symbol if field.name == "sym" else field.name)
         if field.type == pyarrow.string() and texts is not None and "0" not in texts:

@@ -46,8 +46,10 @@ class SQLResult(ToFrames):
     def __repr__(self) -> str:
         return f"<SQLResult of {len(self)} rows: {', '.join(self.columns)}>"
 
-    def to_arrow(self) -> pyarrow.Table:
-        """Returns the rows as a table."""
+    def to_arrow(self, *, names: bool = True) -> pyarrow.Table:
+        """Returns the rows as a table. SQL has computed with words such as 'buy', so names must be true."""
+        if not names:
+            raise ValueError("the result of SQL has words and no codes: leave out names, or use dataset(names=False)")
         return self._table
 
 

@@ -2,6 +2,7 @@
 
 import contextlib
 import functools
+import importlib.util
 import sys
 import uuid
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
@@ -11,6 +12,7 @@ from typing import Any
 from . import _arrow, _call, _find, _query
 from ._consumer import Consumer
 from ._cursor import amendments_of, parse_cursor
+from ._decoder import chosen_columns
 from ._encoder import Encoder, Record
 from ._errors import (
     CompactedError,
@@ -23,11 +25,13 @@ from ._errors import (
     describe_interrupt,
 )
 from ._meanings import Codes
+from ._once import Once
 from ._params import fill
 from ._pipeline import Pipeline
 from ._producer import Producer, check_sequence, id_of
 from ._query import QueryResult
 from ._reader import Reader
+from ._records import refuse_table
 from ._scan import Scan
 from ._session import Nodes, Session
 from ._target import Target, describe, with_meanings
@@ -38,7 +42,7 @@ from ._writer import Writer
 
 # These import pyarrow, which is optional.
 lazy from . import _frames, _table, _table_encoder
-lazy from ._dataset import Dataset, open_dataset
+lazy from ._dataset import Dataset, Source
 
 
 class Stream:
@@ -79,6 +83,7 @@ class Stream:
         After any error but OutcomeUnknownError, the batch was not appended.
         """
         if self._target.parts:
+            refuse_table(records)
             raise UnsupportedError(
                 f"{self.name} is a partition set, where a batch is not atomic: use append_by_key() or partition(i)"
             )
@@ -91,6 +96,7 @@ class Stream:
         It is atomic within each partition. PartialAppendError tells which records remain, and a
         KeyboardInterrupt gets the same attributes.
         """
+        refuse_table(records)
         self._require_key()
         rows = self._encoder.encode(records, raw, self._target.records_max)
         return self._writer.append_by_key(self._target, rows, self._reopen)
@@ -202,6 +208,7 @@ class Stream:
         amendments: str | None = None,
         limit: int | None = None,
         reverse: bool = False,
+        columns: Iterable[str] | None = None,
     ) -> Reader:
         """Reads the records in [start, end) and [since, until) that match where. The default is all that exist.
 
@@ -211,10 +218,15 @@ class Stream:
         on_gap receives each GapError, which is otherwise raised.
         amendments is "apply" for the net records after busts and corrections, or "ignore" for no warning of them.
         limit ends the read after that many records. reverse reads the newest first. A date begins at midnight in UTC.
+        columns selects and orders the columns. The server sends only those, except for a partition set or if pyarrow
+        is not installed.
         """
         filters = {"since": since, "until": until, "where": fill(where, params), "amendments": amendments}
         scan = self._scan(False, start, end, last, resume, raw, limit=limit, reverse=bool(reverse) or None, **filters)
-        return Reader(self._nodes, scan, stored_nulls(self.schema, nulls, raw), on_gap)
+        chosen = None if columns is None else chosen_columns(self._target, columns)
+        if chosen and not self._target.parts and importlib.util.find_spec("pyarrow"):
+            scan.columns = list(dict.fromkeys(["seq", *chosen]))  # the reader's cursor needs seq
+        return Reader(self._nodes, scan, stored_nulls(self.schema, nulls, raw), on_gap, columns=chosen)
 
     def find(
         self,
@@ -224,9 +236,10 @@ class Stream:
         raw: bool = False,
         on_gap: Callable[[GapError], object] | None = None,
         amendments: str | None = None,
-    ) -> list[dict[str, Any]]:
+    ) -> _find.Found:
         """Returns the stored records in which a field has an ID, or one of a collection of IDs.
 
+        The result is a list of dicts that also has to_pandas, to_polars and to_arrow.
         It sees all that was acknowledged before the call, whatever the client's max_staleness.
         amendments is as for read.
         """
@@ -237,7 +250,7 @@ class Stream:
         where = fill(f"{field} in ?", [values])
         scan = self._scan(False, None, None, None, None, raw, where=where, amendments=amendments)
         scan.linearizable = True
-        records = list(Reader(self._nodes, scan, {}, on_gap))
+        records = _find.Found(Reader(self._nodes, scan, {}, on_gap))
         _find.warn_of_misses(self.name, column, values, records)
         return records
 
@@ -275,14 +288,16 @@ class Stream:
         amendments: str | None = None,
         decimals: str | None = None,
         partial: bool = False,
+        names: bool = True,
     ) -> Dataset:
         """Returns a pyarrow Dataset for DuckDB, Polars and pandas. Each scan has the records that exist at its start.
 
         A query that scans it twice, such as a self-join, needs its snapshot(). Times are in microseconds, and
         columns such as ts_ns have the nanoseconds. The arguments are as for read. The server applies where, so
-        unlike a filter in SQL it finds IDs by the index. See docs/sql.md.
+        unlike a filter in SQL it finds IDs by the index. See docs/reference/sql.md.
         decimals is "duckdb" or "pandas", for wider decimal types with which that engine can compute.
         With partial, a scan skips dropped and lost records with a warning, and raises no GapError.
+        names=False gives the codes of sides, kinds and declared values, instead of words such as "buy".
         """
         _arrow.load()
         if amendments not in (None, "apply", "ignore"):
@@ -295,7 +310,9 @@ class Stream:
             list(self.read(where=where, last=0))  # raises a mistake now, and not inside an engine
             options["where"] = where
         target = with_meanings(self._nodes, self._target, self._nodes.max_staleness)
-        return open_dataset(self._nodes, target, stored_nulls(self.schema, nulls, False), options, decimals, partial)
+        null_values = stored_nulls(self.schema, nulls, False)
+        source = Source(self._nodes, target, null_values, options, decimals, partial=partial, names=names)
+        return Dataset(source, None, None)
 
     def query(
         self, name: str = "query", /, *, on_gap: Callable[[GapError], object] | None = None, **arguments: object
@@ -332,12 +349,15 @@ class Stream:
             raise error
         return result
 
-    def follow(self, name: str, /, **arguments: object) -> Generator[QueryResult]:
+    def follow(self, name: str, /, **arguments: object) -> Once[QueryResult]:
         """Follows the query "positions", "orders" or "candles". It yields all rows, and then those that have changed.
 
         The arguments are as for query. A row's column note says why a cell is undecided. It continues across
         reconnects, and ends when it is closed. See docs/live.md.
         """
+        return Once(self._follow(name, arguments), "call follow() again")
+
+    def _follow(self, name: str, arguments: dict[str, object]) -> Generator[QueryResult]:
         args = _query_args(arguments | {"follow": True})
         for result in _query.follow(self._nodes, self._target, name, args):
             result._codes = functools.partial(self._codes_in, name, args)
@@ -350,7 +370,7 @@ class Stream:
         return self._nodes.run(lambda c, _: _query.run(c, call, self.schema, raw))
 
     def _codes_in(self, query: str, args: dict[str, str]) -> dict[str, Codes]:
-        """Returns what the sides and kinds in the result of a query mean."""
+        """Returns what the codes in the result of a query mean."""
         has_states = query == "orders" or args.get("state") in ("true", "1")
         if has_states:  # the server has translated their sides
             return {"side": Codes("side", stated=True)}

@@ -1,5 +1,6 @@
 """Validation of a table, and the conversion of its slices to stored values."""
 
+import re
 import sys
 from collections.abc import Callable, Iterator
 from functools import partial
@@ -22,8 +23,10 @@ from ._target import Target
 from ._time import Timestamp
 from ._values import NotTextError, RoundedError, is_missing
 from ._vector import UNITS, stored_column, units_of_counts
+from ._words import code_names, stored_name
 
 _PLACE = "row {}, column {}"
+_INTEGER = re.compile("-?[0-9]+")
 
 
 class Stored(NamedTuple):
@@ -52,6 +55,7 @@ class TableEncoder:
         self._fields = target.schema.columns[1:]
         self._names = [target.name_of(name) for name in frame.names]
         self._nanos = {f.name: nanos_name(f.name, target.schema.names) for f in self._fields if f.is_time}
+        self._beside = {f.name: stored_name(self._column_name(f), target.schema.names) for f in self._fields}
         self._defaults = target.defaults(zeros=defaults)
         self._check_names()
         self._exported = frame.from_ledger if exported is None else exported
@@ -60,6 +64,7 @@ class TableEncoder:
         self._ambiguous = self._unstated and (frame.from_query or any(name in own_columns for name in self._names))
         self._strings: dict[str, dict[str, Any]] = {f.name: {} for f in self._fields}  # those converted so far
         self._new: dict[str, dict[str, None]] = {}
+        self._restored: dict[str, set[str]] = {}  # by field: what _with_stored_values has put into this slice
         self._float32: set[str] = set()  # the fields whose columns have that type
         self._units: dict[str, dict[str, int]] = {}  # by field: units_of_counts for all slices so far
         self.rows = 0  # in the slices before the current one
@@ -88,7 +93,7 @@ class TableEncoder:
     def _check_names(self) -> None:
         fields = self._target.schema.names[1:]
         for name in self._names:
-            if name not in (*fields, *POSITIONS, *self._nanos.values()):
+            if name not in (*fields, *POSITIONS, *self._nanos.values(), *self._beside.values()):
                 raise ValueError(f"column {name!r} is no field; {self._target.unknown_field(name)}")
             if self._names.count(name) > 1:
                 raise ValueError(f"the table has two columns for {name}")
@@ -126,7 +131,23 @@ class TableEncoder:
             self._check_units(column, field)
         if not self._raw:
             self._check_words(column, field)
+            column = self._with_stored_values(column, named.get(self._beside[field.name]), field)
         return self._convert(column, field)
+
+    def _with_stored_values(self, words: Any, stored: Any, field: Field) -> Any:
+        """Replaces each word by the value in a column such as side_stored, if that value has the word in this stream.
+
+        Other rows keep their word, because the caller has edited it, or because this stream has other values.
+        """
+        codes = self._target.meanings.codes.get(field.name)
+        if not codes or not codes.share_words or stored is None:
+            return words
+        if isinstance(stored, list) or getattr(words, "type", None) != pyarrow.string():
+            return words
+        values = stored.cast(pyarrow.string())
+        agrees = pc.fill_null(pc.equal(code_names(values, codes), words), False)
+        self._restored[field.name] = set(values.filter(agrees).unique().to_pylist())
+        return pc.if_else(agrees, values, words)
 
     def _check_words(self, column: Any, field: Field) -> None:
         """Refuses a value that means something else here than in the stream from which the table was read."""
@@ -141,7 +162,7 @@ class TableEncoder:
                 continue
             error = ValueError(
                 f"{value!r} means {word} in the table's stream, but not in {self._target.name}; "
-                "append its words, such as those of to_pandas(names=True), or replace the values and drop the metadata"
+                "read it without names=False to append its words, or replace the values and drop the metadata"
             )
             raise self._placed(error, positions.index(position).as_py(), field)
 
@@ -207,7 +228,9 @@ class TableEncoder:
         if field.is_id or field.scale or field.is_time or field.name == "sym" or self._encoder.holds_strings(field):
             return
         codes = self._target.meanings.codes.get(field.name)
-        if codes and (codes.are_own or not self._frame.from_ledger):  # SQL may have put "buy" for its code
+        # A table that does not say which of its columns have words may have "buy" for a code too.
+        has_words = self._column_name(field) in self._frame.named or not self._frame.from_ledger
+        if codes and (codes.are_own or has_words):
             return
         if self._is_empty():
             self._encoder.learn |= {field.name}
@@ -242,7 +265,16 @@ class TableEncoder:
         except (TypeError, ValueError):
             return None
 
+    def _is_code(self, text: str, field: Field) -> bool:
+        """Reports whether a text among words is the digits of a code. Other digits may be another program's codes."""
+        codes = self._target.meanings.codes.get(field.name)
+        if not codes or field.is_id or self._encoder.holds_strings(field) or not _INTEGER.fullmatch(text):
+            return False
+        return codes.name_of(int(text)) == text or text in self._restored.get(field.name, ())
+
     def _value(self, value: Any, field: Field) -> Any:
+        if isinstance(value, str) and self._is_code(value, field):
+            value = int(value)
         if isinstance(value, str) and not (field.is_id or field.scale or self._encoder.holds_times(field)):
             known = self._strings[field.name]
             if value not in known:

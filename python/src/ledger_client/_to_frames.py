@@ -2,9 +2,10 @@
 
 import contextlib
 import importlib
+from collections.abc import Container
 from typing import Any
 
-from ._arrow import load, narrowed, with_names
+from ._arrow import load, narrowed, with_nulls
 from ._errors import UnsupportedError
 from ._meanings import Codes, unstated_sides
 
@@ -16,19 +17,26 @@ _U64_DIGITS = 20
 class ToFrames:
     """Gives a result with to_arrow its frames."""
 
-    def to_arrow(self) -> Any:
+    def to_arrow(self, *, names: bool = True) -> Any:
         raise NotImplementedError
 
     def _named_columns(self) -> dict[str, Codes]:
-        """Returns the columns that have sides or kinds."""
+        """Returns the columns whose codes have words."""
         return {}
 
-    def to_pandas(self, *, floats: bool = False, names: bool = False) -> Any:
+    def _dictionary_columns(self) -> Container[str]:
+        """Returns the columns in which to_arrow has "0" for no string, and nothing else is spelled so."""
+        return ()
+
+    def to_pandas(self, *, floats: bool = False, names: bool = True) -> Any:
         """Returns to_arrow as a pandas DataFrame. Decimals stay exact, and so do integers beside nulls.
 
         Integers are int64, so that arithmetic does not wrap. A u64 field with larger values has Python's own.
         floats gives the nearest float64 of each decimal, which np.log and ohlc() need.
-        names gives sides and kinds as strings, such as "buy", instead of their codes.
+
+        Sides, kinds and all fields with declared values are words, such as "buy". A code without a word is its digits.
+        If several values of a field share a word, the frame of a whole stream has a further column with the stored
+        values, such as side_stored, by which append_table stores each of them again. names=False gives the codes.
         """
         pandas, pa = _require("pandas"), load()
         table = self._frame_table(floats, names)
@@ -41,7 +49,7 @@ class ToFrames:
                 frame.isetitem(at, column.to_pandas(types_mapper={column.type: pandas.Int64Dtype()}.get))
         return frame
 
-    def to_polars(self, *, floats: bool = False, names: bool = False) -> Any:
+    def to_polars(self, *, floats: bool = False, names: bool = True) -> Any:
         """Returns to_arrow as a Polars DataFrame. Integers beyond int64 are decimals. See to_pandas."""
         polars, pa = _require("polars"), load()
         table = self._frame_table(floats, names)
@@ -55,14 +63,16 @@ class ToFrames:
     def _frame_table(self, floats: bool, names: bool) -> Any:
         pa, named = load(), self._named_columns() if names else {}
         for name, codes in named.items():
-            if codes.warning:
-                raise UnsupportedError(f"names=True: {unstated_sides(name)}")
-        table = with_names(self.to_arrow(), named)
+            if codes.warning:  # in pandas, a comparison of its numbers with "buy" would silently select nothing
+                raise UnsupportedError(f"{unstated_sides(name)}; or pass names=False for its numbers")
+        table = self.to_arrow(names=names)
         wide = pa.decimal128(_U64_DIGITS, 0)  # a u64 field in SQL
         for at, field in enumerate(table.schema):
             if field.type in (pa.uint64(), wide):  # both libraries lack many operations on the wider types
                 whole = narrowed(table.column(at))
                 table = table.set_column(at, field.name, whole if whole.type == pa.int64() else whole.cast(wide))
+            elif field.type == pa.string() and field.name in self._dictionary_columns():
+                table = table.set_column(at, field.name, with_nulls(table.column(at), "0"))
             elif floats and pa.types.is_decimal(field.type):
                 nearest = table.column(at).cast(pa.string()).cast(pa.float64())  # a direct cast may miss it
                 table = table.set_column(at, field.name, nearest)

@@ -39,6 +39,12 @@ def stored_table(target: Target, steps: Iterable[Step]) -> Any:
     return pa.table(columns)
 
 
+def joined_pages(target: Target, names: list[str], steps: Iterable[Step]) -> Any:
+    """Is stored_table for a scan that has asked the server for some columns as Arrow."""
+    pa, empty = load(), stored_table(target, []).select(names)
+    return pa.concat_tables([empty, *(step.arrow.cast(empty.schema) for step in steps)]).combine_chunks()
+
+
 def _pieces(steps: Iterable[Step]) -> Iterator[list[Step]]:
     """Yields some steps at a time. The last piece may be empty."""
     waiting, size = [], 0

@@ -53,7 +53,7 @@ def pages(s: Stream, size: int) -> Iterator[Record]:
 def arrow(reader: Reader, batches: bool = False) -> list[Record]:
     if not importlib.util.find_spec("pyarrow"):
         raise NotImplementedError("pyarrow is not installed")
-    tables = reader.arrow_batches() if batches else [reader.to_arrow()]
+    tables = reader.arrow_batches(names=False) if batches else [reader.to_arrow(names=False)]
     return [record for table in tables for record in table.to_pylist()]
 
 
