@@ -207,15 +207,20 @@ type root struct {
 	fields []parquet.Field
 }
 
-func newRoot(columns []column) root {
-	g, place := parquet.Group{}, map[string]int{}
+func newRoot(columns []column) parquet.Node {
+	g, names := parquet.Group{}, make([]string, len(columns))
 	for i := range columns {
-		name := columns[i].Field.Name
-		g[name], place[name] = columns[i].node, i
+		names[i] = columns[i].Field.Name
+		g[names[i]] = columns[i].node
 	}
+	return InOrder(g, names)
+}
+
+// InOrder returns the schema of a file whose columns have the order of the names.
+func InOrder(g parquet.Group, names []string) parquet.Node {
 	fields := g.Fields()
 	slices.SortFunc(fields, func(a, b parquet.Field) int {
-		return cmp.Compare(place[a.Name()], place[b.Name()])
+		return cmp.Compare(slices.Index(names, a.Name()), slices.Index(names, b.Name()))
 	})
 	return root{g, fields}
 }

@@ -37,11 +37,11 @@ type exportFlags struct {
 func newExport(a *app) *cobra.Command {
 	f := &exportFlags{}
 	cmd := a.streamVerb(&cobra.Command{
-		Use:   "export DIR -o FILE.{csv,jsonl,arrow,arrows,parquet,seg} [flags]",
+		Use:   "export DIR -o FILE.{csv,json,jsonl,arrow,arrows,parquet,seg} [flags]",
 		Short: "Export records to CSV, JSON, Arrow or Parquet",
 		Long: `Write a stream's records to a file. The extension selects the format:
 
-  .csv .jsonl  as printed by dump
+  .csv         as printed by dump, and so are .json and .jsonl
   .arrow       Arrow IPC file, uncompressed, suitable for memory mapping
   .arrows      Arrow IPC stream, suitable for a pipe
   .parquet     Parquet, compressed
@@ -82,7 +82,7 @@ See ledgerctl dump --help for the syntax of --where.
 	cmd.Flags().StringVarP(&f.out, "output", "o", "",
 		"output `file`, whose extension selects the format; - is standard output")
 	cmd.Flags().Var(&f.format, "format",
-		"override the extension's format: csv, jsonl, arrow, arrows, parquet or seg")
+		"override the extension's format: csv, json, jsonl, arrow, arrows, parquet or seg")
 	cmd.Flags().BoolVar(&f.portable, "portable", false, "write Parquet that Spark can read, with exact times in ts_ns")
 	complete(cmd, "format", exporter.Names()...)
 	f.ranges = addParams(cmd, scanParams())
@@ -99,7 +99,7 @@ func (a *app) export(ctx context.Context, dir string, f *exportFlags) error {
 		return usagef("-o FILE is required")
 	case f.out == "-" && !f.format.set():
 		return usagef("-o - requires --format")
-	case f.out == "-" && a.outTerminal && format != exporter.CSV && format != exporter.JSONL:
+	case f.out == "-" && a.outTerminal && format.Listing() == listing.Auto:
 		return usagef("cannot write %s to a terminal: redirect it to a file or a pipe", format)
 	case !f.format.set():
 		var err error
@@ -270,7 +270,7 @@ func (e *exportRun) sink(ctx context.Context, w io.Writer) (sink exporter.Sink, 
 	return sink, err
 }
 
-// A textSink writes CSV or JSON lines with dump's own printer.
+// A textSink writes CSV or JSON with dump's own printer.
 type textSink struct {
 	p   *recordPrinter
 	out *output
@@ -279,9 +279,7 @@ type textSink struct {
 func (e *exportRun) textSink(ctx context.Context, w io.Writer) (exporter.Sink, error) {
 	toFile, f := e.flags.out != "-", e.flags.recordFlags
 	b := &app{out: newOutput(w), outFile: toFile, outTerminal: !toFile && e.outTerminal, zone: e.zone}
-	if f.format.v = listing.CSV; e.format == exporter.JSONL {
-		f.format.v = listing.JSONL
-	}
+	f.format.v = e.format.Listing()
 	p, err := b.newPrinter(&f, e.source)
 	if err != nil {
 		return nil, err

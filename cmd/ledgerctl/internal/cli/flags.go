@@ -120,7 +120,8 @@ func (a *app) plainListing(l *listFlags, columns []listing.Column) listing.Write
 		return listing.NewCSV(out, columns, formula.All)
 	}
 	return terminal.New(out, f, columns, terminal.Options{
-		Width: a.width, Color: a.color(a.outTerminal), Raw: l.rawValues, Names: l.names})
+		Width: a.width, Color: a.color(a.outTerminal), Raw: l.rawValues, Names: l.names,
+		Hint: "--format csv prints everything"})
 }
 
 // writeRows writes one row for each item, and ends the listing. fill adds an item's cells to row.

@@ -5,9 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
-	"path/filepath"
 	"strconv"
-	"strings"
 	"syscall"
 
 	"golang.org/x/term"
@@ -74,20 +72,27 @@ func terminalWidth(f *os.File, terminal bool) int {
 	return 0
 }
 
-// toFile calls print with a file in place of standard output, in the format that its
-// name ends with; with standard output if path is "".
-func (a *app) toFile(path string, l *listFlags, print func(*app) error) error {
-	if path == "" {
-		return print(a)
+// outputFormat returns the format of the file that -o names for a result, and "" for standard output.
+func outputFormat(path string, l *listFlags) (exporter.Format, error) {
+	if path == "" || path == "-" {
+		return "", nil
 	}
-	f, err := listing.ParseFormat(strings.TrimPrefix(filepath.Ext(path), "."))
-	if err != nil || f == listing.Table {
-		return usagef("--output: %q doesn't end in .csv, .json or .jsonl; DuckDB can convert CSV to Parquet", path)
+	f, err := exporter.FormatOf(path)
+	switch {
+	case err != nil && l.format.set() && l.format.v != listing.Table:
+		return exporter.ParseFormat(l.format.text)
+	case err != nil:
+		return "", usagef("--output: %w", err)
+	case f == exporter.Segment:
+		return "", usagef("--output: a .seg file stores a stream's records, so only ledgerctl export writes one")
+	case l.format.set() && l.format.v != f.Listing():
+		return "", usagef("--format %s conflicts with the extension of %s", l.format.text, path)
 	}
-	if l.format.set() && l.format.v != f {
-		return usagef("--format %s conflicts with the extension of %s", l.format.text, path)
-	}
-	l.format.v = f
+	return f, nil
+}
+
+// toFile calls print with a file in place of standard output.
+func (a *app) toFile(path string, print func(*app) error) error {
 	return exporter.File(path, a.stream, func(w io.Writer) error {
 		b := *a
 		b.out, b.outTerminal, b.outFile, b.width = newOutput(w), false, true, 0

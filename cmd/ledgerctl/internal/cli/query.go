@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,7 +20,6 @@ import (
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/textio"
-	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -33,8 +31,10 @@ type queryCommand struct {
 	*app
 	report.Definition
 	listFlags
+	rows   rowFlags
 	args   report.Args
 	output string
+	file   exporter.Format // of output; "" for standard output
 	plot   bool
 	stats  bool
 
@@ -52,7 +52,8 @@ func newQuery(a *app, d report.Definition) *cobra.Command {
 	}, func(ctx context.Context, args []string) error { return q.verdict(q.run(ctx, args)) })
 	q.args = addParams(cmd, d.Params)
 	cmd.Flags().StringVarP(&q.output, "output", "o", "",
-		"write to this `file`, whose name ends in .csv, .json or .jsonl")
+		"write to this `file`: .csv, .json, .jsonl, .arrow, .arrows or .parquet")
+	q.rows.add(cmd)
 	q.addFormat(cmd)
 	if d.Name == "candles" {
 		cmd.Flags().BoolVar(&q.plot, "plot", false, "draw a chart")
@@ -95,14 +96,24 @@ func (q *queryCommand) request() (report.Request, error) {
 			}
 		}
 	}
-	switch _, err := r.Definition(); {
+	_, err := r.Definition()
+	if err == nil {
+		q.file, err = outputFormat(q.output, &q.listFlags)
+	}
+	switch {
 	case err != nil:
 		return r, err
+	case q.noEscape && q.file.Columnar():
+		return r, usagef("--no-escape applies only to CSV, not to %s", q.file)
+	case r.Follows() && q.rows.rowsMax() > 0:
+		return r, usagef("--limit cannot be combined with --follow: select fewer rows with --where")
+	case q.plot && len(q.rows.names()) > 0:
+		return r, usagef("--plot cannot be combined with --columns")
 	case q.plot && q.format.set():
 		return r, usagef("--plot cannot be combined with --format")
 	case q.plot && q.args["running"] == "true":
 		return r, usagef("--plot cannot be combined with --running")
-	case q.plot && q.output != "", r.Follows() && (q.plot || q.output != ""):
+	case q.plot && q.file != "", r.Follows() && (q.plot || q.file != ""):
 		return r, usagef("--plot, --follow and --output cannot be combined")
 	case samePath(q.stateOut, q.output):
 		return r, usagef("--output would overwrite the file of --save: name another file")
@@ -184,7 +195,7 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 	return q.explain(names, q.withStream(ctx, args[0], func(s *store.Stream) error {
 		q.queried, q.joined = s, o.Streams["asof"]
 		var undecided error // which leaves a whole listing, also in a file
-		err := q.toFile(q.output, &q.listFlags, func(to *app) error {
+		err := q.toOutput(func(to *app) error {
 			w := &resultWriter{q: q, to: to, bar: q.progress("records", 1, true)}
 			defer w.bar.end()
 			if w.bar != nil {
@@ -207,6 +218,15 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 		}
 		return cmp.Or(err, undecided)
 	}))
+}
+
+// toOutput calls print with the destination of the result.
+func (q *queryCommand) toOutput(print func(*app) error) error {
+	if q.file == "" {
+		return print(q.app)
+	}
+	q.format.v = q.file.Listing()
+	return q.toFile(q.output, print)
 }
 
 // explain adds what the user can do about the error of a query on the named streams.
@@ -239,88 +259,6 @@ func (q *queryCommand) explain(names []string, err error) error {
 		return errors.New(wording.Replace(err, report.ErrState.Error(), q.stateIn))
 	}
 	return err
-}
-
-// A resultWriter prints a query's rows, and its events on standard error.
-type resultWriter struct {
-	listing.Writer
-	q   *queryCommand
-	to  *app
-	bar *progress
-
-	hasStats bool // they have been printed
-}
-
-func (w *resultWriter) noteStats(s report.Stats) {
-	w.q.note("ledgerctl: busts and corrections: %d applied", s.AmendmentsApplied)
-}
-
-// Begin implements report.Writer.
-func (w *resultWriter) Begin(columns []report.Column) error {
-	if w.bar.end(); w.q.plot {
-		w.Writer = &plotter{Table: report.Table{Columns: columns}, q: w.q}
-	} else {
-		w.q.names, w.q.rawValues = w.q.codeNames, w.q.args["raw"] == "true"
-		// Programs read the CSV and JSON of these two queries, which have UTC with any --tz.
-		keepsUTC := w.q.Name == "query" || w.q.Name == "candles"
-		isTable := w.q.format.v.Choose(w.to.outTerminal) == listing.Table
-		if zone := w.q.args["tz"]; zone != "" && (isTable || !keepsUTC) {
-			w.to.zone.v, _ = units.ParseZone(zone) // the request has been checked
-		}
-		end := slices.IndexFunc(columns, func(c report.Column) bool { return c.Name == "end" })
-		if isTable && w.q.Name == "positions" && end >= 0 { // only --opening reads it
-			shown := slices.Concat(columns[:end], columns[end+1:])
-			w.Writer = &shortenedListing{Writer: w.to.listing(&w.q.listFlags, shown), omitted: end}
-			return nil
-		}
-		w.Writer = w.to.listing(&w.q.listFlags, columns)
-	}
-	if w.q.Name == "reconcile" {
-		w.Writer = differenceListing{w.Writer, &w.q.differs}
-	}
-	return nil
-}
-
-// Listing implements listing.Wrapper.
-func (w *resultWriter) Listing() listing.Writer { return w.Writer }
-
-// Event implements report.Writer.
-func (w *resultWriter) Event(e report.Event) error {
-	switch w.bar.end(); {
-	case e.Gap != nil && !e.Gap.Prefix:
-		w.q.noteGone(&e.Gap.DroppedError)
-	case e.Note != "":
-		w.q.note("ledgerctl: %s", e.Note)
-	case e.Stats != nil && w.q.stats:
-		w.hasStats = true
-		w.noteStats(*e.Stats)
-	case e.State != nil && w.q.stateOut != "":
-		return exporter.File(w.q.stateOut, w.q.stream, func(file io.Writer) error {
-			_, err := file.Write(e.State)
-			return err
-		})
-	case e.Resume != nil && w.Writer != nil:
-		return errors.Join(w.Flush(), w.to.out.Flush())
-	}
-	return nil
-}
-
-// A shortenedListing leaves out one cell of each row.
-type shortenedListing struct {
-	listing.Writer
-	omitted int
-	row     listing.Row
-}
-
-// Write implements listing.Writer.
-func (l *shortenedListing) Write(row *listing.Row) error {
-	l.row.Reset()
-	for i := range row.Len() {
-		if i != l.omitted {
-			l.row.Text(string(row.Cell(i)))
-		}
-	}
-	return l.Writer.Write(&l.row)
 }
 
 // errDiffer means that reconcile has printed differences.

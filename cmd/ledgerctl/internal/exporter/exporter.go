@@ -1,6 +1,6 @@
 // Package exporter writes records to files of other formats: Arrow IPC, Parquet,
 // and a raw segment. A Sink writes one format to any writer; File makes of it a
-// file that is complete or not there at all.
+// file that is complete or not there at all. NewResult writes the rows of a query.
 //
 // A Sink belongs to one goroutine.
 package exporter
@@ -13,11 +13,11 @@ import (
 	"slices"
 	"strings"
 
-	apache "github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 
 	"example.com/ledger/arrow"
 	"example.com/ledger/internal/export/parquet"
+	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
@@ -38,6 +38,7 @@ type Format string
 // What can be written.
 const (
 	CSV     Format = "csv"
+	JSON    Format = "json"
 	JSONL   Format = "jsonl"
 	Arrow   Format = "arrow"
 	Arrows  Format = "arrows"
@@ -45,7 +46,7 @@ const (
 	Segment Format = "seg"
 )
 
-var formats = []Format{CSV, JSONL, Arrow, Arrows, Parquet, Segment}
+var formats = []Format{CSV, JSON, JSONL, Arrow, Arrows, Parquet, Segment}
 
 // Names returns the formats that ParseFormat reads.
 func Names() []string {
@@ -58,6 +59,11 @@ func Names() []string {
 
 // Columnar reports whether the format is Arrow or Parquet.
 func (f Format) Columnar() bool { return f == Arrow || f == Arrows || f == Parquet }
+
+// Listing returns the listing of a text format, and listing.Auto for a binary format.
+func (f Format) Listing() listing.Format {
+	return map[Format]listing.Format{CSV: listing.CSV, JSON: listing.JSON, JSONL: listing.JSONL}[f]
+}
 
 // ParseFormat reads a format as a file's name ends with it.
 func ParseFormat(s string) (Format, error) {
@@ -87,10 +93,7 @@ func FormatOf(path string) (Format, error) {
 // An arrowSink writes an Arrow IPC file or stream.
 type arrowSink struct {
 	c *arrow.Converter
-	w interface {
-		Write(apache.RecordBatch) error
-		Close() error
-	}
+	w batchWriter
 }
 
 // NewArrow returns a Sink of the Arrow IPC file format, uncompressed, so that it can be mapped.

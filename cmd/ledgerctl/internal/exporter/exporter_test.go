@@ -262,12 +262,12 @@ func TestRawSegmentRefuses(t *testing.T) {
 
 func TestFormatOf(t *testing.T) {
 	for path, want := range map[string]Format{"a.csv": CSV, "b/c.JSONL": JSONL, "x.y.arrow": Arrow,
-		"p.parquet": Parquet, "q.seg": Segment} {
+		"p.parquet": Parquet, "q.seg": Segment, "a.json": JSON} {
 		if f, err := FormatOf(path); f != want || err != nil {
 			t.Errorf("%s is %q, %v, want %q", path, f, err, want)
 		}
 	}
-	for _, path := range []string{"", "csv", "a.json", "a.csv.gz", "a.parquet/b"} {
+	for _, path := range []string{"", "csv", "a.xlsx", "a.csv.gz", "a.parquet/b"} {
 		if f, err := FormatOf(path); !errors.Is(err, ErrFormat) {
 			t.Errorf("%q is %q, %v, want ErrFormat", path, f, err)
 		}

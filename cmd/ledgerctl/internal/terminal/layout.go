@@ -2,55 +2,96 @@ package terminal
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/jedib0t/go-pretty/v6/text"
-
-	"example.com/ledger/internal/text/listing"
 )
 
 // A layout says how the cells of one column are placed on a page.
 type layout struct {
+	column int
 	width  int
-	right  bool // aligned
-	isTime bool
-	plain  bool // see tableWriter.plain
+	least  int         // the width down to which the column can be wrapped
+	wraps  bool        // the column is narrower than its widest cell
+	right  bool        // aligned
+	plain  bool        // see tableWriter.plain
+	time   *timeFormat // nil if the cells are shown as they are
 }
 
-// appendPage appends the rows at hand, the first time below a header.
-func (t *tableWriter) appendPage(page []byte, widths []int) []byte {
-	layouts, header := make([]layout, len(t.columns)), make([]string, len(t.columns))
+// appendHeader appends the names of the columns.
+func (t *tableWriter) appendHeader(page []byte, p plan) []byte {
+	names := make([]string, len(t.columns))
 	for i, c := range t.columns {
-		isNumber := c.Kind == listing.Number || c.Kind == listing.Exact
-		layouts[i] = layout{
-			width: widths[i], right: isNumber && t.names[i] == nil, isTime: c.Kind == listing.Time, plain: t.plain[i],
-		}
-		header[i] = c.Name
+		names[i] = c.Name
 	}
-	if !t.begun {
-		page = appendRow(page, header, layouts, t.o.Color)
+	return appendBands(page, names, p.bands, t.o.Color)
+}
+
+// appendRows appends the rows at hand.
+func (t *tableWriter) appendRows(page []byte, p plan) []byte {
+	for _, band := range p.bands {
+		for _, l := range band {
+			if l.time == nil {
+				continue
+			}
+			for _, row := range t.rows {
+				row[l.column] = l.time.shorten(row[l.column])
+			}
+		}
 	}
 	for _, row := range t.rows {
-		page = appendRow(page, row, layouts, false)
+		page = appendBands(page, row, usedBands(p.bands, row), false)
 	}
 	return page
 }
 
-// appendRow appends as many lines as the row's tallest cell has. It uses the cells up.
-func appendRow(page []byte, row []string, layouts []layout, bold bool) []byte {
+// appendNote appends the note of the latest header, if that has one.
+func (t *tableWriter) appendNote(page []byte) []byte {
+	if t.headed.note == "" {
+		return page
+	}
+	return append(append(page, Wrap(t.headed.note, t.o.Width)...), '\n')
+}
+
+// usedBands leaves out the last bands if a row has no value in them. So a rare note costs a line only where it stands.
+func usedBands(bands [][]layout, row []string) [][]layout {
+	hasValue := func(l layout) bool { return strings.TrimLeft(row[l.column], " ") != "" }
+	for len(bands) > 1 && !slices.ContainsFunc(bands[len(bands)-1], hasValue) {
+		bands = bands[:len(bands)-1]
+	}
+	return bands
+}
+
+func appendBands(page []byte, row []string, bands [][]layout, bold bool) []byte {
+	prefix := ""
+	for _, band := range bands {
+		page = appendBand(page, prefix, row, band, bold)
+		prefix = continuation
+	}
+	return page
+}
+
+// appendBand appends as many lines as the band's tallest cell has. It uses the cells up.
+func appendBand(page []byte, prefix string, row []string, band []layout, bold bool) []byte {
 	for first, more := true, true; more; first = false {
 		more = false
 		lineStart := len(page)
-		for i, l := range layouts {
-			line := row[i]
-			row[i] = ""
+		if first {
+			page = append(page, prefix...)
+		} else {
+			page = appendSpaces(page, widthOf(prefix))
+		}
+		for _, l := range band {
+			line := row[l.column]
+			row[l.column] = ""
 			if !l.plain || len(line) > l.width || !first {
 				if first {
 					line = l.wrap(line)
 				}
 				var continues bool
-				line, row[i], continues = strings.Cut(line, "\n")
+				line, row[l.column], continues = strings.Cut(line, "\n")
 				more = more || continues
 				line = l.trim(line)
 			}
@@ -71,13 +112,27 @@ func (l layout) wrap(cell string) string {
 	if !l.plain {
 		cell = text.ProcessCRLF(strings.ReplaceAll(cell, "\t", "    "))
 	}
-	switch {
-	case l.width == 0:
+	if l.width == 0 {
 		return cell
-	case l.isTime:
-		return wrapTime(cell, l.width)
 	}
 	return Wrap(cell, l.width)
+}
+
+// Wrap wraps between words. A word that is wider than a line stays whole, so that a user can copy it.
+func Wrap(s string, width int) string {
+	var lines []string
+	line := ""
+	for i, word := range strings.Split(s, " ") {
+		switch {
+		case i == 0:
+			line = word
+		case widthOf(line)+1+widthOf(word) <= width:
+			line += " " + word
+		default:
+			lines, line = append(lines, line), word
+		}
+	}
+	return strings.Join(append(lines, line), "\n")
 }
 
 // trim removes the spaces on the side of a line that is padded.

@@ -13,7 +13,7 @@ import (
 )
 
 // pageByLibrary lays out the rows at hand with go-pretty's tables, which take twenty times as long.
-func pageByLibrary(t *tableWriter, widths []int) string {
+func pageByLibrary(t *tableWriter, band []layout) string {
 	style := table.StyleDefault
 	style.Options = table.OptionsNoBordersAndSeparators
 	style.Box.PaddingLeft, style.Box.PaddingRight = "", gap
@@ -25,10 +25,8 @@ func pageByLibrary(t *tableWriter, widths []int) string {
 	var configs []table.ColumnConfig
 	var header table.Row
 	for i, c := range t.columns {
-		config := table.ColumnConfig{Number: i + 1, WidthMin: widths[i], WidthMax: widths[i], WidthMaxEnforcer: Wrap}
-		if c.Kind == listing.Time {
-			config.WidthMaxEnforcer = wrapTime
-		}
+		width := band[i].width
+		config := table.ColumnConfig{Number: i + 1, WidthMin: width, WidthMax: width, WidthMaxEnforcer: Wrap}
 		if (c.Kind == listing.Number || c.Kind == listing.Exact) && t.names[i] == nil {
 			config.Align, config.AlignHeader = text.AlignRight, text.AlignRight
 		}
@@ -66,12 +64,13 @@ func randomText(random *rand.Rand, plain bool) string {
 }
 
 func TestLayoutAgainstLibrary(t *testing.T) {
+	kinds := []listing.Kind{listing.Text, listing.Number, listing.Exact, listing.Bool}
 	for seed := range uint64(3000) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		some := func() string { return randomText(random, seed%2 == 0 || random.IntN(3) > 0) }
 		columns := make([]listing.Column, 1+random.IntN(4))
 		for i := range columns {
-			columns[i] = listing.Column{Name: "c" + some(), Kind: listing.Kind(random.IntN(5))}
+			columns[i] = listing.Column{Name: "c" + some(), Kind: kinds[random.IntN(len(kinds))]}
 		}
 		o := Options{Width: random.IntN(100), Color: seed%3 == 0}
 		if seed%5 == 0 {
@@ -87,18 +86,23 @@ func TestLayoutAgainstLibrary(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		widths, _ := w.fit()
+		w.measure()
+		p := w.choosePlan()
+		if len(p.bands) > 1 { // which the library does not have
+			continue
+		}
+		band := p.bands[0]
 		for i, c := range columns {
 			widest := text.StringWidth(c.Name)
 			for _, row := range w.rows {
 				widest = max(widest, text.StringWidth(row[i]))
 			}
-			if widths[i] > widest || (o.Width == 0 && widths[i] < widest) {
-				t.Fatalf("seed %d: column %d has the width %d, and its widest cell %d", seed, i, widths[i], widest)
+			if band[i].width > widest || (o.Width == 0 && band[i].width < widest) {
+				t.Fatalf("seed %d: column %d has the width %d, and its widest cell %d", seed, i, band[i].width, widest)
 			}
 		}
-		want := pageByLibrary(w, widths)
-		if got := string(w.appendPage(nil, widths)); got != want {
+		want := pageByLibrary(w, band)
+		if got := string(w.appendRows(w.appendHeader(nil, p), p)); got != want {
 			t.Fatalf("seed %d:\n%q, want\n%q", seed, got, want)
 		}
 	}

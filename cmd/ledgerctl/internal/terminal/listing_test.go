@@ -75,23 +75,7 @@ file                 count                   seq  ts                            
 a "name", with�allé     -7  18446744073709551615  2026-10-12T09:30:00.123456789Z  true
 
 `[1:]},
-		{listing.Table, 1, terminal.Options{Width: 75}, `
-file                 count                   seq  ts                   ok
-a "name", with�allé     -7  18446744073709551615  2026-10-12T09:30:00  true
-                                                  .123456789Z
-`[1:]},
-		{listing.Table, 1, terminal.Options{Width: 68}, `
-file          count                   seq  ts                   ok
-a "name",        -7  18446744073709551615  2026-10-12T09:30:00  true
-with�allé                                  .123456789Z
-`[1:]},
-		{listing.Table, 1, terminal.Options{Width: 60}, `
-file          count                   seq  ts           ok
-a "name",        -7  18446744073709551615  2026-10-12T  true
-with�allé                                  09:30:00
-                                           .123456789Z
-`[1:]},
-		{listing.Table, 2, terminal.Options{Width: 59}, `
+		{listing.Table, 2, terminal.Options{Width: 30}, `
 file   a "name", with�allé
 count  -7
 seq    18446744073709551615
@@ -195,13 +179,12 @@ func TestParseFormat(t *testing.T) {
 // TestWrapText: text is wrapped between words, and nothing of it is lost.
 func TestWrapText(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
-		{"the quick brown fox", "text\nthe quick\nbrown fox\n"},
-		{"a word-that-is-long stands", "text\na\nword-that-is\n-long stands\n"},
-		{"wordsthatarelong", "text\nwordsthatare\nlong\n"},
+		{"the quick brown fox jumps over it", "text\nthe quick brown fox\njumps over it\n"},
+		{"a word-that-is-longer-than-the-line stands so", "text\na\nword-that-is-longer-than-the-line\nstands so\n"},
 		{"one two", "text\none two\n"},
 	} {
 		var b strings.Builder
-		w := terminal.New(&b, listing.Table, []listing.Column{{Name: "text"}}, terminal.Options{Width: 12})
+		w := terminal.New(&b, listing.Table, []listing.Column{{Name: "text"}}, terminal.Options{Width: 24})
 		var r listing.Row
 		r.Text(c.text)
 		if err := errors.Join(w.Write(&r), w.Close()); err != nil {

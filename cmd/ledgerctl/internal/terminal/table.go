@@ -16,19 +16,26 @@ import (
 // tables go on page by page, so that memory stays small and output begins early.
 const pageRows = 1000
 
-// A tableWriter lays rows out in columns. Where the terminal is too narrow, long
-// cells are wrapped; where that is not enough, each row becomes a block of lines
-// with one cell a line. No column is left out.
+// A tableWriter lays rows out in columns. Where the terminal is too narrow, it takes these steps until they fit:
+//
+//  1. It leaves out empty columns and parts of times, and says so in a note: see savings.
+//  2. It wraps long text between words.
+//  3. It continues each row on further lines, the bands.
+//  4. It writes each row as a block of lines, with one cell a line.
+//
+// No other value is shortened or left out. If later rows need another layout, they get a new header.
 type tableWriter struct {
 	w       io.Writer
 	columns []listing.Column
 	o       Options
 	rows    [][]string // not written yet
-	widths  []int      // of the columns, of what has been written
 	begun   bool       // something has been written
 	blocks  bool
+	headed  plan   // of the latest header
 	buffer  []byte // for the text of a page
 
+	measures  []measure
+	day       commonDay
 	plain     []bool              // whether a column has had only printable ASCII, so that a length is a width
 	names     []map[string]string // of each column's codes
 	fractions []int               // the widest that each column has had
@@ -39,7 +46,7 @@ func newTable(w io.Writer, columns []listing.Column, o Options) *tableWriter {
 	if o.Color {
 		text.EnableColors()
 	}
-	t := &tableWriter{w: w, columns: columns, o: o, widths: make([]int, len(columns)),
+	t := &tableWriter{w: w, columns: columns, o: o, measures: make([]measure, len(columns)),
 		names: make([]map[string]string, len(columns)), fractions: make([]int, len(columns)),
 		decimals: make([]int, len(columns)), plain: make([]bool, len(columns))}
 	for i, c := range columns {
@@ -90,38 +97,60 @@ func (t *tableWriter) Flush() error {
 	if len(t.rows) == 0 {
 		return nil
 	}
-	t.makeRoomForNames()
-	t.makeRoomForDecimals()
-	return t.page()
+	if t.hasRoomToSpare() {
+		t.makeRoomForNames()
+		t.makeRoomForDecimals()
+	}
+	return t.page(false)
 }
 
 // Close writes the header even if there were no rows, so that it is seen that
 // there are none.
-func (t *tableWriter) Close() error {
-	if len(t.rows) == 0 && t.begun {
-		return nil
+func (t *tableWriter) Close() error { return t.page(true) }
+
+// page writes the rows at hand. The note stands below the last row, where the reader of a long table finds it. If
+// more rows may follow, it also stands above the header.
+func (t *tableWriter) page(isLast bool) error {
+	page := t.buffer[:0]
+	if len(t.rows) > 0 || !t.begun {
+		page = t.appendPage(page, isLast)
 	}
-	return t.page()
+	if isLast {
+		page = t.appendNote(page)
+	}
+	t.buffer, t.begun, t.rows = page, true, t.rows[:0]
+	_, err := t.w.Write(page)
+	return err
 }
 
-func (t *tableWriter) page() error {
+func (t *tableWriter) appendPage(page []byte, isLast bool) []byte {
 	if !t.o.Raw {
 		t.dropZeros()
 		t.alignDecimals()
 	}
-	limits, ok := t.fit()
-	if !t.begun {
-		t.blocks = !ok && len(t.rows) > 0
-	}
 	if t.blocks {
-		t.buffer = t.appendBlocks(t.buffer[:0])
-	} else {
-		t.buffer = t.appendPage(t.buffer[:0], limits)
+		return t.appendBlocks(page)
 	}
-	_, err := t.w.Write(t.buffer)
-	t.begun = true
-	t.rows = t.rows[:0]
-	return err
+	t.measure()
+	if t.begun {
+		if p := t.planWith(t.headed.saving); t.o.Width == 0 || p.continues(t.headed) {
+			return t.appendRows(page, p)
+		}
+	}
+	p := t.choosePlan()
+	isOneRow := isLast && !t.begun && len(t.rows) == 1
+	if len(p.bands) > bandsMax || (len(p.bands) > 1 && isOneRow) {
+		t.blocks, t.headed = true, plan{}
+		return t.appendBlocks(page)
+	}
+	t.headed = p
+	if t.begun {
+		page = append(page, '\n')
+	}
+	if !isLast {
+		page = t.appendNote(page)
+	}
+	return t.appendRows(t.appendHeader(page, p), p)
 }
 
 // Printable returns s without what a terminal would act on, such as a file's name

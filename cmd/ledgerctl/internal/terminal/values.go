@@ -18,11 +18,30 @@ func (t *tableWriter) codeNames(column int) map[string]string {
 	return t.names[column]
 }
 
+// hasRoomToSpare reports whether the rows at hand fit the terminal with all their zeros and with the longest names.
+func (t *tableWriter) hasRoomToSpare() bool {
+	if t.o.Width == 0 {
+		return true
+	}
+	sum := len(gap) * (len(t.columns) - 1)
+	for i, c := range t.columns {
+		width := max(len(c.Name), t.measures[i].width)
+		for _, name := range t.codeNames(i) {
+			width = max(width, len(name))
+		}
+		for _, row := range t.rows {
+			width = max(width, len(row[i]))
+		}
+		sum += width
+	}
+	return sum <= t.o.Width
+}
+
 // makeRoomForNames widens each column of codes to its longest name, so that later rows stay below their headings.
 func (t *tableWriter) makeRoomForNames() {
 	for i := range t.columns {
 		for _, name := range t.codeNames(i) {
-			t.widths[i] = max(t.widths[i], len(name))
+			t.measures[i].width = max(t.measures[i].width, len(name))
 		}
 	}
 }
