@@ -16,7 +16,8 @@ import (
 const (
 	listingFlagNames = " no-escape format raw-values"
 	rangeFlagNames   = " tz from# to# since until where param max-staleness schema-version" + listingFlagNames
-	groupFlagNames   = " every role holds offset session by null output/ workers" + rangeFlagNames
+	groupFlagNames   = " every role holds offset session by null workers" + resultFlagNames + rangeFlagNames
+	resultFlagNames  = " columns limit output/"
 	policyFlagNames  = " tz before before-seq keep-records max-bytes max-age max-write-age consumed"
 	anchorFlagNames  = " anchor anchor-cmd"
 	signingFlagNames = " evidence-key/" + anchorFlagNames
@@ -44,22 +45,23 @@ var flagClasses = map[string]string{
 	"query": "stats memory select top having asof on tolerance asof-offset asof-where asof-partial partial amendments" +
 		groupFlagNames,
 	"candles": "stats memory amendments price quantity order empty plot follow running partial" + groupFlagNames,
-	"levels":  "stats memory amendments price quantity tick sides role holds by partial output/" + rangeFlagNames,
-	"positions": "stats memory amendments method order taker maker opening/ save/ partial output/ carry flat instruments/" +
+	"levels": "stats memory amendments price quantity tick sides role holds by partial" +
+		resultFlagNames + rangeFlagNames,
+	"positions": "stats memory amendments method order taker maker opening/ save/ partial carry flat instruments/" +
 		" role holds day map opening-account fees lots marks/ marks-stream changes offset decimal thousands" +
-		" keep account symbol follow" + rangeFlagNames,
-	"book": "memory amendments role holds fill-field levels quotes records ignore-venue opening/ save/ partial output/" +
-		" keep" + rangeFlagNames,
-	"bars": "stats memory amendments role holds order ticks volume price quantity by partial output/" + rangeFlagNames,
-	"lifecycle": "schema-version memory amendments where partial output/ max-staleness order-field fill-field" +
-		" stats role holds tz exec history state param" + listingFlagNames,
-	"orders": "stats memory amendments role holds fill-field open limit opening/ save/ partial output/" +
-		" keep account follow" + rangeFlagNames,
-	"latest": "stats amendments memory by having order columns null limit reverse save/ partial output/" +
-		rangeFlagNames,
-	"gaps": "memory field by resets partial output/" + rangeFlagNames,
-	"reconcile": "schema-version memory key compare ignore right-where partial output/ since until where max-staleness" +
-		" stats tz amendments param" + listingFlagNames,
+		" keep account symbol follow" + resultFlagNames + rangeFlagNames,
+	"book": "memory amendments role holds fill-field levels quotes records ignore-venue opening/ save/ partial" +
+		" keep" + resultFlagNames + rangeFlagNames,
+	"bars": "stats memory amendments role holds order ticks volume price quantity by partial" +
+		resultFlagNames + rangeFlagNames,
+	"lifecycle": "schema-version memory amendments where partial max-staleness order-field fill-field" +
+		" stats role holds tz exec history state param" + resultFlagNames + listingFlagNames,
+	"orders": "stats memory amendments role holds fill-field open opening/ save/ partial" +
+		" keep account follow" + resultFlagNames + rangeFlagNames,
+	"latest": "stats amendments memory by having order null reverse save/ partial" + resultFlagNames + rangeFlagNames,
+	"gaps":   "memory field by resets partial" + resultFlagNames + rangeFlagNames,
+	"reconcile": "schema-version memory key compare ignore right-where partial since until where max-staleness" +
+		" stats tz amendments param" + resultFlagNames + listingFlagNames,
 	"export": "tz schema-version output/ partial portable columns null from to since until where param max-staleness amendments" +
 		listingFlagNames,
 	"consumers": "tz name position hold remove yes max-staleness" + listingFlagNames,
