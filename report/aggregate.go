@@ -11,7 +11,6 @@ import (
 	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
-	"example.com/ledger/internal/text/values"
 	"example.com/ledger/query"
 )
 
@@ -52,8 +51,6 @@ Aggregates skip the values given with --null.
 ` + symbolHelp + `
 For a dictionary field, first and last return strings. --raw-values prints the
 stored integers, and lets the other aggregates compute with dictionary codes.
-
-` + values.FilterHelp + `
 
 ` + gapHelp,
 	Example: `  ledgerctl query data/fills --select 'count(), sum(qty), vwap(px,qty)' --by sym

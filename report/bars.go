@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/format/roles"
-	"example.com/ledger/internal/text/values"
 	"example.com/ledger/query"
 )
 
@@ -24,7 +23,7 @@ Bars have the columns of candles, in the order of their first trades. ts and
 end_ts are the times of the first and the last trade. complete is 0 if a group's
 last bar has not reached the size.
 
-` + tradesHelp + "\n\n" + amendmentsHelp + "\n\n" + symbolHelp + "\n\n" + values.FilterHelp + "\n\n" + gapHelp,
+` + tradesHelp + "\n\n" + amendmentsHelp + "\n\n" + symbolHelp + "\n\n" + gapHelp,
 	Example: `  ledgerctl bars data/fills --ticks 500 --by sym
   ledgerctl bars data/fills --volume 10000 --where sym==3 --since 2026-10-12`,
 	Params: slices.Concat([]Param{

@@ -11,7 +11,6 @@ import (
 	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
-	"example.com/ledger/internal/text/values"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )
@@ -58,8 +57,6 @@ from open to close, the wick from low to high, the volume below.
 ` + tradesHelp + `
 
 ` + amendmentsHelp + `
-
-` + values.FilterHelp + `
 
 ` + gapHelp,
 	Example: `  ledgerctl candles data/fills --every 1m --where sym==3

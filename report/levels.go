@@ -10,7 +10,6 @@ import (
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
-	"example.com/ledger/internal/text/values"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 )
@@ -30,9 +29,7 @@ adds the volumes of buying and selling takers.
 
 ` + tradesHelp + `
 
-` + amendmentsHelp + `
-
-` + values.FilterHelp,
+` + amendmentsHelp,
 	Example: `  ledgerctl levels data/fills --where sym==3
   ledgerctl levels data/fills --by sym --tick 0.50 --sides --since 2026-10-12`,
 	Params: slices.Concat([]Param{

@@ -135,7 +135,7 @@ func orderName(x *execution, o query.LifecycleOptions, fills *stream.Snapshot) (
 	if field, _ := x.schema.Member(order); field.Kind.IsID() {
 		return composer{}.Composed(id), nil
 	}
-	numeric := checkSequence(id) == nil
+	numeric := isSequence(id)
 	_, known := o.OrderDictionary.Number(order, id)
 	fields := o.FillFields
 	if fills != nil {

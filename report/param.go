@@ -109,18 +109,24 @@ func parsedBy[T any](parse func(string) (T, error)) func(string) error {
 	}
 }
 
-func checkSequence(value string) error {
-	if between(0, math.MaxUint64)(value) != nil {
-		return fmt.Errorf("%.40q is not a sequence number, which is a whole number from 0", value)
+func isSequence(value string) bool { return between(0, math.MaxUint64)(value) == nil }
+
+// checkSequence returns the check of a bound on seq. timeFlag is the same bound on ts, for which it is often taken.
+func checkSequence(timeFlag string) func(string) error {
+	return func(value string) error {
+		if !isSequence(value) {
+			return fmt.Errorf("%.40q is not a sequence number, which is a whole number from 0; for a date or time, give %s",
+				value, timeFlag)
+		}
+		return nil
 	}
-	return nil
 }
 
 // RangeParams returns the parameters that select records: from, to, since, until and where.
 func RangeParams() []Param {
 	return []Param{
-		{Name: "from", Type: Integer, check: checkSequence, Help: "start at this `seq`"},
-		{Name: "to", Type: Integer, check: checkSequence, Help: "stop before this `seq`"},
+		{Name: "from", Type: Integer, check: checkSequence("--since"), Help: "start at this `seq`"},
+		{Name: "to", Type: Integer, check: checkSequence("--until"), Help: "stop before this `seq`"},
 		{Name: "since", Type: Time,
 			Help: "start at this `time`: RFC 3339, a date, a Unix time with ns, us, ms or s, or an age such as 10m"},
 		{Name: "until", Type: Time, Help: "stop before this `time`"},

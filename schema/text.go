@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/fieldname"
 )
 
@@ -66,6 +67,10 @@ func ParseField(s string) (Field, error) {
 	}
 	k, err := ParseKind(kind)
 	if err != nil {
+		syntax := wording.TypeSyntax{Prefix: shorten(name) + ":", Decimal: "i64:4", Symbol: "u32"}
+		if advice := syntax.Advise(kind); advice != "" {
+			err = fmt.Errorf("%w: there is no kind %q; %s", ErrSchema, shorten(kind), advice)
+		}
 		errs = append(errs, err)
 	}
 	f.Kind = k

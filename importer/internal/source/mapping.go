@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/engine/codetext"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/internal/text/walltime"
@@ -126,6 +127,10 @@ func (p *mappingParts) add(part string) error {
 		return nil
 	}
 	as, kind, err := parseConv(part)
+	syntax := wording.TypeSyntax{Prefix: p.rule.To + "=" + p.rule.From + ":", Decimal: "i64:4", Symbol: "text"}
+	if advice := syntax.Advise(part); err != nil && advice != "" {
+		return fmt.Errorf("there is no type %q; %s", part, advice)
+	}
 	if p.rule.As = as; p.field.Kind == 0 {
 		p.field.Kind = kind
 	}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 )
@@ -48,6 +49,9 @@ func (f *field) set(option string) error {
 		return f.setWord(key, value)
 	case !hasValue && f.Kind == 0:
 		f.Kind, err = schema.ParseKind(option)
+		if advice := (wording.TypeSyntax{Decimal: "scale=4", Symbol: "dict"}).Advise(option); advice != "" {
+			return f.invalid("there is no kind %q; %s", option, advice)
+		}
 	default:
 		return f.invalid("the option %q is unknown or contradicts another; there are a kind such as i32 or char24, "+
 			"scale=N, dict=KIND, unit=UNIT, round, null=VALUE, omitempty, role=ROLE, and words such as buy=VALUE",

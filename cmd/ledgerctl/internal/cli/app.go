@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"os"
@@ -110,6 +111,9 @@ func (a *app) run(ctx context.Context, args []string) int {
 	root.SetOut(a.out)
 	root.SetErr(a.errs)
 	cmd, err := root.ExecuteContextC(ctx)
+	if err != nil && cmd.HasSubCommands() {
+		err = cmp.Or(unknownCommand(cmd, args), err)
+	}
 	if ferr := a.out.Flush(); err == nil {
 		err = ferr
 	}

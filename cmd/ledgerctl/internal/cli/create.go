@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/internal/text/units"
@@ -357,6 +358,10 @@ func (f *createFlags) schema() (*schema.Schema, error) {
 	var errs []error
 	for _, text := range f.fields {
 		field, err := schema.ParseField(text)
+		if err != nil { // a field that the message proposes for strings must also be declared
+			name, _, _ := strings.Cut(text, ":")
+			err = errors.New(wording.Replace(err, name+":u32 for strings", name+":u32 --strings "+name+" for strings"))
+		}
 		fields, errs = append(fields, field), append(errs, err)
 	}
 	if err := errors.Join(errs...); err != nil {

@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/internal/base/wording"
-	"example.com/ledger/internal/text/values"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 )
@@ -35,8 +34,6 @@ func newDump(a *app) *cobra.Command {
 Ranges are half-open: [from, to) and [since, until). A record must match all
 ranges and --where. Segments that cannot match are skipped. Times are printed as
 RFC 3339 and scaled fields as decimals; append accepts this output.
-
-` + values.FilterHelp + `
 
 ` + amendmentsHelp + `
 

@@ -36,12 +36,7 @@ and LEDGER_ANCHOR_CMD are the defaults for the key and the anchors.`,
   ledgerctl evidence checkpoint data/fills --key venue.key > monday.checkpoint
   ledgerctl evidence prove data/fills 700 > fill.proof
   ledgerctl evidence check fill.proof --pubkey venue.pub`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usagef("unknown evidence command %q", args[0])
-			}
-			return usagef("missing evidence command")
-		},
+		Args:              missingCommand,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              func(*cobra.Command, []string) error { return nil },
 	}

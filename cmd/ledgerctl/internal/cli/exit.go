@@ -128,9 +128,6 @@ var noting sync.Mutex
 // the packages put before theirs.
 func oneLine(err error) string {
 	text := strings.TrimSpace(err.Error())
-	if head, list, ok := strings.Cut(text, "\n\nDid you mean this?\n"); ok { // cobra's
-		text = head + "; did you mean " + strings.Join(strings.Fields(list), " or ") + "?"
-	}
 	lines := strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
 	for i, l := range lines {
 		lines[i] = strings.TrimPrefix(strings.TrimSpace(l), "ledger: ")

@@ -67,7 +67,6 @@ microseconds, the exact time as an integer in ts_ns, and no unsigned types.
 The file is replaced atomically. Export takes no lock, and omits records that
 are appended while it runs. If the range lacks dropped or lost records, no file
 is written and the exit code is 5, unless --partial is given.
-See ledgerctl dump --help for the syntax of --where.
 
 ` + remoteHelp,
 		Example: `  ledgerctl export data/fills -o fills.parquet

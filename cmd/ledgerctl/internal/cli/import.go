@@ -99,14 +99,13 @@ complete records are imported.`,
   ledgerctl import data/btc BTCUSDT-trades-2024-08-*.zip --rejects bad.jsonl
   ledgerctl import data/mine trades.csv.gz --preset csv --time-column time \
     --map px=price:2 --map qty=size --map sym=ticker:text
-  ledgerctl import data/ws messages.jsonl --preset jsonl --only type=trade \
-    --time-column 'data[].T' --map 'px=data[].p:2' --map 'sym=data[].s:text'
-  ledgerctl import data/fills old/fills --preset oxls
   ledgerctl import --list-presets --preset bitstamp`,
 		Args: func(_ *cobra.Command, args []string) error {
 			switch {
 			case f.list:
 				return nil
+			case len(args) == 1 && isFile(args[0]):
+				return fileAsFirstArgument("import", args)
 			case len(args) < 2 || slices.Contains(args, ""):
 				return usagef("expected the stream's directory and at least one file")
 			}

@@ -54,6 +54,21 @@ var argKinds = map[string][]argKind{
 	"completion": {otherArg}, "man": {otherArg},
 }
 
+// kindOfArg returns the kind of a command's argument at a position.
+func kindOfArg(cmd *cobra.Command, position int) argKind {
+	if kinds := argKinds[commandName(cmd)]; len(kinds) > 0 {
+		return kinds[min(position, len(kinds)-1)]
+	}
+	if isReading(cmd) {
+		return streamArg
+	}
+	return localArg
+}
+
+func isReading(cmd *cobra.Command) bool {
+	return cmd.GroupID == groupRead || cmd.GroupID == groupAnalyse || cmd.GroupID == groupInspect
+}
+
 // check returns an error for a URL that would otherwise be taken for a relative path.
 func (k argKind) check(value string) error {
 	switch {
@@ -119,14 +134,9 @@ func commandName(cmd *cobra.Command) string {
 // checkLocations refuses URLs where a command needs files, before anything is changed. For such a
 // command it replaces a partition's name by its directory.
 func (a *app) checkLocations(cmd *cobra.Command, args []string) error {
-	name, kind := commandName(cmd), localArg
-	if cmd.GroupID == groupRead || cmd.GroupID == groupAnalyse || cmd.GroupID == groupInspect {
-		kind = streamArg
-	}
+	name := commandName(cmd)
 	for i, arg := range args {
-		if kinds := argKinds[name]; i < len(kinds) {
-			kind = kinds[i]
-		}
+		kind := kindOfArg(cmd, i)
 		if err := kind.check(arg); err != nil && connect.IsRemote(arg) && i == 0 {
 			verb, _, _ := strings.Cut(name, " ")
 			return usagef("%s: %w: run it on the server's directory%s", name, err, onServerInstead[verb])
@@ -136,6 +146,11 @@ func (a *app) checkLocations(cmd *cobra.Command, args []string) error {
 		if kind == streamArg && isSegmentFile(arg) {
 			return fmt.Errorf("%s is a segment file: give its stream, %s, or examine it with ledgerctl inspect %[1]s",
 				arg, streamAbove(arg))
+		}
+		if i == 0 && isFile(arg) {
+			if err := fileAsFirstArgument(name, args); err != nil {
+				return err
+			}
 		}
 		if kind == localArg && i == 0 {
 			args[i] = partitionDir(arg)

@@ -12,17 +12,18 @@ import (
 func newMan(a *app) *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
-		Use:   "man [COMMAND] [flags]",
+		Use:   "man [COMMAND | TOPIC] [flags]",
 		Short: "Write man pages",
-		Long: `Write the man page of ledgerctl, or of one command, to standard output. With
---dir, write one file per command to a directory.`,
+		Long: `Write the man page of ledgerctl, of one command or of one help topic to standard
+output. With --dir, write all pages to a directory.`,
 		Example: `  ledgerctl man append | man -l -
   ledgerctl man --dir /usr/local/share/man/man1`,
-		ValidArgsFunction: newHelp().ValidArgsFunction,
+		ValidArgsFunction: completeHelp,
 	}
 	a.verb(cmd, func(_ context.Context, args []string) error {
 		root := cmd.Root()
 		root.DisableAutoGenTag = true
+		addTopicPages(root)
 		header := &doc.GenManHeader{Section: "1", Source: "ledgerctl", Manual: "Ledger"}
 		if dir != "" {
 			if len(args) > 0 {
@@ -33,15 +34,34 @@ func newMan(a *app) *cobra.Command {
 			}
 			return doc.GenManTree(root, header, dir)
 		}
-		topic, rest, err := root.Find(args)
+		page, rest, err := root.Find(args)
 		if err != nil || len(rest) > 0 {
 			return usagef("unknown command %q", strings.Join(args, " "))
 		}
-		return doc.GenMan(topic, header, a.out)
+		return doc.GenMan(page, header, a.out)
 	})
-	cmd.Flags().StringVar(&dir, "dir", "", "write one file per command to this `directory`")
+	cmd.Flags().StringVar(&dir, "dir", "", "write all pages to this `directory`")
 	if err := cmd.MarkFlagDirname("dir"); err != nil {
 		panic(err) // no such flag: our own mistake
 	}
 	return cmd
+}
+
+// addTopicPages makes a command of each help topic, because cobra writes the pages of commands only. The pages of the
+// other commands point to the topics, as their help does.
+func addTopicPages(root *cobra.Command) {
+	var point func(*cobra.Command)
+	point = func(cmd *cobra.Command) {
+		cmd.Long = paragraphs(cmd.Long, topicsSection(cmd))
+		for _, sub := range cmd.Commands() {
+			point(sub)
+		}
+	}
+	point(root)
+	for _, t := range topics {
+		root.AddCommand(&cobra.Command{
+			Use: t.name, Short: t.summary, Long: "```\n" + t.text + "\n```", // the fence keeps the tables aligned
+			Run: func(*cobra.Command, []string) {}, // without it, cobra leaves the page out
+		})
+	}
 }

@@ -17,6 +17,9 @@ import (
 
 // locate returns the store of a stream's location, and the stream's name in it.
 func (a *app) locate(ctx context.Context, location string) (*store.Store, string, error) {
+	if isFile(location) {
+		return nil, "", fileAsStream(location)
+	}
 	parent, name, err := connect.Split(location)
 	if err != nil {
 		return nil, "", err

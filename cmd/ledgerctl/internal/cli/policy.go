@@ -25,8 +25,16 @@ type policyFlags struct {
 	consumed    bool
 }
 
+func parseBeforeSeq(text string) (uint64, error) {
+	seq, err := parseSeq(text)
+	if err != nil {
+		return 0, withAdvice(err, "for a date or time, give --before")
+	}
+	return seq, nil
+}
+
 func (f *policyFlags) add(cmd *cobra.Command) {
-	f.beforeSeq = flagValue[uint64]{name: "seq", parse: parseSeq}
+	f.beforeSeq = flagValue[uint64]{name: "seq", parse: parseBeforeSeq}
 	f.keepRecords = flagValue[uint64]{name: "n", parse: parseSeq}
 	f.maxBytes, f.maxAge, f.maxWriteAge = sizeFlag(), ageFlag(), ageFlag()
 	flags := cmd.Flags()

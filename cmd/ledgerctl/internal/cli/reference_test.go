@@ -22,8 +22,8 @@ const referenceHeader = `# Command reference
 
 <!-- Generated from the help of ledgerctl. Do not edit: change the help and run "make docs". -->
 
-This page has the same text as ` + "`ledgerctl COMMAND --help`" + `. A value in parentheses at the end of a
-flag's description is its default. Flags that many commands share are described [once, at the end](#shared-flags).
+This page has the same text as ` + "`ledgerctl COMMAND --help`" + `, and ` + "`-h`" + ` prints one screen of it.
+Flags that several commands share are described [once, at the end](#shared-flags).
 
 | Command | Purpose |
 | --- | --- |
@@ -51,7 +51,7 @@ func TestReference(t *testing.T) {
 }
 
 // sharedMin is the number of commands from which a flag is described only once.
-const sharedMin = 6
+const sharedMin = 3
 
 // reference renders an index, one section per command, and the shared flags as Markdown.
 func reference(root *cobra.Command) string {
@@ -66,8 +66,12 @@ func reference(root *cobra.Command) string {
 		}
 		sections.WriteString(referenceSection(cmd, shared))
 	}
+	for _, t := range topics {
+		fmt.Fprintf(&index, "| [help %s](#help-on-%[1]s) | %s |\n", t.name, t.summary)
+		fmt.Fprintf(&sections, "\n## Help on %s\n%s", t.name, textBlock(t.text))
+	}
 	sections.WriteString("\n## Shared flags\n\nA command has these flags only if its section names them.\n")
-	sections.WriteString(textBlock("", labelDefaults(shared).FlagUsagesWrapped(100)))
+	sections.WriteString(textBlock(labelDefaults(shared).FlagUsagesWrapped(100)))
 	return referenceHeader + index.String() + sections.String()
 }
 
@@ -139,29 +143,36 @@ func sharedLine(names []string) string {
 	return "\n[Shared flags](#shared-flags): " + strings.Join(lines, ",\n") + ".\n"
 }
 
+// topicsLine links to the help topics that concern a command.
+func topicsLine(cmd *cobra.Command) string {
+	var links []string
+	for _, t := range topicsOf(cmd) {
+		links = append(links, fmt.Sprintf("[%s](#help-on-%[1]s)", t.name))
+	}
+	if len(links) == 0 {
+		return ""
+	}
+	return "\nTopics: " + strings.Join(links, ", ") + ".\n"
+}
+
 // textBlock puts help in a code block, because it is laid out for a terminal and is not Markdown.
-func textBlock(title, help string) string {
+func textBlock(help string) string {
 	help = strings.TrimRight(help, " \n")
 	if help == "" {
 		return ""
 	}
-	return "\n" + title + "```text\n" + help + "\n```\n"
+	return "\n```text\n" + help + "\n```\n"
 }
 
 func referenceSection(cmd *cobra.Command, shared *pflag.FlagSet) string {
-	usage := cmd.UseLine()
-	if cmd.HasAvailableSubCommands() {
-		usage = cmd.CommandPath() + " COMMAND [flags]"
-	}
-	description := "Usage: " + usage
+	usage := "Usage: " + usageLine(cmd)
 	if len(cmd.Aliases) > 0 {
-		description += "\nAliases: " + strings.Join(cmd.Aliases, ", ")
+		usage += "\nAliases: " + strings.Join(cmd.Aliases, ", ")
 	}
 	text := fmt.Sprintf("\n## %s\n\n%s.\n", cmd.CommandPath(), cmd.Short)
 	ownHelp, sharedNames := splitFlags(cmd, shared)
-	text += textBlock("", description+"\n\n"+cmd.Long)
-	text += textBlock("Flags:\n\n", ownHelp)
+	text += textBlock(paragraphs(usage, cmd.Example, cmd.Long, ownHelp))
 	text += sharedLine(sharedNames)
-	text += textBlock("Examples:\n\n", cmd.Example)
+	text += topicsLine(cmd)
 	return text
 }

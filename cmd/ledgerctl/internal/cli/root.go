@@ -3,20 +3,15 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"runtime"
 	"runtime/debug"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"example.com/ledger"
-	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -149,13 +144,14 @@ tables on a terminal and CSV in a pipe; --format overrides this.
 Exit codes: 0 success, 1 failure, 2 usage error, 3 corruption found.
 Tampering also exits with 3. reconcile exits with 4 if the streams differ.
 A result that is incomplete exits with 5, unless --partial is given.`,
-		Example: `  ledgerctl create data/fills --shape fill
-  ledgerctl append data/fills < fills.csv
-  ledgerctl import data/executions broker.log
+		Example: `  ledgerctl import data/fills fills.csv
   ledgerctl dump data/fills --since 2026-10-12T09:30:00Z --limit 10
+  ledgerctl query data/fills --select 'vwap(px,qty)' --by sym
+  ledgerctl positions data/fills
   ledgerctl verify data/fills`,
-		SilenceErrors: true,
-		SilenceUsage:  true,
+		SilenceErrors:      true,
+		DisableSuggestions: true, // unknownCommand makes them
+		SilenceUsage:       true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if showVersion { // not cobra's own, whose words only a template can change
 				_, err := fmt.Fprintln(cmd.OutOrStdout(), cmd.Name(), version())
@@ -169,7 +165,8 @@ A result that is incomplete exits with 5, unless --partial is given.`,
 		},
 	}
 	root.SetUsageFunc(printUsage)
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return flagError(err) })
+	root.SetHelpFunc(a.printHelp)
+	root.SetFlagErrorFunc(a.adviseOnFlag)
 	root.PersistentFlags().BoolVarP(&a.quiet, "quiet", "q", false,
 		"print only errors on standard error")
 	root.PersistentFlags().BoolVar(&a.noColor, "no-color", false,
@@ -187,18 +184,6 @@ A result that is incomplete exits with 5, unless --partial is given.`,
 	root.SetHelpCommandGroupID(groupHelp)
 	root.CompletionOptions.DisableDefaultCmd = true
 	return root
-}
-
-// flagError names a number that is too large, which pflag would call no integer.
-func flagError(err error) error {
-	invalid, ok := errors.AsType[*pflag.InvalidValueError](err)
-	if !ok || !slices.Contains([]string{"int", "int64", "uint", "uint64"}, invalid.GetFlag().Value.Type()) {
-		return err
-	}
-	if _, parsed := strconv.ParseUint(invalid.GetValue(), 10, 63); !errors.Is(parsed, strconv.ErrRange) {
-		return err
-	}
-	return errors.New(wording.Replace(err, invalid.Unwrap().Error(), "it is too large"))
 }
 
 // verb makes a command of its parts: RunE is wrapped so that errors before it
@@ -236,33 +221,6 @@ func (a *app) verb(cmd *cobra.Command, run func(ctx context.Context, args []stri
 func (a *app) streamVerb(cmd *cobra.Command, run func(ctx context.Context, args []string) error) *cobra.Command {
 	cmd.Args, cmd.ValidArgsFunction = a.oneStream, directories(true)
 	return a.verb(cmd, run)
-}
-
-// newHelp is cobra's help command, but that an unknown topic is an error.
-func newHelp() *cobra.Command {
-	return &cobra.Command{
-		Use:     "help [COMMAND]",
-		Short:   "Show help for a command",
-		Example: "  ledgerctl help append",
-		ValidArgsFunction: func(cmd *cobra.Command, args []string, _ string) ([]string,
-			cobra.ShellCompDirective) {
-			var names []string
-			for _, c := range cmd.Root().Commands() {
-				if len(args) == 0 && c.IsAvailableCommand() {
-					names = append(names, c.Name()+"\t"+c.Short)
-				}
-			}
-			return names, cobra.ShellCompDirectiveNoFileComp
-		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			topic, rest, err := cmd.Root().Find(args)
-			if err != nil || len(rest) > 0 {
-				return fmt.Errorf("no help on %q", strings.Join(args, " "))
-			}
-			topic.InitDefaultHelpFlag()
-			return topic.Help()
-		},
-	}
 }
 
 // version says what was built: Ledger's version, and the commit where the build knows it.

@@ -45,8 +45,7 @@ func TestHelp(t *testing.T) {
 		if v.HasParent() && v.ValidArgsFunction == nil && !files {
 			t.Errorf("%s doesn't complete its arguments", v.Name())
 		}
-		v.InitDefaultHelpFlag()
-		for line := range strings.Lines(v.Long + "\n" + v.UsageString()) {
+		for line := range strings.Lines(fullHelp(v)) {
 			if n := utf8.RuneCountInString(strings.TrimRight(line, "\n")); n > 80 {
 				t.Errorf("%s: a line of its help has %d columns: %s", v.Name(), n, line)
 			}

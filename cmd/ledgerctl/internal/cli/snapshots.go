@@ -28,12 +28,7 @@ stream of snapshots, or the directory of its option Dir.
 ` + remoteHelp,
 		Example: `  ledgerctl snapshots list data/limits
   ledgerctl snapshots read data/limits 5 > state.json`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usagef("unknown snapshots command %q", args[0])
-			}
-			return usagef("missing snapshots command")
-		},
+		Args:              missingCommand,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              func(*cobra.Command, []string) error { return nil },
 	}

@@ -27,8 +27,7 @@ func newTail(a *app) *cobra.Command {
 they arrive, until Ctrl-C, which exits with 0.
 
 --where filters both old and new records. With --follow, the filter may name a
-string that is not in the dictionary yet. See ledgerctl dump --help for the
-syntax.`,
+string that is not in the dictionary yet.`,
 		Example: `  ledgerctl tail data/fills
   ledgerctl tail data/fills -n 100 --columns ts,px,qty
   ledgerctl tail data/fills --since 10m

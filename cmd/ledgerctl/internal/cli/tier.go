@@ -35,12 +35,7 @@ AWS_SECRET_ACCESS_KEY), the AWS credentials file or the instance role.`,
 		Example: `  ledgerctl tier set data/fills s3://archive/venue --region eu-central-1
   ledgerctl tier upload data/fills
   ledgerctl tier status data/fills`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usagef("unknown tier command %q", args[0])
-			}
-			return usagef("missing tier command")
-		},
+		Args:              missingCommand,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              func(*cobra.Command, []string) error { return nil },
 	}

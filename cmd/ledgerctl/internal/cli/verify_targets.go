@@ -45,6 +45,9 @@ func (a *app) searchStreams(ctx context.Context, location string) streamSearch {
 	if isServer(location) {
 		return a.searchServer(ctx, location)
 	}
+	if isFile(location) {
+		return streamSearch{targets: []verifyTarget{{location, fileAsStream(location)}}}
+	}
 	var s streamSearch
 	if !connect.IsRemote(location) {
 		// Verifying the location itself gives the error if it cannot be read, or if it has no stream.
