@@ -67,7 +67,7 @@ func (w *resultWriter) isTable() bool { return w.q.format.v.Choose(w.to.outTermi
 func (w *resultWriter) newListing(columns []report.Column) (listing.Writer, error) {
 	switch {
 	case w.q.plot:
-		return &plotter{Table: report.Table{Columns: columns}, q: w.q}, nil
+		return &plotter{Columns: columns, q: w.q}, nil
 	case w.q.file.Columnar():
 		rows, err := exporter.NewResult(w.to.out, w.q.file, columns)
 		if err != nil {
