@@ -180,7 +180,7 @@ func (q *Query) allPositions(ctx context.Context, o PositionOptions) (iter.Seq[P
 
 // bookAll adds all fills to a, with one worker.
 func (p *positionRun) bookAll(ctx context.Context, a *accounts) (iter.Seq[Position], error) {
-	times, err := p.bookStored(ctx, p.all, a)
+	times, err := p.bookStored(ctx, a)
 	if err != nil {
 		return nil, err
 	}
@@ -192,10 +192,13 @@ func (p *positionRun) bookAll(ctx context.Context, a *accounts) (iter.Seq[Positi
 	return a.positions(p.o.Lots)
 }
 
-// bookStored adds the fills of q to a, in the order in which they are stored.
-func (p *positionRun) bookStored(ctx context.Context, q *Query, a *accounts) (selectedTimes, error) {
+// bookStored adds the fills to a, in the order in which they are stored.
+func (p *positionRun) bookStored(ctx context.Context, a *accounts) (selectedTimes, error) {
+	if p.o.ByTime && p.isWhole() && p.hasSortedTimes() {
+		return p.bookSorted(ctx, a)
+	}
 	times := noTimes
-	err := q.eachRows(ctx, p.fields, func(r *Rows) error {
+	err := p.all.eachRows(ctx, p.fields, func(r *Rows) error {
 		if p.o.ByTime {
 			times.observe(r.Bits(a.time))
 		}

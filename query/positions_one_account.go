@@ -32,11 +32,7 @@ func (p *positionRun) allowsAggregate(ctx context.Context) bool {
 	if hasUnfit, err := q.ungrouped().Where(unfit).selectsAny(ctx); hasUnfit || err != nil {
 		return false
 	}
-	if !p.o.ByTime {
-		return true
-	}
-	isSorted, _ := TimesSorted(q.v) // false after an error, which booking meets again
-	return isSorted
+	return !p.o.ByTime || p.hasSortedTimes()
 }
 
 // bookAggregate is bookStored in the first pass of a run that allowsAggregate.
@@ -74,14 +70,4 @@ func (p *positionRun) bookAggregate(ctx context.Context, a *accounts) (selectedT
 		}
 	}
 	return sortedTimesOf(ctx, p.all.ungrouped())
-}
-
-// sortedTimesOf describes the times of the selected records, which are sorted. Some of them may be equal.
-func sortedTimesOf(ctx context.Context, q *Query) (selectedTimes, error) {
-	times := noTimes
-	times.tied = true
-	if err := new(*q).firstTime(ctx, &times.earliest); err != nil {
-		return times, err
-	}
-	return times, q.Reverse().firstTime(ctx, &times.latest)
 }

@@ -24,8 +24,7 @@ type firstPass func(context.Context, *accounts) (selectedTimes, error)
 func (p *positionRun) firstOfTwoPasses(ctx context.Context, shards int) firstPass {
 	q := p.all
 	needsLots := p.o.Lots || p.o.Fee != "" || p.o.Opening != nil
-	isWhole := q.several == nil && len(q.v.Dropped()) == 0 && q.v.Horizon() == 0 && q.wholeRange("positions") == nil
-	if p.o.Method != FIFO || needsLots || !isWhole || q.storedRecords() < int64(q.share) {
+	if p.o.Method != FIFO || needsLots || !p.isWhole() || q.storedRecords() < int64(q.share) {
 		return nil
 	}
 	if p.allowsAggregate(ctx) {
@@ -38,7 +37,7 @@ func (p *positionRun) firstOfTwoPasses(ctx context.Context, shards int) firstPas
 	if q.expectedRecords(ctx, selected.where) < q.survey(selected.where).records/twoPassSparsestOne {
 		return nil
 	}
-	return func(ctx context.Context, a *accounts) (selectedTimes, error) { return p.bookStored(ctx, q, a) }
+	return p.bookStored
 }
 
 // bookTwice is bookAll in two passes. It fails with lots.ErrNotSummed if only bookAll can do it.
@@ -73,11 +72,7 @@ func (p *positionRun) findCosts(ctx context.Context, a *accounts) error {
 	if err := a.holdings.Reverse(); err != nil {
 		return err
 	}
-	fields := p.fields
-	if a.time == len(fields)-1 {
-		fields = fields[:a.time]
-	}
-	for rows, err := range new(*p.all).Reverse().storedRows(ctx, fields...) {
+	for rows, err := range new(*p.all).Reverse().storedRows(ctx, p.fieldsWithoutTime()...) {
 		if err != nil || a.holdings.HasCosts() {
 			return err
 		}

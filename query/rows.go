@@ -7,6 +7,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"example.com/ledger/internal/base/kernel"
 	"example.com/ledger/internal/engine/columns"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -331,6 +332,8 @@ func (b *block) copyColumn(dst []int64, id, skip int, sel []uint32) {
 		for i, k := range sel {
 			dst[i] = c.from.At(b.lo + int(k))
 		}
+	case sel != nil && size == 8:
+		kernel.Take(unsafe.Slice((*uint64)(unsafe.Pointer(unsafe.SliceData(dst))), len(dst)), words[uint64](b.values(id)), sel)
 	default:
 		columns.Widen(dst, unsafe.Slice((*byte)(b.values(id).p), b.n*size)[skip*size:], c.kind, sel)
 	}
