@@ -20,7 +20,10 @@ import (
 //   - Unless the chain is broken, kept is 0, and the batches have the numbers from base on.
 //   - The server stores nothing of a chain after its first failure. So nothing is sent until all of a broken chain is
 //     answered, and what is left of it then begins the next.
-//   - A number goes to another batch only if no attempt can have stored a batch under it.
+//   - A number goes to another batch only if no attempt can have stored a batch under it. That is why the server
+//     does not renumber the batches behind a refused one: after a lost response, the client would reuse those numbers.
+//
+// Package store has a second queue, which orders the outcomes of all partitions. Only this one has rules for retries.
 type producerState struct {
 	queue  []*batch
 	sent   int

@@ -19,6 +19,9 @@ import (
 // bound its memory. First the workers take morsels, and copy the selected records of each into a parcel, ordered by
 // shard. Then they take shards, and each shard gets its records from all parcels, in order. No key is in two shards,
 // so their states need neither locks nor merging.
+//
+// If each worker read all keys instead, the work would grow with the workers. A shuffle that fails is repeated as a
+// plain scan, so errors and the least budget do not depend on the number of workers.
 type shuffle struct {
 	division
 	ctx    context.Context

@@ -63,6 +63,9 @@
 // has durable records. From then on, readers mmap the file; package [example.com/ledger/segment] describes it. If
 // sealing falls so far behind that no WAL file is free, appends block.
 //
+// A full segment is sealed at once, because waiting for the next append could leave a Sealed stream unsynced overnight.
+// While one file is written, another goroutine encodes the next, which makes unsynced appends a fifth faster.
+//
 // Invariants: segments are sealed in order, and a file never changes after it has its name. A WAL file is reused only
 // after its segment is sealed. So a roll has no crash window: each durable record is always in a WAL file, in a sealed
 // file, or in both.

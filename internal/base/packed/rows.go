@@ -10,7 +10,7 @@ import (
 )
 
 // Packed rows are the records of a large batch in fewer bytes: in a journal's frames, and in
-// the log of a cluster (ADR 0040). Records are taken for rows of 32-bit words, whatever their
+// the log of a cluster (ADR 0031). Records are taken for rows of 32-bit words, whatever their
 // fields are; the number of the first stands for all. They are
 //
 //	0    8 first    number of the first record

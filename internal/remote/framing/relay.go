@@ -9,7 +9,11 @@ import (
 const Patience = time.Millisecond
 
 // A Relay passes the right to read a connection between goroutines, so that the one that needs a frame can read it
-// and none has to be woken. It starts out taken. See docs/adr/0056.
+// and none has to be woken. Waking a thread costs about as much as a round trip on loopback. A Relay starts out taken.
+//
+// A goroutine that stops reading leaves the Relay. If none has returned within Patience, a timer lets another read. So
+// a stalled disk delays pings and cancellations only once, and an idle client still notices a closed connection. The
+// timer runs periodically while requests arrive, because a timer for each request would cost what the Relay saves.
 type Relay struct {
 	relieve func()
 

@@ -21,6 +21,10 @@ import java.util.function.Supplier;
  *
  * <p>Its thread renumbers the requests, keeps them within the server's credit, and frees what a closed channel has left
  * on the server. No channel outlives the connection, so dictionary codes and locks hold as long as on a socket.
+ *
+ * <p>A socket of its own spares a session two handovers between threads, but a server allows 256 connections for a
+ * principal, and a Kafka sink has a producer for each pair of partitions. So only a client's first 32 sessions get one.
+ * Callers do not wait for a free connection, because a thread with an open reader could wait for itself.
  */
 final class SharedSocket {
     /** A channel has a handle or two, and a server allows 1,024 on a connection. */
