@@ -29,7 +29,6 @@ var ownTests = map[string]string{
 	"docs/java.md":              "TestInstalledClient in examples/java",
 	"docs/kafka.md":             "TestConnect in internal/testkit/kafka",
 	"docs/reference/presets.md": "TestImportPage in internal/cli",
-	"docs/sql-http.md":          "recipes_test.go",
 }
 
 // installing matches the commands that build and install, which .ci/run, .ci/dist-test and TestInstall in python run.
@@ -63,7 +62,6 @@ var guides = map[string]guide{
 		want: map[string]string{"ledgerctl import data/copy": "px:i32:2", "ledgerctl import data/bids": "2026-01-05",
 			"ledgerctl candles data/nasdaq": "2019-01-31T14:30:00"},
 	},
-	"docs/engines.md": {want: map[string]string{"duckdb": "CRUX"}},
 	"docs/evidence.md": {want: map[string]string{"ledgerctl evidence check week.proof": "extends",
 		"ledgerctl verify": "ok: 3 records", "ledgerctl evidence new-generation": "generation 2"}},
 	"docs/fix.md": {short: true},
@@ -71,6 +69,7 @@ var guides = map[string]guide{
 		`curl -fs -H "$A" "$S`: "10.25", `curl -fs -H "$A" $S`: "fills"}},
 	"docs/import.md":  {prepare: saveWorkbook, want: map[string]string{"ledgerctl import statement": "T08:30:00"}},
 	"docs/serving.md": {want: map[string]string{"LEDGER_CA=": "10.25"}},
+	"docs/sql.md":     {want: map[string]string{"duckdb": "CRUX"}},
 	"docs/tier.md": {
 		replace: []string{"s3://archive/venue --region eu-central-1", `"file://$PWD/archive"`},
 		want:    map[string]string{"ledgerctl verify": "ok: ", "ledgerctl tier adopt": "owns its bucket"},

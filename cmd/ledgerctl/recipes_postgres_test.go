@@ -128,8 +128,8 @@ func TestPostgresRecipe(t *testing.T) {
 	r.checkRecords(t, bi)
 	admin.prints(t, blocks[2], "")
 
-	// The page's condition passes through the shell unchanged.
-	where := regexp.MustCompile("`(where=.+?)`").FindStringSubmatch(readPage(t, "docs/sql-http.md"))[1]
+	// The reference's condition passes through the shell unchanged.
+	where := regexp.MustCompile("`(where=.+?)`").FindStringSubmatch(readPage(t, "docs/reference/sql.md"))[1]
 	admin.prints(t, `create foreign table one (seq bigint, sym text) server ledger options (format 'csv',
 		header 'match', program 'sh `+script+` deals "columns=seq,sym&`+where+`"'); table one;`, "1|0700\n")
 

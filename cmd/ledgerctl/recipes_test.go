@@ -41,7 +41,7 @@ const (
 	countDeals = "select count(*) from deals;"
 )
 
-// A recipeServer has the stream of the recipes in docs/sql-http.md, behind a proxy that counts and breaks downloads.
+// A recipeServer has the stream of the recipes in docs/sql.md, behind a proxy that counts and breaks downloads.
 type recipeServer struct {
 	*served
 	address  string // of the proxy
@@ -68,7 +68,7 @@ func startRecipeServer(t *testing.T) *recipeServer {
 	t.Cleanup(proxy.Close)
 	r.address = proxy.Listener.Addr().String()
 
-	create := strings.Replace(r.blocks("Live streams")[0], "ledger://127.0.0.1:7481/", r.url, 1)
+	create := strings.Replace(r.blocks("Views over HTTP")[0], "data/", r.url, 1)
 	r.run("", strings.Fields(create)[1:]...)
 	return r
 }
@@ -87,7 +87,7 @@ func (r *recipeServer) observe(response *http.Response) error {
 
 // blocks returns the code blocks from a heading of the page on, with the proxy's address.
 func (r *recipeServer) blocks(heading string) []string {
-	_, text, _ := strings.Cut(readPage(r.t, "docs/sql-http.md"), "# "+heading+"\n")
+	_, text, _ := strings.Cut(readPage(r.t, "docs/sql.md"), "# "+heading+"\n")
 	var blocks []string
 	for _, m := range regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(text, -1) {
 		blocks = append(blocks, strings.ReplaceAll(m[1], "127.0.0.1:7480", r.address))

@@ -1,4 +1,4 @@
--- A view of the live stream deals, which docs/sql-http.md creates. With LEDGER_TOKEN set, run:
+-- A view of the live stream deals, which docs/sql.md creates. With LEDGER_TOKEN set, run:
 --
 --     duckdb -init examples/duckdb/deals.sql
 

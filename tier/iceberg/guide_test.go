@@ -11,11 +11,11 @@ import (
 	"example.com/ledger/tier"
 )
 
-// TestGuide runs the command ledger-iceberg of docs/engines.md.
+// TestGuide runs the command ledger-iceberg of docs/sql.md.
 func TestGuide(t *testing.T) {
-	page, err := os.ReadFile("../../docs/engines.md")
+	page, err := os.ReadFile("../../docs/sql.md")
 	check(t, err)
-	commands := regexp.MustCompile(`(?m)^ledger-iceberg (.*) data/fills$`).FindAllSubmatch(page, -1)
+	commands := regexp.MustCompile(`(?m)^ledger-iceberg (.*) demo/fills$`).FindAllSubmatch(page, -1)
 	if len(commands) != 1 {
 		t.Fatalf("the page has %d such commands", len(commands))
 	}

@@ -1,7 +1,7 @@
 // Package tables writes Parquet files of a tiered stream next to its segments, for engines that
 // know nothing of Ledger: DuckDB, ClickHouse, Trino, Spark and Polars read a folder of them as one
 // table. The files hold dictionary codes. For each field with a dictionary, a small file in the
-// folder "names" maps the codes to their names. See docs/engines.md.
+// folder "names" maps the codes to their names. See docs/sql.md.
 package tables
 
 import (

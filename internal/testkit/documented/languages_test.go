@@ -14,10 +14,12 @@ type language struct {
 	declarations   []string // patterns whose first group is a public name
 }
 
+const clientReference = "docs/reference/clients.md"
+
 var languages = []language{
 	{
 		name:    "python",
-		pages:   []string{"docs/python.md", "docs/sql.md", "docs/reference/sql.md", "python/README.md"},
+		pages:   []string{"docs/python.md", "docs/sql.md", "docs/reference/sql.md", clientReference, "python/README.md"},
 		sources: []string{"python/src/ledger_client/*.py"},
 		declarations: []string{
 			`(?m)^(?:    )?(?:def|class) ([A-Za-z]\w*)`,
@@ -27,7 +29,7 @@ var languages = []language{
 	},
 	{
 		name:    "java",
-		pages:   []string{"docs/java.md", "java/README.md"},
+		pages:   []string{"docs/java.md", clientReference, "java/README.md"},
 		sources: []string{"java/client/src/main/java/com/example/ledger/*.java"},
 		declarations: []string{
 			`public (?:[\w-]+ )*(?:class|@?interface|record|enum) (\w+)`,
@@ -36,13 +38,13 @@ var languages = []language{
 	},
 	{
 		name:         "kafka",
-		pages:        []string{"docs/kafka.md", "java/README.md"},
+		pages:        []string{"docs/kafka.md", clientReference, "java/README.md"},
 		sources:      []string{"java/kafka/src/main/java/com/example/ledger/kafka/*.java"},
 		declarations: []string{`"(ledger\.[a-z.]+)"`, `public (?:final )?class (\w+)`},
 	},
 	{
 		name:    "c",
-		pages:   []string{"docs/c.md", "libledger/README.md", "examples/c*/*"},
+		pages:   []string{"docs/c.md", clientReference, "libledger/README.md", "examples/c*/*"},
 		sources: []string{"libledger/include/*"},
 		declarations: []string{
 			`\b((?:ledger|LEDGER)_\w+)`,
@@ -52,7 +54,7 @@ var languages = []language{
 	},
 	{
 		name:         "rust",
-		pages:        []string{"docs/c.md", "libledger/README.md", "examples/rust/src/*"},
+		pages:        []string{"docs/c.md", clientReference, "libledger/README.md", "examples/rust/src/*"},
 		sources:      []string{"libledger/rust/src/*.rs"},
 		declarations: []string{`pub (?:unsafe |const )*(?:fn|struct|enum|trait|const) (\w+)`},
 	},

@@ -1,4 +1,4 @@
-"""Client for Ledger servers and clusters. The guide is docs/python.md in the repository.
+"""Client for Ledger servers and clusters. See docs/python.md and docs/reference/clients.md in the repository.
 
 Client, Stream, Producer and Consumer are thread safe. A Reader belongs to one thread, but any thread may close it.
 """

@@ -25,7 +25,7 @@ Keeps an Apache Iceberg table of each tiered stream or set of partitions in DIR.
 in its bucket: writes the Parquet files that are missing, and lists them. Records
 that do not fill a file wait, unless you pass --remainder. Each field with a
 dictionary gets a table of names. Runs alongside ledgerctl serve, with the same
-credentials. docs/engines.md shows how Spark, Trino and DuckDB open the tables.
+credentials. docs/sql.md shows how Spark, Trino and DuckDB open the tables.
 
   ledger-iceberg data/fills
   ledger-iceberg --every 1m --records 1048576 data/fills data/orders

@@ -27,7 +27,7 @@ names. ts is in microseconds; the exact time of a nanosecond stream is in ts_ns.
 The files keep their columns when the schema changes. --newest-schema rewrites
 them with the new columns, in another folder.
 
-ledger-iceberg maintains an Iceberg table over the files: see docs/engines.md.`,
+ledger-iceberg maintains an Iceberg table over the files: see docs/sql.md.`,
 		Example: `  ledgerctl tier tables data/fills --remainder
   duckdb -c "select sym_name, sum(qty)
     from 's3://archive/venue/ID/parquet/*.parquet'
