@@ -439,9 +439,21 @@ func (q *orderQuery) printOrder(p *printing.Results, o *query.Order) {
 	p.Cells(o.Entry, o.FirstFill, o.Last)
 	p.Row.Buf = append(p.Row.Buf, o.SourceText...)
 	p.Cell(o.Source)
-	note := strings.Join(o.Notes, "; ")
-	if o.IsUndecided {
-		note = q.doubts.cell(doubt(cmp.Or(note, "no report has the order's quantity or how it ended")))
+	p.Row.Text(q.noteOf(o))
+}
+
+// noteOf returns an order's cell in the column note. Each note of an undecided order is a doubt of its own, so that the
+// query's error names a cause once, however many orders have it.
+func (q *orderQuery) noteOf(o *query.Order) string {
+	switch {
+	case !o.IsUndecided:
+		return strings.Join(o.Notes, "; ")
+	case len(o.Notes) == 0:
+		return q.doubts.cell("no report has the order's quantity or how it ended")
 	}
-	p.Row.Text(note)
+	doubts := make([]doubt, len(o.Notes))
+	for i, note := range o.Notes {
+		doubts[i] = doubt(note)
+	}
+	return q.doubts.cell(doubts...)
 }
