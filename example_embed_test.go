@@ -7,65 +7,53 @@ import (
 	"os"
 	"time"
 
+	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"
 )
 
-// Example_embed is the program of the README and of the package comment. internal/testkit/tidy compares them.
-func Example_embed() {
-	dir, err := os.MkdirTemp("", "ledger")
+func check(err error) {
 	if err != nil {
 		log.Fatal(err)
 	}
+}
+
+// Example_embed is the program of the README and of the package comment. internal/testkit/tidy compares them.
+func Example_embed() {
+	dir, err := os.MkdirTemp("", "ledger")
+	check(err)
 	defer os.RemoveAll(dir)
 	defer chdir(dir)()
 
-	type Direction int8
-
-	const (
-		Bought Direction = 1
-		Sold   Direction = -1
-	)
-
 	type Fill struct {
-		Done    time.Time `ledger:"ts"`
-		OrderID string    `ledger:"order_id,char24"`      // text that does not repeat
-		Market  string    `ledger:"symbol,dict"`          // text that repeats
-		Way     Direction `ledger:"side,buy=1,sell=-1"`   // your own codes
-		Cents   int64     `ledger:"price,scale=2"`        // 1050 means 10.50
-		Coins   float64   `ledger:"size,scale=8"`         // stored exactly, or refused
-		Fee     *int64    `ledger:"fee,scale=2,null=min"` // may be absent
-	}
-
-	type Position struct {
-		Sym      string
-		Quantity float64
+		TS       time.Time
+		Account  string `ledger:"account,dict"` // text that repeats
+		Symbol   string `ledger:"symbol,dict"`
+		Side     shapes.Side
+		Price    int64 `ledger:"price,scale=2"` // 1050 means 10.50
+		Quantity int64
 	}
 
 	ctx := context.Background()
 	db, err := local.Open("data", local.Options{})
-	if err != nil {
-		log.Fatal(err)
-	}
+	check(err)
 	defer db.Close()
 	fills, err := store.Ensure[Fill](ctx, db, "fills", store.Config{}) // creates or checks the stream
-	if err != nil {
-		log.Fatal(err)
+	check(err)
+	live, err := fills.Stream().Live(ctx)
+	check(err)
+	for _, side := range []shapes.Side{shapes.Buy, shapes.Buy, shapes.Sell} {
+		fill := Fill{TS: time.Now(), Account: "alice", Symbol: "ACME", Side: side, Price: 10_50, Quantity: 100}
+		_, err := fills.Append(ctx, []Fill{fill}) // returns when the fill is on disk
+		check(err)
+		position, err := live.Position(ctx, "alice", "ACME")
+		check(err)
+		fmt.Println("alice has", position.Quantity)
 	}
-	traded := []Fill{
-		{Done: time.Now(), OrderID: "A-17", Market: "BTC-USD", Way: Bought, Cents: 64123_50, Coins: 1.5},
-		{Done: time.Now(), OrderID: "A-18", Market: "BTC-USD", Way: Sold, Cents: 64125_50, Coins: 0.25},
-	}
-	if _, err := fills.Append(ctx, traded); err != nil { // returns when the fills are on disk
-		log.Fatal(err)
-	}
-	positions, err := store.Query[Position](ctx, fills.Stream(), "positions", nil)
-	if err != nil {
-		log.Fatal(err)
-	}
-	fmt.Printf("%+v\n", positions)
 	// Output:
-	// [{Sym:BTC-USD Quantity:1.25}]
+	// alice has 100
+	// alice has 200
+	// alice has 100
 }
 
 // chdir enters dir and returns what leaves it again.

@@ -48,12 +48,13 @@ type guide struct {
 }
 
 var guides = map[string]guide{
-	"README.md": {
-		replace: []string{"exchange --dir", "exchange --orders 20000 --dir", " examples/", ` "$CLONE"/examples/`},
-		want: map[string]string{"exchange": "fingerprint", "ledgerctl ls": "trades", "ledgerctl orders": ",open,",
-			"ledgerctl query data/demo": "HALO", "ledgerctl book": "HALO", "ledgerctl positions": "ACME"},
+	"README.md": {replace: []string{" examples/", ` "$CLONE"/examples/`}},
+	"docs/getting-started.md": {
+		replace: []string{"exchange --dir", "exchange --orders 20000 --dir"},
+		want: map[string]string{"ledgerctl verify": "ok: 2 records", "ledgerctl tail": "seq,ts,", "exchange": "fingerprint",
+			"ledgerctl ls": "trades", "ledgerctl orders demo": ",open,", "ledgerctl query demo": "HALO",
+			"ledgerctl book": "HALO", "ledgerctl positions demo": "ACME"},
 	},
-	"docs/getting-started.md": {want: map[string]string{"ledgerctl verify": "ok: 2 records", "ledgerctl tail": "seq,ts,"}},
 	"docs/binary-formats.md": {
 		prepare: func(term *terminal) {
 			saveITCH(term, "01302019.NASDAQ_ITCH50.gz", 40)
