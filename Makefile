@@ -483,7 +483,7 @@ bench-release: ## the queries and appends against RELEASE, marked if a tenth slo
 	mkdir -p bin/.releases/$(RELEASE) && git archive $(RELEASE) | tar -x -C bin/.releases/$(RELEASE)
 	CGO_ENABLED=0 $(GO) -C bin/.releases/$(RELEASE) build -o bin/ ./cmd/ledgerctl ./cmd/ledgerctl/internal/querydriver
 	$(PYTHON) -B bench/queries/release.py bin/.releases/$(RELEASE)/bin $(ARGS)
-	cd bench && CGO_ENABLED=0 $(GO) run ./awaited -against $(RELEASE) -only appends
+	cd bench && CGO_ENABLED=0 $(GO) run ./awaited -against $(RELEASE)
 
 bench-sql: ## the Python client against exports, SQLite and DuckDB; needs Linux, and duckdb, pandas, polars and pyarrow in PYTHON
 	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl
