@@ -7,7 +7,7 @@ import (
 )
 
 func TestErrorNamesEachCauseOfOrdersOnce(t *testing.T) {
-	q := orderQuery{doubts: new(doubtLog)}
+	q := orderQuery{execution: new(execution)}
 	q.noteOf(&query.Order{IsUndecided: true, Notes: []string{"start missing"}})
 	cell := q.noteOf(&query.Order{IsUndecided: true, Notes: []string{"start missing", "some fills missing"}})
 	const want = "start missing; some fills missing"
