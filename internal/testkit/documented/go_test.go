@@ -14,7 +14,7 @@ import (
 
 var (
 	private    = regexp.MustCompile(`(^|/)(internal|examples|cmd|libledger|python|bench|java|dropcopy)(/|$)`)
-	notGoPages = regexp.MustCompile(`upgrading|advisories|/(java|python|c|kafka|sql|sql-http|cli)\.md`)
+	notGoPages = regexp.MustCompile(`upgrading|advisories|/(java|python|c|kafka|sql|clients|cli)\.md`)
 )
 
 // A declaration is a name of package scope. Declarations are known by their qualified names, as in "stream.Reader".
