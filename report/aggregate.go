@@ -18,8 +18,8 @@ var aggregateQuery = Definition{
 	Name:    "query",
 	Usage:   "DIR --select AGGREGATES [flags]",
 	Summary: "Aggregate records, with grouping and as-of joins",
-	Help: `Aggregate a stream's records. The result is one row, or one row per --by group
-and non-empty --every interval, in sorted order.
+	Help: `The result is one row, or one row per --by group and non-empty --every interval,
+in sorted order. These are the aggregates:
 
   count()                             records
   sum(qty) min(px) max(px) avg(px)    of a field
@@ -31,28 +31,19 @@ and non-empty --every interval, in sorted order.
   median(px) quantile(px,0.99)        exact, with linear interpolation
   twap(px)                            weighted with the time to the next record
 
-Arithmetic works within and between aggregates: + - * / % & |, abs(x),
-round(x, decimals) and if(condition, a, b). --having filters the rows.
+Arithmetic works within and between aggregates: + - * / % & |, abs(x), round(x,
+decimals) and if(condition, a, b). "as" names a column, as in 'sum(qty) as
+volume'.
 
-"as" names a column: 'sum(qty) as volume'. Results are exact; averages are
-rounded once, when they are printed, to four decimals more than their field has.
-An undefined result, such as the minimum of no records, is empty (null in JSON).
+Results are exact, and averages are rounded only for printing. Aggregates skip
+null values. An undefined result, such as the minimum of no records, is empty,
+or null in JSON. For a field of strings, first and last return strings.
 
-` + asOfHelp + `
+--asof q=STREAM pairs each record with the last record of STREAM at or before
+its time. The fields of that match are named q.bid_px and so on, and are null if
+there is no match.
 
-` + netHelp + `
-
-` + mixedHelp + `
-
-` + intervalHelp + `
-
-Aggregates skip the values given with --null.
-
-` + symbolHelp + `
-For a dictionary field, first and last return strings. --raw-values prints the
-stored integers, and lets the other aggregates compute with dictionary codes.
-
-` + gapHelp,
+docs/reference/queries.md has the exact rules.`,
 	Example: `  ledgerctl query data/fills --select 'count(), sum(qty), vwap(px,qty)' --by sym
   ledgerctl query data/fills --select 'sum(qty) as volume' --by sym --top 10
   ledgerctl query data/fills -s 'max(px)' --by sym --every 1h --since 2026-10-12

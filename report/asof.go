@@ -20,10 +20,6 @@ import (
 	"example.com/ledger/schema"
 )
 
-const asOfHelp = `--asof q=STREAM pairs each record with the last record of that stream at or
-before its time, whose fields are then q.bid_px and so on. Without a match they
-are null: aggregates skip them, and comparisons with them do not hold.`
-
 // asOfParams are the parameters of an as-of join. The others need the first.
 var asOfParams = []Param{
 	{Name: "asof", Type: Stream, Aliased: true, Help: "as-of join with this `name=stream`"},

@@ -19,11 +19,9 @@ var barsQuery = Definition{
 --volume, for each group of --by. A trade is never split: a volume bar ends with
 the trade that reaches the volume, and the next bar starts at zero.
 
-Bars have the columns of candles, in the order of their first trades. ts and
-end_ts are the times of the first and the last trade. complete is 0 if a group's
-last bar has not reached the size.
-
-` + tradesHelp + "\n\n" + amendmentsHelp + "\n\n" + symbolHelp + "\n\n" + gapHelp,
+Bars have the columns of candles, and are listed in the order of their first
+trades. ts and end_ts are the times of the first and the last trade. The column
+complete is 0 for a group's last bar if that bar is not full yet.`,
 	Example: `  ledgerctl bars data/fills --ticks 500 --by sym
   ledgerctl bars data/fills --volume 10000 --where sym==3 --since 2026-10-12`,
 	Params: slices.Concat([]Param{

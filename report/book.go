@@ -23,34 +23,33 @@ var bookQuery = Definition{
 	Usage:   "ORDERS [FILLS] [flags]",
 	Summary: "Print the order book, or its best bid and offer over time",
 	Help: `Print the sum of the open orders at each price, best prices first. --to and
---until give the book at an earlier point. --where selects as in orders.
+--until give the book at an earlier point. --where selects whole orders by
+account, side, price or quantity.
 
-With FILLS, the output of a matching engine, the book is that engine's own: it
-adds up what orders --open lists.
+With FILLS, the output of a matching engine, the book adds up the orders that
+ledgerctl orders --open lists.
 
-One stream holds either a venue's events, which report their own trades (shape
-mbo, as written by import), or requests (shape order). Without FILLS, requests
-are matched by price and time, and no self-trade is prevented. Use --records if
-the schema is ambiguous.
+Without FILLS, the stream contains either a venue's events, which report their
+own trades (shape mbo), or requests (shape order). Ledger matches requests by
+price and time, and prevents no self-trade. If the schema does not show which of
+the two the stream contains, pass --records.
 
 --quotes prints the best bid and offer after each change of one stream, starting
 at --from or --since.
 
-Events with a field venue make one book for each symbol and venue. Levels and
-quotes are their sum; --where venue==N selects one venue. If the records
-of one order have different venues, use --ignore-venue.
+Events with a field venue make one book for each symbol and venue. The printed
+levels and quotes are the sum of those books, and --where venue==N selects one
+venue. If the records of one order have different venues, pass --ignore-venue.
 
-` + partialHelp + `
 If a venue's events refer to orders from before the stream began, the book is
 incomplete, and ends with an empty row whose note says so.
 
-After --keep, retention keeps the book, so it needs no dropped record.
+--opening continues from a file that book --save or orders --save has written,
+even if the older records have been dropped. After book --save, both runs need
+the same streams, --where, --records and --ignore-venue.
 
---save writes all resting orders to a file, and --opening continues from that
-file with the newer records, even if the older ones have been dropped. Both runs
-need the same streams, --where, --records and --ignore-venue, but --where may
-select symbols and venues from a file of all. --opening also takes the file of
-orders --save, with any --where.`,
+docs/reference/trading.md has the exact rules, and docs/reference/state.md
+explains --keep.`,
 	Example: `  ledgerctl book data/aapl --levels 5
   ledgerctl book data/aapl --until 2012-06-21T14:00:00Z
   ledgerctl book data/orders data/fills --where account==7

@@ -25,40 +25,24 @@ var candlesQuery = Definition{
 	Help: `Print one candle per time interval and --by group: open, high, low, close,
 volume, volume-weighted average price and record count. The average is rounded
 once, half to even, to four more decimals than the price. All other values are
-exact.
+exact. Open and close are the prices of the earliest and the latest record.
 
-Open and close are the prices of the earliest and the latest record. --order seq
-takes the records as they are stored.
-
-` + mixedHelp + `
-
---price bid,ask makes candles of the mean of two fields. Without a quantity
-there is no volume. Records without a price are left out: those where it is
---null, and quotes with an empty side.
+--price bid,ask makes candles of the mean of two fields. If the stream has no
+quantity, the candles have no volume. Records with a null price, and quotes with
+an empty side, are left out.
 
 Empty intervals are omitted. --empty null prints them without prices, and
 --empty carry repeats the previous close, from a group's first candle to the
 last candle of any group.
 
-` + intervalHelp + `
-
---running begins again with each trading day if the records have a field day,
-and otherwise at midnight. --offset and --session override both. A day that
-retention may have cut is left out.
+The totals of --running begin again with each trading day if the records have a
+field day, and otherwise at midnight. --offset and --session override both.
 
 --follow prints each candle when a record of a later interval arrives, until
 Ctrl-C. It prints a candle again if a late record or a bust changes it.
 
-` + symbolHelp + `
-
---plot draws candles in place of a listing, a chart for each group: the body
-from open to close, the wick from low to high, the volume below.
-
-` + tradesHelp + `
-
-` + amendmentsHelp + `
-
-` + gapHelp,
+--plot draws a chart for each group. A candle's body goes from open to close,
+its wick goes from low to high, and its volume is below.`,
 	Example: `  ledgerctl candles data/fills --every 1m --where sym==3
   ledgerctl candles data/fills --every 1h --by sym --since 2026-10-12
   ledgerctl candles data/fills --every 5m --where sym==3 --empty carry --plot

@@ -13,23 +13,6 @@ import (
 
 // Package fills decides which records count. This file gives it the streams of a query.
 
-const tradesHelp = `In a stream of order events, only the kinds execute and print count, unless
---where lists others. Executions of hidden orders have the kind print.`
-
-const mixedHelp = `A price is of one symbol: if a row would mix several, the symbol is added to
---by. --role symbol= mixes them on purpose. A VWAP and a candle's volume take
-the absolute value of a negative quantity.`
-
-const amendmentsHelp = `In the shapes trade and mbo, a bust (flag 512) voids the trade with the same
-trade, sym and venue, and a correction (flag 256) replaces it at its original
-time. --where, --since and --until select among the amended trades. --to hides
-later amendments. --amendments ignore takes all records as they are stored.
-In the shape execution, they refer to their fill by ref.`
-
-const netHelp = `Busts and corrections are applied: busts and their trades are left out, and
-corrected trades have their final values. --amendments ignore takes all records
-as they are stored, and so does a filter that selects the flags 256 or 512.`
-
 var (
 	amendmentsParam = choice("amendments",
 		"apply or ignore: `what` to do with busts and corrections (by the stream's fields)", "apply", "ignore")

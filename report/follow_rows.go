@@ -17,10 +17,6 @@ import (
 
 var followRowsParam = Param{Name: "follow", Shorthand: "f", Type: Bool, Help: "continue with each row that changes"}
 
-const followRowsHelp = `--follow prints all rows, and then each row again when it changes. A row that
-leaves the result is printed with only the cells that identify it. After a lost
-connection, an empty row says that all rows follow again.`
-
 // checkFollowedRows refuses the arguments that concern one moment's result.
 func checkFollowedRows(a Args) error {
 	for _, name := range []string{"save", "keep", "lots"} {

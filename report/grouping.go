@@ -13,22 +13,6 @@ import (
 	"example.com/ledger/query"
 )
 
-const intervalHelp = `Intervals begin at multiples of their length since 1970, weeks on Mondays,
-months and years with the calendar's. --tz sets the time zone of days. --offset
-moves the start of the day, and shorter intervals restart with each day.
---session selects a part of each day, and intervals begin with it. An interval
-that --since or retention has cut is left out, unless --partial is given.`
-
-const symbolHelp = `If a row belongs to one symbol, through --by sym or a condition such as
-sym == "BTC-USD", px and qty have that symbol's decimals, as in dump. Averages
-and rows that mix symbols have the field's decimals.`
-
-const gapHelp = `It takes no lock and works alongside a writer. It begins where retention has
-left the stream. If its range lacks records, it fails without --partial.`
-
-const partialHelp = `If records that it needs were dropped or lost, it fails and reports them. With
---partial it skips them, and their effect is missing from the result.`
-
 var offsetParam = Param{Name: "offset", check: parsedBy(units.ParseDuration),
 	Help: "days begin this `duration` after midnight, as in 17h"}
 

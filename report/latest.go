@@ -23,17 +23,12 @@ var latestQuery = Definition{
 	Usage:   "DIR --by FIELDS [flags]",
 	Summary: "Print the latest record of each key",
 	Help: `Print the record with the highest sequence number for each key, in sequence
-order. If the newest records are stored first, it takes that with the highest
-ts. This is the same as dump --latest-by.
+order. If the newest records are stored first, print the record with the highest
+ts instead. In a partition set, ts also decides, unless the key includes the
+partition key.
 
---where filters the records before the choice, and --having after it. For open
-orders, use ledgerctl orders --open.
-
-Partitions are ordered by ts unless the key includes the partition key.
-
-` + netHelp + `
-
-` + partialHelp,
+--where filters the records before the latest one is chosen, and --having
+filters the chosen records. For open orders, use ledgerctl orders --open.`,
 	Example: `  ledgerctl latest data/quotes --by sym
   ledgerctl latest data/quotes --by sym,venue --having 'bid_qty > 0'`,
 	Params: append([]Param{

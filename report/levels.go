@@ -21,15 +21,7 @@ var levelsQuery = Definition{
 	Summary: "Print the volume traded at each price",
 	Help: `Print the volume traded at each price, in ascending order, for each --by group.
 --tick groups prices into steps, each labeled with its lowest price. --sides
-adds the volumes of buying and selling takers.
-
-` + mixedHelp + `
-
-` + symbolHelp + `
-
-` + tradesHelp + `
-
-` + amendmentsHelp,
+adds the volumes of buying and selling takers.`,
 	Example: `  ledgerctl levels data/fills --where sym==3
   ledgerctl levels data/fills --by sym --tick 0.50 --sides --since 2026-10-12`,
 	Params: slices.Concat([]Param{

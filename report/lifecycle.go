@@ -26,30 +26,20 @@ var lifecycleQuery = Definition{
 	takes:   orderEvents,
 	Usage:   "ORDERS [FILLS] ORDER [flags]",
 	Summary: "Print what happened to one order",
-	Help: `Print all records about one order, by time: those of the stream ORDERS whose
-field order is the id ORDER, and those of the stream FILLS that name it as
-taker or maker. filled is the quantity of its fills up to there. If FILLS has
-none, it counts the executions in ORDERS, hidden ones included. If FILLS has
-kinds, an engine's own decisions are listed by theirs, such as reject.
+	Help: `Print all records about the order with the ID ORDER, by time. These are the
+records of ORDERS that have the ID in their field order, and the records of
+FILLS that name it as taker or maker. The column filled is the quantity of the
+order's fills so far. If FILLS has no fill of the order, filled counts the
+executions in ORDERS, including hidden ones.
 
-In the shape execution, ORDER is the venue's id or any client id of the order,
-and the order is followed through its replacements. There is no FILLS. With
---exec, ORDER may also be the ExecID of one of its fills or other reports.
+In the shape execution, give no FILLS. ORDER is the venue's ID or any client ID
+of the order, and the command follows the order through its replacements.
 
 --history lists each fill as it was first reported, and then the events bust and
-correct. An order whose only records are busted fills is always listed so.
+correct. An order whose only records are busted fills is always listed that way.
 
-Records that were dropped before the order's entry do not matter.
-
---order-field and --fill-field name other fields that hold the id.
-
---where selects among the records of ORDERS, as in 'venue == 2' if several
-venues use the same id. Outside executions, account, sym and side select whole
-orders, as in orders.
-
-` + amendmentsHelp + `
-
-` + partialHelp,
+If several venues use the same ID, select one with --where 'venue == 2'.
+docs/reference/trading.md has the exact rules.`,
 	Example: `  ledgerctl lifecycle data/orders data/fills 4711
   ledgerctl lifecycle data/aapl 16113575
   ledgerctl lifecycle data/orders data/fills DESK-1 \

@@ -23,25 +23,23 @@ var ordersQuery = Definition{
 	Summary: "Print the state of each order",
 	Help: `Print one row for each order, after its replacements, busts and corrections.
 status is pending, open, partial, filled, cancelled, rejected, expired or
-unknown. What the records do not tell is empty, and note says why.
+unknown. If the records do not decide a cell, that cell is empty, and the column
+note says why.
 
-If FILLS has kinds, its records reject, cancel, expire, reduce and replace are
-what a matching engine has decided by itself. A time in force, the role tif,
-overrules the kind limit.
+FILLS is the output of a matching engine. Besides fills, it may contain the
+engine's own decisions, such as rejections and expiries.
 
 --until and --to give the state at that point. The other filters select whole
-orders. In --where, account, sym, side, px, qty, status, filled and open are
-those of the row, and status == open is --open. Other fields must match in one
-of the order's records.
+orders. In --where, the names account, sym, side, px, qty, status, filled and
+open mean the cells of the order's row. Any other field must match in one of the
+order's records.
 
-Retention keeps the open orders of reports and states. --keep asks for those of
-any other stream, or of ORDERS with FILLS. With --opening, it adopts that file.
-
---save keeps all open orders in a file, whatever the filters select. --opening
+--save writes all open orders to a file, whatever the filters select. --opening
 continues from that file, even if the older records have been dropped. The list
-then lacks the orders that were closed by then.
+then lacks the orders that were closed before the file was saved.
 
-` + followRowsHelp,
+docs/reference/trading.md has the exact rules. docs/reference/state.md explains
+--keep, and docs/live.md explains --follow.`,
 	Example: `  ledgerctl orders data/executions --open
   ledgerctl orders data/executions --open --follow
   ledgerctl orders data/orders data/fills --where account==7

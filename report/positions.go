@@ -22,50 +22,38 @@ var positionsQuery = Definition{
 	Usage:   "DIR [flags]",
 	Summary: "Print each account's position and realised profit",
 	Help: `Print each account's position and realised profit or loss per symbol, from a
-stream of fills. Positive is long and negative is short. The fills need a price,
-a quantity and a side. A stream without accounts is account 0, as are fills
-without an account in the shape execution.
+stream of fills. A positive quantity is long, and a negative one is short. The
+fills need a price, a quantity and a side. If they have no side, a negative
+quantity is a sale. Fills without an account count for account 0.
 
 A trade with a taker and a maker, or with a buyer and a seller, is booked for
-both. In --where, account selects an account's rows, whichever party it was.
+both parties. In --where, account selects an account's rows, whichever party the
+account was.
 
-  fifo      an opposite trade closes the oldest lots first; exact
-  average   it closes at the average cost
-
-The fills of a position count in the order of ts, even if the newest are stored
-first. --order seq takes them as they are stored. Without a field side, a
-negative quantity is a sale.
-
-` + amendmentsHelp + `
-
-` + partialHelp + `
+The fills count in the order of ts. With --method fifo, an opposite trade closes
+the oldest lots first. With --method average, it closes at the average cost.
 
 --day gives the positions at the end of a trading day, with the profit and the
-trades of that day. A record without a field day counts by --tz and --offset,
-which --save keeps. A day that begins at noon or later has the next date.
+trades of that day. If a record has no field day, --tz and --offset decide its
+day. A trading day that begins at noon or later has the next date. With --since,
+--from or a time in --where, the earlier positions are also included, and the
+profit and the trades are those of the period.
 
-Retention keeps the positions of a firm's own fills. --keep asks for those of
-another stream or with --fees, and with --opening it adopts that file for good.
-
---save keeps the positions in a file, and --opening continues from them, even if
-the older records have been dropped. If a newer record changes an earlier day,
-its position is computed again, or is empty without those. --opening also takes
-the result of --lots, or a custodian's CSV with the columns account, symbol,
-quantity and cost, which is the total. That holds at the start of the period,
-or with --day at the end of the date in its column as_of.
-
-With --since, --from or a time in --where, the earlier positions are carried in,
-and the profit and the trades are those of the period. --flat starts from none.
+--opening continues from a file that --save has written, even if the older
+records have been dropped. --opening also takes the output of --lots, or a
+custodian's CSV with the columns account, symbol, quantity and total cost. That
+CSV gives the positions at the start of the period or, with --day, at the end of
+the date in its column as_of.
 
 Cost and profit are price times quantity. --instruments turns them into money,
 from a CSV with the columns symbol, multiplier, price_factor and currency. A
-root, such as MES, stands for all its contracts, and * for all other symbols.
-The multiplier of a FIX log applies without it, if GrossTradeAmt agrees.
+root such as MES stands for all its contracts, and * for all other symbols.
 
 --fees adds the columns fees, open_fees and net_realised. A fee stays with the
 lot that its fill opens, and reduces the profit when that lot is closed.
 
-` + followRowsHelp,
+docs/reference/trading.md has the exact rules. docs/reference/state.md explains
+--keep, and docs/live.md explains --follow.`,
 	Example: `  ledgerctl positions data/trades
   ledgerctl positions data/trades --method average --where sym==3
   ledgerctl positions data/trades --account alice --follow

@@ -37,8 +37,8 @@ streams have them and --ignore does not name them.
 
 The exit code is 0 if the streams agree, and 4 if they differ.
 
-Dropped records are an error. With --partial they are skipped, and their
-counterparts appear as missing or extra unless --since excludes them.`,
+If --partial skips dropped records, their counterparts in the other stream
+appear as missing or extra, unless --since excludes them.`,
 	Example: `  ledgerctl reconcile data/fills data/dropcopy --key trade
   ledgerctl reconcile data/fills ledger://host:7481/broker \
     --key sym,trade=exec_id --compare px,qty=size --since 2026-10-12`,

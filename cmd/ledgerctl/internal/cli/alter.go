@@ -38,31 +38,24 @@ func newAlter(a *app) *cobra.Command {
 		Short: "Change a stream's schema, meanings or settings",
 		Long: `Change a stream's schema, settings or retention policy. A change of schema,
 durability, capacity or layout seals the active segment. Raising the durability
-syncs all existing records.
+syncs all existing records. On a cluster, the durability, layout and sync
+settings cannot change.
 
 Retention flags replace the whole policy, so give every rule that should apply.
-The command drops nothing, and says what the next writer will. If one is
-running, it asks for confirmation on a terminal unless you pass --yes.
-Before a drop, retention keeps the positions and open orders of a firm's own
-trading, and what a query has asked for with --keep.
-On a cluster, the durability, layout and sync settings cannot change.
+The command drops nothing itself, and says what the next writer will drop. If a
+writer is running, the command asks for confirmation on a terminal unless you
+pass --yes. docs/reference/state.md says which positions and orders outlive the
+dropped records.
 
 --add, --change, --rename and --drop create a new schema version. No record is
 rewritten, and programs built for earlier versions can still append and read.
---change only widens a field, and --drop hides a field but keeps its values.
-An added field is absent in the earlier records if its default is its null.
-An ID field has no default and cannot be widened. Field names cannot be reused.
-For any other change, use migrate.
-
-` + meaningsHelp + `
-Each flag replaces only what it names: 'side:{}', price= and --holds auto
-withdraw a statement.
+Earlier records have the default of an added field, which counts as absent if
+--null declares that value. An ID field has no default and cannot be widened,
+and field names cannot be reused. For any other change, use migrate.
 
 --partitions adds partitions to a partition set. Some keys then map to the new
 partitions. Existing records are not moved, so only ts orders the old and the
-new records of such a key. If the command is interrupted, run it again.
-
-` + controlHelp,
+new records of those keys. If the command is interrupted, run it again.`,
 		Example: `  ledgerctl alter data/fills --add fee:i64:8=0
   ledgerctl alter data/fills --change px:i64:2 --rename qty=size
   ledgerctl alter data/fills --values 'side:{1=buy,0=sell}' --null fee=0

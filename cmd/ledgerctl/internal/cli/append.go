@@ -39,29 +39,26 @@ func newAppend(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "append DIR [FILE] [flags]",
 		Short: "Append records from a file or standard input",
-		Long: `Append records from FILE, or from standard input as they arrive: CSV or JSON
-lines, detected from its first byte, or binary records with --raw.
+		Long: `Append records from FILE, or from standard input as they arrive. The input is
+CSV or JSON lines, which the command tells apart by the first byte.
 
 CSV starts with a header that names the columns, in any order. JSON lines are
 objects with the same names: {"ts":"…","px":"64123.50","qty":5}. ts and all
-fields are required; --defaults sets missing fields to 0. A seq column is
-ignored, because the stream assigns sequence numbers. After a schema change,
-former names are accepted, missing added fields get their defaults, and --raw
-needs --schema-version. An empty cell or null means no ID, or no string.
+fields are required, unless you pass --defaults. A seq column is ignored,
+because the stream assigns sequence numbers. An empty cell or null means no ID,
+or no string. An unknown string is rejected unless you pass --learn FIELD.
+docs/reference/values.md has the syntax of numbers, times and strings.
 
-Values have the same syntax as in import. A time may also be a date, or an
-integer in the stream's unit. A value with more decimals than the field's scale
-is rejected unless you pass --round. In a dictionary field every value is a
-string, even "123". An unknown string is rejected unless you pass --learn FIELD.
+After a schema change, the former names of fields are accepted, and an added
+field that the input lacks gets its default. --raw then needs --schema-version.
 
 Each batch is atomic. A partial batch is appended as soon as the input pauses,
-unless you pass --batch or --linger. A file is checked first, so with an invalid
-line nothing is appended. In a pipe, an invalid line stops the command: earlier
-batches are kept, and the batch with that line is discarded.
+unless you pass --batch or --linger. A file is checked first, so nothing is
+appended if it has an invalid line. In a pipe, an invalid line stops the
+command: earlier batches are kept, and the batch with that line is discarded.
 
 Ctrl-C appends the records read so far and exits. The command prints the first
-sequence number and the record count. --acks also prints them for each batch
-when it is acknowledged.`,
+sequence number and the record count.`,
 		Example: `  ledgerctl append data/fills < fills.csv
   ledgerctl dump data/fills --format jsonl | ledgerctl append data/copy
   ledgerctl dump data/trades | ledgerctl append data/more --learn sym

@@ -24,32 +24,26 @@ func newBackup(a *app) *cobra.Command {
 		Use:   "backup DIR DEST [flags]",
 		Short: "Create or update a backup of a stream, or of all in a directory",
 		Long: `Copy the stream in DIR, with its consumers, to the directory DEST and verify the
-copy. The writer can keep running. The backup is a stream that
-you can read. ledgerctl restore makes one that you can write.
+copy. The writer can keep running. You can read the backup like any stream, and
+ledgerctl restore makes a stream that you can write.
 
 Later runs are incremental. Records that retention has since dropped from the
 stream stay in the backup, until you run ledgerctl retain on DEST. Each run
-verifies the whole backup unless you pass --quick. Corrupt segments in it are
-copied again, and the exit code is then 3. Reading DIR is all the access needed.
+verifies the whole backup unless you pass --quick. A corrupt segment in the
+backup is copied again, and the exit code is then 3.
 
 The backup of a tiered stream depends on the bucket for records that are only
-there. --self-contained copies them too, and omits the tier and retention.
+there. --self-contained copies those records too, and omits the settings for the
+bucket and for retention.
 
-If DIR is a directory of streams, all of them are copied, so that a replay can
-continue from the copy: snapshots first, then outputs, then inputs. --order
-gives that order for streams that other programs derive from each other.
-The copy of a removed stream is kept; it moves to DEST/.older/ID when its name
-is used again. Without a recorded removal, another stream of that name is
-refused. ledgerctl restore rebuilds the directory. Without a terminal, a healthy
-run prints nothing. A second run to DEST waits for the first.
+If DIR is a directory of streams, all of them are copied in an order that lets a
+replay continue from the copy: snapshots first, then outputs, then inputs. Use
+--order for streams that other programs derive from each other. The copy of a
+removed stream is kept, and moves to DEST/.older/ID when its name is used again.
 
-A backup belongs to the directory that it was made from. A restored or copied
-directory is refused, and so is a stream that lacks the backup's last records,
-as after a rollback. If that directory is the one in service, pass --adopt once.
-Records that only the backup has are then kept in .older beside it.
-
-If an earlier backup is missing from DEST, its share may not be mounted, and the
-run fails. --start-over begins a new backup there.`,
+A backup belongs to the directory that it was made from, and refuses a restored,
+copied or rolled-back directory. When one of those goes into service, pass
+--adopt once. docs/reference/restore.md has the exact rules.`,
 		Example: `  ledgerctl backup data/fills /mnt/backup/fills
   ledgerctl verify /mnt/backup/fills
   ledgerctl backup data /mnt/backup/data`,

@@ -180,8 +180,8 @@ If the node is running, as leader or follower, the backup has everything that
 was acknowledged before the command began, or the command fails. If the node is
 stopped, the backup has everything in its log.
 
-A stream that fails keeps no other from being copied. The copy of a removed
-stream is kept; it moves to DEST/.older/ID when its name is used again.
+If one stream fails, the other streams are still copied. The copy of a removed
+stream is kept, and moves to DEST/.older/ID when its name is used again.
 
 The copies are read-only. To restore, run ledgerctl restore, and then ledgerctl
 cluster create. The new cluster's first backup to DEST needs --adopt, because a

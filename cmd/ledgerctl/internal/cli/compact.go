@@ -59,15 +59,11 @@ func newCompact(a *app) *cobra.Command {
 		Use:   "compact DIR",
 		Short: "Keep only the newest record of each key",
 		Long: `Compact a stream that was created with --compact-by. The newest record of each
-key keeps its sequence number; older ones and expired tombstones are removed.
-A running writer also does this in the background.
+key keeps its sequence number. Older records of the key and expired tombstones
+are removed. A running writer also does this in the background.
 
-The active segment, the newest sealed segment and the records that a consumer
-holds are left as they are. Appends and reads continue meanwhile.
-
-` + controlHelp + `
-
-DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
+The active segment, the newest sealed segment and the records that a consumer's
+--hold protects are left as they are. Appends and reads continue meanwhile.`,
 		Example: `  ledgerctl create data/open --shape order --compact-by order --tombstone qty==0
   ledgerctl compact data/open`,
 	}, func(ctx context.Context, args []string) error {

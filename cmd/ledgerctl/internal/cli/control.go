@@ -6,11 +6,6 @@ import (
 	"example.com/ledger/control"
 )
 
-// controlHelp says how a verb that changes a stream works while that is written.
-const controlHelp = `If another process is writing the stream, ledgerctl sends it the request over
-its control socket. ledgerctl append, import and serve accept such requests, as
-do programs that open the stream with control.Serve.`
-
 // lockedHint says what to do where another process has the stream open.
 func lockedHint(err error) string {
 	if errors.Is(err, control.ErrUnanswered) || errors.Is(err, control.ErrUnsupported) {

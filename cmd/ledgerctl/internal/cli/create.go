@@ -55,16 +55,17 @@ func newCreate(a *app) *cobra.Command {
 		Long: `Create a stream in the directory DIR, and the directory if necessary.
 
 Every record has a sequence number (seq), a timestamp (ts) and up to 16 fields.
-Define the fields with --shape, --like or one --field NAME:KIND[:SCALE] each.
-NAME has up to 64 of a-z, 0-9 and _. KIND is i8, u8, i16, u16, i32, u32, i64 or
-u64. SCALE is the number of decimals: px:i32:2 stores 64123.50 as 6412350.
+Define the fields with --shape, with --like, or with one --field
+NAME:KIND[:SCALE] for each field.
 
-For IDs that do not repeat, KIND is uuid, or charN for text of up to N bytes:
-char8, char16 and so on to char64, as in order_id:char24. Strings that repeat
-are codes in an integer field. --strings declares such fields, so that filters
-on them work before the first record.
+  NAME   up to 64 characters of a-z, 0-9 and _
+  KIND   an integer: i8, u8, i16, u16, i32, u32, i64 or u64; or an ID that does
+         not repeat: uuid, or char8, char16 and so on to char64 for text
+  SCALE  the number of decimals: px:i32:2 stores 64123.50 as 6412350
 
-` + meaningsHelp + `
+Strings that repeat, such as symbols, are stored as codes in an integer field.
+Declare those fields with --strings, so that filters on them work before the
+first record.
 
 --durability sets what an acknowledged append survives:
   commit  power loss: the batch is synced before it is acknowledged
@@ -75,12 +76,9 @@ on them work before the first record.
 --partitions and --key create a partition set, which routes each record by its
 key. DIR names the set, and DIR@0 its first partition.
 
-The flags from --before to --consumed set the retention policy. The writer
-applies it to whole sealed segments. --compact-by keeps the newest record of
-each key instead: see ledgerctl compact. --evidence-key enables tamper evidence.
-
-DIR may be ledger://HOST:PORT/NAME, on a server or cluster. docs/locations.md
-lists the settings that a cluster rejects.`,
+The flags that drop segments set the retention policy, which the writer applies
+to whole sealed segments. docs/locations.md lists the settings that a cluster
+rejects.`,
 		Example: `  ledgerctl create data/fills --shape fill
   ledgerctl create data/quotes --unit us \
     --field bid:i64:4 --field ask:i64:4 --field sym:u16

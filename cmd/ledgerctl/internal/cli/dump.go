@@ -29,21 +29,14 @@ func newDump(a *app) *cobra.Command {
 	cmd := a.streamVerb(&cobra.Command{
 		Use:   "dump DIR [flags]",
 		Short: "Print records",
-		Long: `Print a stream's records: seq, ts, then the fields.
+		Long: `Print a stream's records: seq, ts, then the fields. Times are printed as RFC
+3339 and scaled fields as decimals, and append accepts this output.
 
 Ranges are half-open: [from, to) and [since, until). A record must match all
-ranges and --where. Segments that cannot match are skipped. Times are printed as
-RFC 3339 and scaled fields as decimals; append accepts this output.
+ranges and --where. Segments that cannot match are skipped.
 
-` + amendmentsHelp + `
-
-dump writes nothing, so it works beside a writer and on read-only media.
-It ends with the exit code 5 at dropped or lost records within its range, unless
---partial is given. It skips unreadable records, and the exit code is then 3.
-
---latest-by prints only the latest record of each key: see ledgerctl latest.
-
-` + remoteHelp,
+dump writes nothing, so it works on read-only media. If some records are
+unreadable, it prints the other records and exits with 3.`,
 		Example: `  ledgerctl dump data/fills --limit 10
   ledgerctl dump data/fills --since 2026-10-12T09:30:00Z \
     --until 2026-10-12T09:31:00Z
@@ -83,10 +76,6 @@ func latestDefinition() report.Definition {
 	all := report.Definitions()
 	return all[slices.IndexFunc(all, func(d report.Definition) bool { return d.Name == "latest" })]
 }
-
-const amendmentsHelp = `Busts and corrections are copied as stored, with a note. --amendments apply
-gives the net records: it leaves out busts and their trades, and gives corrected
-trades their final values.`
 
 // scanParams returns the parameters that scanRequest reads.
 func scanParams() []report.Param {

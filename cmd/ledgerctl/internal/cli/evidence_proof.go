@@ -111,8 +111,9 @@ func newEvidenceCheck(a *app) *cobra.Command {
 		Use:   "check FILE --pubkey FILE [flags]",
 		Short: "Check a proof or checkpoints offline",
 		Long: `Check a proof, or the signatures in a file of checkpoints, without the stream.
-A proven record is printed as dump prints it, but with all decimals and with
-the fields of its time.
+A proven record is printed as dump prints it, but with all decimals, and with
+the fields that the stream had when the record was written.
+
 The exit code is 3 if the proof is false, lacks a string of its record, or was
 signed by none of the keys.
 

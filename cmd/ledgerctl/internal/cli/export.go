@@ -55,20 +55,12 @@ dictionary field is a string. --raw-values writes the stored integers instead. A
 given with --null are written as null, or as empty cells in CSV. A uuid or charN
 field is always a string, and null where a record has no ID.
 
-In CSV, a string that a spreadsheet would evaluate as a formula, such as =1+1,
-gets an apostrophe before it, which import and append remove. --no-escape writes
-every string as it is.
-
 Spark cannot read timestamps in nanoseconds. With --portable, Parquet has ts in
 microseconds, the exact time as an integer in ts_ns, and no unsigned types.
 
-` + amendmentsHelp + `
-
-The file is replaced atomically. Export takes no lock, and omits records that
-are appended while it runs. If the range lacks dropped or lost records, no file
-is written and the exit code is 5, unless --partial is given.
-
-` + remoteHelp,
+The file is replaced atomically, and no file is written if records are missing,
+unless you pass --partial. Records that are appended during the export are left
+out.`,
 		Example: `  ledgerctl export data/fills -o fills.parquet
   ledgerctl export data/fills -o spark.parquet --portable
   ledgerctl export data/fills -o day.arrow --since 2026-10-12 --until 2026-10-13

@@ -2,6 +2,8 @@ package cli
 
 import (
 	"io"
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -67,6 +69,19 @@ func TestHelpBeginsWithUsageAndExamples(t *testing.T) {
 				t.Errorf("%s --help lacks --%s", name, f.Name)
 			}
 		})
+	}
+}
+
+// TestHelpNamesPagesThatExist keeps the paths in the help right when pages of the manual move.
+func TestHelpNamesPagesThatExist(t *testing.T) {
+	pages := regexp.MustCompile(`docs/[\w/-]+\.md`).FindAllString(reference(allCommands()[0]), -1)
+	if len(pages) == 0 {
+		t.Fatal("the help names no page")
+	}
+	for _, page := range pages {
+		if _, err := os.Stat("../../../../" + page); err != nil {
+			t.Error(err)
+		}
 	}
 }
 

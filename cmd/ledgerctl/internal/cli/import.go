@@ -17,83 +17,69 @@ import (
 	"example.com/ledger/stream"
 )
 
-const inferenceHelp = `The format is recognized by its content, and a table's mapping is inferred from
-the whole file. A terminal shows a new mapping. If anything is left out, it
-waits for you to accept or change that, but not with -q or --map, and at most
-30 seconds for the first key. A doubt stops the import before anything is
-stored: a terminal asks, and a script gets an error with a command to complete.
-That command has the answers to choose from in parentheses, with | between them.
-A flag overrides its part of the mapping, which the stream remembers for the
-next file with that header. --dry-run also shows the first records.
-
---change stores rows such as splits and expiries as changes of a holding,
-without a price. The direction is in, out, signed (by the quantity's sign), side
-(by the row's side) or close (towards a flat position). A price may follow, as
-in Action=Expired:close:at=0.
-
---preset names the format, and turns inference off. Standard input, "-", needs
-it. --list-presets lists the presets, or describes the one given with --preset.`
-
-const mapHelp = `--map FIELD=COLUMN[:TYPE] maps a column to a field, for the presets csv and
-jsonl or to override another preset. TYPE is a kind and scale for a new stream
-(px=price:i64:2), e4 for integers in units of 10^-4, int, text, side, sign, a
-lookup table (side=Side:{1=buy,2=sell}) or a time format. FIELD= removes a
-mapping. In JSON a column is a path: data.p, bids[0][1], or data[].p for each
-element of an array. A field whose name ends in _ts is read as a time. Folders
-such as sym=AAA are columns, and with parquet and arrow FILE may be a directory.
-px=Amount:per=Quantity:8 divides an amount by a quantity, and rounds the price.
-abs drops a number's sign, neg reverses it, and fee=Fee:plus=Tax:minus=Rebate:8
-is a sum. side=Amount:cash takes a negative amount for a purchase, and
-side=Text:begins={Bought=buy,Sold=sell} reads the first words of a sentence.
-sym=Root:text:plus=Expiry joins cells. A column without a header is #1, #2, ….
-qty=Size:8:fee=Fee:unit=Coin is the quantity after a fee in the traded coin.
-
-text is for values that repeat, such as symbols. For IDs that are unique to an
-order, TYPE is char8 to char64, or uuid:inline. A plain uuid creates the two
-integers FIELD_hi and FIELD_lo, or fills FIELD if the stream has that ID.`
-
 func newImport(a *app) *cobra.Command {
 	f := &importFlags{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "import DIR FILE... [flags]",
 		Short: "Import FIX logs, CSV, JSON, Parquet, Arrow and venue files",
-		Long: `Append the rows of files to the stream in DIR, creating it if necessary.
-Files may be compressed (gz, zst, xz, zip).
+		Long: `Append the rows of files to the stream in DIR, creating it if necessary. Files
+may be compressed (gz, zst, xz, zip).
 
-` + inferenceHelp + `
+The import recognizes the format by the content, and infers which column fills
+which field. A flag overrides its part of that mapping, and the stream remembers
+the mapping for the next file with the same header. --dry-run shows the mapping
+and the first records. If the mapping is in doubt, nothing is stored: a terminal
+asks you, and a script gets an error with a command to complete.
 
-Rows with excess decimals, out-of-range values, ambiguous times or syntax errors
-are rejected. Files are validated before anything is appended: one bad row stops
-the import and reports its file, line and column, unless you pass --rejects.
-Pipes are appended as they are read.
+Files are validated before anything is appended. One bad row stops the import,
+which names the file, line and column, unless you pass --rejects. Standard
+input, "-", needs --preset. It is appended as it is read, except that a
+partition set or a server gets it only after it ends.
 
-Imports are idempotent. Rerun an interrupted import to complete it. A file that
-was already imported is skipped, even under another name, unless you pass
---again. Overlapping files are rejected unless you pass --dedupe. Progress is
-stored in imports.json in DIR, and strings in dictionary.json. Unknown rows
-that are as old as records removed by compaction or retention are rejected.
+Rerun an interrupted import to complete it. A file that was already imported is
+skipped, even under another name, unless you pass --again. A file that overlaps
+the stream is rejected unless you pass --dedupe.
 
-` + mapHelp + `
+A file is recognized whether it was imported through the directory or through a
+server. The summary counts the records read, appended and already present, and
+those with out-of-order times, duplicates or zero quantities.
 
-Unambiguous times are detected: 2026-10-12 09:30:00+02 and similar, or a Unix
-time between 2000 and 2100. Otherwise set --time-format to s, ms, us, ns,
-midnight (seconds; also midnight-ms, …), dmy, mdy, date, or a strptime pattern
-such as '%d/%m/%Y %H:%M'. With %* at its end, a format ignores further words.
+--map FIELD=COLUMN[:TYPE] fills a field from a column, and FIELD= removes a
+mapping. In JSON, a column is a path such as data.p, or data[].p for each
+element of an array. A field whose name ends in _ts is read as a time.
 
-DIR may be a partition set or a URL. Standard input is then appended only after
-it ends. A file is recognized whether it was imported through the directory or
-through a server.
+  px=price:i64:2                      the kind and scale in a new stream
+  px=price:e4                         integers in units of 10^-4
+  n=count:int                         whole numbers only
+  sym=ticker:text                     strings that repeat
+  sym=Root:text:plus=Expiry           two cells joined into one string
+  order=id:char24                     an ID, of char8 to char64
+  order=id:uuid:inline                an ID that is a UUID
+  order=id:uuid                       the integers order_hi and order_lo, or
+                                      the ID field order if the stream has it
+  side=Side:side                      words such as buy and sell
+  side=Qty:sign                       the sign of a quantity
+  side=Amount:cash                    a negative amount is a purchase
+  side=Side:{1=buy,2=sell}            a lookup table
+  side=Text:begins={Bought=buy}       the first words of a sentence
+  qty=Size:abs, fee=Fee:neg           without the sign, or with the other sign
+  px=Amount:per=Quantity:8            a quotient, rounded to 8 decimals
+  fee=Fee:plus=Tax:minus=Rebate:8     a sum
+  qty=Size:8:fee=Fee:unit=Coin        the quantity after a fee in that coin
+  venue_ts=Sent:ms                    a time in this format
 
-The summary counts records read, appended and already present, out-of-order
-times, duplicates and zero quantities, and shows the time range. On a terminal
-it is one sentence, unless you pass --format.
+Unambiguous times are detected. For other times, set --time-format to s, ms, us,
+ns, midnight, dmy, mdy, date, or a strptime pattern such as '%d/%m/%Y %H:%M'.
 
---preset fix reads FIX logs, and counts each fill once. Where messages are
-ambiguous, a note or an error prints a line for the file of --rules.
+--preset fix reads FIX logs, and counts each fill once. If messages are
+ambiguous, a note or an error prints a line to put into the file of --rules.
 
 --preset oxls reads the segment files of the original engine, and keeps their
-sequence numbers. If a crash left a file's record count at 0, all of its
-complete records are imported.`,
+sequence numbers. If a crash left a file's record count at 0, all complete
+records of that file are imported.
+
+docs/reference/import.md has the rules for doubts, --change, overlaps and each
+format, and docs/reference/values.md has those for numbers and times.`,
 		Example: `  ledgerctl import data/fills statement.csv --tz Europe/London
   ledgerctl import data/executions drop.log
   ledgerctl import data/btc BTCUSDT-trades-2024-08-*.zip --rejects bad.jsonl

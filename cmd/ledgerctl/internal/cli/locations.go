@@ -16,13 +16,6 @@ import (
 	"example.com/ledger/stream"
 )
 
-// remoteHelp describes streams on servers.
-const remoteHelp = `DIR may be a stream on a server: ledger://HOST:PORT/NAME,
-ledger+unix:///PATH/NAME, or https://HOST:PORT/NAME through the HTTP port. For a
-cluster, list its nodes: ledger://HOST:PORT,HOST:PORT,HOST:PORT/NAME. The token
-comes from the file in LEDGER_TOKEN_FILE, or from a local server of the same
-user. Connections to other machines use TLS.`
-
 // urlPattern needs only one slash, because path cleaning removes the second. A drive letter does not match.
 var urlPattern = lazyregexp.New(`^[A-Za-z][A-Za-z0-9+.-]+:/`)
 

@@ -52,7 +52,7 @@ output. With --dir, write all pages to a directory.`,
 func addTopicPages(root *cobra.Command) {
 	var point func(*cobra.Command)
 	point = func(cmd *cobra.Command) {
-		cmd.Long = paragraphs(cmd.Long, topicsSection(cmd))
+		cmd.Long = asLaidOut(paragraphs(cmd.Long, topicsSection(cmd)))
 		for _, sub := range cmd.Commands() {
 			point(sub)
 		}
@@ -60,8 +60,12 @@ func addTopicPages(root *cobra.Command) {
 	point(root)
 	for _, t := range topics {
 		root.AddCommand(&cobra.Command{
-			Use: t.name, Short: t.summary, Long: "```\n" + t.text + "\n```", // the fence keeps the tables aligned
+			DisableFlagsInUseLine: true,
+			Use:                   t.name, Short: t.summary, Long: asLaidOut(t.text + "\n"),
 			Run: func(*cobra.Command, []string) {}, // without it, cobra leaves the page out
 		})
 	}
 }
+
+// asLaidOut keeps the lines and tables of a help text, which cobra would read as Markdown.
+func asLaidOut(text string) string { return "```\n" + text + "```" }

@@ -11,12 +11,6 @@ import (
 	"example.com/ledger/schema"
 )
 
-const meaningsHelp = `--role, --values, --null and --holds state how every query reads the fields.
-They change no record. The words of --values are buy, sell and none for a side;
-open, filled, cancelled, rejected and expired for a status; kinds such as new,
-execute and cancel; and gtc, day, gtd, ioc, fok and post-only for a time in
-force. See docs/meanings.md.`
-
 // meaningFlags are the flags of create and alter that state meanings.
 type meaningFlags struct {
 	roles, values, nulls []string

@@ -36,8 +36,8 @@ func newMigrate(a *app) *cobra.Command {
 		Long: `Copy the stream in DIR to a new stream in the directory NEW, with different
 fields, time unit, capacity or layout. Sequence numbers, consumers, producer
 state, the dictionary and import history are preserved. Nothing is rounded: a
-value that does not fit stops the migration and reports its sequence number. The
-copy is compared with the source before NEW becomes a stream.
+value that does not fit stops the migration, which reports the record's sequence
+number. The copy is compared with the source before NEW becomes a stream.
 
 --change, --drop and --rename name the fields of DIR and apply together, in any
 order, so two fields can swap names. --key names a field of NEW.
@@ -55,13 +55,12 @@ their order within each key, and get new sequence numbers from 0. Producer state
 and import history are then not copied.
 
 Records that are only in the bucket are downloaded. NEW starts with all records
-on disk and uses the same bucket.
-
-A running cluster cannot adopt NEW. Migrate within a copy of a cluster backup,
-and create a new cluster there.
+on disk and uses the same bucket. A running cluster cannot adopt NEW, so migrate
+a restored backup of the cluster, and create a new cluster there.
 
 Tamper evidence is not copied. Pass --evidence-key to the last run: it verifies
-the source (unless --quick), and starts new evidence that cites its checkpoint.`,
+the source (unless --quick), and starts new evidence that cites the source's
+checkpoint.`,
 		Example: `  ledgerctl migrate data/fills data/fills2 --add fee:i64:8 --change px:i64:4
   ledgerctl migrate data/fills data/fills2 --rename qty=size --drop acct
   ledgerctl migrate data/orders data/orders2 --change client_order_id:char24

@@ -25,8 +25,6 @@ const referenceHeader = `# Command reference
 This page has the same text as ` + "`ledgerctl COMMAND --help`" + `, and ` + "`-h`" + ` prints one screen of it.
 Flags that several commands share are described [once, at the end](#shared-flags).
 
-| Command | Purpose |
-| --- | --- |
 `
 
 // TestReference fails if docs/reference/cli.md differs from the help. "make docs" regenerates the page.
@@ -58,21 +56,38 @@ func reference(root *cobra.Command) string {
 	root.InitDefaultHelpCmd()
 	commands := visibleCommands(root)
 	shared := sharedFlags(commands)
-	var index, sections strings.Builder
+	var sections strings.Builder
 	for _, cmd := range commands {
-		if cmd.HasParent() {
-			anchor := strings.ReplaceAll(cmd.CommandPath(), " ", "-")
-			fmt.Fprintf(&index, "| [%s](#%s) | %s |\n", commandName(cmd), anchor, cmd.Short)
-		}
 		sections.WriteString(referenceSection(cmd, shared))
 	}
 	for _, t := range topics {
-		fmt.Fprintf(&index, "| [help %s](#help-on-%[1]s) | %s |\n", t.name, t.summary)
-		fmt.Fprintf(&sections, "\n## Help on %s\n%s", t.name, textBlock(t.text))
+		fmt.Fprintf(&sections, "\n## Help on %s\n\n%s.\n%s", t.name, t.summary, textBlock(t.text))
 	}
 	sections.WriteString("\n## Shared flags\n\nA command has these flags only if its section names them.\n")
 	sections.WriteString(textBlock(labelDefaults(shared).FlagUsagesWrapped(100)))
-	return referenceHeader + index.String() + sections.String()
+	return referenceHeader + referenceIndex(root) + sections.String()
+}
+
+// referenceIndex links to the root's commands, by their groups. A command's subcommands follow its section.
+func referenceIndex(root *cobra.Command) string {
+	var index strings.Builder
+	for _, group := range root.Groups() {
+		var links []string
+		for _, cmd := range commandsIn(root, group) {
+			links = append(links, fmt.Sprintf("[%s](#ledgerctl-%[1]s)", cmd.Name()))
+		}
+		fmt.Fprintf(&index, "- %s %s\n", group.Title, joinInLines(links, 3, "\n  "))
+	}
+	return index.String()
+}
+
+// joinInLines joins items with commas, and breaks the line after every n of them.
+func joinInLines(items []string, n int, lineBreak string) string {
+	var lines []string
+	for line := range slices.Chunk(items, n) {
+		lines = append(lines, strings.Join(line, ", "))
+	}
+	return strings.Join(lines, ","+lineBreak)
 }
 
 func visibleCommands(cmd *cobra.Command) []*cobra.Command {
@@ -136,11 +151,7 @@ func sharedLine(names []string) string {
 	if len(names) == 0 {
 		return ""
 	}
-	var lines []string
-	for line := range slices.Chunk(names, 6) {
-		lines = append(lines, strings.Join(line, ", "))
-	}
-	return "\n[Shared flags](#shared-flags): " + strings.Join(lines, ",\n") + ".\n"
+	return "\n[Shared flags](#shared-flags): " + joinInLines(names, 6, "\n") + ".\n"
 }
 
 // topicsLine links to the help topics that concern a command.
@@ -152,7 +163,7 @@ func topicsLine(cmd *cobra.Command) string {
 	if len(links) == 0 {
 		return ""
 	}
-	return "\nTopics: " + strings.Join(links, ", ") + ".\n"
+	return "\nTopics: " + joinInLines(links, 3, "\n") + ".\n"
 }
 
 // textBlock puts help in a code block, because it is laid out for a terminal and is not Markdown.

@@ -22,21 +22,20 @@ import (
 
 const restoreHelp = `Rebuild the directory DEST, from which a server or a new cluster can start. A
 SOURCE is the backup of a directory, a cluster or one stream, or the URL of a
-bucket. The buckets that a backup's streams name are read too, except with
---only-listed.
+bucket. The command also reads the buckets that the streams in a backup name,
+unless you pass --only-listed.
 
 Each stream and partition gets its newest records and state, and the older
-records that any source has. Streams are matched by ID. A removed stream is left
-out, with a warning. If several streams had one name, and no source records
-which one counts, none is restored. --stream restores only the given streams,
-even removed ones.
+records that any source has. A removed stream is left out with a warning, unless
+--stream names it. docs/reference/restore.md says what happens if sources
+disagree.
 
 The command prints its plan, and verifies what it restores. Rerun it after an
-interruption. It names whatever it cannot restore, restores the rest, and exits
-with 1, or with 3 after corruption.
+interruption. If it cannot restore something, it names that, restores the rest,
+and exits with 1, or with 3 after corruption.
 
-The restored streams do not own their backup until you run ledgerctl backup
---adopt. A tiered stream uploads nothing until you run ledgerctl tier adopt.`
+Before the restored streams can update their backup, run ledgerctl backup
+--adopt. Before a tiered stream can upload, run ledgerctl tier adopt.`
 
 func newRestore(a *app) *cobra.Command {
 	var o restore.Options

@@ -34,18 +34,16 @@ func newRetain(a *app) *cobra.Command {
 	cmd := a.streamVerb(&cobra.Command{
 		Use:   "retain DIR RULE... [flags]",
 		Short: "Drop old segments",
-		Long: `Drop every sealed segment that matches at least one rule. The active segment is
-never dropped. Sequence numbers do not change, and drops.json records which
-ranges were dropped and why.
+		Long: `Drop every sealed segment that matches at least one rule, and print the dropped
+segments. A RULE is a flag such as --max-age. The command applies only these
+rules, and not the stream's permanent policy, which alter sets. On a terminal,
+it asks for confirmation unless you pass --yes.
 
-The command prints the dropped segments. On a terminal it asks for confirmation
-unless you pass --yes. It applies only these rules, and not the stream's
-permanent policy, which alter sets.
+The active segment is never dropped. Sequence numbers do not change, and
+drops.json records which ranges were dropped and why.
 
-In a backup, the last segment stays, and later backups continue. They copy the
-dropped records again if the stream still has them.
-
-` + controlHelp,
+In a backup, the last segment stays, so that later backups can continue. They
+copy the dropped records again if the stream still has them.`,
 		Example: `  ledgerctl retain data/fills --max-age 30d --dry-run
   ledgerctl retain data/fills --before 2026-10-01T00:00:00Z
   ledgerctl retain data/fills --max-bytes 10GiB --keep-records 1000000 --yes`,

@@ -25,9 +25,7 @@ func newRm(a *app) *cobra.Command {
 		Long: `Permanently delete a stream, even a corrupt one, including its quarantined
 files. The directory is removed unless it holds unrelated files. The command
 asks for confirmation, and requires --yes if there is no terminal. If DIR is a
-symbolic link, the stream behind it is deleted together with the link.
-
-DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
+symbolic link, the stream behind it is deleted together with the link.`,
 		Example: `  ledgerctl rm data/copy`,
 	}, func(ctx context.Context, args []string) error {
 		return a.rm(ctx, args[0], yes)

@@ -14,11 +14,7 @@ func newSeal(a *app) *cobra.Command {
 		Short: "Seal the active segment now",
 		Long: `Seal the active segment before it is full: write the records in the write-ahead
 log to an immutable segment file. Then apply the retention policy, and print
-what it drops.
-
-` + controlHelp + `
-
-DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
+what it drops.`,
 		Example: `  ledgerctl seal data/fills`,
 	}, func(ctx context.Context, args []string) (err error) {
 		reportDrops := a.watchDrops(args[0])

@@ -70,8 +70,8 @@ Settings can also come from the environment (LEDGER_DRAIN_DELAY=5s) or from the
 --config file (drain-delay = 5s). Flags override the environment, which
 overrides the file.
 
---private is for a program that starts its own server. It reads neither of them,
-and prints the address and the token as one line of JSON.`
+--private is for a program that starts its own server. The server then ignores
+the environment and the file, and prints its address and token as a JSON line.`
 
 const serveExamples = `  ledgerctl create data/fills --shape fill
   ledgerctl serve data

@@ -22,10 +22,8 @@ func newSnapshots(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "snapshots COMMAND",
 		Short: "List, read or discard the snapshots of a replay",
-		Long: `Manage the saved states of a program that uses the Go package replay. DIR is its
-stream of snapshots, or the directory of its option Dir.
-
-` + remoteHelp,
+		Long: `Manage the saved states of a program that uses the Go package replay. DIR is the
+program's stream of snapshots, or the directory in its option Dir.`,
 		Example: `  ledgerctl snapshots list data/limits
   ledgerctl snapshots read data/limits 5 > state.json`,
 		Args:              missingCommand,

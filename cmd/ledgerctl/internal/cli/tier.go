@@ -59,24 +59,24 @@ var withOff = []string{"off", "yes", "evidence-key", "anchor", "anchor-cmd"}
 
 const tierSetHelp = `Set the bucket for a stream's sealed segments: s3://BUCKET/PREFIX or
 file:///DIRECTORY. The command checks that the bucket supports conditional
-writes, which Ledger requires. For the bucket that the stream already has, it
-changes only the settings that you name.
+writes, which Ledger requires. If the stream already has that bucket, only the
+settings that you name change.
 
 Every 5 seconds, a server also uploads the new records that are not yet sealed.
---tail-every changes that interval, and 0 turns it off.
+--tail-every changes that interval, and 0 turns those uploads off.
 
 --compress applies to segments that are uploaded from now on. Releases without
 this flag then refuse the bucket, so upgrade all its readers first.
 
---keep-days says how many records it would expire. Raising it, or setting it to
-0, brings back the expired records that the bucket or this disk still has,
-unless tier expire --keep-days has erased them.
+With --keep-days, the command says how many records would expire. Raising the
+value, or setting it to 0, brings back the expired records that the bucket or
+this disk still has, unless tier expire --keep-days has erased them.
 
 --off disables tiering and leaves the objects in the bucket. A change that makes
 records unreadable prints a warning, and asks for confirmation on a terminal.
 
-A bucket that has lost what was stored in it, such as the mount point of a share
-that is not mounted, is refused. --yes starts a new archive there.`
+The command refuses a bucket that has lost its contents, such as the mount point
+of a share that is not mounted. --yes starts a new archive there.`
 
 func newTierSet(a *app) *cobra.Command {
 	var f bucketFlags
@@ -258,15 +258,11 @@ func newTierAdopt(a *app) *cobra.Command {
 		Use:   "adopt DIR [flags]",
 		Short: "Make this copy of a stream the bucket's owner",
 		Long: `Make this copy of a stream the only one that writes to the bucket. Run this
-after you restore a stream. The previous owner is fenced: it can no longer
-upload or drop segments.
+after you restore, copy or move a stream. The previous owner is fenced: it can
+no longer upload or drop segments.
 
-A copy from cp needs this command while the original is still in its place. A
-directory that has moved uploads without it, but needs it before it can shorten
---keep-days or record its removal.
-
-If such a directory was a test copy, run this on the original. The bucket then
-no longer lists the records in which the copy differs.`,
+If a test copy has uploaded to the bucket by mistake, first read "A test copy"
+in docs/reference/tier.md.`,
 		Example: "  ledgerctl tier adopt data/fills --yes",
 	}, func(ctx context.Context, args []string) error {
 		a.previewAdoption(ctx, args[0])

@@ -35,7 +35,7 @@ others stay in the bucket, and are read from there.
 A restored stream is readable and writable. It uploads nothing until you run
 ledgerctl tier adopt, because the original may still be running.
 
-A warning names the inputs or the state that a replay has lost.
+If the restored streams lack inputs or state of a replay, a warning names them.
 
 Objects hidden by delete markers are recovered, with a warning. If records or
 the newest manifest are missing, the restore fails with exit code 3. --salvage
