@@ -47,3 +47,25 @@ func TestTagWithoutAName(t *testing.T) {
 		t.Errorf("a number that is named uuid: %v", err)
 	}
 }
+
+func TestTypesOfOtherSystems(t *testing.T) {
+	for _, test := range []struct {
+		typ             reflect.Type
+		option, instead string
+	}{
+		{reflect.TypeFor[float64](), "float", "scale=4"},
+		{reflect.TypeFor[string](), "string", "dict"},
+	} {
+		tagged := func(option string) error {
+			tag := reflect.StructTag(`ledger:"v,` + option + `"`)
+			_, err := Of(reflect.StructOf([]reflect.StructField{{Name: "V", Type: test.typ, Tag: tag}}))
+			return err
+		}
+		if err := tagged(test.option); err == nil || !strings.Contains(err.Error(), "write "+test.instead+" for") {
+			t.Errorf("%s: got %v, want the remedy %s", test.option, err, test.instead)
+		}
+		if err := tagged(test.instead); err != nil {
+			t.Errorf("the remedy %s: %v", test.instead, err)
+		}
+	}
+}
