@@ -17,12 +17,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-func newImport(a *app) *cobra.Command {
-	f := &importFlags{}
-	cmd := a.verb(&cobra.Command{
-		Use:   "import DIR FILE... [flags]",
-		Short: "Import FIX logs, CSV, JSON, Parquet, Arrow and venue files",
-		Long: `Append the rows of files to the stream in DIR, creating it if necessary. Files
+const importHelp = `Append the rows of files to the stream in DIR, creating it if necessary. Files
 may be compressed (gz, zst, xz, zip).
 
 The import recognizes the format by the content, and infers which column fills
@@ -79,7 +74,14 @@ sequence numbers. If a crash left a file's record count at 0, all complete
 records of that file are imported.
 
 docs/reference/import.md has the rules for doubts, --change, overlaps and each
-format, and docs/reference/values.md has those for numbers and times.`,
+format, and docs/reference/values.md has those for numbers and times.`
+
+func newImport(a *app) *cobra.Command {
+	f := &importFlags{}
+	cmd := a.verb(&cobra.Command{
+		Use:   "import DIR FILE... [flags]",
+		Short: "Import FIX logs, CSV, JSON, Parquet, Arrow and venue files",
+		Long:  importHelp,
 		Example: `  ledgerctl import data/fills statement.csv --tz Europe/London
   ledgerctl import data/executions drop.log
   ledgerctl import data/btc BTCUSDT-trades-2024-08-*.zip --rejects bad.jsonl
