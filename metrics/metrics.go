@@ -7,7 +7,7 @@
 // A scrape asks each stream for its figures (Stream.Stats), which
 // holds up appends for less than a microsecond. Nothing is counted between
 // scrapes but the times of syncs, for which see SyncObserver. The metrics and what
-// they mean are in docs/operations.md, a dashboard and alerts in docs/operations.
+// they mean are in docs/reference/operations.md, a dashboard and alerts in docs/operations.
 package metrics
 
 import (

@@ -119,7 +119,7 @@ func alerts(t *testing.T) (all []rule) {
 // TestAlertsFire (bench/alerts) shows that they fire when they should.
 func TestAlerts(t *testing.T) {
 	names := described(t)
-	operations, err := os.ReadFile(filepath.Join("..", "docs", "operations.md"))
+	guide, err := os.ReadFile(filepath.Join("..", "docs", "monitoring.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,8 +132,8 @@ func TestAlerts(t *testing.T) {
 		if checkNames(t, r.Alert, r.Expr, names) == 0 {
 			t.Errorf("%s asks %q", r.Alert, r.Expr)
 		}
-		if !regexp.MustCompile("`" + r.Alert + "`").Match(operations) {
-			t.Errorf("docs/operations.md doesn't say what to do about %s", r.Alert)
+		if !regexp.MustCompile("`" + r.Alert + "`").Match(guide) {
+			t.Errorf("docs/monitoring.md doesn't say what to do about %s", r.Alert)
 		}
 	}
 	if len(rules) < 5 {
@@ -141,15 +141,15 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
-// TestMetricsAreExplained: docs/operations.md names every metric.
+// TestMetricsAreExplained: docs/reference/operations.md names every metric.
 func TestMetricsAreExplained(t *testing.T) {
-	b, err := os.ReadFile(filepath.Join("..", "docs", "operations.md"))
+	b, err := os.ReadFile(filepath.Join("..", "docs", "reference", "operations.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range described(t) {
 		if !regexp.MustCompile("`" + name + "`").Match(b) {
-			t.Errorf("docs/operations.md doesn't explain %s", name)
+			t.Errorf("docs/reference/operations.md doesn't explain %s", name)
 		}
 	}
 }

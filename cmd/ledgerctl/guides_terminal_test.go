@@ -33,7 +33,7 @@ type terminal struct {
 var (
 	assignment = regexp.MustCompile(`^(export \w+=.*|\w+=(\S*|"[^"]*"))\n$`)
 	endless    = regexp.MustCompile(`--follow|curl .* -N `)
-	optional   = regexp.MustCompile(`^(curl|duckdb|openssl|python3|ledger-sql) `)
+	optional   = regexp.MustCompile(`^(?:\(umask 077; )?(curl|duckdb|openssl|python3|ledger-sql) `)
 )
 
 func newTerminal(t *testing.T, page, bin string) *terminal {

@@ -76,7 +76,7 @@ var guides = map[string]guide{
 		want:    map[string]string{"ledgerctl verify": "ok: ", "ledgerctl tier adopt": "owns its bucket"},
 	},
 	"docs/tuning.md": {replace: []string{"200ms", "10ms"}, want: map[string]string{"ledgerctl bench": "times_floor"}},
-	"docs/upgrading.md": {prepare: func(term *terminal) {
+	"docs/advisories.md": {prepare: func(term *terminal) {
 		term.run(step{command: "for n in 0 1 2 3; do ledgerctl create data/fills/00$n --shape fill; done"})
 	}},
 }
@@ -181,7 +181,7 @@ func TestGuidesHaveNoHistory(t *testing.T) {
 	for _, name := range manualPages(t) {
 		found := history.FindString(readPage(t, name))
 		if found != "" && !slices.Contains(allowed, name) {
-			t.Errorf("%s mentions %q, which belongs in upgrading.md", name, found)
+			t.Errorf("%s mentions %q, which belongs in advisories.md", name, found)
 		}
 	}
 }

@@ -1,5 +1,5 @@
 # Alert rules for Prometheus: rule_files in prometheus.yml takes this file as it is.
-# Thresholds are for a start; docs/operations.md says what to do about each alert.
+# Thresholds are for a start; docs/monitoring.md says what to do about each alert.
 groups:
   - name: ledger
     rules:

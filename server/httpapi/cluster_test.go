@@ -98,7 +98,7 @@ func TestCluster(t *testing.T) {
 	for _, name := range clusterNames(t) {
 		needsPeersOrTLS := strings.Contains(name, "_peer_") || strings.Contains(name, "_certificate_")
 		if !strings.Contains(metrics, "\n"+name+" ") && !needsPeersOrTLS { // see TestPeerMetrics
-			t.Errorf("the alerts or docs/operations.md have %s, which isn't served", name)
+			t.Errorf("the alerts or docs/reference/operations.md have %s, which isn't served", name)
 		}
 	}
 
@@ -115,7 +115,7 @@ func TestCluster(t *testing.T) {
 func clusterNames(t *testing.T) []string {
 	t.Helper()
 	var names []string
-	for _, file := range []string{"operations/ledger-alerts.yaml", "operations.md"} {
+	for _, file := range []string{"operations/ledger-alerts.yaml", "reference/operations.md"} {
 		b, err := os.ReadFile(filepath.Join("..", "..", "docs", file))
 		if err != nil {
 			t.Fatal(err)

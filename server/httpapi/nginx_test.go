@@ -131,7 +131,7 @@ func TestNginxPassesTails(t *testing.T) {
 
 // TestNginxRecipe runs the configuration in the manual.
 func TestNginxRecipe(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/serving.md")
+	manual, err := os.ReadFile("../../docs/reference/serving.md")
 	must(t, err)
 	recipe := regexp.MustCompile("(?s)```nginx\n(.*?)```").FindSubmatch(manual)
 	if recipe == nil {

@@ -110,7 +110,7 @@ func checkServerNames(t *testing.T, served string) {
 		}
 		return string(b)
 	}
-	manual := read("operations.md")
+	manual := read("reference/operations.md")
 	for _, name := range names.FindAllString(manual+read("operations/ledger-alerts.yaml"), -1) {
 		if !strings.Contains(served, "# TYPE "+name+" ") {
 			t.Errorf("%s is not served", name)
@@ -118,7 +118,7 @@ func checkServerNames(t *testing.T, served string) {
 	}
 	for _, name := range names.FindAllString(served, -1) {
 		if !strings.Contains(manual, "`"+name+"`") {
-			t.Errorf("docs/operations.md lacks %s", name)
+			t.Errorf("docs/reference/operations.md lacks %s", name)
 		}
 	}
 }

@@ -223,7 +223,7 @@ func (r bucketRestore) fetch(ctx context.Context, item restoreItem, dir string) 
 	r.note(ctx, dir, report)
 	if item.UnknownSet() {
 		r.a.warnTier("%s appears to be partition %s, but the bucket does not record the set's name, key or "+
-			"partition count; docs/upgrading.md shows how to rebuild the set", dir, item.Name)
+			"partition count; docs/advisories.md shows how to rebuild the set", dir, item.Name)
 	}
 	if report.Damaged {
 		return errSalvaged

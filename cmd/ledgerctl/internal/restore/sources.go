@@ -292,7 +292,7 @@ func (p *Plan) addUploaded(ctx context.Context, a *archive, s tier.StreamInfo) e
 	it, index := p.holderOf(s)
 	if it == nil {
 		return errors.New("it appears to be a partition, but the bucket does not record its set; restore it with " +
-			"ledgerctl tier restore --stream, as docs/upgrading.md describes")
+			"ledgerctl tier restore --stream, as docs/advisories.md describes")
 	}
 	if s.Set != nil && s.Set.ID == it.id {
 		it.grow(tier.Sets([]tier.StreamInfo{s})[0].Layout)
