@@ -82,7 +82,8 @@ func outputFormat(path string, l *listFlags) (exporter.Format, error) {
 	case err != nil && l.format.set() && l.format.v != listing.Table:
 		return exporter.ParseFormat(l.format.text)
 	case err != nil:
-		return "", usagef("--output: %w", err)
+		return "", usagef("--output: %q ends in none of .csv .json .jsonl .arrow .arrows .parquet; "+
+			"for another name, give --format csv, json or jsonl", path)
 	case f == exporter.Segment:
 		return "", usagef("--output: a .seg file stores a stream's records, so only ledgerctl export writes one")
 	case l.format.set() && l.format.v != f.Listing():

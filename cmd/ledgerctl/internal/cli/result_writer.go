@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"errors"
 	"io"
 
@@ -17,7 +18,8 @@ type resultWriter struct {
 	to  *app
 	bar *progress
 
-	hasStats bool // they have been printed
+	hasStats bool   // they have been printed
+	state    []byte // for --save; it waits until the columns are known to be right
 }
 
 func (w *resultWriter) noteStats(s report.Stats) {
@@ -38,7 +40,21 @@ func (w *resultWriter) Begin(columns []report.Column) error {
 		rows = differenceListing{rows, &w.q.differs}
 	}
 	w.Writer = rows
-	return nil
+	return w.saveState()
+}
+
+// saveState writes the file of --save once the listing has begun. A mistake in --columns thus leaves the earlier file,
+// which the corrected command may need as its --opening.
+func (w *resultWriter) saveState() error {
+	state := w.state
+	if state == nil || w.Writer == nil {
+		return nil
+	}
+	w.state = nil
+	return exporter.File(w.q.stateOut, w.q.stream, func(file io.Writer) error {
+		_, err := file.Write(state)
+		return err
+	})
 }
 
 // chosenListing returns a listing that takes rows with all columns, and writes those that the user is to see.
@@ -98,10 +114,8 @@ func (w *resultWriter) Event(e report.Event) error {
 		w.hasStats = true
 		w.noteStats(*e.Stats)
 	case e.State != nil && w.q.stateOut != "":
-		return exporter.File(w.q.stateOut, w.q.stream, func(file io.Writer) error {
-			_, err := file.Write(e.State)
-			return err
-		})
+		w.state = bytes.Clone(e.State)
+		return w.saveState()
 	case e.Resume != nil && w.Writer != nil:
 		return errors.Join(w.Flush(), w.to.out.Flush())
 	}
