@@ -107,6 +107,9 @@ func (q *queryCommand) request() (report.Request, error) {
 		return r, usagef("--no-escape applies only to CSV, not to %s", q.file)
 	case r.Follows() && q.rows.rowsMax() > 0:
 		return r, usagef("--limit cannot be combined with --follow: select fewer rows with --where")
+	case q.args["lots"] == "true" && q.rows.shortens() && !q.printsTable():
+		return r, usagef("--opening would take a shortened list of lots for the whole: use --lots with --columns or " +
+			"--limit only with --format table")
 	case q.plot && len(q.rows.names()) > 0:
 		return r, usagef("--plot cannot be combined with --columns")
 	case q.plot && q.format.set():
@@ -119,6 +122,10 @@ func (q *queryCommand) request() (report.Request, error) {
 		return r, usagef("--output would overwrite the file of --save: name another file")
 	}
 	return r, nil
+}
+
+func (q *queryCommand) printsTable() bool {
+	return q.format.v.Choose(q.outTerminal && q.file == "") == listing.Table
 }
 
 // namesFile tells a file, which may be missing, from the location of a stream.

@@ -60,7 +60,7 @@ func (w *resultWriter) saveState() error {
 // chosenListing returns a listing that takes rows with all columns, and writes those that the user is to see.
 func (w *resultWriter) chosenListing(columns []report.Column) (listing.Writer, error) {
 	names := w.q.rows.names()
-	if len(names) == 0 && w.isTable() && w.q.Name == "positions" {
+	if len(names) == 0 && w.q.printsTable() && w.q.Name == "positions" {
 		for _, c := range columns {
 			if c.Name != "end" { // only --opening reads it
 				names = append(names, c.Name)
@@ -78,8 +78,6 @@ func (w *resultWriter) chosenListing(columns []report.Column) (listing.Writer, e
 	return &projectedListing{Writer: rows, positions: positions}, err
 }
 
-func (w *resultWriter) isTable() bool { return w.q.format.v.Choose(w.to.outTerminal) == listing.Table }
-
 func (w *resultWriter) newListing(columns []report.Column) (listing.Writer, error) {
 	switch {
 	case w.q.plot:
@@ -94,7 +92,7 @@ func (w *resultWriter) newListing(columns []report.Column) (listing.Writer, erro
 	w.q.names, w.q.rawValues = w.q.codeNames, w.q.args["raw"] == "true"
 	// Programs read the CSV and JSON of these two queries, which have UTC with any --tz.
 	keepsUTC := w.q.Name == "query" || w.q.Name == "candles"
-	if zone := w.q.args["tz"]; zone != "" && (w.isTable() || !keepsUTC) {
+	if zone := w.q.args["tz"]; zone != "" && (w.q.printsTable() || !keepsUTC) {
 		w.to.zone.v, _ = units.ParseZone(zone) // the request has been checked
 	}
 	return w.to.listing(&w.q.listFlags, columns), nil

@@ -38,6 +38,9 @@ func (f *rowFlags) rowsMax() uint64 {
 	return n
 }
 
+// shortens reports whether the flags can leave out a part of the result.
+func (f *rowFlags) shortens() bool { return f.rowsMax() > 0 || len(f.names()) > 0 }
+
 // names returns the items of --columns. A comma within parentheses, as in vwap(px,qty), belongs to its name.
 func (f *rowFlags) names() (names []string) {
 	for _, list := range f.columns {
@@ -71,6 +74,8 @@ func chooseColumns(all []listing.Column, names []string) (chosen []listing.Colum
 	for _, name := range names {
 		at := slices.IndexFunc(have, func(other string) bool { return withoutSpaces(other) == withoutSpaces(name) })
 		switch {
+		case at >= 0 && slices.Contains(positions, at):
+			return nil, nil, usagef("--columns names %s twice", name)
 		case at >= 0:
 			chosen, positions = append(chosen, all[at]), append(positions, at)
 		case withoutSpaces(name) == "note":
