@@ -112,7 +112,7 @@ func (a *app) migrate(ctx context.Context, dir, dest string, f *migrateFlags) er
 	if inNodeDirectory(dest) {
 		a.note("ledgerctl: warning: %s will not be part of the cluster: only this node lists it, and it takes no appends. "+
 			"To migrate a cluster's stream, stop its clients, run ledgerctl cluster backup, restore that backup, "+
-			"migrate in the restored directory, and run ledgerctl cluster create there; see docs/migration.md", dest)
+			"migrate in the restored directory, and run ledgerctl cluster create there; see docs/schema-changes.md", dest)
 	}
 	if o, err = f.options(info.Schema); err != nil {
 		return err
