@@ -198,7 +198,7 @@ def options() -> argparse.Namespace:
     add("--only", type=re.compile, default=".", help="regular expression that selects rows by name")
     add("--records", type=int, default=4_000_000, help="records per journal")
     add("--ledgerctl", type=os.path.abspath, default="bin/ledgerctl", help="the binary to measure")
-    add("--duckdb", default="duckdb", help="DuckDB's client")
+    add("--duckdb", default=measure.duckdb_client(), help="DuckDB's client")
     return parser.parse_args()
 
 

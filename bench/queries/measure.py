@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass
 from http.client import HTTPConnection
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Literal
 
@@ -165,6 +166,12 @@ def attach(data: Path, table: str) -> str:
 def copy_to(query: Query, out: Path) -> str:
     options = "FORMAT parquet, COMPRESSION zstd" if query.suffix == "parquet" else "FORMAT csv"
     return f"COPY ({query.sql}) TO {literal(out)} ({options})"
+
+
+def duckdb_client() -> str:
+    """Return the program inside the package duckdb-cli. Its command starts Python first, which would be timed too."""
+    package = find_spec("duckdb_cli")
+    return str(Path(package.origin).with_name("duckdb")) if package and package.origin else "duckdb"
 
 
 def duckdb_new(client: str, query: Query, data: Path, out: Path, runs: int) -> Cost:

@@ -43,7 +43,7 @@ def options() -> argparse.Namespace:
     add("--records", type=int, default=10_000_000, help="records per table")
     add("--ledgerctl", default="bin/ledgerctl", help="the binary to measure")
     add("--driver", default="bin/querydriver", help="the binary to measure in warm mode")
-    add("--duckdb", default="duckdb", help="DuckDB's client, to measure as a new process")
+    add("--duckdb", default=measure.duckdb_client(), help="DuckDB's client, to measure as a new process")
     add("--questdb", type=Path, help="QuestDB's jar, to measure the queries that it can express")
     add("--data", type=Path, help="keep and reuse the generated data in this directory")
     add("--commands", action="store_true", help="print each ledgerctl command instead of running it")
