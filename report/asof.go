@@ -143,10 +143,11 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 	return nil
 }
 
-// joinKeys returns the argument on. Without it, the key is the symbol, unless the other stream's filter chooses that.
+// joinKeys returns the argument on. Without it, the key is the symbol, unless the other stream's filter lets only
+// one symbol pass, as when all fills are compared with an index.
 func (x *execution) joinKeys(other *fills.Stream, where query.Pred) []string {
 	theirs := other.Field(roles.Symbol)
-	isChosen := x.args.has("on") || slices.Contains(where.Fields(), theirs)
+	isChosen := x.args.has("on") || slices.Contains(where.Pinned(), theirs)
 	if isChosen || !other.Has(roles.Symbol) || !x.hasField(x.sym) {
 		return x.args.list("on")
 	}
