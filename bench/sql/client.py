@@ -7,6 +7,7 @@ import argparse
 import ctypes
 import sqlite3
 import statistics
+import subprocess
 import tempfile
 import time
 from collections.abc import Callable
@@ -97,7 +98,7 @@ def appends(compare: Comparison, client: ledger_client.Client, home: Path) -> No
 
 def frames(compare: Comparison, client: ledger_client.Client, db: Any, records: int) -> None:
     table = generate(records)
-    stream = client.create("fills", FIELDS, durability="os")
+    stream = client.stream("fills")
     stream.append_table(table)
     db.from_arrow(table.add_column(0, "seq", [np.arange(records)])).create("fills")
     db.execute("checkpoint")
@@ -137,6 +138,9 @@ def main() -> None:
             compare = Comparison(server, args.runs)
             finds(compare, client)
             appends(compare, client, home)
+            fields = [f"--field={field}" for field in FIELDS.split()]  # this create also declares the sides
+            create = [args.ledgerctl, "-q", "create", f"ledger://{address}/fills", "--durability=os", *fields]
+            subprocess.run(create, check=True)
             frames(compare, client, db, args.records)
 
 
