@@ -91,6 +91,9 @@ func (s *Stream) retainTiered(p retention.Policy, dryRun bool) ([]retention.Drop
 	var sure []retention.Dropped
 	if t := s.attached.tier.current.Load(); t != nil {
 		if sure, err = (*t).Confirm(orBackground(s.ctx), chosen); err != nil {
+			if s.isOvertaken(p, chosen) {
+				return s.retainTiered(p, dryRun)
+			}
 			return nil, fmt.Errorf("nothing is dropped that isn't confirmed: %w", err)
 		}
 	}
@@ -102,6 +105,13 @@ func (s *Stream) retainTiered(p retention.Policy, dryRun bool) ([]retention.Drop
 		return sure, nil
 	}
 	return s.retain(p, false, sure)
+}
+
+// isOvertaken reports whether the policy no longer chooses the first of some segments. That happens when another call
+// drops the segment while the bucket is asked, and the confirmation then fails for its missing file.
+func (s *Stream) isOvertaken(p retention.Policy, chosen []retention.Dropped) bool {
+	again, err := s.retain(p, true, nil)
+	return err == nil && (len(again) == 0 || again[0].First > chosen[0].First)
 }
 
 // confirmed takes out of a choice what isn't in sure, on a tiered stream.
