@@ -110,9 +110,8 @@ func (s *sums) add(b *legBatch) error {
 }
 
 // cover overwrites b with the parts of its legs that are still open. Which those are is unpredictable, so the first loop
-// does not branch on it.
+// does not branch on it, and its cache misses overlap without touch.
 func (s *sums) cover(b *legBatch) {
-	touch(s.lacking, b.ids[:b.n])
 	all, n := s.lacking, 0
 	for i, id := range b.ids[:b.n] {
 		lacking := all[id]
