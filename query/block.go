@@ -46,6 +46,8 @@ type block struct {
 	among       []uint32    // scratch: the positions that an earlier condition has left
 	amongValues [2][]uint64 // scratch: the values of two columns there
 
+	taken []uint64 // scratch: the selected values of a narrow column, for copyColumn
+
 	most      int         // the limit of size
 	registers []*register // scratch: one for each depth of a term
 	matches   *matches    // of an as-of join

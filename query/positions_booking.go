@@ -103,7 +103,7 @@ func (a *accounts) addPlain(r *Rows) error {
 	if a.instrument >= 0 {
 		instruments = r.Bits(a.instrument)
 	}
-	return a.holdings.AddEach(takers, instruments, r.Bits(0), a.signed)
+	return a.holdings.AddEach(asWords(takers), asWords(instruments), r.Bits(0), a.signed)
 }
 
 // partiesOf reports which parties of a run's fill get a position. Account 0 stands for none.

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -69,19 +70,46 @@ func (p *positionRun) bookTwice(ctx context.Context, first firstPass) (iter.Seq[
 
 // findCosts reads the fills from the newest on, until they cover each open quantity.
 func (p *positionRun) findCosts(ctx context.Context, a *accounts) error {
-	if err := a.holdings.Reverse(); err != nil {
+	if err := a.holdings.Reverse(); err != nil || a.holdings.HasCosts() {
 		return err
 	}
-	for rows, err := range new(*p.all).Reverse().storedRows(ctx, p.fieldsWithoutTime()...) {
-		if err != nil || a.holdings.HasCosts() {
-			return err
-		}
-		if err := a.add(rows); err != nil {
-			return err
-		}
+	scan, err := new(*p.all).Reverse().rowScan(ctx, p.fieldsWithoutTime())
+	if err != nil {
+		return err
 	}
-	if err := a.flush(); err != nil || a.holdings.HasCosts() {
+	defer scan.w.finish()
+	if a.maker < 0 {
+		scan.narrow = a.withoutCosts(scan)
+	}
+	var booked error
+	err = scan.run(func(rows *Rows, _ error) bool {
+		if rows.Len() > 0 {
+			booked = errors.Join(a.add(rows), a.flush())
+		}
+		return booked == nil && !a.holdings.HasCosts()
+	})
+	if err := cmp.Or(err, booked); err != nil || a.holdings.HasCosts() {
 		return err
 	}
 	return errors.Join(ErrIncomplete, stream.ErrDropped) // the second pass has lacked records of the first
+}
+
+// withoutCosts returns a rowScan.narrow for the fills whose taker still lacks a cost. Busy positions find their cost
+// among the newest fills, so the price, the quantity and the side of most older fills are never read.
+func (a *accounts) withoutCosts(scan *rowScan) func(sel []uint32, n int) []uint32 {
+	takers, instruments := make([]int64, rowsWindow), make([]int64, rowsWindow)
+	kept := make([]uint32, rowsWindow)
+	return func(sel []uint32, n int) []uint32 {
+		if a.takerMask != 0 {
+			scan.w.b.copyColumn(takers[:n], scan.out.ids[3], 0, sel)
+		}
+		if a.instrument >= 0 {
+			scan.w.b.copyColumn(instruments[:n], scan.out.ids[a.instrument], 0, sel)
+		}
+		found := a.holdings.WithoutCosts(kept, asWords(takers[:n]), asWords(instruments[:n]))
+		for i, k := range found {
+			found[i] = uint32(selectedAt(sel, int(k)))
+		}
+		return found
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -44,6 +45,37 @@ func TestTwoPassesEqualBookedFills(t *testing.T) {
 	}
 	if aggregated < 10 {
 		t.Errorf("only %d runs allow an aggregate", aggregated)
+	}
+}
+
+// Most runs here have only ordinary fills, which are summed without a copy. Their amounts exceed 64 bits, and the
+// second pass skips the busy positions while it looks for the old fills of the rare ones.
+func TestTwoPassesOverBusyAndRarePositions(t *testing.T) {
+	for seed := range uint64(6) {
+		r := rand.New(rand.NewPCG(seed, 187))
+		own := newTableOf("sym side:code px qty account")
+		own.fields[2].Kind, own.fields[3].Kind = schema.I64, schema.I64
+		const large = math.MaxInt >> 20
+		for n := range 3 * rowsWindow {
+			px, qty := r.IntN(math.MaxInt), 1+r.IntN(large)
+			if r.IntN(rowsWindow) == 0 {
+				px, qty = -px, pickOne(r, 0, qty)
+			}
+			own.add(n, r.IntN(1+r.IntN(1+r.IntN(60))), r.IntN(2), px, qty, r.IntN(1+r.IntN(20)))
+		}
+		v, where := own.snapshot(t), []Pred{{}, Ge("qty", large/3)}[seed%2]
+		positions := func(share int) []Position {
+			q := From(v).Workers(1).Where(where)
+			q.share = share
+			run := orPanic(q.oneBudget().newPositionRun(PositionOptions{}))
+			if gains := run.firstOfTwoPasses(t.Context(), 1) != nil; gains != (share == 1) {
+				t.Fatalf("seed %d: two passes are %v with the share %d", seed, gains, share)
+			}
+			return orPanic(q.Positions(t.Context(), PositionOptions{}))
+		}
+		if got, want := positions(1), positions(shareMin); len(got) < 100 || !reflect.DeepEqual(got, want) {
+			t.Errorf("seed %d:\n got %v\nwant %v", seed, got, want)
+		}
 	}
 }
 

@@ -165,6 +165,10 @@ type rowScan struct {
 	left    int // records still wanted; -1 is all
 	reverse bool
 	missing func(*stream.DroppedError) error
+
+	// narrow, unless nil, returns some of the window's selected positions, before their values are copied. It never
+	// returns nil, and a run may be empty with it.
+	narrow func(sel []uint32, n int) []uint32
 }
 
 func (q *Query) rowScan(ctx context.Context, fields []string) (*rowScan, error) {
@@ -270,6 +274,10 @@ func (s *rowScan) walk(from, to uint64, reverse bool, cols []int, take func([]ui
 // take copies the selected records of the window to out, in the order wanted.
 func (s *rowScan) take(sel []uint32, n int) {
 	b, out := s.w.b, &s.out
+	if s.narrow != nil {
+		sel = s.narrow(sel, n)
+		n = len(sel)
+	}
 	keep := n
 	if s.left >= 0 {
 		keep = min(n, s.left)
@@ -333,13 +341,18 @@ func (b *block) copyColumn(dst []int64, id, skip int, sel []uint32) {
 			dst[i] = c.from.At(b.lo + int(k))
 		}
 	case sel != nil && size == 8:
-		kernel.Take(unsafe.Slice((*uint64)(unsafe.Pointer(unsafe.SliceData(dst))), len(dst)), words[uint64](b.values(id)), sel)
-	default:
-		columns.Widen(dst, unsafe.Slice((*byte)(b.values(id).p), b.n*size)[skip*size:], c.kind, sel)
+		kernel.Take(asWords(dst), words[uint64](b.values(id)), sel)
+	case len(sel) > 0:
+		widenTo(asWords(dst), take(b.values(id), sel, b.scratch(&b.taken, len(sel))))
+	case sel == nil:
+		columns.Widen(dst, unsafe.Slice((*byte)(b.values(id).p), b.n*size)[skip*size:], c.kind)
 	}
 }
 
 // keyWords returns a column in the form that a key table takes.
-func (r *Rows) keyWords(column int) []uint64 {
-	return unsafe.Slice((*uint64)(unsafe.Pointer(&r.vals[column][0])), r.n)
+func (r *Rows) keyWords(column int) []uint64 { return asWords(r.Bits(column)) }
+
+// asWords returns the same memory as unsigned numbers.
+func asWords(values []int64) []uint64 {
+	return unsafe.Slice((*uint64)(unsafe.Pointer(unsafe.SliceData(values))), len(values))
 }

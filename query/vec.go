@@ -43,7 +43,11 @@ func (b *block) widen(v vec, scratch *[]uint64) []uint64 {
 	if v.n == 0 || v.kind.Size() == 8 {
 		return words[uint64](v)
 	}
-	w := b.scratch(scratch, v.n)
+	return widenTo(b.scratch(scratch, v.n), v)
+}
+
+// widenTo fills w with the values of v, which have less than 64 bits, and returns w.
+func widenTo(w []uint64, v vec) []uint64 {
 	switch v.kind.Size() {
 	case 1:
 		kernel.Widen(w, words[uint8](v), v.kind.Signed())

@@ -84,8 +84,8 @@ func bytesOf(values []int64) []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(&values[0])), 8*len(values))
 }
 
-// Widen fills dst with the values of src at the given positions, or with its first values if at is nil.
-func Widen(dst []int64, src []byte, kind schema.Kind, at []uint32) { wideners[kind](dst, src, at, 0) }
+// Widen fills dst with the first values of src.
+func Widen(dst []int64, src []byte, kind schema.Kind) { wideners[kind](dst, src, nil, 0) }
 
 var wideners = [...]func(dst []int64, src []byte, at []uint32, base uint32){
 	schema.I8: widen[int8], schema.U8: widen[uint8], schema.I16: widen[int16], schema.U16: widen[uint16],

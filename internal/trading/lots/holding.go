@@ -13,17 +13,23 @@ import (
 type holding struct {
 	lots     lotQueue // FIFO
 	quantity exact.Int
-	paid     exact.Int      // for all purchases, minus the proceeds of all sales
-	cost     exact.Int      // of the open quantity; with FIFO, 0 until the replay ends
-	traded   [2]tradedTotal // by shapes.Side
+	paid     exact.Int   // for all purchases, minus the proceeds of all sales
+	cost     exact.Int   // of the open quantity; with FIFO, 0 until the replay ends
+	traded   [2]total128 // by shapes.Side
 	trades   int64
 	closed   int64 // FIFO: the quantity that is still to be removed from the oldest lots
 }
 
-// A tradedTotal is a sum of quantities in 128 bits.
-type tradedTotal struct{ lo, hi uint64 }
+// A total128 is a signed sum in 128 bits.
+type total128 struct{ lo, hi uint64 }
 
-func (t tradedTotal) wide() exact.Int { return exact.Int{t.lo, t.hi, uint64(int64(t.hi) >> 63)} }
+func (t *total128) addProduct(a, b int64) {
+	hi, lo := bits.Mul64(uint64(a), uint64(b))
+	lo, carry := bits.Add64(t.lo, lo, 0)
+	t.lo, t.hi = lo, t.hi+carry+hi-uint64(a>>63&b+b>>63&a)
+}
+
+func (t total128) wide() exact.Int { return exact.Int{t.lo, t.hi, uint64(int64(t.hi) >> 63)} }
 
 // count adds a trade to the totals. Here and below, qty is negative for a sale.
 func (h *holding) count(px, qty int64) {

@@ -69,15 +69,17 @@ func (hs *Holdings) Add(account, instrument, px, qty, fee int64) {
 }
 
 // AddEach is Add for trades without fees, and calls Flush whenever that is due.
-func (hs *Holdings) AddEach(accounts, instruments, px, qty []int64) error {
+func (hs *Holdings) AddEach(accounts, instruments []uint64, px, qty []int64) error {
+	if hs.sums != nil {
+		return hs.sumUpEach(accounts, instruments, px, qty)
+	}
 	b := &hs.legs
 	for done := 0; done < len(px); {
 		n := copy(b.px[b.n:], px[done:])
 		copy(b.qty[b.n:], qty[done:][:n])
 		clear(b.fee[b.n:][:n])
-		for i, account := range accounts[done:][:n] {
-			b.account[b.n+i], b.instrument[b.n+i] = uint64(account), uint64(instruments[done+i])
-		}
+		copy(b.account[b.n:], accounts[done:][:n])
+		copy(b.instrument[b.n:], instruments[done:][:n])
 		b.n, done = b.n+n, done+n
 		if hs.IsFull() {
 			if err := hs.Flush(); err != nil {
@@ -133,13 +135,13 @@ func (hs *Holdings) Flush() error {
 	if b.n == 0 {
 		return nil
 	}
+	if hs.sums != nil {
+		n := b.n
+		b.n = 0
+		return hs.sumUp(b.account[:n], b.instrument[:n], b.px[:n], b.qty[:n])
+	}
 	ids, err := hs.find(b.account[:b.n], b.instrument[:b.n])
 	if err != nil {
-		return err
-	}
-	if hs.sums != nil {
-		err := hs.sums.book(hs.mem, b, hs.keys.Len())
-		b.n = 0
 		return err
 	}
 	for i := 0; i < b.n && hs.fees != nil; i++ {

@@ -5,7 +5,6 @@ import (
 	"unsafe"
 
 	"example.com/ledger/internal/base/budget"
-	"example.com/ledger/internal/base/kernel/prefetch"
 	"example.com/ledger/internal/format/exact"
 )
 
@@ -15,12 +14,13 @@ import (
 // ErrNotSummed means that the trades must be booked in one pass, as when their quantities add up to tradedMax.
 var ErrNotSummed = errors.New("the trades cannot be booked in two passes")
 
+// tradedMax also keeps each sum of prices times quantities within 128 bits.
 const tradedMax = 1 << 62
 
 // A sum has the totals of a holding that do not depend on the order of its trades.
 type sum struct {
 	quantity, traded, trades int64
-	paid                     exact.Int // for all purchases, minus the proceeds of all sales
+	paid                     total128 // for all purchases, minus the proceeds of all sales
 }
 
 // sums are the holdings of Rules.InTwoPasses, by their numbers.
@@ -29,21 +29,42 @@ type sums struct {
 	traded uint64 // by all holdings
 
 	// These exist in the second pass.
-	lacking   []int64     // the open quantity that has no cost yet, below 0 if short
-	costs     []exact.Int // of the rest of the open quantity
-	uncovered int64       // the sum of the sizes in lacking
+	open      []openPart
+	lacksCost []uint8 // 1 or 0 for each of open, and then a 0 for unknown keys; it stays in the processor's cache
+	uncovered int64   // the sum of the sizes that lack a cost
 }
 
-// book takes a batch of the present pass. Its legs belong to so many holdings, with those of the earlier batches.
-func (s *sums) book(mem *budget.Budget, b *legBatch, holdings int) error {
-	if s.lacking != nil {
-		s.cover(b)
-		return nil
+// An openPart is the open quantity of a holding, as far as the second pass has come.
+type openPart struct {
+	lacking int64    // the quantity that has no cost yet, below 0 if short
+	cost    total128 // of the rest
+}
+
+// sumUpEach is AddEach without a copy of the trades.
+func (hs *Holdings) sumUpEach(accounts, instruments []uint64, px, qty []int64) error {
+	err := hs.Flush() // the second pass depends on the order
+	for from := 0; from < len(px) && err == nil; from += legsMax {
+		to := min(from+legsMax, len(px))
+		err = hs.sumUp(accounts[from:to], instruments[from:to], px[from:to], qty[from:to])
 	}
-	if err := s.extend(mem, holdings); err != nil {
+	return err
+}
+
+// sumUp takes at most legsMax trades of the present pass.
+func (hs *Holdings) sumUp(accounts, instruments []uint64, px, qty []int64) error {
+	ids, err := hs.find(accounts, instruments)
+	if err != nil {
 		return err
 	}
-	return s.add(b)
+	s := hs.sums
+	if s.lacksCost != nil {
+		s.cover(ids, px, qty)
+		return nil
+	}
+	if err := s.extend(hs.mem, hs.keys.Len()); err != nil {
+		return err
+	}
+	return s.add(ids, px, qty)
 }
 
 func (s *sums) extend(mem *budget.Budget, holdings int) (err error) {
@@ -71,34 +92,39 @@ func (hs *Holdings) AddSum(account, instrument uint64, trades, quantity int64, p
 	}
 	t := &s.all[ids[0]]
 	t.quantity, t.traded, t.trades = t.quantity+quantity, t.traded+size, t.trades+trades
-	t.paid.Add(paid)
+	paid.Add(t.paid.wide())
+	t.paid = total128{paid[0], paid[1]}
 	return nil
 }
 
-// touch loads the items of a batch in a loop of its own, in which their cache misses overlap.
-func touch[T any](all []T, ids []uint32) {
+// touch reads the first and the last byte of some items in a short loop, in which their cache misses overlap. The
+// compiler keeps the loads only because it cannot see that the caller ignores the sum.
+//
+//go:noinline
+func touch[T any](all []T, ids []uint32) (sum byte) {
 	const cachedBytes = 256 << 10
 	size := unsafe.Sizeof(all[0])
 	if uintptr(len(all))*size <= cachedBytes {
-		return
+		return 0
 	}
 	for _, id := range ids {
-		first := uintptr(unsafe.Pointer(&all[id]))
-		prefetch.Line(first)
-		prefetch.Line(first + size - 1)
+		first := unsafe.Pointer(&all[id])
+		sum += *(*byte)(first) + *(*byte)(unsafe.Add(first, size-1))
 	}
+	return sum
 }
 
-func (s *sums) add(b *legBatch) error {
-	touch(s.all, b.ids[:b.n])
+func (s *sums) add(ids []uint32, px, qty []int64) error {
+	touch(s.all, ids)
 	all, traded, highest := s.all, s.traded, uint64(0)
-	for i, id := range b.ids[:b.n] {
-		t, qty := &all[id], b.qty[i]
-		size := max(qty, -qty)
-		t.quantity += qty
+	px, qty = px[:len(ids)], qty[:len(ids)]
+	for i, id := range ids {
+		t := &all[id]
+		size := max(qty[i], -qty[i])
+		t.quantity += qty[i]
 		t.traded += size
 		t.trades++
-		t.paid.AddProduct(b.px[i], qty)
+		t.paid.addProduct(px[i], qty[i])
 		traded += uint64(size)
 		highest |= traded
 	}
@@ -109,24 +135,22 @@ func (s *sums) add(b *legBatch) error {
 	return nil
 }
 
-// cover overwrites b with the parts of its legs that are still open. Which those are is unpredictable, so the first loop
-// does not branch on it, and its cache misses overlap without touch.
-func (s *sums) cover(b *legBatch) {
-	all, n := s.lacking, 0
-	for i, id := range b.ids[:b.n] {
-		lacking := all[id]
-		ifShort := lacking & (lacking >> 63)
-		open := greater(ifShort, -greater(ifShort-lacking, -b.qty[i]))
-		all[id] = lacking - open
-		b.ids[n], b.px[n], b.qty[n] = id, b.px[i], open
-		n += int(uint64(open|-open) >> 63)
-	}
-	touch(s.costs, b.ids[:n])
-	for i, id := range b.ids[:n] {
-		s.costs[id].AddProduct(b.px[i], b.qty[i])
-		s.uncovered -= max(b.qty[i], -b.qty[i])
+// cover adds the cost of the parts of the trades that are still open. Which those are is unpredictable, so cover does
+// not branch on it.
+func (s *sums) cover(ids []uint32, px, qty []int64) {
+	touch(s.open, ids)
+	for i, id := range ids {
+		part := &s.open[id]
+		ifShort := part.lacking & (part.lacking >> 63)
+		open := greater(ifShort, -greater(ifShort-part.lacking, -qty[i]))
+		part.lacking -= open
+		part.cost.addProduct(px[i], open)
+		s.lacksCost[id] = oneUnlessZero(part.lacking)
+		s.uncovered -= max(open, -open)
 	}
 }
+
+func oneUnlessZero(n int64) uint8 { return uint8(uint64(n|-n) >> 63) }
 
 // greater is max without a branch. The difference of a and b must fit.
 func greater(a, b int64) int64 { return a - (a-b)&((a-b)>>63) }
@@ -134,7 +158,7 @@ func greater(a, b int64) int64 { return a - (a-b)&((a-b)>>63) }
 func (s *sums) totals(id uint32) Totals {
 	own := &s.all[id]
 	sold := int64((uint64(own.traded) - uint64(own.quantity)) / 2)
-	t := Totals{Quantity: exact.Of(own.quantity), Cost: s.costs[id], Realised: own.paid.Neg(), Trades: own.trades,
+	t := Totals{Quantity: exact.Of(own.quantity), Cost: s.open[id].cost.wide(), Realised: own.paid.wide().Neg(), Trades: own.trades,
 		Bought: exact.Of(own.traded - sold), Sold: exact.Of(sold)}
 	t.Realised.Add(t.Cost)
 	return t
@@ -144,18 +168,30 @@ func (s *sums) totals(id uint32) Totals {
 // newest first, until HasCosts holds.
 func (hs *Holdings) Reverse() (err error) {
 	s := hs.sums
-	if s.costs, err = budget.Make[exact.Int](hs.mem, len(s.all)); err != nil {
+	if s.open, err = budget.MakeDense[openPart](hs.mem, len(s.all)); err != nil {
 		return err
 	}
-	if s.lacking, err = budget.Make[int64](hs.mem, len(s.all)); err != nil {
+	if s.lacksCost, err = budget.Make[uint8](hs.mem, len(s.all)+1); err != nil {
 		return err
 	}
 	for id := range s.all {
-		s.lacking[id] = s.all[id].quantity
-		s.uncovered += max(s.lacking[id], -s.lacking[id])
+		quantity := s.all[id].quantity
+		s.open[id].lacking, s.lacksCost[id] = quantity, oneUnlessZero(quantity)
+		s.uncovered += max(quantity, -quantity)
 	}
 	return nil
 }
 
 // HasCosts reports whether the second pass has found the cost of each open quantity.
 func (hs *Holdings) HasCosts() bool { return hs.sums.uncovered == 0 }
+
+// WithoutCosts fills dst with the positions of the trades whose holdings the second pass still needs, and returns them.
+func (hs *Holdings) WithoutCosts(dst []uint32, accounts, instruments []uint64) []uint32 {
+	ids, lacksCost, n := dst[:len(accounts)], hs.sums.lacksCost, 0
+	hs.keys.Lookup([][]uint64{accounts, instruments}, ids)
+	for i, id := range ids {
+		ids[n] = uint32(i)
+		n += int(lacksCost[min(id, uint32(len(lacksCost)-1))])
+	}
+	return ids[:n]
+}

@@ -77,7 +77,7 @@ func (hs *Holdings) LotsOf(id uint32) iter.Seq[Lot] {
 //go:noinline
 func (hs *Holdings) Prefetch(id uint32) uint64 {
 	if s := hs.sums; s != nil {
-		return hs.keys.Key(id)[0] + uint64(s.all[id].quantity) + s.all[id].paid[2] + s.costs[id][0]
+		return hs.keys.Key(id)[0] + uint64(s.all[id].quantity) + s.all[id].paid.hi + s.open[id].cost.lo
 	}
 	h, _ := hs.holding(id)
 	return hs.keys.Key(id)[0] + h.quantity[0] + uint64(h.trades)
@@ -86,7 +86,7 @@ func (hs *Holdings) Prefetch(id uint32) uint64 {
 func (h *holding) setTotals(t Totals) {
 	h.quantity, h.cost, h.paid, h.trades = t.Quantity, t.Cost, t.Realised.Neg(), max(t.Trades, 0)
 	h.paid.Add(t.Cost)
-	h.traded = [2]tradedTotal{{t.Bought[0], t.Bought[1]}, {t.Sold[0], t.Sold[1]}}
+	h.traded = [2]total128{{t.Bought[0], t.Bought[1]}, {t.Sold[0], t.Sold[1]}}
 }
 
 func (h *holding) totals() Totals {
