@@ -321,7 +321,7 @@ func (l *livePositions) answer(account, symbol string) (Table, bool) {
 			return Table{}, false
 		}
 		if p.cells == nil {
-			l.run.addCells(l.printer, l.fills.Describe(p.key.account, p.key.instrument, p.held), 0)
+			l.run.addCells(l.printer, new(l.fills.Describe(p.key.account, p.key.instrument, p.held)), 0)
 			p.cells = takeCells(l.printer)
 		}
 		t.Rows[i] = p.cells

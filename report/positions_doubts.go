@@ -305,20 +305,20 @@ type verdict struct {
 }
 
 // judge returns the verdict on a position. Several workers may call it at once.
-func (r *positionsRun) judge(p query.Position) (v verdict) {
+func (r *positionsRun) judge(p *query.Position) (v verdict) {
 	if len(r.doubted) == 0 {
 		return v
 	}
-	for _, key := range [...]positionKey{keyOf(p), {anyCode, p.Instrument}, {p.Account, anyCode}, {anyCode, anyCode}} {
+	for _, key := range [...]positionKey{keyOf(*p), {anyCode, p.Instrument}, {p.Account, anyCode}, {anyCode, anyCode}} {
 		for _, d := range r.doubted[key] {
-			cells := r.printedCells(p, d)
+			cells := r.printedCells(*p, d)
 			if cells == 0 {
 				continue
 			}
 			v.empty, v.reasons = v.empty|cells, append(v.reasons, d.Reason)
 		}
 	}
-	missing := r.missingFills[keyOf(p)]
+	missing := r.missingFills[keyOf(*p)]
 	v.bought, v.sold = missing[shapes.Buy], missing[shapes.Sell]
 	return v
 }
@@ -353,7 +353,7 @@ func (r *positionsRun) hasDoubts(list iter.Seq[query.Position]) bool {
 		return false
 	}
 	for p := range list {
-		if r.judge(p).empty != 0 {
+		if r.judge(&p).empty != 0 {
 			return true
 		}
 	}

@@ -103,7 +103,7 @@ func byLot(p query.Position) []query.Position {
 // write prints the positions. Workers need them in a slice, so they are collected in batches.
 func (r *positionsRun) write(p *printing.Results, list iter.Seq[query.Position]) error {
 	const batchPerWorker, fewPositions = 1 << 12, 256
-	workers, size := r.printers(), 1
+	workers, size := r.printers(), 16
 	if workers > 1 {
 		size = workers * batchPerWorker
 	}
@@ -111,7 +111,7 @@ func (r *positionsRun) write(p *printing.Results, list iter.Seq[query.Position])
 	flush := func() error {
 		all := batch
 		batch = batch[:0]
-		if size == 1 {
+		if workers <= 1 {
 			return r.writeEach(p, all, r.w)
 		}
 		return p.InPieces(r.w, workers, len(all),
@@ -138,7 +138,7 @@ func (r *positionsRun) write(p *printing.Results, list iter.Seq[query.Position])
 func (r *positionsRun) writeEach(p *printing.Results, positions []query.Position, w printing.RowWriter) error {
 	withLots, withChanges := r.args.flag("lots"), r.showsChanges
 	for k := range positions {
-		rows, v := positions[k:k+1], r.judge(positions[k])
+		rows, v := positions[k:k+1], r.judge(&positions[k])
 		if v.bought != nil || v.sold != nil {
 			rows = []query.Position{v.withMissingFills(positions[k])}
 		}
@@ -146,7 +146,7 @@ func (r *positionsRun) writeEach(p *printing.Results, positions []query.Position
 			rows = byLot(positions[k])
 		}
 		for i := range rows {
-			decimals := r.addCells(p, rows[i], v.empty)
+			decimals := r.addCells(p, &rows[i], v.empty)
 			var more []string
 			if r.prices != nil {
 				more = r.priceCells(rows[i], decimals, v.empty)
@@ -181,7 +181,7 @@ func (r *positionsRun) writeEach(p *printing.Results, positions []query.Position
 
 // addCells has cost and profit in money if there are instruments. It leaves out a profit that is no amount of money.
 // It returns the least decimals of the row's amounts.
-func (r *positionsRun) addCells(p *printing.Results, position query.Position, empty cellSet) uint8 {
+func (r *positionsRun) addCells(p *printing.Results, position *query.Position, empty cellSet) uint8 {
 	sym := p.Code(1, position.Instrument)
 	p.Begin(func(int) query.Value { return sym })
 	if name, ok := r.names.makerOnly(position.Account); ok && !r.args.flag("raw") {
@@ -205,7 +205,7 @@ func (r *positionsRun) addCells(p *printing.Results, position query.Position, em
 	var held instrument
 	decimals := p.Decimals(p.Row.Len(), position.Cost.Scale())
 	if r.instruments != nil || position.Fees != nil {
-		held = r.instruments.of(r.names.symbol(position))
+		held = r.instruments.of(r.names.symbol(*position))
 	}
 	writeAmount := p.Cell
 	if r.instruments != nil {

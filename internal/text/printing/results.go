@@ -226,15 +226,15 @@ func (r *Results) AppendValue(b []byte, column int, v query.Value) []byte {
 
 func (r *Results) appendValue(b []byte, column int, v *query.Value) []byte {
 	n, small := v.Int64()
-	scale := v.Scale()
+	scale, given := v.Scale(), v.Digits()
 	switch {
 	case r.columns[column].Null != nil && r.texts != nil && isStored(v, *r.columns[column].Null):
 		return b
-	case !small || scale > schema.ScaleMax || scale != v.Digits():
+	case !small || scale > schema.ScaleMax || scale != given:
 		if r.texts == nil || v.IsNull() {
 			return v.AppendRaw(b)
 		}
-		return trim(v.Append(b), v.Digits(), r.Decimals(column, v.Digits()))
+		return trim(v.Append(b), given, r.Decimals(column, given))
 	case r.texts == nil:
 		return digits.AppendInt(b, n, 0)
 	case r.columns[column].Time && n == 0 && r.columns[column].Optional:

@@ -129,6 +129,9 @@ func trim(b []byte, decimals, wanted uint8) []byte {
 	if decimals == 0 || wanted >= decimals {
 		return b
 	}
+	for ; decimals-wanted >= 4 && string(b[len(b)-4:]) == "0000"; decimals -= 4 {
+		b = b[:len(b)-4]
+	}
 	for ; decimals > wanted && b[len(b)-1] == '0'; decimals-- {
 		b = b[:len(b)-1]
 	}
