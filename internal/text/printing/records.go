@@ -82,6 +82,9 @@ func (c Column) head(raw bool) listing.Column {
 	case c.Number < 0, c.Field.Scale > 0, c.Field.Kind.Size() == 8:
 		h.Kind = listing.Exact
 	}
+	if h.Kind == listing.Exact && c.Number >= 0 && !raw { // the cells have only the decimals that their symbol needs
+		h.Type = fmt.Sprint(c.Field.Kind, ":", c.Field.Scale)
+	}
 	return h
 }
 
@@ -220,7 +223,7 @@ func (r *Records) SetDictionary(d *dictionary.Dictionary) {
 	for i := range r.cells {
 		c := &r.cells[i]
 		if c.names = nil; texts.has(c.Column) {
-			r.heads[i].Kind, c.names = listing.Text, texts.names(c.Field.Name)
+			r.heads[i].Kind, r.heads[i].Type, c.names = listing.Text, "", texts.names(c.Field.Name)
 			c.spelling = texts.spelling(c.Field.Name, codetext.IsListing(r.heads[0].Name))
 		}
 		trimmed := c.names == nil && c.Field.Scale > 0 && bySymbol(c.Field.Name) &&
