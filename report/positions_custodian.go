@@ -119,7 +119,7 @@ func (s *statement) checkColumns() error {
 	case s.has("account") && args.has("opening_account"):
 		return invalid("--opening has a column of accounts: leave out --opening-account")
 	case s.printed && s.has("currency") && s.instruments == nil:
-		return invalid("--opening was printed in money: give the same --instruments")
+		return invalid("the file of --opening was printed in money: give the same --instruments")
 	}
 	if s.printed && !s.has("currency") {
 		s.instruments = nil
@@ -138,7 +138,7 @@ func (s *statement) doubtLots() {
 		}
 		if lacksFees {
 			s.withhold(l, positionDoubt{Cells: lotFeeCells,
-				Reason: "--opening has no column open_fees; add it, with 0 where the cost includes the fees"})
+				Reason: "the file of --opening has no column open_fees; add it, with 0 where the cost includes the fees"})
 		}
 	}
 }

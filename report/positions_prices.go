@@ -204,7 +204,7 @@ func (r *positionsRun) reviewMarks(ctx context.Context, list iter.Seq[query.Posi
 		case p.Quantity.Rat().Sign() == 0:
 		case r.prices.bySymbol[symbol] == nil:
 			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: markCells,
-				Reason: cmp.Or(r.prices.refused[symbol], "--marks has no price for the symbol")})
+				Reason: cmp.Or(r.prices.refused[symbol], "the file of --marks has no price for the symbol")})
 		case r.args.has("marks") && r.names.hasPrices(symbol, dividedPrice) && isInPercent(r.prices.bySymbol[symbol], p):
 			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: markCells,
 				Reason: "the prices of this bond are stored per unit, so --marks needs 0.985 for 98.5"})
