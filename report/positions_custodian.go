@@ -119,7 +119,7 @@ func (s *statement) checkColumns() error {
 	case s.has("account") && args.has("opening_account"):
 		return invalid("--opening has a column of accounts: leave out --opening-account")
 	case s.printed && s.has("currency") && s.instruments == nil:
-		return invalid("the file of --opening was printed in money: give the same --instruments")
+		return invalid("--opening was printed in money: give the same --instruments")
 	}
 	if s.printed && !s.has("currency") {
 		s.instruments = nil
@@ -134,11 +134,12 @@ func (s *statement) doubtLots() {
 	for _, l := range s.lots {
 		if lacksLots {
 			s.withhold(l, positionDoubt{Cells: moneyCells, IfClosed: true,
-				Reason: "--opening was printed without --lots, so the prices of its lots are unknown"})
+				Reason: "the file of --opening was printed without --lots, so the prices of its lots are unknown"})
 		}
 		if lacksFees {
 			s.withhold(l, positionDoubt{Cells: lotFeeCells,
-				Reason: "the file of --opening has no column open_fees; add it, with 0 where the cost includes the fees"})
+				Reason: "the file of --opening has no column open_fees; " +
+					"add it, with 0 where the cost includes the fees"})
 		}
 	}
 }

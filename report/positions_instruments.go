@@ -297,7 +297,8 @@ func (r *positionsRun) checkListed(list iter.Seq[query.Position]) error {
 		}
 		if !isListed && r.args.has("instruments") {
 			r.withhold(positionDoubt{Account: anyCode, Symbol: p.Instrument, Cells: moneyCells,
-				Reason: doubtf("the file of --instruments lacks %s; add its line, or one for %s", symbol, otherSymbols)})
+				Reason: doubtf("the file of --instruments lacks %s; add its line, or one for %s",
+					symbol, otherSymbols)})
 		}
 		if err := listed.checkFactor(symbol, r.names.accountNames); err != nil {
 			return invalid("--instruments: %v", err)

@@ -185,7 +185,7 @@ func (hs *Holdings) Reverse() (err error) {
 // HasCosts reports whether the second pass has found the cost of each open quantity.
 func (hs *Holdings) HasCosts() bool { return hs.sums.uncovered == 0 }
 
-// WithoutCosts fills dst with the positions of the trades whose holdings the second pass still needs, and returns them.
+// WithoutCosts returns the indexes of the trades whose holdings still lack a cost, in the memory of dst.
 func (hs *Holdings) WithoutCosts(dst []uint32, accounts, instruments []uint64) []uint32 {
 	ids, lacksCost, n := dst[:len(accounts)], hs.sums.lacksCost, 0
 	hs.keys.Lookup([][]uint64{accounts, instruments}, ids)
