@@ -158,8 +158,8 @@ func greater(a, b int64) int64 { return a - (a-b)&((a-b)>>63) }
 func (s *sums) totals(id uint32) Totals {
 	own := &s.all[id]
 	sold := int64((uint64(own.traded) - uint64(own.quantity)) / 2)
-	t := Totals{Quantity: exact.Of(own.quantity), Cost: s.open[id].cost.wide(), Realised: own.paid.wide().Neg(), Trades: own.trades,
-		Bought: exact.Of(own.traded - sold), Sold: exact.Of(sold)}
+	t := Totals{Quantity: exact.Of(own.quantity), Cost: s.open[id].cost.wide(), Realised: own.paid.wide().Neg(),
+		Trades: own.trades, Bought: exact.Of(own.traded - sold), Sold: exact.Of(sold)}
 	t.Realised.Add(t.Cost)
 	return t
 }
