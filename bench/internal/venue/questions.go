@@ -42,7 +42,7 @@ func questions(rows []row, s *schema.Schema) []question {
 	const sums = "notional(px,qty), sum(qty)"
 	sqlSums := product + ", sum(qty)"
 	minutes := fmt.Sprintf("ts-ts%%%d", minute)
-	return []question{
+	all := []question{
 		{name: "Q1 notional and volume of all", verb: "query", args: []string{"--select", sums},
 			sql: "select " + sqlSums + " from t"},
 		{name: "Q2 notional and volume of one symbol", verb: "query", args: []string{"--select",
@@ -88,4 +88,10 @@ func questions(rows []row, s *schema.Schema) []question {
 				text("qty", middle.qty)), "--columns", "seq,qty,px"},
 			sql: fmt.Sprintf("select seq, qty, px from t where seq < %d and qty >= %d order by seq desc limit 100", len(rows)/2, middle.qty)},
 	}
+	for i, q := range all {
+		if q.verb == "query" { // the SQL also adds up a file's order events, and not only its trades
+			all[i].args = append(q.args, "--role", "kind=")
+		}
+	}
+	return all
 }
