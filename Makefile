@@ -76,11 +76,6 @@ ALL = $(or $(PKG),./...)
 # All but bin, where the tools have sources of their own.
 SOURCES = $(filter-out bin/,$(wildcard *.go */))
 CORE = $(shell GO=$(GO) .ci/core-packages)
-# Their full tier would take too long for .ci/run, and mostly adds seeds and cases to the short one.
-TESTED_LATER = ./query ./importer ./stream ./cmd/ledgerctl/internal/conformance ./cmd/ledgerctl/internal/compat \
-	./store/internal/everywhere ./store/internal/restart ./store/internal/months ./store/internal/views \
-	./cmd/ledgerctl/internal/cli ./cluster ./tier ./python ./report ./internal/testkit/clients ./store/internal/life \
-	./cmd/ledgerctl
 # The code outside the core that decodes lengths, for which the word size also matters.
 ENCODINGS = ./internal/remote/protocol ./replay ./internal/base/digits ./internal/text/units ./internal/remote/framing \
 	./internal/remote/wirecall ./cluster/internal/command ./cluster/internal/raftlog ./cluster/internal/transport
@@ -109,7 +104,7 @@ REMOVE_OTHER_JARS = for file in java/*/target/ledger-*; do \
 PLATFORMS = darwin/arm64 windows/amd64 linux/386
 
 ##@ Every day
-.PHONY: build install demo check test test-all test-rest test-later vet lint fix clean
+.PHONY: build install demo check test test-all vet lint lint-others fix clean
 
 build: ## bin/ledgerctl
 	$(BUILD) -o bin/ ./cmd/ledgerctl
@@ -163,13 +158,6 @@ test: ## the short tier of tests; PKG=./stream RUN=TestName for a part
 test-all: ## the full tier, with temporary files in memory if there is room; TMPDIR=dir chooses the place
 	$(FAST) $(TIER) $(PQARROW) -timeout 20m $(ALL)
 
-test-rest: ## test-all for the packages in which it runs more than test does, but for those of test-later
-	$(FAST) $(TIER) $(PQARROW) -timeout 20m \
-		$(or $(PKG),$(filter-out $(shell $(GO) list $(TESTED_LATER)),$(shell GO=$(GO) .ci/tiered-packages)))
-
-test-later: ## test-all for the slowest of those packages
-	$(FAST) $(TIER) $(PQARROW) -timeout 20m $(or $(PKG),$(TESTED_LATER))
-
 vet: ## vet and gofmt
 	$(GO) vet $(PQARROW) ./...
 	$(GO) vet -tags faultfs ./internal/testkit/faults/...
@@ -177,10 +165,13 @@ vet: ## vet and gofmt
 	@test -z "$$(gofmt -l $(SOURCES))" || { gofmt -l $(SOURCES); echo "gofmt would change these"; exit 1; }
 
 lint: $(GOLANGCI_LINT) ## go fix and golangci-lint on the files added after LINT_BASE, in every module; needs git and python3
-	.ci/lint $(LINT_BASE) $(GOLANGCI_LINT)
+	.ci/lint $(LINT_BASE) usual $(GOLANGCI_LINT)
+
+lint-others: $(GOLANGCI_LINT) ## golangci-lint on those of them that only other systems, processors or tags compile
+	.ci/lint $(LINT_BASE) others $(GOLANGCI_LINT)
 
 fix: ## apply go fix to the same files; needs git and python3
-	LINT_FIX=1 .ci/lint $(LINT_BASE)
+	LINT_FIX=1 .ci/lint $(LINT_BASE) usual
 
 $(CURDIR)/bin/lint-$(LINT_VERSION)/golangci-lint:
 	GOBIN=$(@D) $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(LINT_VERSION)

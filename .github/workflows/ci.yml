@@ -7,6 +7,10 @@ on:
   pull_request:
   workflow_dispatch:
     inputs:
+      full:
+        description: Also run the parts of .ci/full
+        type: boolean
+        default: false
       publish:
         description: Publish the manual on GitHub Pages
         type: boolean
@@ -21,6 +25,13 @@ defaults:
 
 jobs:
   linux:
+    strategy:
+      fail-fast: false
+      matrix:
+        check: >-
+          ${{ fromJSON(inputs.full
+          && '["run", "full races", "full platforms", "full clients", "full faults"]'
+          || '["run"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
@@ -46,7 +57,9 @@ jobs:
           init-shell: none
       - name: Install the system's packages, which needs root
         run: sudo bash -c '. .ci/install && install_test_packages'
-      - run: .ci/run
+      - if: matrix.check != 'run'
+        run: sudo bash -c '. .ci/install && install_full_packages'
+      - run: .ci/${{ matrix.check }}
 
   core:
     strategy:
