@@ -41,7 +41,7 @@ BUILT = ledgerctl ledgerctl.exe exchange exchange.exe desk querydriver ledger-ic
 	site .site-tools .site-pages .tools .passed .releases
 
 # The last release, which `make compat` compares with. When it changes, the file VERSION must rise.
-RELEASE ?= 323163ee
+RELEASE ?= d7064b245
 # `make lint` checks the files added after this commit. It stays when RELEASE moves.
 LINT_BASE ?= a7945b9
 # `make mutants-changed` plants the faults of the files changed since this commit.

@@ -5,7 +5,7 @@
 
   <groupId>com.example.ledger</groupId>
   <artifactId>ledger-parent</artifactId>
-  <version>1.13.0</version>
+  <version>1.14.0</version>
   <packaging>pom</packaging>
   <name>Ledger for Java</name>
 

@@ -174,7 +174,7 @@ func checkNoHiddenCommands(t *testing.T, page string) {
 // TestGuidesHaveNoHistory: only the pages on upgrading name releases.
 func TestGuidesHaveNoHistory(t *testing.T) {
 	const releases = "4a7f566|a7945b9|d54550d|4aa0460|c68f28e3|745f641c|6968b905|1c7f03e6|14d280ed|9d6d0e16|" +
-		"c4cabfac|323163ee"
+		"c4cabfac|323163ee|d7064b245"
 	history := regexp.MustCompile(`(?i)` + releases + `|releases?\s+\d|(older|earlier)\s+(release|client|server)`)
 	allowed := []string{"docs/upgrading.md", "docs/advisories.md", "docs/reference/guarantees.md",
 		"docs/reference/cli.md"}

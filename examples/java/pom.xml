@@ -16,7 +16,7 @@
     <dependency>
       <groupId>com.example.ledger</groupId>
       <artifactId>ledger-client</artifactId>
-      <version>1.13.0</version>
+      <version>1.14.0</version>
     </dependency>
     <!-- The two parts of QuickFIX/J must have the same version. -->
     <dependency>

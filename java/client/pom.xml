@@ -6,7 +6,7 @@
   <parent>
     <groupId>com.example.ledger</groupId>
     <artifactId>ledger-parent</artifactId>
-    <version>1.13.0</version>
+    <version>1.14.0</version>
   </parent>
 
   <artifactId>ledger-client</artifactId>

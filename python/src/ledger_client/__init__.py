@@ -39,7 +39,7 @@ from ._sql_result import SQLResult
 from ._stream import Stream
 from ._time import Timestamp
 
-__version__ = "1.13.0"
+__version__ = "1.14.0"
 
 __all__ = [
     "AbortedError",
