@@ -24,8 +24,6 @@ type Request struct {
 	MaxStaleness *time.Duration `json:"max_staleness_ns,omitzero"`
 	// SchemaTag selects the version of the schema by its tag with ID. Without it the version is 1.
 	SchemaTag *uint32 `json:"schema_tag,omitzero"`
-	// IDFields is ignored. Release 12's clients send it, and a server refuses a member that it does not know.
-	IDFields bool `json:"id_fields,omitzero"`
 
 	Write      bool               `json:"write,omitzero"`
 	Config     store.Config       `json:"config,omitzero"`
