@@ -15,6 +15,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -89,7 +90,8 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 	for _, archive := range archives(t) {
 		commit, _, _ := strings.Cut(filepath.Base(archive), "-")
 		walk(t, archive, func(h *tar.Header, content []byte) {
-			for _, format := range append(formats(t, h.Name, content), optionalPart(h.Name, content)) {
+			found := append(formats(t, h.Name, content), optionalPart(h.Name, content))
+			for _, format := range slices.Concat(found, keptParts(t, h.Name, content), markedParts(h.Name, content)) {
 				have[commit+" "+format] = true
 			}
 		})
@@ -133,6 +135,12 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 		"192b1211": {"level 17"},
 		"323163ee": {"level 17", "saved orders 1", "lineage with a cause", "source with owned", "list of backups",
 			"removal mark with a lineage", "cluster secret", "reserve of a log's size", "doubt rejected", "doubt missing"},
+		"d7064b245": {"index run 2", "kept.json 1", "root 7", "level 18", "erased state", "state with partners",
+			"kept positions", "kept average", "kept fees", "kept opening", "kept orders 2", "kept use n", "kept use x",
+			"kept book 3", "checkpoint with carried", "logged role tif", "logged table", "offered secret",
+			"drops.json with origin", "removal mark with an origin", "worth confirmed", "worth denied",
+			"remembered events", "remembered coin-fee", "remembered spare", "remembered fee", "remembered rebate",
+			"remembered unit"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {

@@ -67,7 +67,11 @@ func TestFrozenLocalCatalogue(t *testing.T) {
 // A lookup succeeds beside a segment with corrupt columns only if the index rules that segment out. Its bounds do not.
 func TestFrozenIndex(t *testing.T) {
 	longtest.SlowSequential(t)
-	p := unpack(t, frozenCatalogued)
+	t.Run("run 1", func(t *testing.T) { expectIndex(unpack(t, frozenCatalogued)) })
+	t.Run("run 2", func(t *testing.T) { expectIndex(unpack(t, "d7064b245-catalogued")) })
+}
+
+func expectIndex(p program) {
 	p.expectTable("stat orders", "indexed_records\n648\n")
 	p.corrupt(segmentOfOrders(10), 64, 9*64) // eight columns, each padded to 64 bytes
 	lookups := map[string]string{`client_order_id=="ORDER-20"`: "seq\n20\n", "px==103.71": "seq\n483\n"}

@@ -49,7 +49,7 @@ func encode(t *testing.T, from, to int) (b []byte) {
 
 // releases lists the releases, oldest first.
 var releases = []string{"4a7f566", "a7945b9", "d54550d", "4aa0460", "c68f28e3", "745f641c", "6968b905", "1c7f03e6",
-	"14d280ed", "9d6d0e16", "c4cabfac", "323163ee"}
+	"14d280ed", "9d6d0e16", "c4cabfac", "323163ee", "d7064b245"}
 
 // eachRelease runs a test on the streams of every release, or in the short tier on those of the first.
 func eachRelease(t *testing.T, test func(t *testing.T, p program, release string)) {

@@ -594,6 +594,55 @@ owners() { # "data" is production; "drill" is a restored copy that no writer has
 	fill node/fills
 	ctl cluster create node --node 127.0.0.1:24001
 }
+start_node() { # serves the directory "node" until stop_node
+	export LEDGER_TOKEN_FILE=$work/token
+	(umask 077 && echo a-token-that-protects-only-this-store >"$LEDGER_TOKEN_FILE")
+	"$source/ctl" serve node --node 127.0.0.1:24001 --wire 127.0.0.1:24002 --http none \
+		--token-file "$LEDGER_TOKEN_FILE" &
+	server=$!
+	timeout 60 sh -c "until '$source/ctl' ls ledger://127.0.0.1:24002; do sleep 1; done" >/dev/null 2>&1
+}
+stop_node() { # SIGNAL
+	kill "-$1" $server
+	wait $server || true
+	unset LEDGER_TOKEN_FILE
+}
+secrets() { # both clusters began without a secret; "offered" waits for its member 2, which has never started
+	local name
+	for name in issued offered; do
+		fill node/fills
+		ctl cluster create node --node 127.0.0.1:24001
+		if [ $name = offered ]; then
+			start_node
+			ctl cluster join "$work/absent" --node 127.0.0.1:24003 --member 127.0.0.1:24001
+			stop_node TERM
+		fi
+		rm node/.cluster/secret
+		start_node
+		timeout 60 sh -c "until ls node/.cluster/secret*; do sleep 1; done" >/dev/null 2>&1
+		stop_node TERM
+		mv node $name
+	done
+}
+origins() { # "data" is a copy that adopted the backup before its first writer, and then removed a stream
+	fill first/fills
+	fill first/removed
+	ctl backup first backup
+	cp -r first data
+	cp -r first rival
+	rm -r first
+	ctl backup data backup --adopt
+	ctl seal data/fills
+	ctl seal rival/fills
+	ctl rm data/removed --yes
+}
+stray() { # the second dropped record has a time in the year 2100
+	ctl create fills --capacity 2 --field n:u32
+	printf '%s\n' ts,n 2026-10-12,0 2100-01-01,1 2026-10-13,2 2026-10-14,3 | ctl append fills --batch 2
+	ctl retain fills --before-seq 2 --yes
+}
+. "$here/kept.sh"
+. "$here/readings.sh"
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -690,3 +739,13 @@ freeze 323163ee streams
 freeze 323163ee parties
 freeze 323163ee lost
 freeze 323163ee owners
+freeze d7064b245 streams
+freeze d7064b245 catalogued
+freeze d7064b245 kept
+freeze d7064b245 kept_bucket
+freeze d7064b245 kept_cluster
+freeze d7064b245 secrets
+freeze d7064b245 origins
+freeze d7064b245 stray
+freeze d7064b245 worth
+freeze d7064b245 answers
