@@ -230,6 +230,9 @@ func (r *rig) check(img *sim.Disk, m moment, depth int, what string) {
 	if err := s.Close(); err != nil {
 		r.fail("%s: close after recovery: %v", what, err)
 	}
+	if err := verifyImage(img, crashDir); err != nil {
+		r.fail("%s: after recovery: %v", what, err)
+	}
 	again, err := OpenOn(cut.FS(), crashDir, OpenOptions{})
 	if err != nil {
 		r.fail("%s: second open: %v", what, err)

@@ -86,7 +86,7 @@ func TestNoDropBeforeADurableCheckpoint(t *testing.T) {
 				t.Errorf("%v: the state has seen %d records, and %d are left", mode, seen, end)
 			}
 			withDrops += min(1, len(again.drops.Ranges))
-			if err := again.Close(); err != nil {
+			if err := errors.Join(again.Close(), verifyImage(image, "/s")); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -7,6 +7,8 @@ import (
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/segment"
 )
 
 // excusePowerCut turns the problems into notes if a power cut explains them all: they concern only records that were
@@ -21,12 +23,21 @@ func (a *audit) excusePowerCut(fsys disk.FS) {
 		if p.Kind == KindHole {
 			return hasRebooted || a.hasUnwrittenSector()
 		}
-		return p.Kind == KindGap && hasRebooted
+		return hasRebooted && (p.Kind == KindGap || a.isOfTornSegment(p))
 	}
 	if a.report.OK || slices.ContainsFunc(a.report.Problems, func(p Problem) bool { return !isExplained(p) }) {
 		return
 	}
+	torn := map[string]bool{}
 	for _, p := range a.report.Problems {
+		if a.isOfTornSegment(p) {
+			if !torn[p.File] {
+				a.note(p.File, "is incomplete: it was not synced before a power loss; the next writer quarantines it, "+
+					"and lists its records as lost unless a write-ahead log still has them")
+			}
+			torn[p.File] = true
+			continue
+		}
 		a.note(p.File, "has a gap at record %d, which was not synced before a power loss; the next writer lists the "+
 			"gap as lost, and repair --apply before that keeps the readable records after it", p.FromSeq)
 	}
@@ -34,6 +45,27 @@ func (a *audit) excusePowerCut(fsys disk.FS) {
 		a.report.Records -= r.To - r.From
 	}
 	a.report.Problems, a.report.OK = []Problem{}, true
+}
+
+// isOfTornSegment reports whether a problem is about the bytes of a segment that an Os stream has sealed without a
+// sync. A power cut may leave any of that file's sectors unwritten.
+func (a *audit) isOfTornSegment(p Problem) bool {
+	isOfBytes := !slices.Contains([]string{KindRead, KindVersion, KindForeign, KindOverlap}, p.Kind)
+	i := slices.IndexFunc(a.segments, func(f *segmentFile) bool { return f.name == p.File })
+	if !isOfBytes || i < 0 || a.stream.Durability != streamdir.Durabilities[2] {
+		return false
+	}
+	f, proven := a.segments[i], a.proven()
+	if f.walk == nil || (f.walk.headOK && f.walk.header.Flags&segment.FlagDurable != 0) {
+		return false
+	}
+	if f.first >= proven {
+		return true
+	}
+	// The sync may have been that of a journal. But Close syncs the segments too.
+	had, _ := a.rangeOf(f)
+	wasClosed := len(a.cursorPage) == metafile.CursorSize && metafile.Closer(a.cursorPage) != 0
+	return !wasClosed && a.held(f.first, max(f.first+1, min(had.To, proven)))
 }
 
 // hasRebooted reports whether the last writer ran before the system's start, and whether that is known.

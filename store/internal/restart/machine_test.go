@@ -22,6 +22,7 @@ import (
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
+	"example.com/ledger/verify"
 )
 
 var (
@@ -87,8 +88,16 @@ func (m *machine) start() {
 		w := must(streamtest.Open(m.disk.FS(), dir, stream.OpenOptions{}))
 		engine.AwaitIdle(w)
 		m.writers = append(m.writers, w)
+		m.expectSound(dir)
 	}
 	m.started = true
+}
+
+// expectSound fails if verify takes what a kill or a power cut has left for corruption.
+func (m *machine) expectSound(dir string) {
+	if r := must(verify.StreamOn(m.t.Context(), m.disk.FS(), dir, nil)); !r.OK {
+		m.t.Fatalf("verify finds in %s: %+v", dir, r.Problems)
+	}
 }
 
 // quietCapacity makes a stream quiet. A write-ahead log then needs more than littleSpace.
@@ -220,6 +229,7 @@ func (m *machine) cut(keep float64) {
 	m.boot()
 	for _, dir := range m.dirs {
 		m.expectWholeBatches(readContent(m.t, m.disk.FS(), dir))
+		m.expectSound(dir)
 	}
 }
 
