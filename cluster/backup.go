@@ -217,7 +217,8 @@ func (from backupSource) copyStream(ctx context.Context, fsys disk.FS, dest stri
 	for i, c := range st.Consumers {
 		consumers[i] = replica.ConsumerFile(st.ID, c)
 	}
-	end := &backup.ReplicaEnd{End: st.Next, Producers: st.ProducersFile(), Consumers: consumers, Pinned: pinned}
+	end := &backup.ReplicaEnd{End: st.Next, Producers: st.ProducersFile(), Consumers: consumers, Pinned: pinned,
+		HasState: st.KeptFile() != nil}
 	r, err := backup.Copy(ctx, backupEngine(fsys), partition.Path(from.root, st.Name), partition.Path(dest, st.Name),
 		backup.CopyOptions{Adopt: from.adopt, Replica: end})
 	x := stream.BackupReport{Copied: r.Copied, Kept: r.Kept, Replaced: r.Replaced, Bytes: r.Bytes,

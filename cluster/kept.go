@@ -93,8 +93,24 @@ func withState(ctx context.Context, e *engine, l *listed, f func(loggedState) er
 	return f(now)
 }
 
+// change is replace for a user's change, which the audit log of a stream with tamper evidence records first.
+func (old loggedState) change(ctx context.Context, content []byte, reason, principal string) error {
+	if bytes.Equal(content, old.content) {
+		return nil
+	}
+	a := &audit{principal: principal}
+	err := a.begin(ctx, old.e, old.l, func(*keeper) (stream.Action, error) {
+		return stream.Action{Kind: stream.ActionState, Reason: reason,
+			OldState: statefile.Digest(old.content), NewState: statefile.Digest(content)}, nil
+	})
+	if err != nil {
+		return err
+	}
+	return a.end(old.replace(ctx, a, content, false))
+}
+
 // replace logs the file that follows.
-func (old loggedState) replace(ctx context.Context, content []byte, isAdvance bool) error {
+func (old loggedState) replace(ctx context.Context, a *audit, content []byte, isAdvance bool) error {
 	if bytes.Equal(content, old.content) {
 		return nil
 	}
@@ -115,7 +131,7 @@ func (old loggedState) replace(ctx context.Context, content []byte, isAdvance bo
 		if piece.Offset+len(piece.Data) == len(content) {
 			piece.Reach, piece.Sum, piece.IsAdvance = &reach, crc32.ChecksumIEEE(content), isAdvance
 		}
-		err := old.e.simpleJSON(ctx, old.l.name, command.Command{Kind: command.Carry, Stream: old.l.number}, piece)
+		err := a.propose(ctx, old.e, old.l.name, command.Command{Kind: command.Carry, Stream: old.l.number}, piece)
 		if err != nil {
 			return err
 		}
@@ -179,7 +195,7 @@ func (k *keptStates) advance(ctx context.Context, old loggedState, info stream.I
 	if err != nil || content == nil {
 		return err
 	}
-	return old.replace(ctx, content, true)
+	return old.replace(ctx, new(audit), content, true)
 }
 
 // noteOutcome counts and explains a failure of the checkpoints themselves.
@@ -227,10 +243,11 @@ func (n *Node) StateErrors(name string) uint64 {
 	return 0
 }
 
-// Keep adds the checkpoints of a file in the format of kept.json to those of a plain stream or a partition.
+// Keep adds the checkpoints of a file in the format of kept.json to those of a plain stream or a partition. For
+// principal, see Node.Alter.
 //
 // Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
-func (n *Node) Keep(ctx context.Context, name string, content []byte) error {
+func (n *Node) Keep(ctx context.Context, name string, content []byte, principal string) error {
 	e, l, err := n.find(ctx, name)
 	if err == nil {
 		err = errors.Join(n.kept.requireLevel(ctx), n.room())
@@ -262,13 +279,14 @@ func (n *Node) Keep(ctx context.Context, name string, content []byte) error {
 		if err != nil {
 			return err
 		}
-		return old.replace(ctx, next, false)
+		return old.change(ctx, next, added.Addition(), principal)
 	})
 }
 
 // EraseState erases the positions and orders that retention has carried forward in a stream or a set, and keeps it from
-// carrying any: see stream.Change. Errors: ErrNotLeader, ErrBusy, ErrUnknown, ErrLevel, stream.ErrNotFound.
-func (n *Node) EraseState(ctx context.Context, name string) error {
+// carrying any: see stream.Change. For principal, see Node.Alter. Errors: ErrNotLeader, ErrBusy, ErrUnknown, ErrLevel,
+// stream.ErrNotFound.
+func (n *Node) EraseState(ctx context.Context, name, principal string) error {
 	return n.each(ctx, name, func(e *engine, l *listed) error {
 		if err := n.kept.requireLevel(ctx); err != nil {
 			return err
@@ -277,7 +295,9 @@ func (n *Node) EraseState(ctx context.Context, name string) error {
 		if err != nil {
 			return err
 		}
-		err = withState(ctx, e, l, func(old loggedState) error { return old.replace(ctx, erased, false) })
+		err = withState(ctx, e, l, func(old loggedState) error {
+			return old.change(ctx, erased, statefile.Erasure, principal)
+		})
 		if err != nil {
 			return err
 		}
@@ -286,7 +306,7 @@ func (n *Node) EraseState(ctx context.Context, name string) error {
 }
 
 // alterState erases the checkpoints if a valid change asks for that, and otherwise refuses one that would end them.
-func (n *Node) alterState(ctx context.Context, e *engine, l *listed, name string, c stream.Change) error {
+func (n *Node) alterState(ctx context.Context, e *engine, l *listed, name, principal string, c stream.Change) error {
 	st := e.store.Stream(l.number)
 	if st == nil {
 		return missing(name, false)
@@ -295,7 +315,7 @@ func (n *Node) alterState(ctx context.Context, e *engine, l *listed, name string
 	next, err := old.With(c)
 	switch {
 	case err == nil && c.NoState:
-		return n.EraseState(ctx, name)
+		return n.EraseState(ctx, name, principal)
 	case err == nil:
 		return n.kept.carrier.CheckChange(old, next)
 	case c.NoState:

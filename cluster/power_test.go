@@ -147,6 +147,9 @@ func TestPowerCuts(t *testing.T) {
 			b.start(i)
 		}
 		b.complete(writers)
+		for i := range b.nodes {
+			b.expectSound(i, "orders")
+		}
 		t.Logf("round %d: %d batches", round, writers[0].acked)
 	}
 }

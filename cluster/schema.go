@@ -72,7 +72,7 @@ func (p Pinned) AlterSchemaWith(ctx context.Context, c schema.Change, o AlterOpt
 	}
 	change := stream.Change{Schema: &c, Capacity: o.Capacity, Retention: o.Retention, Meanings: o.Meanings,
 		NoState: o.NoState}
-	if err := n.alterState(ctx, e, l, p.name, change); err != nil {
+	if err := n.alterState(ctx, e, l, p.name, o.Principal, change); err != nil {
 		return err
 	}
 	err = e.keepers.alter(ctx, p.name, o.Principal, change,

@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/base/wait"
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/stream"
 )
 
@@ -45,6 +46,8 @@ func (l *Log) Begin(ctx context.Context, a stream.Action) (done func(error), err
 	switch e.Kind {
 	case KindAlter:
 		e.Settings = settingsOf(a.After)
+	case KindState:
+		e.Replaces, e.SHA256 = a.OldState, a.NewState
 	case KindDelete, KindTier, KindReinstate:
 		e.BackupEdges = e.Kind == KindDelete
 		for _, r := range a.Ranges {
@@ -140,6 +143,9 @@ func (d *draft) addOutcomes() {
 // outcomeOf reads the outcome of an intent from the stream's state. It returns "" if that cannot be known yet:
 // a cancelled intent explains nothing, so a wrong guess would make Verify report tampering.
 func (d *draft) outcomeOf(index int64, intent Entry) EntryKind {
+	if intent.Kind == KindState {
+		return d.outcomeOfStateChange(intent)
+	}
 	if intent.Kind != KindAlter && d.l.src.Info().Tier != "" && !d.l.bucketResponds(d.ctx) {
 		return "" // new records are signed meanwhile
 	}
@@ -160,6 +166,19 @@ func (d *draft) outcomeOf(index int64, intent Entry) EntryKind {
 		return KindCompleted
 	}
 	return KindCancelled
+}
+
+// outcomeOfStateChange cancels an intent only if the earlier kept.json is still there. Retention may already have
+// replaced the intended one.
+func (d *draft) outcomeOfStateChange(intent Entry) EntryKind {
+	now, err := statefile.DigestIn(d.l.host.FS, d.l.dir)
+	switch {
+	case err != nil:
+		return ""
+	case now == intent.Replaces:
+		return KindCancelled
+	}
+	return KindCompleted
 }
 
 // outcomeOfReinstatement asks the bucket itself. A cluster's log lowers the floor before the records are back.

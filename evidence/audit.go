@@ -115,7 +115,7 @@ func (a *auditLog) add(data []byte) (e Entry, err error) {
 		for _, r := range e.Ranges {
 			a.gaps = a.gaps.Add(r.From, r.To)
 		}
-	case KindAlter, KindDelete, KindTier, KindReinstate:
+	case KindAlter, KindDelete, KindTier, KindReinstate, KindState:
 		a.open[index] = e
 	case KindCompleted:
 		switch intent := a.open[e.Intent]; intent.Kind {

@@ -12,7 +12,7 @@ import (
 // An EntryKind says what an entry of the audit log records.
 type EntryKind string
 
-// The kinds of entries. Alter, delete, tier and reinstate are intents, written before the action; an
+// The kinds of entries. Alter, delete, tier, reinstate and state are intents, written before the action; an
 // entry of kind completed or cancelled follows.
 const (
 	KindStart     EntryKind = "start"     // the first entry of a generation
@@ -28,6 +28,7 @@ const (
 	KindDelete    EntryKind = EntryKind(stream.ActionDelete)
 	KindTier      EntryKind = EntryKind(stream.ActionTier)
 	KindReinstate EntryKind = EntryKind(stream.ActionReinstate)
+	KindState     EntryKind = EntryKind(stream.ActionState)
 	KindCompleted EntryKind = "completed"
 	KindCancelled EntryKind = "cancelled"
 )
@@ -47,7 +48,8 @@ type Entry struct {
 	Field    string     `json:"field,omitempty"`           // string: the first name of the field
 	Code     uint64     `json:"code,omitempty"`            // string
 	Text     string     `json:"text,omitempty"`            // string
-	SHA256   string     `json:"sha256,omitempty"`          // import: of the file's content
+	SHA256   string     `json:"sha256,omitempty"`          // import: of the file's content; state: of kept.json
+	Replaces string     `json:"replaces,omitempty"`        // state: the SHA-256 of the earlier kept.json
 	Imported uint64     `json:"imported,string,omitempty"` // import: records so far
 
 	Ranges     []Range         `json:"ranges,omitempty"`   // gap, repair, delete, tier, reinstate, baseline

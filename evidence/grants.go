@@ -164,6 +164,9 @@ func (d *draft) checkDeletionRules(intent Entry) error {
 	if len(a.schemas) == 0 { // this frame has the baseline
 		return nil
 	}
+	if intent.Kind == KindState { // it applies no rule, and precedes the rest of an alteration that may be the remedy
+		return nil
+	}
 	authorized := []*Settings{a.settings}
 	for _, e := range a.open {
 		authorized = append(authorized, e.Settings)

@@ -137,7 +137,7 @@ func (s replicatedStream) Retain(p retention.Policy, dryRun bool) ([]retention.D
 func (s replicatedStream) Keep(state []byte) error {
 	ctx, cancel := s.whileLeading()
 	defer cancel()
-	return s.node.Keep(ctx, s.h.Name(), state)
+	return s.node.Keep(ctx, s.h.Name(), state, s.principal)
 }
 
 // whileLeading returns the context of work that may wait for the kept state, which reads all retained records. It
@@ -196,7 +196,7 @@ func (s replicatedStream) Alter(c stream.Change) (stream.Info, error) {
 		return info, err
 	}
 	if err == nil && c.NoState {
-		err = s.node.EraseState(s.ctx, s.h.Name())
+		err = s.node.EraseState(s.ctx, s.h.Name(), s.principal)
 	}
 	if err == nil && c.Capacity != nil {
 		err = s.node.Alter(s.ctx, s.h.Name(), *c.Capacity, s.principal)

@@ -44,6 +44,7 @@ const (
 	ActionTier   ActionKind = "tier"   // removes the local copies of records that are in the bucket
 
 	ActionReinstate ActionKind = "reinstate" // brings back records that had expired in the bucket
+	ActionState     ActionKind = "state"     // adds to the kept state, or erases it
 )
 
 // An Action is an administrative action that the audit log records.
@@ -53,6 +54,9 @@ type Action struct {
 	Reason    string  // why the action is taken, such as the retention rule that applies
 	Ranges    []Range // the records to delete, tier or reinstate
 	After     Info    // the stream's settings after ActionAlter
+
+	// OldState and NewState are the SHA-256, in hex, of kept.json before and after ActionState, or "" without the file.
+	OldState, NewState string
 }
 
 // EvidenceStats holds the statistics of a stream's tamper evidence.

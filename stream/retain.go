@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 )
@@ -223,6 +224,7 @@ func (s *Stream) recordDrop(chosen []retention.Dropped, tiered bool, at time.Tim
 	drops, why := s.drops, dropReason(tiered)
 	s.mu.Unlock()
 	drops, chosen = s.withoutStrayTimes(drops, chosen, at)
+	drops.Kept = drops.Kept || statefile.Exists(s.fsys, s.dir) // a cluster writes the file without the engine
 	gone := make(map[uint64]bool)
 	for _, d := range chosen {
 		drops = drops.Add(metafile.Drop{From: d.First, To: d.End, Reason: why + ": " + d.Reason, At: at,

@@ -179,7 +179,7 @@ func (k *stateKeeper) carryTo(s *Stream, end uint64) error {
 		return context.Cause(ctx)
 	}
 	if err == nil && content != nil {
-		err = k.replace(s, true, func() ([]byte, error) { return content, nil })
+		err = k.replace(s, true, "", func() ([]byte, error) { return content, nil })
 	}
 	if err == nil {
 		k.carried.Store(end)
@@ -187,8 +187,9 @@ func (k *stateKeeper) carryTo(s *Stream, end uint64) error {
 	return err
 }
 
-// replace writes the content that next returns, while no drop is under way. The caller holds mu.
-func (k *stateKeeper) replace(s *Stream, hasCheckpoints bool, next func() ([]byte, error)) error {
+// replace writes the content that next returns, while no drop is under way. A change by a user has a reason, for the
+// audit log. The caller holds mu.
+func (k *stateKeeper) replace(s *Stream, hasCheckpoints bool, reason string, next func() ([]byte, error)) error {
 	if err := s.Sync(); err != nil {
 		return err
 	}
@@ -204,13 +205,21 @@ func (k *stateKeeper) replace(s *Stream, hasCheckpoints bool, next func() ([]byt
 	if err != nil {
 		return err
 	}
+	done, err := s.beginStateChange(reason, content)
+	if err != nil {
+		return err
+	}
 	k.carried.Store(0)
 	k.size.Store(int64(len(content)))
 	err = withReserve(s.fsys, s.dir, func() error {
 		return streamdir.Replace(s.fsys, s.dir, metafile.StateFile, disk.Content(content))
 	})
 	k.known.Store(&knownState{exists: true, hasCheckpoints: hasCheckpoints || err != nil}) // then either file may be there
-	return err
+	done(err)
+	if err != nil {
+		return err
+	}
+	return s.promiseState()
 }
 
 // KeptState returns the operations on the stream's kept.json that retention does not start by itself.
@@ -242,7 +251,7 @@ func (k keptState) Add(content []byte) error {
 	}
 	s.state.mu.Lock()
 	defer s.state.mu.Unlock()
-	return s.state.replace(s, true, func() ([]byte, error) {
+	return s.state.replace(s, true, added.Addition(), func() ([]byte, error) {
 		f, err := statefile.Read(s.fsys, s.dir, s.id)
 		if err != nil {
 			return nil, err
@@ -258,7 +267,7 @@ func (k keptState) Add(content []byte) error {
 func (k *stateKeeper) erase(s *Stream) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.replace(s, false, statefile.File{Stream: metafile.FormatID(s.id), IsOff: true}.Encode)
+	return k.replace(s, false, statefile.Erasure, statefile.File{Stream: metafile.FormatID(s.id), IsOff: true}.Encode)
 }
 
 // alterState erases the checkpoints if a valid change asks for that, and otherwise refuses one that would end them.

@@ -316,6 +316,7 @@ func (r *restore) files(all map[string][]byte, drops metafile.Drops, held []meta
 	for _, d := range others {
 		absent = absent.Add(d)
 	}
+	absent.Kept = all[metafile.StateFile] != nil
 	b, err := absent.Restored(r.end).Encode()
 	if err == nil {
 		err = disk.Replace(r.fsys, filepath.Join(r.dest, metafile.DropsFile), disk.Content(b))

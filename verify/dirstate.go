@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -54,6 +55,7 @@ type dirState struct {
 	keys        keysState
 
 	lostStrings []string // the fields whose codes are in use, if the dictionary is missing
+	isStateLost bool     // drops.json promises a kept.json, which is missing
 }
 
 // A segmentFile is one sealed file, walked through.
@@ -147,6 +149,7 @@ func scanDir(ctx context.Context, fsys disk.FS, dir string, before *dirState,
 	if err := v.readDrops(fsys); err != nil {
 		return nil, err
 	}
+	v.isStateLost = statefile.IsLost(fsys, v.dir, v.drops)
 	return v, v.readNamedBase(ctx, fsys)
 }
 

@@ -100,6 +100,9 @@ func (a *audit) planRepair(ctx context.Context, fsys disk.FS, from *backup) (*pl
 	if err := r.repairKeys(); err != nil {
 		return nil, err
 	}
+	if err := r.giveUpState(); err != nil {
+		return nil, err
+	}
 	r.sidecars()
 	r.consumerFiles()
 	r.otherTypes()

@@ -1,6 +1,8 @@
 package verify
 
 import (
+	"slices"
+
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/statefile"
 )
@@ -17,8 +19,13 @@ func (d *dirState) uncoveredDrop(content []byte) (_ metafile.Drop, found bool) {
 	return metafile.Drop{}, false
 }
 
-// auditState tells of checkpoints that no query can continue. The records are sound, so that is no problem to repair.
+// auditState reports a lost kept.json. It only tells of checkpoints that no query can continue: the files are sound, so
+// that is no problem to repair.
 func (a *audit) auditState() {
+	if a.isStateLost {
+		a.problem(Problem{File: metafile.StateFile, Kind: KindMissing, Offset: -1,
+			Detail: "the file is missing, with the positions and orders that retention has carried forward"})
+	}
 	if drop, found := a.uncoveredDrop(a.sidecars[metafile.StateFile]); found {
 		a.note(metafile.StateFile, "its checkpoints lack some of the dropped records [%d, %d), so positions and open "+
 			"orders fail; adopt an opening with --keep, or give ledgerctl alter --no-state", drop.From, drop.To)
@@ -31,4 +38,24 @@ func (d *dirState) fittingState(current, other []byte) []byte {
 		return nil
 	}
 	return other
+}
+
+// giveUpState plans a drops.json that promises no kept.json, if that file is lost or corrupt and no copy replaces it.
+func (r *planner) giveUpState() (err error) {
+	const name = metafile.StateFile
+	isBad := slices.ContainsFunc(r.report.Problems, func(p Problem) bool { return p.File == name })
+	if !r.drops.Kept || !isBad || r.made[name] {
+		return nil
+	}
+	r.took[name] = r.isStateLost // then nothing can go to quarantine
+	drops, detail := r.drops, "without "+name+": "+without[name]
+	if r.do.drops != nil {
+		if drops, err = metafile.DecodeDrops(metafile.DropsFile, r.do.drops.data); err != nil {
+			return err
+		}
+	}
+	drops.Kept = false
+	content, err := drops.Encode()
+	r.do.drops = &rewrite{at: -1, data: content, Op: OpRebuild, File: metafile.DropsFile, Detail: detail}
+	return err
 }

@@ -402,6 +402,7 @@ func (b *backup) finish(n *snapshot, held journal.Ranges) error {
 	if err := b.state(drops, n.End); err != nil {
 		return err
 	}
+	drops.Kept = b.promisesState()
 	if err := b.writeDrops(drops); err != nil {
 		return err
 	}

@@ -3,10 +3,12 @@ package backup
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"slices"
 
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/statefile"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // state copies the checkpoints of positions and orders. They must include the records that the copy lacks, and must not
@@ -31,4 +33,18 @@ func (b *backup) state(drops metafile.Drops, end uint64) error {
 			"open orders; run it again"))
 	}
 	return b.sidecar(metafile.StateFile, b.earlierState)
+}
+
+// promisesState reports whether the copy's drops.json promises a kept.json. Call it after state. If the stream has lost
+// the file, the copy keeps the promise, so that a restore does not hide the loss.
+func (b *backup) promisesState() bool {
+	source, _ := streamdir.ReadDrops(b.fsys, b.dir, b.id) // writeDrops reports the error
+	switch {
+	case b.o.Replica != nil: // the checkpoint of the log may be older than the first file
+		return source.Kept && b.o.Replica.HasState
+	case statefile.IsLost(b.fsys, b.dir, source):
+		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.StateFile, statefile.Lost(b.dir)))
+		return true
+	}
+	return source.Kept && statefile.Exists(b.fsys, b.dest)
 }

@@ -24,6 +24,8 @@ type ReplicaEnd struct {
 	Producers []byte
 	Consumers []metafile.Consumer
 	Pinned    SourceSnapshot // from Pin; nil takes a new snapshot
+
+	HasState bool // the cluster will write a kept.json into the copy
 }
 
 // A CopyReport has the fields of stream.BackupReport, which describes them.

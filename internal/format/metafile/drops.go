@@ -105,6 +105,9 @@ type Drops struct {
 	// Base names the base file of a compacted stream. It is nil before the first pass.
 	Base *Base `json:"base,omitempty"`
 
+	// Kept is set once the directory has had a StateFile. Without that file, the stream is corrupt.
+	Kept bool `json:"kept,omitzero"`
+
 	// Source is set only in a backup. It keeps writers out, so a prune and a repair leave it there.
 	Source *Source `json:"source,omitempty"`
 
@@ -129,7 +132,7 @@ type Source struct {
 // keep their first reason.
 func (d Drops) Add(n Drop) Drops {
 	out := Drops{Version: version, ID: d.ID, Ranges: slices.Clone(d.Ranges), Lineages: d.Lineages, Base: d.Base,
-		Source: d.Source}
+		Source: d.Source, Kept: d.Kept}
 	for _, old := range d.Ranges {
 		if n.From >= n.To {
 			break
@@ -169,7 +172,7 @@ func (d Drops) Add(n Drop) Drops {
 // Without returns the drops without what damage took of [from, to): a file has these
 // records again. What retention took stays.
 func (d Drops) Without(from, to uint64) Drops {
-	out := Drops{Version: version, ID: d.ID, Lineages: d.Lineages, Base: d.Base, Source: d.Source}
+	out := Drops{Version: version, ID: d.ID, Lineages: d.Lineages, Base: d.Base, Source: d.Source, Kept: d.Kept}
 	for _, r := range d.Ranges {
 		if !r.ByDamage() || r.To <= from || to <= r.From {
 			out.Ranges = append(out.Ranges, r)

@@ -147,11 +147,16 @@ func Decode(path string, content []byte, id string) (File, error) {
 	return f, nil
 }
 
-// Read returns the state in a stream's directory. Without a file, it has no checkpoints, and its Version is 0.
+// Read returns the state in a stream's directory. If the stream never had a file, the state has no checkpoints, and its
+// Version is 0. A lost file is disk.ErrCorrupt.
 func Read(fsys disk.FS, dir string, id [16]byte) (File, error) {
 	path := filepath.Join(dir, metafile.StateFile)
 	content, err := streamdir.Read(fsys, path, metafile.SidecarMax)
 	if errors.Is(err, fs.ErrNotExist) {
+		drops, _ := streamdir.ReadDrops(fsys, dir, id) // whoever reads the records reports the error
+		if IsLost(fsys, dir, drops) {
+			return File{}, Lost(dir)
+		}
 		return File{Stream: metafile.FormatID(id)}, nil
 	}
 	if err != nil {

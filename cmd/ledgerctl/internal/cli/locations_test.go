@@ -49,15 +49,15 @@ var flagClasses = map[string]string{
 		resultFlagNames + rangeFlagNames,
 	"positions": "stats memory amendments method order taker maker opening/ save/ partial carry flat instruments/" +
 		" role holds day map opening-account fees lots marks/ marks-stream changes offset decimal thousands" +
-		" keep account symbol follow" + resultFlagNames + rangeFlagNames,
+		" keep account symbol follow" + resultFlagNames + rangeFlagNames + signingFlagNames,
 	"book": "memory amendments role holds fill-field levels quotes records ignore-venue opening/ save/ partial" +
-		" keep" + resultFlagNames + rangeFlagNames,
+		" keep" + resultFlagNames + rangeFlagNames + signingFlagNames,
 	"bars": "stats memory amendments role holds order ticks volume price quantity by partial" +
 		resultFlagNames + rangeFlagNames,
 	"lifecycle": "schema-version memory amendments where partial max-staleness order-field fill-field" +
 		" stats role holds tz exec history state param" + resultFlagNames + listingFlagNames,
 	"orders": "stats memory amendments role holds fill-field open opening/ save/ partial" +
-		" keep account follow" + resultFlagNames + rangeFlagNames,
+		" keep account follow" + resultFlagNames + rangeFlagNames + signingFlagNames,
 	"latest": "stats amendments memory by having order null reverse save/ partial" + resultFlagNames + rangeFlagNames,
 	"gaps":   "memory field by resets partial" + resultFlagNames + rangeFlagNames,
 	"reconcile": "schema-version memory key compare ignore right-where partial since until where max-staleness" +

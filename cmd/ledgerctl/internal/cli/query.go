@@ -55,6 +55,9 @@ func newQuery(a *app, d report.Definition) *cobra.Command {
 		"write to this `file`: .csv, .json, .jsonl, .arrow, .arrows or .parquet")
 	q.rows.add(cmd)
 	q.addFormat(cmd)
+	if cmd.Flags().Lookup("keep") != nil {
+		a.addSigning(cmd).onlyWith = "keep"
+	}
 	if d.Name == "candles" {
 		cmd.Flags().BoolVar(&q.plot, "plot", false, "draw a chart")
 	}

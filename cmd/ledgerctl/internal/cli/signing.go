@@ -31,6 +31,8 @@ type signingFlags struct {
 	writes   bool // the first argument is a stream that the command changes
 	deferred bool // the command calls load itself
 
+	onlyWith string // if it is set, the command changes streams only with this flag
+
 	given   bool // on the command line; the environment is only a default for the streams that need it
 	options evidence.Options
 
@@ -66,6 +68,12 @@ func (a *app) signs(cmd *cobra.Command) *cobra.Command {
 // runSigning loads a command's keys and anchors, if it has such flags, and runs it.
 func (a *app) runSigning(cmd *cobra.Command, args []string, run func(context.Context, []string) error) (err error) {
 	f := a.signers[cmd]
+	if f != nil && f.onlyWith != "" && cmd.Flag(f.onlyWith).Value.String() != "true" {
+		if f.hasFlags() {
+			return usagef("--%s, --anchor and --anchor-cmd need --%s", f.keyFlag, f.onlyWith)
+		}
+		f = nil
+	}
 	if a.signing = f; f != nil && !f.deferred {
 		f.options.OnWarning = func(err error) { a.warnTier("%s", printable(oneLine(err))) }
 		err = f.load(len(args) > 0 && connect.IsRemote(args[0]))
@@ -80,9 +88,11 @@ func (a *app) runSigning(cmd *cobra.Command, args []string, run func(context.Con
 	return run(cmd.Context(), args)
 }
 
+func (f *signingFlags) hasFlags() bool { return len(f.keys)+len(f.anchors) > 0 || f.command != "" }
+
 // load reads the keys and opens the anchors. A remote location has its own.
 func (f *signingFlags) load(remote bool) error {
-	f.given = len(f.keys)+len(f.anchors) > 0 || f.command != ""
+	f.given = f.hasFlags()
 	switch {
 	case remote && f.given:
 		return usagef("--%s, --anchor and --anchor-cmd do not apply to a server: it signs with the key and anchors "+
