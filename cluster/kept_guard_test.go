@@ -33,7 +33,8 @@ func TestVerifyMissesTheStateOfANode(t *testing.T) {
 	isLost := func() bool {
 		r, err := verification.StreamOn(b.ctx, disk.OS(), dir, nil)
 		b.ok(err)
-		return slices.ContainsFunc(r.Problems, func(p verification.Problem) bool { return p.File == metafile.StateFile })
+		return slices.ContainsFunc(r.Problems,
+			func(p verification.Problem) bool { return p.File == metafile.StateFile })
 	}
 	b.equal(isLost(), false)
 	b.ok(os.Remove(filepath.Join(dir, metafile.StateFile)))

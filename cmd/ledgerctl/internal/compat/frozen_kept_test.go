@@ -62,9 +62,11 @@ func (p program) expectKeptRequests(root string) {
 // expectKeptStreams checks all streams of kept_streams, and continues their states.
 func (p program) expectKeptStreams(root string) {
 	p.t.Helper()
-	p.expectTable("positions --fees fee "+root+"/fills", "account,fees,open_fees,net_realised\n1,4,0.5,446.5\n2,2,2,0\n")
+	p.expectTable("positions --fees fee "+root+"/fills",
+		"account,fees,open_fees,net_realised\n1,4,0.5,446.5\n2,2,2,0\n")
 	p.expectKeptPositions(root + "/fills")
-	p.expectTable("positions --fees fee "+root+"/fills", "account,fees,open_fees,net_realised\n1,5,0.3,505.3\n2,2,2,0\n")
+	p.expectTable("positions --fees fee "+root+"/fills",
+		"account,fees,open_fees,net_realised\n1,5,0.3,505.3\n2,2,2,0\n")
 	p.expectKeptPositions(root + "/set")
 	p.expectKeptReports(root + "/reports")
 	p.expectKeptRequests(root)
