@@ -95,7 +95,7 @@ func TestDoubtsStopTheImport(t *testing.T) {
 		{head + at + "Open Long,1,10" + at + "Close Long,1,11" + at + "Open Short,1,11", ""},
 		{head + at + "Sell,1,12" + at + "Buy,1,11\n2026-03-17,ACME,Buy,1,11", ""},
 		{head + ",Hash" + at + "Buy,1,9,ab1" + at + "Buy,1,9,ab1" + at + "Buy,2,9,ab1" + at + "Buy,2,9,cd1" + at +
-			"Buy,3,9,ef1" + at + "Buy,3,9,gh1", ""},
+			"Buy,3,9,ef1" + at + "Buy,3,9,gh1", `line 3 repeats the ID "ab1"`},
 		{two("Local,FX Rate", "8,1.25", "10,1.2"), ""},
 		{two("Settle Date,Limit Price", "2026-03-18,10.5", "2026-03-18,11.5"), ""},
 		{two("Result", "Filled", "Cancelled"), ""},

@@ -84,9 +84,7 @@ func TestPersonalDataIsKeptOnlyToTellCustomersApart(t *testing.T) {
 		{"Comment", "Plan", "Angry after the call with my doctor", ""},
 		{"Host", "192.0.2.7", "2001:db8::1", ""},
 		{"Account,Holder", "U1,Ada", "U2,Bob", ""},
-		{"Email,Person", "ada@example.com,Ada", "bob@example.com,Bob", "is kept as person_label"},
-		{"Email,Bank", "ada@example.com,DE00123456780000000001", "bob@example.com,DE00123456780000000002",
-			"is kept as email_label"},
+		{"Account,Email", "U1,ada@example.com", "U1,bob@example.com", ""},
 		{"Firm", "Banco de la Plata", "Acme Global Macro Master Fund Ltd", "is kept as firm_label"},
 	} {
 		if got := labelFieldsOf(t, labelled(c.header, 1, c.one, c.other, c.one)); got != c.want {

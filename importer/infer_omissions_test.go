@@ -47,7 +47,7 @@ func TestScriptsStopForWhatIsLeftOut(t *testing.T) {
 		{head + ",Sell Price" + at + "Buy,10,40,40.00", "", ""},
 
 		{coins + "TINY" + sale + "USD", "", `is in the traded coin`},
-		{coins + "BNB" + sale + "USD", "", ""},
+		{coins + "BNB" + sale + "USD", "", "may be in another currency"},
 		{coins + "TINY", "", `is in the traded coin`},
 		{"Time,Symbol,Side,Qty,Price,X,Fee\n" + tradedAt + ",BTC-USD,buy,1,80000,BTC,80\n" +
 			tradedAt + ",ETH-USD,buy,2,2000,ETH,4", "", ""},

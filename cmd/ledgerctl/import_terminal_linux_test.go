@@ -39,7 +39,7 @@ func promptedImport(t *testing.T, typedAhead string) (cmd *exec.Cmd, window *os.
 
 	dir := t.TempDir()
 	file, stream := filepath.Join(dir, "a.csv"), filepath.Join(dir, "s")
-	check(os.WriteFile(file, []byte("Time,Symbol,Grade,Side,Qty,Price,Commission\n"+
+	check(os.WriteFile(file, []byte("Time,Symbol,Grade,Side,Qty,Price,Debit\n"+
 		"1791903600,OIL,sour,Buy,10,70,-1.5\n1791903601,OIL,sweet,Sell,10,72,-1.6\n"), 0o600))
 	cmd = ledgerctl(t, "import", stream, file)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = tty, tty, tty
@@ -63,10 +63,10 @@ func readUntil(t *testing.T, window *os.File, text string) {
 	}
 }
 
-// The user adds the month to the symbol, and takes the negative commissions. A second Enter accepts nothing unseen.
+// The user adds the month to the symbol, and takes the debits as fees. A second Enter accepts nothing unseen.
 func TestImportIsChangedOnARealTerminal(t *testing.T) {
 	cmd, window, stream := promptedImport(t, "")
-	for _, step := range [][2]string{{"2\r", "\n> "}, {"2 3\r\r", "\n> "}, {"6\r", "\n> "}, {"-7\r", "Commission:neg"},
+	for _, step := range [][2]string{{"2\r", "\n> "}, {"2 3\r\r", "\n> "}, {"6\r", "\n> "}, {"-7\r", "Debit:neg"},
 		{"", "\n> "}, {"\r", "Appended 2 records"}} {
 		if _, err := window.WriteString(step[0]); err != nil {
 			t.Fatal(err)

@@ -33,7 +33,7 @@ func check(ctx context.Context, m mapping) *checker {
 			c.checkFees, c.checkAccounts, c.checkListOfRecords, c.checkDroppedColumns,
 			func() { c.checkRunningTotals(ctx) }}
 	}
-	for _, step := range append(steps, c.checkParts, c.checkMemory) {
+	for _, step := range append(steps, c.checkAddresses, c.checkParts, c.checkMemory) {
 		if ctx.Err() == nil {
 			step()
 		}
@@ -48,8 +48,8 @@ func (ck *checker) checkDroppedColumns() {
 	if ck.px == nil || ck.qty == nil {
 		ck.checkInstruments(nil)
 	} else {
-		otherLeg := ck.doubtRoundTrips()
-		ck.checkInstruments(where(ck.dropped, func(c *column) bool { return !slices.Contains(otherLeg, c) }))
+		ofOtherLeg := ck.doubtRoundTrips()
+		ck.checkInstruments(where(ck.dropped, func(c *column) bool { return !slices.Contains(ofOtherLeg, c) }))
 		ck.doubtOpenLegs()
 		ck.doubtMissingAmounts()
 		ck.doubtLimits()
@@ -59,7 +59,6 @@ func (ck *checker) checkDroppedColumns() {
 		ck.checkOrder()
 	}
 	ck.doubtFailures()
-	ck.doubtEvents()
 	ck.doubtRepeatedIDs()
 	ck.doubtRevisions()
 }
@@ -105,7 +104,7 @@ func (ck *checker) watchUnused() {
 			before = "had one other value"
 		}
 		text := fmt.Sprintf("%q is not kept, and %s in earlier files, but now has %s", c.name, before, listed(texts[:1]))
-		isCharge := (fee.names(c) || tax.names(c)) && !notFee.names(c) && !ck.isStated(feeField)
+		isCharge := namesCharge(c) && !ck.isStated(feeField)
 		isNewFee := isCharge && !c.wasConstant && slices.Contains(ck.feeColumns(ck.records), c)
 		switch {
 		case isNewFee && !ck.hasField(feeField):

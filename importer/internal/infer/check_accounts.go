@@ -26,7 +26,11 @@ func (ck *checker) checkAccounts() {
 	for _, c := range ck.table.columns {
 		texts := c.valuesIn(ck.records)
 		isNamed := namesCustomers(c) && len(texts) > 1 && !ck.hasRole(c)
-		if isNamed || (followsOthers && accountName.names(c) && len(texts) > 0) || ck.showsAccounts(c) {
+		hasContacts := most(texts, isMailAddress) || (slices.Contains(ck.labels, c) && slices.ContainsFunc(texts, isContact))
+		if hasContacts && len(texts) > 1 && !ck.hasRole(c) {
+			ck.doubtAccounts(c, fmt.Sprintf("%q has personal addresses, which may be accounts, and are stored only as such",
+				c.name))
+		} else if isNamed || (followsOthers && accountName.names(c) && len(texts) > 0) || ck.showsAccounts(c) {
 			ck.doubtAccounts(c, fmt.Sprintf("%s in %q may be accounts, whose positions would be mixed",
 				listed(texts[:min(len(texts), 3)]), c.name))
 		}
@@ -44,6 +48,21 @@ func (ck *checker) doubtAccounts(c *column, text string) {
 			Before: []string{ck.alterCommand("--role", roles.Account+"="+labelField(c))}}
 	}
 	ck.doubt(aboutAccounts, c.name, text, "store all trades in one account", apart)
+}
+
+// checkAddresses asks before a new stream keeps e-mail addresses from a column that no flag names.
+func (ck *checker) checkAddresses() {
+	if ck.dest.History != nil || ck.table.isListing() {
+		return
+	}
+	for _, pair := range ck.Settings.Maps {
+		field, spec, _ := strings.Cut(pair, "=")
+		c := ck.table.find(columnOf(spec))
+		if c != nil && !ck.isMapped(c) && slices.ContainsFunc(c.valuesIn(ck.records), isMailAddress) {
+			ck.doubt(aboutAddresses, c.name, fmt.Sprintf("%q has e-mail addresses, which nobody can remove from the field "+
+				"%s later", c.name, field), "store them", with("store the rows without that field", "--map", field+"="))
+		}
+	}
 }
 
 // asAccounts returns the answer that fills the field of the account from a column, as spec says.

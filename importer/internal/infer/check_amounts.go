@@ -111,11 +111,11 @@ func (ck *checker) doubtLimits() {
 	if ck.amount == nil || ck.hasFillPrice() {
 		return
 	}
-	kinds := ck.columnsNamed(orderType, kindName)
+	kinds := ck.columnsNamed(ofOrders, kindName)
 	for _, r := range where(ck.records, func(r *row) bool { return ck.direction(r) > 0 }) {
 		paid := math.Abs(ck.approximate(r, ck.amount))
 		isCheaper := paid+cent < share*ck.worth(r) && paid > ck.worth(r)/2
-		if isCheaper && slices.ContainsFunc(kinds, func(c *column) bool { return limitPrice.hasWord(r.cell(c)) }) {
+		if isCheaper && slices.ContainsFunc(kinds, func(c *column) bool { return limitWord.hasWord(r.cell(c)) }) {
 			perUnit := ck.field(roles.Price) + "=" + ck.amount.name + ":per=" + ck.qty.name
 			ck.doubt(aboutAmounts, ck.amount.name, fmt.Sprintf("line %d has cost less than price times quantity, so %q may "+
 				"be the limit of its order", r.line, ck.px.name), "store that price",

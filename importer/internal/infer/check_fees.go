@@ -15,28 +15,61 @@ import (
 const withoutFees = "store the trades without those fees"
 
 func (ck *checker) checkFees() {
-	_, hasField := ck.member(feeField)
-	named := ck.feeColumns(ck.records)
+	due := ck.dueCharges()
+	isSettled := func(c *column) bool {
+		return ck.isMapped(c) || slices.Contains(slices.Concat(ck.accepted, ck.raised), aboutCoinFee+"="+c.name)
+	}
+	if ck.qty != nil {
+		ck.doubtFeesInCoins(ck.feeColumns(ck.records))
+	}
 	switch {
-	case ck.statedColumn(feeField) != nil:
-		ck.checkStatedFee()
-	case ck.isStated(feeField), len(named) == 0:
-	case !ck.hasField(feeField):
-		// Without a record of the columns, watchUnused cannot notice the first fees.
-		isFirst := ck.unused == nil && len(ck.dest.Memory) > 0
-		if isFirst && (ck.proven != nil || ck.reasonForNoFee(named) == "") {
-			ck.doubt(aboutColumn, named[0].name, "the stream has no field for the fees in "+listed(namesOf(named)),
-				withoutFees, ck.addingField("keep the fees", newFeeField))
-		}
-	case hasField && len(ck.fees) == 0: // the field's zeros would pass for fees
-		ck.doubt(aboutFee, named[0].name, "the stream has a field for fees, but "+ck.reasonForNoFee(named),
-			"store the fee 0", ck.naming("name the fees", feeField))
+	case len(ck.fees) > 0:
+		ck.checkKeptFee(due)
+	case ck.isStated(feeField), all(due, isSettled):
+	case ck.hasField(feeField):
+		ck.askAboutCharges(due)
+	case ck.unused == nil && len(ck.dest.Memory) > 0: // without a record of the columns, watchUnused notices nothing
+		ck.doubt(aboutColumn, due[0].name, "the stream has no field for the fees in "+listed(namesOf(due)),
+			withoutFees, ck.addingField("keep the fees", newFeeField))
 	}
 	if ck.proven == nil {
 		ck.checkSeparatorOfFees()
 	}
-	if ck.qty != nil {
-		ck.doubtFeesInCoins(named)
+}
+
+// askAboutCharges offers the sum of some charges that no rule adds up.
+func (ck *checker) askAboutCharges(due []*column) {
+	without := with(withoutFees)
+	for _, c := range due {
+		without.Flags = append(without.Flags, "--accept", aboutFee+"="+c.name)
+	}
+	sum := with("store all of them as costs in the currency of the price", "--map",
+		feeField+"="+sumOf(ck.asCharges(due))+":"+ck.scaleOfFees())
+	ck.ask(fmt.Sprintf("the charges in %s would be left out, because %s", listed(namesOf(due)),
+		ck.reasonForNoFee(due)), sum, ck.naming("store one column as it is", feeField), without)
+}
+
+// checkKeptFee finds the charges that the fee lacks. Beside a net amount, those may be its parts or their total.
+func (ck *checker) checkKeptFee(due []*column) {
+	asked := len(ck.questions)
+	if ck.statedColumn(feeField) != nil {
+		ck.checkStatedFee()
+	}
+	lacking := where(due, func(c *column) bool {
+		mayBeIncluded := !plainCharge.names(c) || !all(ck.fees, plainCharge.names) || ck.haveSameSum([]*column{c}, ck.fees)
+		return !ck.kept[c] && (ck.proven == nil || !mayBeIncluded)
+	})
+	if len(ck.questions) > asked || (ck.proven != nil && ck.haveSameSum(lacking, ck.fees)) {
+		return
+	}
+	for _, c := range lacking {
+		sum := sumOf(ck.asCharges(slices.Concat(ck.fees, lacking)))
+		add := with("add it", "--map", feeField+"="+sum+":"+ck.scaleOfFees())
+		if ck.proven != nil {
+			add.Flags = append(add.Flags, "--accept", aboutFee+"="+sumOf(ck.proven))
+		}
+		ck.acceptIf(ck.isGiven(feeField), aboutFee, c.name)
+		ck.doubtFee(c.name, fmt.Sprintf("the fee lacks %q", c.name), add)
 	}
 }
 
@@ -77,16 +110,8 @@ func (ck *checker) checkStatedFee() {
 		ck.doubtFee(spec, "no net amount shows that the fee is the remembered sum", ck.naming("name the fees", feeField))
 	case flaw != "" && !isNegated:
 		ck.acceptIf(ck.isGiven(feeField), aboutFee, first.name)
-		ck.doubtFee(first.name, fmt.Sprintf("the fee in %q may be wrong, because %s", first.name, flaw),
+		ck.doubtFee(first.name, fmt.Sprintf("the fee in %q may be wrong, because it %s", first.name, flaw),
 			ck.naming("name the fees", feeField), with(withoutFees, "--map", feeField+"="))
-	default:
-		operator := map[bool]string{false: ":plus=", true: ":minus="}[isNegated]
-		conversion := cmp.Or(strings.TrimPrefix(spec, columnOf(spec)), ":"+ck.scaleOfFees())
-		for _, c := range where(ck.feeColumns(ck.records), isLacking) {
-			ck.acceptIf(ck.isGiven(feeField), aboutFee, c.name)
-			ck.doubtFee(c.name, fmt.Sprintf("the remembered fee lacks %q", c.name),
-				with("add it", "--map", feeField+"="+first.name+operator+c.name+conversion))
-		}
 	}
 }
 

@@ -50,8 +50,11 @@ func (a audit) askAboutHoldings(inQuestion []*row) bool {
 	for _, r := range a.withoutOrderTotals(where(rows, a.mayChangeHolding)) {
 		g := a.groupOf(r)
 		isAccepted := !g.fitsFilter() && a.isAccepted(aboutRows, g.String())
-		isAsked := slices.ContainsFunc(inQuestion, func(other *row) bool { return other.cell(g.column) == r.cell(g.column) })
-		if isAccepted || a.isSkippedKnowingly(r) || (isAsked && g.column == a.side) {
+		isAsked := slices.ContainsFunc(a.unclear, func(c *column) bool {
+			isCovered := c == g.column || (c != a.side && a.lacksSide(r))
+			return isCovered && slices.ContainsFunc(inQuestion, func(other *row) bool { return other.cell(c) == r.cell(c) })
+		})
+		if isAccepted || a.isSkippedKnowingly(r) || isAsked {
 			continue
 		}
 		if members[g] == nil {

@@ -10,27 +10,65 @@ import (
 	"example.com/ledger/internal/format/roles"
 )
 
-// doubtRepeatedIDs finds a row with the trade's ID of another row. Files may overlap, and a cross has one ID in both
-// accounts. A further ID, such as that of the execution, tells two rows apart.
+// doubtRepeatedIDs finds a row with the trade's ID of another row. The name of a column decides if it has such IDs.
+// A further ID, such as that of the execution, tells two rows apart.
 func (ck *checker) doubtRepeatedIDs() {
-	named := where(ck.table.columns, ck.holdsTradeIDs)
-	id := cmp.Or(ck.trade, firstOf(named))
-	if id == nil {
-		id = firstOf(where(ck.dropped, ck.numbersRows))
-	}
-	if id == nil || (ck.Settings.Dedupe && len(ck.Settings.Key) > 0) {
+	if ck.Settings.Dedupe && len(ck.Settings.Key) > 0 {
 		return
 	}
-	identifying := slices.Concat([]*column{ck.sym, firstOf(ck.columnsNamed(accountName)), ck.account, id}, named)
+	named := where(ck.table.columns, ck.holdsTradeIDs)
+	hasNamed := slices.ContainsFunc(ck.table.columns, namesAnyTradeID)
+	fill := []*column{ck.side, ck.qty, ck.px}
+	for _, c := range ck.table.columns {
+		isUnused := !ck.kept[c] && !ofOrders.names(c) && !otherID.names(c) && !namesCustomers(c) && symbolRank(c) == 0
+		mayHaveIDs := idName.names(c) || plainID.names(c)
+		switch {
+		case c == cmp.Or(ck.trade, firstOf(named)):
+			ck.doubtRepeatsIn(c, named)
+		case !isUnused, slices.Contains(named, c), idKind(c.valuesIn(ck.records)) == "":
+		case namesAnyTradeID(c) && len(named) > 0: // the other ID may only number the rows of a log
+			ck.doubtRepeatsIn(c, fill)
+		case namesAnyTradeID(c), plainID.names(c) && !hasNamed && ck.trade == nil:
+			ck.doubtRepeatsIn(c, nil)
+		case !hasNamed && mayHaveIDs && ck.numbersFills(c):
+			ck.doubtRepeatsIn(c, fill)
+		}
+	}
+}
+
+// namesAnyTradeID also takes a name with further words, such as exchange_trade_id.
+func namesAnyTradeID(c *column) bool {
+	return namesTradeID(c) || (anyTradeID.names(c) && !ofOrders.names(c) && !otherID.names(c))
+}
+
+// numbersFills tells the IDs of fills from those of sessions, under a name that may be either: most have one fill.
+func (ck *checker) numbersFills(c *column) bool {
+	first, isShared := map[string]*row{}, map[string]bool{}
+	for _, r := range ck.trades() {
+		id := r.cell(c)
+		first[id] = cmp.Or(first[id], r)
+		isShared[id] = isShared[id] || ck.bought(r) != ck.bought(first[id]) || r.cell(ck.px) != first[id].cell(ck.px)
+	}
+	return most(c.valuesIn(ck.records), func(id string) bool { return !isShared[id] })
+}
+
+// doubtRepeatsIn asks about two rows that agree in an ID and in some further columns, whatever their times. Files may
+// overlap, and a cross has one ID in both accounts.
+func (ck *checker) doubtRepeatsIn(id *column, further []*column) {
+	identifying := slices.Concat([]*column{ck.sym, firstOf(ck.columnsNamed(accountName)), ck.account, id}, further)
 	owners := map[string]*row{}
 	text, areCopies := "", true
+	isSampled := slices.Contains(ck.tradeIDs(), id) // the sampler has compared that ID in all rows
 	for _, r := range where(ck.trades(), func(r *row) bool { return isID(r.cell(id)) }) {
 		var key strings.Builder
 		key.WriteString(strconv.Itoa(r.file))
 		for _, c := range identifying {
 			key.WriteString("\n" + r.cell(c))
 		}
-		owner, line := owners[key.String()], r.firstLine
+		owner, line := owners[key.String()], 0
+		if isSampled {
+			line = r.firstLine
+		}
 		if owner == nil {
 			owners[key.String()] = r
 		} else {
@@ -45,32 +83,17 @@ func (ck *checker) doubtRepeatedIDs() {
 	if text == "" {
 		return
 	}
-	remedy := byHand("remove the rows that others revise")
+	remedy := byHand("remove the rows that others repeat or revise")
 	// The import refuses a key with other values, should the sample lack such a row.
 	dedupe := with("leave out the copies", "--dedupe", "--key", strings.Join(ck.keyOfTrades(), ","))
 	switch {
 	case !areCopies:
-	case ck.trade != nil:
+	case ck.trade == id:
 		remedy = dedupe
 	case ck.dest.History == nil:
 		remedy = with(dedupe.Label, append(dedupe.Flags, "--map", roles.Trade+"="+id.name)...)
 	}
 	ck.doubt(aboutRepeats, id.name, text, eachIsATrade, remedy)
-}
-
-var plainID = oneOf(ids)
-
-// numbersRows reports whether a column with a vague name such as Ref has an ID of its own for each row, apart from
-// rows that are equal in every cell.
-func (ck *checker) numbersRows(c *column) bool {
-	const idsMin = 3
-	texts := c.valuesIn(ck.records)
-	isOfOthers := orderName.names(c) || clientName.names(c) || namesCustomers(c) || symbolRank(c) > 0
-	if isOfOthers || (!plainID.names(c) && !idName.names(c)) || len(texts) < idsMin || idKind(texts) == "" {
-		return false
-	}
-	whole := func(r *row) string { return strings.Join(r.cells, "\n") }
-	return !c.hasGapsIn(ck.records) && variesWithin(ck.records, c, whole) == ""
 }
 
 const eachIsATrade = "store each row as a trade"

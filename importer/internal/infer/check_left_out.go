@@ -88,7 +88,7 @@ func (a audit) isUnfilledOrder(r *row) bool {
 	return slices.ContainsFunc(a.kinds, func(c *column) bool {
 		word := r.cell(c)
 		isStatus := statusName.names(c) || (c != a.side && !kindName.names(c) && !sideName.names(c))
-		hasEnded := hasFailed(word) || unfilledWord.hasWord(word) || orderEvent.matches(fold(word))
+		hasEnded := hasFailed(word) || unfilledWord.hasWord(word) || isOrderEvent(word)
 		mayEndOption := !isOrder && strings.HasPrefix(fold(word), "expired")
 		return isStatus && hasEnded && !partialWord.hasWord(word) && !mayEndOption
 	})
@@ -130,7 +130,7 @@ func (a audit) movesCash(r *row) bool {
 		return dividendWord.hasWord(word) && (plainQuantity.hasWord(word) || slices.Contains(wordsOf(word), "stock"))
 	}
 	isCharge := func(word string) bool {
-		return tax.matches(fold(word)) || plainFee.hasWord(word) || strings.Contains(fold(word), "interest")
+		return tax.names(titled(word)) || plainFee.hasWord(word) || strings.Contains(fold(word), "interest")
 	}
 	switch {
 	case isMoney:

@@ -157,7 +157,7 @@ func (ck *checker) multiple(r *row, amount *column, fees, rates []*column) float
 func (ck *checker) hasOtherCurrency(r *row, amount *column) bool {
 	var units []string
 	for _, c := range ck.table.columns {
-		isCurrency := currency.names(c) || strings.Contains(c.key, "currency")
+		isCurrency := currency.names(c) || anyCurrency.names(c)
 		if isCurrency && !feeCurrency.names(c) && r.cell(c) != "" && !ck.isNumber(r.cell(c)) {
 			units = append(units, r.cell(c))
 		}

@@ -24,7 +24,8 @@ func (ck *checker) doubtRoundTrips() []*column {
 	}
 	again := []string{"--again", "--map", ck.field(roles.Price) + "=" + price.name}
 	if len(times) > 0 {
-		time := append(where(times, func(c *column) bool { return sharesWord(c, price) }), times...)[0]
+		word, _, _ := strings.Cut(price.words, "_") // "Sale Date" belongs to "Sale Price"
+		time := append(where(times, func(c *column) bool { return strings.HasPrefix(c.words, word+"_") }), times...)[0]
 		again = append(again, "--time-column", time.name)
 	}
 	again = append(again, ck.otherSides()...)
@@ -48,8 +49,8 @@ func (ck *checker) otherSides() []string {
 	return []string{"--set", field + "=SIDE"}
 }
 
-// holdsOtherLeg reports whether a column has the price at which each row was closed. Its name says so, or it shares
-// its name with a second time, or a profit proves it. A limit, a mark and the closing price of the day are none.
+// holdsOtherLeg reports whether a column has the price at which each row was closed. The names say so, or a profit
+// proves it. A second price alone may be a signal, a limit, a mark or the closing price of the day.
 func (ck *checker) holdsOtherLeg(c *column, times []*column) bool {
 	differs := ck.anyRecord(func(r *row) bool {
 		price := math.Abs(ck.approximate(r, c))
@@ -63,35 +64,27 @@ func (ck *checker) holdsOtherLeg(c *column, times []*column) bool {
 		return ratio > 0.5 && ratio < 2
 	})
 	isPrice := (anyPrice.names(c) && !exchangeRate.names(c)) || (isNear && c.isUnknown())
-	hasOwnTime := slices.ContainsFunc(times, func(time *column) bool { return sharesWord(time, c) })
+	isClosed := slices.ContainsFunc(times, closing.names)
 	switch {
 	case !isPrice:
 		return false
-	case closing.names(ck.px), strings.HasPrefix(c.key, "exit"), buyWord.hasWord(c.title), sellWord.hasWord(c.title):
-		return anyPrice.names(c) || hasOwnTime
+	case ck.isAccepted(aboutPrice, c.name), otherLeg.names(c), closing.names(ck.px) && anyPrice.names(c):
+		return true
 	case closing.names(c):
-		return otherPrice.names(ck.px) || slices.ContainsFunc(times, closing.names)
+		return otherPrice.names(ck.px) || isClosed
 	case otherPrice.names(c), ck.hasFillPrice() && ck.listsOrders():
 		return false
 	}
-	isProfit := func(profit *column) bool { return !idName.names(profit) && ck.isProfitBetween(profit, c) }
-	return (hasOwnTime && isNear) || (len(times) > 0 && slices.ContainsFunc(ck.dropped, isProfit))
-}
-
-// sharesWord is true of "Out Date" and "Out Price".
-func sharesWord(a, b *column) bool {
-	words := func(c *column) []string { return wordsOf(wordStart.ReplaceAllString(c.title, "$1 $2")) }
-	return slices.ContainsFunc(words(a), func(word string) bool {
-		return slices.Contains(words(b), word) && !wasExecuted.matches(word)
-	})
+	isProfit := func(gain *column) bool { return profit.names(gain) && ck.isProfitBetween(gain, c) }
+	return (isClosed && c.key == ck.px.key) || (len(times) > 0 && slices.ContainsFunc(ck.dropped, isProfit))
 }
 
 // isProfitBetween reports whether a column is the quantity times the difference between the price and another one.
-func (ck *checker) isProfitBetween(profit, price *column) bool {
+func (ck *checker) isProfitBetween(result, price *column) bool {
 	return most(ck.records, func(r *row) bool {
 		gain := math.Abs((ck.approximate(r, price) - ck.approximate(r, ck.px)) * ck.approximate(r, ck.qty))
 		hasPrice := ck.approximate(r, price) != 0 // without one, the gain would be the amount of the trade
-		return hasPrice && math.Abs(math.Abs(ck.approximate(r, profit))-gain) < withFees*gain
+		return hasPrice && math.Abs(math.Abs(ck.approximate(r, result))-gain) < withFees*gain
 	})
 }
 

@@ -228,7 +228,7 @@ func (ck *checker) mixesRights(c *column) bool {
 	has := func(word string) bool {
 		return ck.anyRecord(func(r *row) bool { return strings.EqualFold(r.cell(c), word) })
 	}
-	strike := firstOf(where(ck.table.columns, func(c *column) bool { return strings.Contains(c.key, "strike") }))
+	strike := firstOf(ck.columnsNamed(strikeName))
 	agrees := func(r *row) bool { return isRight(r.cell(c)) != isNothing(r.cell(strike)) }
 	return (has("call") && has("put")) || (len(ck.filledIn(strike)) > 0 && all(ck.trades(), agrees))
 }

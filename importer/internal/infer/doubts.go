@@ -13,6 +13,7 @@ import (
 // The topics of doubts. Streams remember these names.
 const (
 	aboutAccounts    = "accounts"
+	aboutAddresses   = "addresses"
 	aboutAmounts     = "amounts"
 	aboutCoinFee     = "coin-fee"
 	aboutColumn      = "column"
@@ -44,16 +45,16 @@ const (
 	aboutRejects = "rejects"
 )
 
-var topics = []string{aboutAccounts, aboutAmounts, aboutCoinFee, aboutColumn, aboutEvents, aboutFee, aboutFeeUnits,
-	aboutFeeDecimals, aboutInstruments, aboutLimit, aboutList, aboutMultiplier, aboutOrder, aboutOrderTotal, aboutPrice,
-	aboutProduct, aboutRepeats, aboutRows, aboutSales, aboutSigns, aboutSpare, aboutSpelling, aboutSymbol, aboutTable,
-	aboutTime, aboutLeg, aboutPart, aboutRejects, importing.OverlapDoubt}
+var topics = []string{aboutAccounts, aboutAddresses, aboutAmounts, aboutCoinFee, aboutColumn, aboutEvents, aboutFee,
+	aboutFeeUnits, aboutFeeDecimals, aboutInstruments, aboutLimit, aboutList, aboutMultiplier, aboutOrder,
+	aboutOrderTotal, aboutPrice, aboutProduct, aboutRepeats, aboutRows, aboutSales, aboutSigns, aboutSpare, aboutSpelling,
+	aboutSymbol, aboutTable, aboutTime, aboutLeg, aboutPart, aboutRejects, importing.OverlapDoubt}
 
 // CheckAccepted refuses a value of --accept that names no doubt.
 func CheckAccepted(names []string) error {
 	for _, name := range names {
 		if !slices.Contains(topics, leftOf(name)) {
-			return fmt.Errorf("--accept: %q is no doubt: give the name that the import's error has", name)
+			return fmt.Errorf("--accept: %q is no question: give the name that the import's error has", name)
 		}
 	}
 	return nil

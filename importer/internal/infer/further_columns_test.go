@@ -47,9 +47,11 @@ func furtherColumns(r *rand.Rand, hasClock bool) []further {
 		{[]string{"Leverage", "Tier", "Remaining Days"}, words("1", "2", "5", "10", "20")},
 		{[]string{"PnL", "Balance", "Cash", "Remaining Cash"}, func(fill) string { return decimal(r.Float64() * 1e5) }},
 		{[]string{"Mark Price", "Close Price", "Local Price"}, func(f fill) string { return decimal(f.px + r.Float64()) }},
-		{[]string{"Exchange Rate", "Vekslingskurs"}, words("", "", "", "0.68")},
 		{[]string{"Total", "Amount"}, func(f fill) string { return decimal(f.px * float64(f.qty)) }},
-		{[]string{"Commission"}, func(fill) string { return decimal(1 + r.Float64()) }},
+		oneOfThese(r, // a commission beside a rate may be in either currency
+			further{[]string{"Exchange Rate", "Vekslingskurs"}, words("", "", "", "0.68")},
+			further{[]string{"Commission"}, func(fill) string { return decimal(1 + r.Float64()) }}),
+		{[]string{"Coffee", "Sentiment", "Syntax", "Community", "Strikeouts", "Paid"}, words("0.5", "1.5", "2.25")},
 		{[]string{"Venue", "Exchange", "Route"}, words("NYSE", "ARCA", "BATS")},
 		{[]string{"Liquidity", "Code"}, words("M", "T")},
 		{[]string{"Order Type", "Type"}, words("Limit", "Market")},
@@ -70,7 +72,6 @@ func furtherColumns(r *rand.Rand, hasClock bool) []further {
 		{[]string{"Mood", "Setup"}, words("Calm", "Nervous", "Greedy")},
 		{[]string{"Source"}, words("Web", "Mobile")},
 		{[]string{"Terminal", "session_id"}, words("4711", "5120")},
-		{[]string{"Approver"}, words("ada@example.com", "bob@example.com")},
 		{[]string{"Gateway", "Step"}, words("A", "E", "D")},
 		// These look like the terms of a contract, or like a time of day.
 		{[]string{"Capacity", "Role"}, func(f fill) string { return []string{"C", "P", "A"}[f.number%3] }},

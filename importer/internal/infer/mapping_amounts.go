@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"example.com/ledger/internal/format/roles"
 )
@@ -32,7 +31,7 @@ func (mp *mapping) listsOrders() bool {
 	fills := len(where(quantities, isFilled.names))
 	hasBoth := fills > 0 && len(where(quantities, plainQuantity.names)) > fills
 	// A report of one fill has leaves too.
-	isRest := func(c *column) bool { return !strings.Contains(c.key, "leaves") }
+	isRest := func(c *column) bool { return !leaves.names(c) }
 	hasRest := slices.ContainsFunc(mp.columnsNamed(remainder), isRest)
 	return hasBoth || hasRest || len(mp.columnsNamed(orderQuantity, orderStatus)) > 0
 }
@@ -87,7 +86,7 @@ func (mp *mapping) mayBeLimit() bool {
 		if statusName.names(c) {
 			return slices.ContainsFunc(c.valuesIn(priced), unfilledWord.hasWord)
 		}
-		return c.sorts && slices.ContainsFunc(c.valuesIn(priced), limitPrice.hasWord)
+		return c.sorts && slices.ContainsFunc(c.valuesIn(priced), limitWord.hasWord)
 	})
 }
 

@@ -34,23 +34,67 @@ func sumOf(charges []charge) string {
 	return spec.String()
 }
 
-// feeColumns returns the columns that have a fee in some of the rows.
+// feeColumns returns the columns that have a fee or a tax in some of the rows.
 func (mp *mapping) feeColumns(rows []*row) []*column {
-	return where(mp.columnsNamed(fee), func(c *column) bool {
+	return where(mp.table.columns, func(c *column) bool {
 		isCharged := func(r *row) bool { return mp.approximate(r, c) != 0 }
-		return !notFee.names(c) && c != mp.px && c != mp.qty && slices.ContainsFunc(rows, isCharged)
+		return namesCharge(c) && c != mp.px && c != mp.qty && slices.ContainsFunc(rows, isCharged)
 	})
 }
 
-// reasonForNoFee returns why the columns that are named like fees are not kept without a flag, or "".
-func (mp *mapping) reasonForNoFee(fees []*column) string {
-	if len(fees) > 1 {
-		return "no fee is kept, because there are several: " + listed(namesOf(fees))
+// dueCharges returns the columns of charges that the user has not left out. A copy under the same name counts once.
+func (mp *mapping) dueCharges() (due []*column) {
+	for _, c := range mp.feeColumns(mp.records) {
+		isCopy := func(other *column) bool { return other.key == c.key && mp.areEqual(mp.records, other, c) }
+		isLeftOut := slices.Contains(mp.known.Accept, aboutFee+"="+c.name)
+		isStoredElsewhere := c == mp.coinFee() || (mp.isMapped(c) && !fee.names(c))
+		if !isLeftOut && !isStoredElsewhere && !slices.ContainsFunc(due, isCopy) {
+			due = append(due, c)
+		}
 	}
-	if len(fees) == 1 && mp.flawOfFee(fees[0]) != "" {
-		return fmt.Sprintf("the fee in %q is not kept, because %s", fees[0].name, mp.flawOfFee(fees[0]))
+	return due
+}
+
+// reasonForNoFee returns why some columns of charges are not added up without a flag, or "".
+func (mp *mapping) reasonForNoFee(fees []*column) string {
+	for _, c := range fees {
+		others := where(fees, func(other *column) bool { return other != c })
+		isCopy := func(other *column) bool { return mp.areEqual(mp.records, other, c) }
+		isOnlyFee := len(others) == 0 && fee.names(c)
+		switch flaw := mp.flawOfFee(c); {
+		case flaw != "":
+			return fmt.Sprintf("%q %s", c.name, flaw)
+		case !plainCharge.names(c) && !isOnlyFee:
+			return fmt.Sprintf("%q may be a total, or no charge", c.name)
+		case len(others) > 0 && (mp.haveSameSum(others, []*column{c}) || slices.ContainsFunc(others, isCopy)):
+			return fmt.Sprintf("%q may repeat other charges", c.name)
+		}
 	}
 	return ""
+}
+
+// haveSameSum ignores signs, and the rounding of each charge to cents.
+func (mp *mapping) haveSameSum(some, others []*column) bool {
+	const cent = 0.011
+	sum := func(r *row, columns []*column) (total float64) {
+		for _, c := range columns {
+			total += math.Abs(mp.approximate(r, c))
+		}
+		return total
+	}
+	return mp.allRecords(func(r *row) bool { return math.Abs(sum(r, some)-sum(r, others)) < cent })
+}
+
+// asCharges gives each column the sign with which most of its values are costs.
+func (mp *mapping) asCharges(columns []*column) (charges []charge) {
+	for _, c := range columns {
+		sign := 1.0
+		if most(mp.filledIn(c), func(r *row) bool { return mp.isNegative(r, c) }) {
+			sign = -1
+		}
+		charges = append(charges, charge{c, sign})
+	}
+	return charges
 }
 
 func (mp *mapping) flawOfFee(c *column) string {
@@ -62,7 +106,8 @@ func (mp *mapping) flawOfFee(c *column) string {
 	isForeign := func(r *row) bool {
 		unit := unitIn(r)
 		isSign := utf8.RuneCountInString(unit) <= 1
-		isQuote := strings.HasSuffix(r.cell(mp.sym), unit) && r.cell(mp.sym) != unit
+		symbol := r.cell(mp.sym)
+		isQuote := (strings.HasSuffix(symbol, unit) && symbol != unit) || strings.Contains(symbol, "-"+unit+"-")
 		isListed := slices.ContainsFunc(currencies, func(c *column) bool { return r.cell(c) == unit })
 		return !isSign && !isQuote && !isListed && unit != cmp.Or(unitOf(r.cell(mp.px)), unitInName(mp.px))
 	}
@@ -73,15 +118,13 @@ func (mp *mapping) flawOfFee(c *column) string {
 	}
 	switch {
 	case slices.ContainsFunc(c.valuesIn(mp.records), isOdd):
-		return "some values are no numbers, or have too many decimals"
+		return "has values that are no numbers, or have too many decimals"
 	case mp.isAroundRecords(c):
-		return "it would count once for each element of the list"
-	case strings.Contains(c.title, "%"):
-		return "it is a rate"
+		return "would count once for each element of the list"
 	case hasRate, c == mp.coinFee(), slices.ContainsFunc(charged, isForeign):
-		return "it may be in another currency than the price"
+		return "may be in another currency than the price"
 	case most(charged, func(r *row) bool { return mp.isNegative(r, c) }):
-		return "it is negative, which Ledger takes for a rebate"
+		return "is negative, which Ledger takes for a rebate"
 	}
 	return ""
 }

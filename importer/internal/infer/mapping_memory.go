@@ -39,7 +39,7 @@ func (mp *mapping) entries(accepted, ofSymbols []string) (byConsent map[importin
 
 // nextWatch returns the text that the stream remembers beside the mapping.
 func (mp *mapping) nextWatch(consent importing.Consent) string {
-	watch := url.Values{unconfirmedKey: {"0"}}
+	watch := url.Values{unconfirmedKey: {"0"}, askedKey: {"1"}}
 	staysUnconfirmed := consent == importing.Unasked && mp.isUnconfirmed
 	if consent == importing.TimedOut || staysUnconfirmed {
 		watch.Set(unconfirmedKey, "1")

@@ -47,35 +47,33 @@ func (mp *mapping) newJudge() judge {
 // judgeWords returns the fate that each word of a column gives its rows, or nil if the words say nothing about that.
 func (j judge) judgeWords(c *column) map[string]fate {
 	texts := c.valuesIn(j.rows)
-	namesTrades := c.sorts && slices.ContainsFunc(texts, tradeWord.hasWord)
-	mayHideSides := j.side == nil && !orderType.names(c)
-	isKind := kindName.names(c) || (mayHideSides && !j.namesEvents(c))
+	namesTrades := c.sorts && slices.ContainsFunc(texts, func(text string) bool {
+		return tradeWord.hasWord(text) || isDone(text)
+	})
+	mayHideSides := j.side == nil && !ofOrders.names(c)
+	isKind := kindName.names(c) || (mayHideSides && !j.namesEvents(c)) || j.namesOrderEvents(c)
 	var fateOf func(text string) fate
 	switch {
 	case voidFlag.names(c):
 		fateOf = fateOfFlag
 	case statusName.names(c) && j.hasOneHarmlessValue(c):
-		fateOf = func(text string) fate { return fateOfKind(text, false) }
+		fateOf = func(text string) fate { return fateOfKind(text, true) }
 	case statusName.names(c):
 		fateOf = func(text string) fate { return j.fateOfStatus(text, namesTrades) }
 	case c.sorts && isKind:
-		tellsTrades := namesTrades || mayHideSides
-		fateOf = func(text string) fate { return fateOfKind(text, tellsTrades) }
+		fateOf = func(text string) fate {
+			isFill := execType.names(c) && fillCode.matches(fold(text))
+			return fateOfKind(text, isFill || isKindOfTrade(text, namesTrades) || j.acceptsKind(c, text))
+		}
 	case j.namesEvents(c) && !j.isFullyMapped():
 		isStatus := c.sorts && slices.ContainsFunc(texts, isDone)
 		fateOf = func(text string) fate { return j.fateOfEvent(text, isStatus) }
 	default:
 		return nil
 	}
-	hasDone := slices.ContainsFunc(texts, isDone)
 	fates := map[string]fate{}
 	for _, text := range texts {
 		fates[text] = fateOf(text)
-		isUnfilled := hasFailed(text) || (hasDone && unfilledWord.matches(fold(text)))
-		isUnfilled = isUnfilled || (execType.names(c) && failedCode.matches(fold(text)))
-		if isKind && isUnfilled && fates[text] == stored && !j.showsFills() {
-			fates[text] = doubtful
-		}
 	}
 	return fates
 }
@@ -113,21 +111,25 @@ func (j judge) fateOfEvent(text string, isStatus bool) fate {
 	return stored
 }
 
-// fateOfKind judges a word of a column such as "type". Unless the column is known to tell trades from other rows, it
-// may have types of orders or accounts, and its unknown words mean nothing.
-func fateOfKind(text string, tellsTrades bool) fate {
+// acceptsKind reports whether the user has said that an unknown word, or each one of its column, is that of a trade.
+func (j judge) acceptsKind(c *column, text string) bool {
+	name := aboutEvents + "=" + c.name
+	return slices.Contains(j.known.Accept, name) || slices.Contains(j.known.Accept, name+"="+text)
+}
+
+// fateOfKind judges a word of a column such as "type". Each word is known, or asked about.
+func fateOfKind(text string, isKnown bool) fate {
 	switch {
 	case isOnlyOther(text):
 		return leftOut
 	case verdictOf(text).isSide():
 		return stored
-	case doubtfulWord.hasWord(text), otherWord.hasWord(text), orderEvent.matches(fold(text)):
-		return doubtful
-	case tellsTrades && !tradeWord.hasWord(text) && !isDone(text) && !neutralWord.hasWord(text):
+	case !isKnown, doubtfulWord.hasWord(text), otherWord.hasWord(text), isOrderEvent(text), hasFailed(text):
 		return doubtful
 	}
 	return stored
 }
+
 func (j judge) fateOfStatus(text string, namesTrades bool) fate {
 	isPartial, isUnfilled := partialWord.hasWord(text), unfilledWord.hasWord(text)
 	showsFills := j.showsFills()
@@ -146,9 +148,9 @@ func (j judge) fateOfStatus(text string, namesTrades bool) fate {
 		return doubtful
 	case isUnfilled:
 		return leftOut
-	case doubtfulWord.hasWord(text):
+	case doubtfulWord.hasWord(text), orderEvent.hasWord(text):
 		return doubtful
-	case tradeWord.hasWord(text), doneWord.hasWord(text), isDone(text):
+	case tradeWord.hasWord(text), doneWord.hasWord(text), isDone(text), fold(text) == "order":
 		return stored
 	}
 	return doubtful
@@ -177,6 +179,9 @@ func (j judge) fateOf(r *row) (fate, *column) {
 		}
 	}
 	side := j.sideOf(r)
+	if unclear != nil && j.lacksSide(r) { // such as the option of an assignment
+		return leftOut, nil
+	}
 	if j.side != nil && !side.isSide() {
 		unclear = j.side
 	}
@@ -196,6 +201,8 @@ func (j judge) fateOf(r *row) (fate, *column) {
 	}
 	return stored, nil
 }
+
+func (mp *mapping) lacksSide(r *row) bool { return mp.side != nil && r.cell(mp.side) == "" }
 
 // fateOfChange leaves out a transfer that its status says has failed.
 func (j judge) fateOfChange(r *row) fate {

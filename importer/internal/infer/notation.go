@@ -33,6 +33,14 @@ func (nt notation) approximate(r *row, c *column) float64 {
 	return v
 }
 
+// areEqual reports whether two columns have the same number in each row, such as 6101.00 and 6101.
+func (nt notation) areEqual(rows []*row, a, b *column) bool {
+	return !slices.ContainsFunc(rows, func(r *row) bool {
+		isSame := r.cell(a) == r.cell(b) || (nt.isNumber(r.cell(a)) && nt.approximate(r, a) == nt.approximate(r, b))
+		return !r.misfit && !isSame
+	})
+}
+
 func (nt notation) isNegative(r *row, c *column) bool { return nt.approximate(r, c) < 0 }
 
 func (nt notation) hasNegatives(rows []*row, c *column) bool {

@@ -129,7 +129,7 @@ func (pf *profile) maySort(c *column) bool {
 	if sideName.names(c) || bothSides.names(c) || kindName.names(c) || statusName.names(c) || voidFlag.names(c) {
 		return true
 	}
-	if pf.namesEvents(c) && slices.ContainsFunc(c.valuesIn(pf.rows), isDone) {
+	if pf.namesOrderEvents(c) || (pf.namesEvents(c) && slices.ContainsFunc(c.valuesIn(pf.rows), isDone)) {
 		return true
 	}
 	// Under another name, single letters and free text prove nothing.
@@ -143,7 +143,7 @@ func (pf *profile) maySort(c *column) bool {
 // namesEvents reports whether the words of a column, whatever its name, tell trades from other rows.
 func (pf *profile) namesEvents(c *column) bool {
 	const wordsMax = 64
-	if symbolRank(c) > 0 || accountName.names(c) || strings.HasPrefix(c.key, "account") || otherTime.names(c) {
+	if symbolRank(c) > 0 || accountName.names(c) || ofAccount.names(c) || otherTime.names(c) {
 		return false
 	}
 	texts := where(c.valuesIn(pf.rows), isWord)
@@ -152,6 +152,18 @@ func (pf *profile) namesEvents(c *column) bool {
 	}
 	mixesEvents := len(texts) > 1 && slices.ContainsFunc(texts, isHoldingEvent)
 	return len(texts) <= wordsMax && (mixesEvents || slices.ContainsFunc(texts, isDone))
+}
+
+// namesOrderEvents reports whether a column of any name has a word such as Placed among the few words of its rows, and
+// no known word for a fill.
+func (pf *profile) namesOrderEvents(c *column) bool {
+	const wordsMax = 12
+	texts := c.valuesIn(pf.rows)
+	if len(texts) < 2 || len(texts) > wordsMax || symbolRank(c) > 0 || ofAccount.names(c) || otherSide.names(c) {
+		return false
+	}
+	isAnswered := pf.isFullyMapped() || slices.Contains(pf.known.Accept, aboutEvents+"="+c.name)
+	return slices.ContainsFunc(texts, isOrderEvent) && !slices.ContainsFunc(texts, isDone) && !isAnswered
 }
 
 // isSelectedBy reports whether the user has listed the values of a column that are to be imported.

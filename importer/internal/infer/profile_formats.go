@@ -206,13 +206,13 @@ func (s *headerSearch) consider(cells []string) textio.Match {
 		s.firstRecord = strings.Join(cells, ",")
 		return textio.Match{}
 	}
-	keys := make([]string, len(names))
-	for i, name := range names {
-		keys[i] = fold(name)
+	var columns []*column
+	for _, name := range names {
+		columns = append(columns, titled(name))
 	}
 	found := 0
 	for _, role := range []*pattern{anyTime, anyPrice, anyQuantity, anySymbol, sideName} {
-		if slices.ContainsFunc(keys, role.matches) {
+		if slices.ContainsFunc(columns, role.names) {
 			found++
 		}
 	}

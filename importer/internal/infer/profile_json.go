@@ -109,7 +109,7 @@ func listOf(path string) string { return path[:max(0, strings.LastIndex(path, "[
 // keyOf returns the first path in the elements of a list, or for "" in the objects themselves, with such a name.
 func (k *jsonKeys) keyOf(list string, p *pattern) string {
 	for _, path := range k.paths {
-		if listOf(path) == list && p.matches(fold(envelope.ReplaceAllString(path, ""))) {
+		if listOf(path) == list && p.names(titled(envelope.ReplaceAllString(path, ""))) {
 			return path
 		}
 	}

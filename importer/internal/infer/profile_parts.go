@@ -20,7 +20,7 @@ type part struct {
 }
 
 func hasName(cells []string, p *pattern) bool {
-	return slices.ContainsFunc(cells, func(cell string) bool { return p.matches(fold(cell)) })
+	return slices.ContainsFunc(cells, func(cell string) bool { return p.names(titled(cell)) })
 }
 
 // namesTrades reports whether a header has the usual names for a time, a quantity and a price.

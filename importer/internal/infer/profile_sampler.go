@@ -40,6 +40,7 @@ type sampler struct {
 	started           bool
 	sorting, amounts  []*column
 	symbols, currency []*column
+	copies            [][2]*column // amounts that are equal in the first rows
 
 	seed      maphash.Seed
 	seen      map[uint64]bool
@@ -167,8 +168,10 @@ func (s *sampler) firstLineOf(r *row, file, line int) int {
 // tradeIDs returns the columns that may become the ID of a trade, or tell two rows with one such ID apart.
 func (pf *profile) tradeIDs() []*column {
 	ids := where(pf.table.columns, func(c *column) bool { return namesTradeID(c) || c == pf.statedColumn(roles.Trade) })
-	if len(ids) == 0 {
-		return where(pf.table.columns, func(c *column) bool { return c.key == "id" })
+	for _, isNamed := range []func(*column) bool{namesAnyTradeID, plainID.names} {
+		if len(ids) == 0 {
+			ids = where(pf.table.columns, isNamed)
+		}
 	}
 	return ids
 }
@@ -235,6 +238,7 @@ func (s *sampler) start() {
 			s.amounts = append(s.amounts, c)
 		}
 	}
+	s.copies = p.copiesAmong(s.amounts)
 	s.symbols, s.currency = highest(p.table.columns, symbolRank), p.columnsNamed(currency, contractTerm)
 	s.currency = append(s.currency, where(p.table.columns, func(c *column) bool { return holdsCodes(c, p.rows) })...)
 	s.hasTerms = len(s.currency) > 0 || len(p.columnsNamed(plainMoney)) > 0
@@ -242,6 +246,17 @@ func (s *sampler) start() {
 	for _, r := range p.rows {
 		s.firstLineOf(r, r.file, r.line) // the sample has these rows, so they need no mark
 	}
+}
+
+// copiesAmong pairs each column with the first one that equals it.
+func (pf *profile) copiesAmong(columns []*column) (pairs [][2]*column) {
+	for i, c := range columns {
+		k := slices.IndexFunc(columns[:i], func(other *column) bool { return notation{}.areEqual(pf.rows, other, c) })
+		if k >= 0 {
+			pairs = append(pairs, [2]*column{columns[k], c})
+		}
+	}
+	return pairs
 }
 
 func (s *sampler) isNew(r *row) bool {
@@ -260,6 +275,11 @@ func (s *sampler) isNew(r *row) bool {
 	for _, c := range s.amounts {
 		if cell := r.cell(c); isNothing(cell) {
 			kind = mix(kind+uint64(c.index), maphash.String(s.seed, cell))
+		}
+	}
+	for i, pair := range s.copies {
+		if !(notation{}).areEqual([]*row{r}, pair[0], pair[1]) {
+			kind = mix(kind, ^uint64(i))
 		}
 	}
 	isNew := s.add(kind)

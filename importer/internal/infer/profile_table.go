@@ -31,7 +31,8 @@ type column struct {
 	name  string // as a flag spells it
 	plain string // name, without the number that tells equal headers apart
 	title string // the part of the name that has a meaning; "" if the header is empty
-	key   string // the title for the patterns of vocabulary.go
+	key   string // the title's letters and digits, in lower case
+	words string // the title's words, with underscores between them
 
 	sorts       bool // its words tell kinds of rows apart, so the sample has each of them
 	wasConstant bool // and unused in earlier files, so the sample has each of its values
@@ -69,7 +70,9 @@ func newTable(f *source.File, names []string) *table {
 }
 
 func (t *table) addColumn(name, title string) {
-	t.columns = append(t.columns, &column{index: len(t.columns), name: name, plain: name, title: title, key: fold(title)})
+	c := titled(title)
+	c.index, c.name, c.plain = len(t.columns), name, name
+	t.columns = append(t.columns, c)
 }
 
 // join adds the file of another table, if that has the same columns. Both may be nil.

@@ -30,6 +30,7 @@ func propose(ctx context.Context, sample profile) (mapping, []*importing.Questio
 	}
 	p.findSide()
 	if p.holdsTrades() {
+		p.inheritAnswers()
 		p.mapTrades(ctx)
 	} else {
 		p.mapOwnColumns(ctx)

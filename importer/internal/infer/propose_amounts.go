@@ -56,7 +56,7 @@ func lastDigit(amount float64) float64 {
 func (l crossCheck) witness(px, qty *column) (best *column, least float64) {
 	least = math.Inf(1)
 	for _, c := range l.columns {
-		isTotal := c.key == "price" && px != nil && strings.Contains(px.key, "per") // beside a price per unit
+		isTotal := c.key == "price" && perUnitName.names(px) // beside a price per unit
 		isAmount := money.names(c) || vagueQuantity.names(c) || isTotal
 		if d := l.deviation(px, qty, c); d < least && isAmount {
 			best, least = c, d
@@ -140,6 +140,7 @@ func (pr *proposer) chooseAmong(role string, candidates []*column, deviation fun
 			byHand("give --preset and --map for a table without trades"))
 		return nil
 	}
+	candidates = pr.withoutCopies(candidates)
 	if len(candidates) == 1 {
 		return candidates[0]
 	}
@@ -160,6 +161,17 @@ func (pr *proposer) chooseAmong(role string, candidates []*column, deviation fun
 	return nil
 }
 
+// withoutCopies keeps the first of several columns that have the same number in every row.
+func (mp *mapping) withoutCopies(columns []*column) (first []*column) {
+	for _, c := range columns {
+		isEqual := func(other *column) bool { return mp.areEqual(mp.rows, c, other) }
+		if !slices.ContainsFunc(first, isEqual) {
+			first = append(first, c)
+		}
+	}
+	return first
+}
+
 // chooseAmount looks for the amount that gives the price, in a table without one.
 func (pr *proposer) chooseAmount(l crossCheck) {
 	amounts := where(l.columns, func(c *column) bool { return plainMoney.names(c) && c != pr.qty })
@@ -167,6 +179,7 @@ func (pr *proposer) chooseAmount(l crossCheck) {
 	if len(gross) > 0 {
 		amounts = gross
 	}
+	amounts = pr.withoutCopies(amounts)
 	mayIncludeFees := len(gross) == 0 && len(pr.feeColumns(pr.rows)) > 0
 	isClear := len(amounts) == 1 && !mayIncludeFees && !slices.ContainsFunc(l.columns, anyPrice.names)
 	switch {

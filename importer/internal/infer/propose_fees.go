@@ -8,7 +8,7 @@ import (
 )
 
 // mapFee keeps what a trade has cost in the currency of its price, as positions --fees expects. The net amount shows
-// which columns that is. Without one, it is the only column of fees, if that is positive.
+// which columns that is. Without one, it is the sum of the fees and taxes, unless checkFees must ask.
 func (pr *proposer) mapFee() {
 	pr.proven = pr.provenCharges()
 	stated := pr.statedColumn(feeField)
@@ -26,16 +26,11 @@ func (pr *proposer) mapFee() {
 }
 
 func (pr *proposer) mapNamedFee() {
-	fees, free := pr.feeColumns(pr.records), pr.freeFees()
-	_, hasField := pr.member(feeField)
-	switch reason := pr.reasonForNoFee(fees); {
-	case reason != "" && hasField: // checkFees asks
-	case len(fees) > 1:
-		pr.note("%s; --map fee=COLUMN:plus=COLUMN:8 adds them", reason)
-	case reason != "":
-		pr.note("%s; --map fee=COLUMN keeps it, and COLUMN:neg:8 with the other sign", reason)
-	case len(fees) == 1:
-		pr.mapCharges([]charge{{fees[0], 1}})
+	fees, free := pr.dueCharges(), pr.freeFees()
+	switch {
+	case pr.reasonForNoFee(fees) != "":
+	case len(fees) > 0:
+		pr.mapCharges(pr.asCharges(fees))
 	case len(free) > 0: // zeros do not show the sign, so this is not remembered
 		pr.addMap(feeField, free[0], pr.scaleFor(feeField, free[0]))
 		pr.keepFees(free[:1])
@@ -48,7 +43,7 @@ func (pr *proposer) freeFees() []*column {
 		texts := c.valuesIn(pr.records)
 		isUsed := slices.ContainsFunc(texts, func(text string) bool { return !isNothing(text) || !pr.isNumber(text) })
 		isKnown := plainFee.names(c) || len(texts) > 0
-		return isKnown && !isUsed && !notFee.names(c) && !strings.Contains(c.name, ":") && pr.flawOfFee(c) == ""
+		return isKnown && !isUsed && namesCharge(c) && !strings.Contains(c.name, ":") && pr.flawOfFee(c) == ""
 	})
 }
 

@@ -148,7 +148,7 @@ func (pr *proposer) mapNames() {
 func (pr *proposer) keepLabels() {
 	const stringsMax, spareFields = 64, 4 // a side and the memory may follow, and later a fee or an account
 	if pr.account == nil || !slices.ContainsFunc(pr.table.columns, namesTradeID) {
-		pr.labels = pr.withoutSpareContacts(where(pr.table.columns, pr.holdsLabels))
+		pr.labels = where(pr.table.columns, pr.holdsLabels)
 	}
 	for _, c := range pr.table.columns {
 		field, texts := labelField(c), c.valuesIn(pr.records)
@@ -182,7 +182,7 @@ func fitsLabels(kind schema.Kind, texts []string) bool {
 	if kind.IsID() && (idKind(texts) == "" || slices.ContainsFunc(texts, isTooLong)) {
 		return false
 	}
-	return fitsString(texts) && !slices.ContainsFunc(texts, isPrivate)
+	return fitsString(texts) && !slices.ContainsFunc(texts, isPrivate) && !slices.ContainsFunc(texts, isContact)
 }
 
 // isPrivate is true of a sentence and of an IP address. Neither names a customer, and a journal never forgets them.
@@ -196,24 +196,17 @@ func isPrivate(text string) bool {
 	return len(smallWords) > smallWordsMax || err == nil
 }
 
-// contact matches an e-mail address, an international phone number and an IBAN.
-var contact = lazyregexp.New(`^(\S+@\S+\.\pL+|\+\d[\d ()-]{7,}|[A-Z]{2}\d\d[A-Z\d ]{11,})$`)
+var (
+	mailAddress = lazyregexp.New(`[^\s@]@[\pL\d.-]+\.\pL{2,}`)
+	phoneOrIBAN = lazyregexp.New(`^(\+\d[\d ()-]{7,}|[A-Z]{2}\d\d[A-Z\d ]{11,})$`)
+)
 
-// withoutSpareContacts leaves out each column of contacts that divides the trades just as another column does.
-func (pr *proposer) withoutSpareContacts(labels []*column) []*column {
-	trades := pr.trades()
-	hasContacts := func(c *column) bool { return all(c.valuesIn(trades), contact.MatchString) }
-	needed := where(labels, func(c *column) bool { return !hasContacts(c) })
-	for _, c := range where(labels, hasContacts) {
-		isAlike := func(other *column) bool {
-			return variesWithin(trades, other, c.in) == "" && variesWithin(trades, c, other.in) == ""
-		}
-		if !slices.ContainsFunc(needed, isAlike) {
-			needed = append(needed, c)
-		}
-	}
-	return needed
+func isMailAddress(text string) bool {
+	return strings.Contains(text, "@") && mailAddress.MatchString(text)
 }
+
+// isContact is true of what names a customer, but is stored only if the user says so.
+func isContact(text string) bool { return isMailAddress(text) || phoneOrIBAN.MatchString(text) }
 
 // labelField has a suffix, so that no header gives the field a role. It does not depend on the place of the column,
 // which another file may give to another column.
@@ -230,7 +223,7 @@ func labelField(c *column) string {
 func (pr *proposer) holdsLabels(c *column) bool {
 	trades := pr.trades()
 	texts := c.valuesIn(trades)
-	isOfOrders := idName.names(c) && strings.Contains(c.key, "order")
+	isOfOrders := idName.names(c) && ofOrders.names(c)
 	isNamed := venueName.names(c) || otherSide.names(c) || feeCurrency.names(c) || isOfOrders
 	isExplained := pr.kept[c] || pr.hasRole(c) || c.sorts || c.title == "" || isNamed
 	isFlag := len(texts) == 2 && (fold(texts[0]) == "false" || fold(texts[1]) == "false")

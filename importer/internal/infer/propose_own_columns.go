@@ -124,7 +124,6 @@ func (pr *proposer) conversionOf(field string, c *column) string {
 	isNamedID := idName.names(c) || slices.Contains([]string{roles.Order, roles.Trade, roles.Exec}, roles.Of(field))
 	hasUnits := slices.ContainsFunc(figures, func(text string) bool { return len([]rune(unitOf(text))) > 1 })
 	isAmount := anyPrice.names(c) || anyQuantity.names(c) || money.names(c) || fee.names(c) || level.names(c)
-	// The name Mid ends like that of an ID.
 	isOnlyID := isNamedID && !isAmount
 	isLabel := isOnlyID || roles.Of(field) == roles.Symbol || accountName.names(c)
 	isNewID := isNamedID && !exists && idKind(texts) != ""

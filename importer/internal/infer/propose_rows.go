@@ -71,23 +71,47 @@ func (pr *proposer) askAboutWords(c *column, rows []*row) {
 	pr.add(q)
 }
 
+// questionAboutWords covers all rows with the words. An assignment has one word for the shares that it delivers, which
+// are a trade, and for the option that it removes, which has no side.
 func (pr *proposer) questionAboutWords(c *column, words []string, line int) *importing.Question {
 	store, leave := pr.givingSides(c, words), leavingOut(c, words...)
+	haveSides := c != pr.side && pr.side != nil
 	if c != pr.side {
-		texts := c.valuesIn(pr.records)
-		if c.hasGapsIn(pr.records) {
-			texts = append(texts, "")
-		}
-		store = with(store.Label, "--only", c.name+"="+strings.Join(texts, ","))
+		store.Flags, store.Placeholder, store.Values = pr.keepingKinds(c), "", nil
+	}
+	isChange := func(r *row) bool {
+		return pr.lacksSide(r) && !isNothing(r.cell(pr.qty)) && slices.Contains(words, textio.Comparable(r.cell(c)))
+	}
+	if haveSides && slices.ContainsFunc(pr.leftOut, isChange) {
+		both := pr.changingHoldings(pr.side, []string{""}, false)
+		both.Label = "store those with a side as trades, and the others without a price"
+		both.Flags = slices.Concat(store.Flags, both.Flags)
+		store, haveSides = both, false
 	}
 	if c != pr.side && len(words) > 1 { // an --only does not combine with another, but a --skip does
-		leave = withValue("leave out some of them, with commas between those", "--skip", c.name+"=VALUES", "VALUES",
-			valuesOf(words...)...)
+		leave = withValue("leave out some of them, with commas between those, and store the others", "--skip",
+			c.name+"=VALUES", "VALUES", valuesOf(words...)...)
+		leave.Flags = append(pr.keepingKinds(c), leave.Flags...)
 	}
 	return &importing.Question{
 		Text:    fmt.Sprintf("rows with %s in %q look like trades, the first on line %d", listed(words), c.name, line),
-		Answers: []answer{store, leave, pr.changingHoldings(c, words, c != pr.side && pr.side != nil)},
+		Answers: []answer{store, leave, pr.changingHoldings(c, words, haveSides)},
 	}
+}
+
+// keepingKinds returns the flag that stores the records, whatever their words in a column. It lists those if it can, so
+// that a new word of a later file is a question.
+func (pr *proposer) keepingKinds(c *column) []string {
+	const listedMax = 24
+	texts := c.valuesIn(pr.records)
+	isFreeText := len(texts) > listedMax || !all(texts, fitsFilter)
+	if isFreeText && kindName.names(c) && !slices.Contains(pr.known.Accept, aboutEvents+"="+c.name) {
+		return []string{"--accept", aboutEvents + "=" + c.name}
+	}
+	if c.hasGapsIn(pr.records) {
+		texts = append(texts, "")
+	}
+	return []string{"--only", c.name + "=" + strings.Join(texts, ",")}
 }
 
 // reviewExcluded keeps a remembered --only from dropping a kind of row that its author has never seen.

@@ -100,11 +100,15 @@ func nameOf(a answer, q *importing.Question) string {
 	case len(a.Flags) == 0:
 		return "no flag"
 	}
-	beginsAlike := func(other answer) bool { return len(other.Flags) > 1 && other.Flags[0] == a.Flags[0] }
-	if len(where(q.Answers, beginsAlike)) > 1 {
-		return source.ShellWords(a.Flags[:2]...)
+	flags := a.Flags
+	if last := len(flags) - 2; last > 0 && flags[last] == "--skip" { // the flag before it stores the other rows
+		flags = flags[last:]
 	}
-	return a.Flags[0]
+	beginsAlike := func(other answer) bool { return len(other.Flags) > 1 && other.Flags[0] == flags[0] }
+	if len(where(q.Answers, beginsAlike)) > 1 {
+		return source.ShellWords(flags[:2]...)
+	}
+	return flags[0]
 }
 
 func describeValues(a answer) string {

@@ -23,6 +23,7 @@ type request struct {
 	asBefore      bool              // see Plan.AsBefore
 	isUnconfirmed bool              // see Plan.IsUnconfirmed
 	hasOldFee     bool              // see checkStatedFee
+	lacksAnswers  bool              // see inheritAnswers
 	unused        url.Values        // see watchUnused; nil if the stream has no such record
 }
 

@@ -25,6 +25,7 @@ const (
 	watchSuffix    = "-watch"      // follows the header's ID in the entries of that text
 	unusedKey      = "unused"      // see watchUnused
 	unconfirmedKey = "unconfirmed" // 1 if only the timeout has accepted the mapping
+	askedKey       = "asked"       // see inheritAnswers
 )
 
 // remembered names the settings that hold for every file with a header. The others, such as --symbol, --date and
@@ -137,6 +138,7 @@ func (rq *request) recall(headerID string) {
 func (rq *request) recallWatch(headerID string) {
 	earlier, _ := url.ParseQuery(rq.lastText(headerID + watchSuffix)) // nextWatch wrote it
 	rq.isUnconfirmed = earlier.Get(unconfirmedKey) == "1"
+	rq.lacksAnswers = rq.recalled && !earlier.Has(askedKey)
 	if earlier.Has(unusedKey) {
 		rq.unused, _ = url.ParseQuery(earlier.Get(unusedKey))
 	}

@@ -163,10 +163,6 @@ func TestChecksOfAMapping(t *testing.T) {
 		lots = append(lots, strings.NewReplacer("K1", fmt.Sprint(lot), "K2", fmt.Sprint(lot+1)).Replace(
 			strings.Join(ownSales, "\n"+tradedAt+",")))
 	}
-	var lives []string
-	for order := range 13 {
-		lives = append(lives, fmt.Sprintf("A,Buy,5,9,1%d,Neu", order), fmt.Sprintf("A,Buy,5,9,1%d,Weg", order))
-	}
 	for _, c := range []struct{ file, mapped, doubts string }{
 		{file: trades(",user_id", "A,Buy,1,9,ada", "A,Sell,1,9,bob"), doubts: "accounts=user_id"},
 		{file: trades(",Customer Name", "A,Buy,1,9,ada", "B,Buy,1,9,bob"), doubts: "accounts=Customer Name"},
@@ -180,21 +176,7 @@ func TestChecksOfAMapping(t *testing.T) {
 		{file: books("X", 9, "A,Buy,5,9,swing", "A,Sell,5,8,swing", "A,Buy,2,7,scalp", "A,Sell,2,6,scalp")},
 		{file: books("X", 9, ownSales...) + "\n" + tradedAt + ",A,Buy,1,9,K1\n" + tradedAt + ",A,Sell,1,9,K2"},
 
-		{file: trades(",action,order_id", "A,Buy,5,9,A,11", "A,Buy,5,9,C,11"), doubts: "events=action"},
-		{file: trades(",type,order_id", "A,Buy,5,9,1,11", "A,Buy,5,9,3,11"), doubts: "events=type"},
-		{file: trades(",event", "A,Buy,5,9,A", "A,Buy,5,9,T"), doubts: "events=event"},
-		{file: trades(",what", "A,Buy,5,9,placed", "A,Buy,2,9,hit"), doubts: "events=what"},
-		{file: trades(",order_id,msg", "A,Buy,5,9,11,ADD", "A,Buy,2,9,11,EXEC"), doubts: "events=msg"},
-		{file: trades(",order_id,X", "A,Buy,5,9,11,new", "A,Buy,2,9,12,more")},
-		{file: trades(",order_id,X", "A,Buy,9,9,11,A", "A,Sell,5,10,12,A", "A,Buy,4,9,11,E", "A,Sell,5,10,12,D"),
-			doubts: "events=X"},
-		{file: trades(",X", "A,Buy,9,9,A", "A,Sell,5,10,A", "A,Buy,4,9,E", "A,Buy,5,9,D"), doubts: "events=X"},
-		{file: trades(",order_id,X", "A,Buy,9,9,11,A", "A,Sell,5,10,12,A", "A,Buy,4,9,11,E", "A,Sell,2,10,12,D")},
-		{file: trades(",order_id,Vorgang", lives[:8]...), doubts: "events=Vorgang"},
-		{file: trades(",order_id,Vorgang", lives[1:]...), doubts: "events=Vorgang"},
-		{file: trades(",type,order_id", "A,Buy,5,9,L,11", "A,Buy,5,9,L,11", "A,Buy,5,9,M,12")},
 		{file: trades(",type,order_id", "A,Buy,5,9,taker,11", "A,Buy,5,9,maker,11")},
-		{file: trades(",type,trade_id", "A,Buy,5,9,L,11", "A,Buy,5,9,M,12")},
 
 		{file: trades(",Fee,Fee Coin", "TINYUSD,Buy,100,9,0.1,TINY"), doubts: "coin-fee=Fee"},
 		{file: trades(",Fee", "TINYUSD,Buy,100,9,0.1TINY"), doubts: "coin-fee=Fee"},
@@ -203,12 +185,12 @@ func TestChecksOfAMapping(t *testing.T) {
 		{file: trades(",Fee,Fee Coin", "DOGE-USDT-SWAP,Buy,1000,0.1,0.05,USDT")},
 		{file: trades(",Fee,Fee Coin", "USDC-USD,Buy,1000,1,0.5,USD")},
 		{file: trades(",Fee (TINY)", "TINY,Buy,100,9,0.1"), doubts: "coin-fee=Fee (TINY)"},
-		{file: trades(",Fee,Fee Coin", "TINYUSD,Buy,100,9,0.1,BNB", "TINYUSD,Sell,100,9,0.9,USD")},
+		{file: trades(",Fee,Fee Coin", "TINYUSD,Buy,100,9,0.1,BNB", "TINYUSD,Sell,100,9,0.9,USD"), doubts: "fee=Fee"},
 
 		{file: trades(",id", "A,Buy,1,9,7", "A,Buy,1,9,7"), doubts: "repeats=id"},
 		{file: trades(",Ref", "A,Buy,1,9,x7", "A,Buy,2,9,x7"), mapped: "trade=Ref", doubts: "repeats=Ref"},
 		{file: trades(",Ref", "A,Buy,1,9,x7", "A,Buy,1,9,x7", "A,Buy,2,9,x8", "A,Buy,2,9,x9"), doubts: "repeats=Ref"},
-		{file: trades(",Ref", "A,Buy,1,9,x7", "A,Buy,1,9,x7", "A,Buy,2,9,x8", "A,Buy,3,9,x8", "A,Buy,2,9,x9")},
+		{file: trades(",Ref", "A,Buy,1,9,x7", "A,Buy,1,9,x7", "A,Buy,2,9,x8", "A,Buy,3,9,x8"), doubts: "repeats=Ref"},
 		{file: trades(",Trade ID,Exec ID", "A,Buy,1,9,7,E1", "A,Buy,1,9,7,E2")},
 		{file: trades(",Trade ID", "A,Buy,1,9,0", "A,Buy,1,9,0")},
 		{file: trades(",Row,Ticket", "A,Buy,1,9,101,102", "A,Buy,1,9,102,103")},

@@ -21,30 +21,38 @@ import (
 // A pattern is compiled on first use, so that other commands do not pay for it.
 type pattern struct {
 	compiled func() *regexp.Regexp
-	excluded *pattern // may be nil
+	byWords  bool // it matches column.words, and not column.key
 }
 
-// containing matches a text that contains one of the alternatives, which blanks separate.
-func containing(alternatives string) *pattern {
-	return &pattern{compiled: sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(strings.Join(strings.Fields(alternatives), "|"))
-	})}
+func compile(expression string) func() *regexp.Regexp {
+	return sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(strings.Join(strings.Fields(expression), "|"))
+	})
 }
 
-func oneOf(alternatives string) *pattern { return containing("^(" + alternatives + ")$") }
+// having matches a name that has one of the alternatives, which blanks separate, as whole words or in the plural. An
+// underscore joins two words.
+func having(alternatives string) *pattern {
+	return &pattern{compile("(^|_)(" + strings.ReplaceAll(alternatives, "_", "_?") + ")s?(_|$)"), true}
+}
+
+func oneOf(alternatives string) *pattern {
+	return &pattern{compiled: compile("^(" + alternatives + ")$")}
+}
 
 // phrase matches a noun with any of the qualifiers before and after it.
 func phrase(nouns, qualifiers string) *pattern {
 	return oneOf("(" + qualifiers + ")*(" + nouns + ")(" + qualifiers + ")*")
 }
 
-func (p *pattern) except(excluded *pattern) *pattern { return &pattern{p.compiled, excluded} }
+func (p *pattern) matches(text string) bool { return p.compiled().MatchString(text) }
 
-func (p *pattern) matches(text string) bool {
-	return p.compiled().MatchString(text) && (p.excluded == nil || !p.excluded.matches(text))
+func (p *pattern) names(c *column) bool {
+	if c != nil && p.byWords {
+		return p.matches(c.words)
+	}
+	return c != nil && p.matches(c.key)
 }
-
-func (p *pattern) names(c *column) bool { return c != nil && p.matches(c.key) }
 
 // withoutAccents returns a text in lower case.
 func withoutAccents(text string) string {
@@ -81,51 +89,72 @@ const (
 	zones = `utc\d* gmt\d* [ecmp][sd]?t ces?t ist jst ms us ns milli micro nano`
 	ids   = `id no nr num number nummer ref reference`
 
+	fees = `fee commission comm comms? brokerage gebue?hr(en)? provision(en)? courtage kurtasje kosten spesen frais
+		comision(es)? commission[ei] commissie corretagem charge`
+	taxes = `tax taxes duty duties levy levies vat gst stt ftt sdrt steuern? mwst tva iva`
+	// The payees and the causes of a charge.
+	charging = `broker exchange exch clearing reg regulatory sec taf finra nfa ecn ptm other misc trading stamp service
+		order platform handling additional paid`
+	strikes = `strike strk exerci[sc]e ejercicio exercicio esercizio basis_preis (ausue?bungs losen uitoefen)\pL*`
+
+	revoking  = `cancel(l?ed|lation)? cxl bust(ed)? correct(ed|ion)? revers(ed|al) storno storniert void`
 	dividends = `dividend[esoi]* c?div ausschuttung utdelning utbytte`
 )
 
+// An alternative that begins or ends with \pL* takes the compounds of German, Dutch and the Nordic languages, or the
+// endings of a word.
 var (
-	wasExecuted = containing(executed)
-	isAverage   = containing(averaged)
+	wasExecuted = having(executed)
+	isAverage   = having(averaged)
 
-	anyPrice   = containing(prices + ` ^rate$ unitcost costper`)
+	anyPrice   = having(prices + ` \pL+(kurs preis koers prijs pris) ^rate$ unit_cost cost_per`)
 	plainPrice = phrase(prices+` unitcost costper`, fillers+" "+currencies+" "+executed+" "+averaged+
 		` t unit share asset coin spot stock gross trading stue?ck aktie unitaire unitario`)
-	otherPrice = containing(`limit stop trigger strike clos open entry exit mark index settle bid ask order orig prev high
-		low current currency ccy type wechsel devisen wissel valuta vaxlings liq basis ^cprice wert`)
-	limitPrice = containing(`^limit$ (limit lmt order)(` + prices + `)`)
+	otherPrice = having(strikes + ` (limit stop trigger clos open settle order orig prev liq wechsel devisen wissel valuta
+		vaxlings basis)\pL* entry exit mark market marked index bid ask high(est)? low(est)? current currency ccy type
+		^c_price \pL*wert`)
+	limitPrice = having(`^limit$ (limit lmt order)_(` + prices + `)`)
 	lastFill   = oneOf(`last(fill)?(px price qty quantity shares size)`)
 
-	anyQuantity   = containing(quantities + " " + amounts + ` ^(filled executed)$`)
+	anyQuantity   = having(quantities + " " + amounts + ` \pL+(menge anzahl) volum\pL+ ^(filled executed)$`)
 	plainQuantity = phrase(quantities+` filled executed`, fillers+" "+executed+
 		` no number num shares? asset base tokens? coins? nominale? total`)
 	vagueQuantity = phrase(amounts, fillers+" "+executed+` base asset coin crypto token`)
-	otherQuantity = containing(`cum leaves remain unfilled order open clos position balance fee comm tax quote total net
-		gross dividend display disclos lotsize ticksize contractsize bid ask orig cancel ` + currencies)
-	isFilled      = containing(`fill exec ausgef eseguit`)
-	orderQuantity = containing(`(order ordered total orig original)(` + quantities + " " + amounts + `)`)
+	otherQuantity = having(`cum(ulative)? leaves unfilled (remain order open clos dividend display disclos orig
+		cancel)\pL* position balance quote total net gross (lot tick contract)_size bid ask ` + fees + " " + taxes + " " +
+		currencies)
+	isFilled      = having(`(un)?fill(ed)? (exec ausgef eseguit)\pL*`)
+	orderQuantity = having(`(order ordered total orig original)_(` + quantities + " " + amounts + `)`)
 
-	money        = containing(monies + ` quoteqty size(` + currencies + `)`)
+	money = having(monies + ` \pL+(betrag wert umsatz belopp belop bedrag waarde) valore quote_qty size_(` +
+		currencies + `)`)
 	plainMoney   = phrase(monies, fillers+" "+currencies+" "+executed+" "+monies+` net gross quote brutto netto kurs`)
-	grossMoney   = containing(`gross brutto subtotal principal notional consideration kurswert`)
-	fee          = containing(`fee comm brokerage gebue?hr provision courtage kurtasje kosten frais comision corretagem`)
-	plainFee     = oneOf(`fees? commissions?`)
-	exchangeRate = containing(`(exchange fx conversion)rate (wechsel devisen valuta vaxlings vekslings)kurs wisselkoers`)
-	notFee       = containing(`currency ccy asset coin unit rate type comment commodity feed incl excl less plus after
-		before with netof bps pct percent tier`)
-	cashBalance = containing(`cash balance saldo solde`)
-	notCharge   = containing(`accrued interest zins pnl profit gain`)
-	tax         = containing(`tax duty levy stamp steuer`)
-	notNet      = containing(`basis einstand`)
-	currency    = oneOf(`(price trade quote instrument local)?(currency ccy curr wae?hrung valuta devise divisa moeda)` +
+	grossMoney   = having(`gross brutto\pL* sub_total principal notional consideration kurs_wert`)
+	exchangeRate = having(`(exchange fx conversion)_rate (wechsel devisen valuta vaxlings vekslings)_kurs wissel_koers`)
+	cashBalance  = having(`cash balance \pL*saldo solde`)
+	profit       = having(`pnl p_(and_)?l profit gain result(at)? gewinn ergebnis ^(net gross return)$`)
+	notNet       = having(`basis einstand\pL*`)
+	currency     = oneOf(`(price trade quote instrument local)?(currency ccy curr wae?hrung valuta devise divisa moeda)` +
 		`(primary code price priceshare)?`)
-	feeCurrency = containing(`(fee comm).*(currency ccy asset coin) currency.*(fee comm)`)
+	anyCurrency = having(`currency`)
 
-	anyTime = containing(`time date ^ts ts$ epoch unix ^day$ ^td$ ^when$ (ed ion)(at on)$ datum zeit tag$ dag$
-		dato tijd ^tid heure fecha hora ^data ^ora`).except(containing(`(unit contract lot amount cost asset point)s$`))
+	fee         = having(fees + ` \pL+(gebue?hr(en)? provision kosten spesen courtage)`)
+	tax         = having(taxes + ` ^stamp \pL+steuern?`)
+	plainFee    = oneOf(`fees? commissions?`)
+	plainCharge = phrase(`(`+fees+" "+taxes+`)s?`, charging+" "+executed+" "+currencies+` and in amount amt`)
+	notFee      = having(`currency ccy asset coin unit rate type (incl excl)\pL* less plus after before pre with(out)?
+		net_of bps pct percent(age)? tier year lot code basis date ` + ids)
+	moneyIn     = having(`^currency_conversion in_(.*_)?(currency ccy asset)`) // it has amounts, and no currencies
+	notCharge   = having(`accrued interest \pL*zins(en)? pnl profit gain`)
+	feeCurrency = having(`(` + fees + `)s?_.*(currency ccy asset coin) currency_(.*_)?(` + fees + `)`)
+
+	anyTime = having(`\pL?(time date) timestamp datetime updated ts epoch unix ^day$ ^td$ ^when$ \pL*(ed ion)_(at on)$
+		\pL*(datum zeit zeitpunkt dato tijd tijdstip) (\pL+s)?(tag dag)$ ^tid(s?punkt)? heure fecha hora(rio)? ^data
+		^ora(rio)?`)
 	plainTime = phrase(times, times+" "+fillers+" "+zones+" "+executed+` and activity event`)
 	zoneName  = oneOf(`(time)?zone tz`)
-	otherTime = containing(`settle expir matur value valuta valeur force zone likvid oppgjor liquid vencim record pay`)
+	otherTime = having(`(settle expir matur valuta likvid oppgjor liquid vencim)\pL* value valeur force zone
+		record(ed)? pay(ment able out)?`)
 
 	symbols = []*pattern{ // the best name last
 		oneOf(`name market item company(name)? naam nom nome nombre namn navn bezeichnung`),
@@ -135,41 +164,50 @@ var (
 		phrase(`symbol sym ticker pairs? symbole simbolo`,
 			`trading trade currency asset stock security instrument ticker name code id`),
 	}
-	anySymbol     = containing(`sym ticker pair isin instrument contract security stock asset coin product market`)
+	anySymbol     = having(`sym symbole? ticker pair isin instrument contract security stock asset coin product market`)
 	baseCurrency  = oneOf(`(base)?currency(name)? (amount size quantity)(currency unit asset)`)
 	quoteCurrency = oneOf(`(quote counter price)(currency asset unit)`)
-	contractTerm  = containing(`strike expir ^exp$ putcall callput ^right$ optiontype ^contract(month)?$`)
+	strikeName    = having(strikes)
+	contractTerm  = having(strikes + ` expir\pL* ^exp$ put_call call_put ^right$ option_type ^contract(_month)?$`)
 
 	sideName = phrase(`side direction dir buysell buyorsell sellbuy bs action type typ tipo art sens richtung`,
 		fillers+" "+executed+` order taker aggressor trading activity`)
-	bothSides  = oneOf(`bs kv cv av kauf(er)?verkauf(er)? achatvente compraven[dt]a koopverkoop kopsalj`)
-	voidFlag   = oneOf(`(is)?(cancell?ed busted void(ed)? reversed storn(o iert))(flag indicator)?`)
-	closing    = containing(`^(clos exit)`)
+	bothSides = oneOf(`bs kv cv av kauf(er)?verkauf(er)? achatvente compraven[dt]a koopverkoop kopsalj`)
+	voidFlag  = oneOf(`(is)?(cancell?ed busted void(ed)? reversed storn(o iert))(flag indicator)?`)
+	closing   = having(`^(close closed closing exit out)`)
+	otherLeg  = phrase(`exit out cover buy bought purchase sell selling sold sale`, prices+" "+averaged+" "+currencies+
+		" "+executed+` rate level per share unit`)
 	remainder  = phrase(`remain(ing der)? unfilled leaves`, quantities+" "+amounts+` order`)
-	cumulative = containing(`^cum`)
-	otherSide  = containing(`maker position posside liquidity contra counterparty`)
-	kindName   = phrase(`type typ tipo art kind action activity event operation transaction transaktion code`,
-		fillers+" "+executed+` activity event record entry sub`)
+	leaves     = having(`leaves`)
+	cumulative = having(`^cum(ulative ulated)?`)
+	otherSide  = having(`maker position pos_side liquidity contra counter_party`)
+	kindName   = phrase(`type typ tipo art kind (order)?(action event) activity operation transaction transaktion code
+		vorgang ereignis`, fillers+" "+executed+` activity event record entry sub msg message report row buchungs`)
 	orderStatus = oneOf(`(order ord)?(status state)`)
-	orderTerm   = containing(`timeinforce ^tif$`)
-	orderType   = containing(`^order`)
+	orderTerm   = having(`time_in_force ^tif$`)
+	ofOrders    = having(`order\pL* ord (cl)?oid`)
 	// In these columns, every word matters.
 	statusName = oneOf(`(order ord trade exec execution fill transaction)?(status state statut stato estado) levelofdetail
 		datadiscriminator header etat situacao stan stav tila durum 状态 状態 статус`)
 	execType    = oneOf(`exec(ution)?type`)
-	ofJournal   = containing(`quarter timeframe capacity goodtil validuntil duration holding reward`)
-	ofStatement = containing(`statement report period updat modif`)
-	venueName   = containing(`exchange venue market route broker borse platz currency ccy`)
+	ofJournal   = having(`quarter time_frame capacity good_till? valid_until duration holding reward`)
+	ofStatement = having(`statement period (report updat modif)\pL*`)
+	venueName   = having(`exchange venue market(place)? route broker borse\pL* \pL*platz currency ccy`)
 
-	level            = containing(`bid ask open high low close last mid balance`)
-	quoteOrBar       = containing(`^(best)?(bid ask high low)`)
-	exchangeOfAssets = containing(`^(buy sell bought sold sent received isin)` + " " + quantities)
+	level            = having(`bid ask open high low close last mid balance`)
+	quoteOrBar       = having(`^(best_)?(bid ask high low)`)
+	exchangeOfAssets = having(`^(buy sell bought sold sent received isin)` + " " + quantities)
+	perUnitName      = having(`per`)
 
 	accountName = phrase(`account acct portfolio konto depot compte`, ids+` client trading name display`)
+	ofAccount   = having(`^account`)
 	orderName   = oneOf(`(ib broker)?order(tx)?(` + ids + `)`)
 	tradeName   = oneOf(`(` + executed + `)(` + ids + `)`)
 	clientName  = oneOf(`(client cl)(order ord o)(` + ids + `)`)
-	idName      = containing(`(^ [^b])id$ uuid hash$ reference$`)
+	idName      = having(`(id (cl)?[otu]id hash reference)$ [gu]uid`)
+	plainID     = oneOf(ids + ` ticket uuid`)
+	anyTradeID  = having(`(` + executed + `)_(` + ids + ` uuid)$`)
+	otherID     = having(`orig\pL* parent related link(ed)? prev(ious)? open(ing)? clos(e ing) pos(ition)?`)
 )
 
 // The words of cells.
@@ -185,11 +223,12 @@ var (
 	unfilledWord = oneOf(`cancell?ed rejected expired pending open working new failed submitted unfilled gestrichen
 		abgelaufen offen`)
 	// Such a row changes another one, or only a part of it has traded.
-	doubtfulWord = oneOf(`cancel(l?ed|lation)? ca cxl bust(ed)? correct(ed|ion)? revers(ed|al) storno storniert void
-		reinvest(ed|ment)?`)
+	doubtfulWord = oneOf(revoking + ` ca reinvest(ed|ment)?`)
+	revokingWord = oneOf(revoking + ` rejected`)
+	sideSuffix   = oneOf(`ca fees? commission tax interest`) // the name of a security may have these words too
 	// Under any name, these words show that a column says what has become of an order.
-	doneEvent = oneOf(`(fully)?filled fill trade execut(ed ion ee? ad[ao]) ejecutad[ao] eseguit[ao] ausgefuhrt
-		uitgevoerd completed? matched`)
+	doneEvent = oneOf(`(order)?((fully)?filled fill executed) trade execut(ion ee? ad[ao]) ejecutad[ao] eseguit[ao]
+		ausgefuhrt uitgevoerd completed? matched`)
 	failedEvent = oneOf(`cancell?ed rejected expired unfilled failed gestrichen abgelehnt abgelaufen storniert busted
 		(ge)?ann?ul\pL+ rejetee? (cancel rechaz rejeit)a[dt][ao] отмен\pL+ 已?(撤单? 取消) 废单`)
 	holdingEvent = oneOf(`funding(fee)? split transfer deposit withdrawal dividend`)
@@ -204,9 +243,15 @@ var (
 	placeholder  = oneOf(`(nan na null none)?`)
 	partialWord  = oneOf(`partial(ly)?(filled)? partly part teilausgefuhrt`)
 	tradeWord    = oneOf(`(exch)?trades? fill filled executed executions? match(ed)? deal traded`)
-	doneWord     = oneOf(`complete completed done settled closed success(ful)? confirmed finished ok data order ausgefuhrt
+	doneWord     = oneOf(`complete completed done settled closed success(ful)? confirmed finished ok data ausgefuhrt
 		abgerechnet execute eseguito`)
-	neutralWord = oneOf(`limit market stop margin cash spot exchange stocks? equity etf maker taker \d+`)
+	// These say how or what a row has traded, and not whether it has.
+	neutralWord = oneOf(`margin cash spot exch(ange)? stocks? shares? equity equities etf funds? bonds? options?
+		futures? perp(etual)? cfd forex fx crypto call put long short maker taker regular normal block`)
+	orderTypeWord = oneOf(`limit lmt market mkt stop stp loss take profit trailing ioc fok gtc open close`)
+	limitWord     = oneOf(`limit`)
+	besideTrade   = oneOf(`order fully partial(ly)?`)
+	fillCode      = oneOf(`[f12]`) // of FIX
 )
 
 // inSentences returns the plain words that name a side within a sentence too. The others are a side only as a whole
@@ -229,6 +274,11 @@ func symbolRank(c *column) int {
 	return 0
 }
 
+func namesCharge(c *column) bool {
+	isOther := (notFee.names(c) && !moneyIn.names(c)) || strings.Contains(c.title, "%")
+	return (fee.names(c) || tax.names(c)) && !isOther
+}
+
 func namesTradeID(c *column) bool {
 	return tradeName.names(c) || slices.Contains([]string{roles.Trade, roles.Exec}, roles.Of(c.title))
 }
@@ -241,9 +291,8 @@ func namesCustomers(c *column) bool {
 	return accountName.names(c) || noun == roles.Client || roles.OfParty("taker_"+noun) == roles.Taker
 }
 
-func wordsOf(cell string) []string {
-	isGap := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
-	return strings.FieldsFunc(withoutAccents(cell), isGap)
-}
+func isGap(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !unicode.IsMark(r) }
+
+func wordsOf(cell string) []string { return strings.FieldsFunc(withoutAccents(cell), isGap) }
 
 func (p *pattern) hasWord(cell string) bool { return slices.ContainsFunc(wordsOf(cell), p.matches) }

@@ -41,12 +41,21 @@ func verdictOf(text string) verdict {
 	}
 	// A sentence begins with what happened, and may continue with any name, such as "Best Buy" or "Total Market".
 	words := strings.Fields(text)
+	if len(words) > 1 && strings.EqualFold(words[0], "you") {
+		words = words[1:]
+	}
+	if len(words) == 0 || revokes(words) {
+		return unknown
+	}
 	start := strings.Join(words[:min(len(words), 3)], " ")
+	if buyWord.hasWord(words[0]) || sellWord.hasWord(words[0]) {
+		start = words[0]
+	}
 	buys, sells, isOther := buyWord.hasWord(start), sellWord.hasWord(start), otherWord.hasWord(start)
 	switch {
-	case len(words) > 0 && fold(words[0]) == "reinvestment" && !doubtfulWord.hasWord(strings.Join(words[1:], " ")):
+	case fold(words[0]) == "reinvestment":
 		return buy
-	case doubtfulWord.hasWord(text):
+	case start != words[0] && doubtfulWord.hasWord(text):
 		return unknown
 	case isOther && !buys && !sells:
 		return noTrade
@@ -58,6 +67,13 @@ func verdictOf(text string) verdict {
 	return sell
 }
 
+// revokes reports whether some words deny that their row is a trade, as "Buy cancelled" and "Purchase fee" do.
+func revokes(words []string) bool {
+	hasSide := buyWord.hasWord(words[0]) || sellWord.hasWord(words[0])
+	hasSuffix := hasSide && len(words) == 2 && sideSuffix.hasWord(words[1])
+	return hasSuffix || slices.ContainsFunc(words, revokingWord.hasWord)
+}
+
 // isSideCell is false of a long sentence, which may have any word.
 func isSideCell(cell string) bool {
 	const wordMax = 24
@@ -65,6 +81,20 @@ func isSideCell(cell string) bool {
 }
 
 func isDone(text string) bool { return doneEvent.matches(fold(text)) }
+
+func isOrderEvent(text string) bool { return orderEvent.matches(fold(text)) }
+
+// isKindOfTrade reports whether each word of a kind is known to describe a trade. If the column has a word for fills,
+// then a type of order, such as Limit, may be that of an order which was only placed.
+func isKindOfTrade(text string, namesTrades bool) bool {
+	isTrade := tradeWord.hasWord(text)
+	return isDone(text) || all(wordsOf(wordStart.ReplaceAllString(text, "$1 $2")), func(word string) bool {
+		if orderTypeWord.matches(word) {
+			return isTrade || !namesTrades
+		}
+		return tradeWord.matches(word) || neutralWord.matches(word) || (isTrade && besideTrade.matches(word))
+	})
+}
 
 func isHoldingEvent(text string) bool { return holdingEvent.matches(fold(text)) }
 
@@ -89,12 +119,14 @@ func namesFailure(text string) bool {
 
 // isNeverOfTrade is false of a word such as Open or Dividend, which may describe a trade's settlement or strategy.
 func isNeverOfTrade(text string) bool {
-	return hasFailed(text) || orderEvent.matches(fold(text)) || strings.HasPrefix(fold(text), "funding")
+	return hasFailed(text) || isOrderEvent(text) || strings.HasPrefix(fold(text), "funding")
 }
 
 // isOnlyOther is true of "Funding fee", but not of "Fixed income" or "Pending settlement", which may describe a trade.
 func isOnlyOther(text string) bool {
-	isUnknown := func(word string) bool { return !otherWord.matches(word) && !neutralWord.matches(word) }
+	isUnknown := func(word string) bool {
+		return !otherWord.matches(word) && !neutralWord.matches(word) && !isFigure(word)
+	}
 	if otherWord.matches(fold(text)) {
 		return true
 	}

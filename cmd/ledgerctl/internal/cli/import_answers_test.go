@@ -52,9 +52,9 @@ var puzzles = []puzzle{
 		"store them as trades": "STATE +2, STATE +5", unpriced + "side": "STATE +2, STATE +5",
 		unpriced + "in": "STATE +2, STATE +5", unpriced + "out": "STATE +5, STATE -2",
 		unpriced + "signed": "STATE +2, STATE +5", unpriced + "close": "STATE +5, STATE -2", leftAlone: "STATE +5"}},
-	{"EVENT", []cells{{"event": "A", "Qty": "9"}, {}}, "may be events", cells{
-		"leave out the events that are no trades, with commas between them A": "EVENT +5",
-		"store each row as a trade": "EVENT +5, EVENT +9"}},
+	{"EVENT", []cells{{"event": "A", "Qty": "9"}, {}}, "look like trades", cells{
+		"leave out some of them, with commas between those, and store the others A": "EVENT +5",
+		"store them as trades": "EVENT +5, EVENT +9"}},
 	{"COINUSD", []cells{{"Fee": "0.005", "Fee Coin": "COIN"}}, "changes the holding", cells{
 		`store "Qty" after the fees, the first as 4.995`:                          "COINUSD +4.995",
 		"store the quantities as written, so that holdings are off by those fees": "COINUSD +5"}},
@@ -139,7 +139,9 @@ func offeredWays(t *testing.T, refusal string) (questions []string, ways [][]way
 			}
 		}
 		// T is the event of all other rows.
-		filled = slices.DeleteFunc(filled, func(w way) bool { return w.flags == "--skip event=T" })
+		filled = slices.DeleteFunc(filled, func(w way) bool {
+			return strings.Contains(w.flags, "--skip event=T") || strings.Contains(w.flags, "--change event=")
+		})
 		ways[len(ways)-1], open = append(ways[len(ways)-1], filled...), open[1:]
 	}
 	return questions, ways

@@ -23,7 +23,7 @@ func TestImportShowsAndTogglesWhatIsLeftOut(t *testing.T) {
 		"1791903602,OIL,Dividend,10,2,\n1791903603,,Deposit,,,\n"
 	const orders = "Time,Symbol,Side,Qty,Price,Status\n1791903600,OIL,Buy,10,70,Filled\n" +
 		"1791903601,OIL,Buy,5,71,Pending\n1791903602,OIL,Buy,4,72,Rejected\n1791903603,OIL,Buy,0,73,Filled\n"
-	const fees = "Time,Symbol,Side,Qty,Price,Commission\n1791903600,OIL,Buy,10,70,-1.041234567\n"
+	const fees = "Time,Symbol,Side,Qty,Price,Debit\n1791903600,OIL,Buy,10,70,-1.041234567\n"
 	const list = `{"tags": [{"name": "x"}], "trades": [{"time": 1791903600, "symbol": "OIL", "side": "buy", "qty": 1,
 		"price": 70}]}`
 	for name, c := range map[string]struct{ file, lines, flags, shown, columns, stored string }{

@@ -29,7 +29,7 @@ func importTyping(t *testing.T, lines, flags string, patience time.Duration) (co
 func TestImportAsksOnATerminal(t *testing.T) {
 	const unclear = "Date,Symbol,Side,Qty,Price A,Price B\n" +
 		"02/03/2026 10:00,ACME,XQ,3,10.5,10.4\n04/03/2026 10:00,ACME,YQ,2,11.5,11.4\n"
-	const futures = "Time,Symbol,Grade,Side,Qty,Price,Commission,Venue\n" +
+	const futures = "Time,Symbol,Grade,Side,Qty,Price,Debit,Venue\n" +
 		"1791903600,OIL,sour,Buy,10,70,-1.5,NYM\n1791903601,OIL,sweet,Sell,10,72,-1.6,TEST\n"
 	const plain = "Time,Symbol,Side,Qty,Price\n1791903600,OIL,Buy,10,70\n"
 	const asked = "Press Enter to accept"
@@ -45,6 +45,10 @@ func TestImportAsksOnATerminal(t *testing.T) {
 			stored: "OIL sour OIL sweet"},
 		"months": {file: strings.NewReplacer("sour", "JUN27", "sweet", "SEP27").Replace(futures), lines: "1\n\n",
 			shown: "keep them apart", columns: "sym", stored: "OIL JUN27 OIL SEP27"},
+		"negative fee": {file: strings.Replace(futures, "Debit", "Commission", 1), lines: "1\n\n",
+			shown: "would be left out", columns: "fee", stored: "1.50000000 1.60000000"},
+		"kinds": {file: strings.Replace(futures, "Grade", "Type", 1), lines: "2\n\n", shown: "and store the others",
+			columns: "px", stored: "72"},
 		"constant": {file: futures, lines: "2\nCL\n\n", shown: "--symbol CL", columns: "sym", stored: "CL CL"},
 		"fee":      {file: futures, lines: "6\n-7\n\n", columns: "fee", stored: "1.50000000 1.60000000"},
 		"sides":    {file: futures, lines: "3\n4\n2\n\n", columns: "side", stored: "1 0"},
@@ -78,7 +82,7 @@ func TestImportAsksOnATerminal(t *testing.T) {
 
 func TestImportConfirmsAHeaderOnce(t *testing.T) {
 	t.Chdir(t.TempDir())
-	const header = "Time,Symbol,Side,Qty,Price,Commission,Note\n"
+	const header = "Time,Symbol,Side,Qty,Price,Debit,Note\n"
 	writeInput(t, "a.csv", header+"1791903600,OIL,Buy,10,70,-1.5,x\n")
 	importTyping(t, "6\n-6\n\n", "", time.Hour)
 	writeInput(t, "a.csv", header+"1791903700,OIL,Sell,10,71,-2.5,y\n")
@@ -101,10 +105,10 @@ func TestImportShowsStatedSides(t *testing.T) {
 func TestImportFitsItsNotesToATerminal(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("COLUMNS", "80")
-	writeInput(t, "a.csv", "Time,Symbol,Side,Qty,Price,Fee\n1791903600,OIL,Buy,10,70,-1\n")
+	writeInput(t, "a.csv", "Time,Symbol,Side,Qty,Price,Remark of the desk\n1791903600,OIL,Buy,10,70,x\n")
 	_, screen := importTyping(t, "", "--map px=Price", time.Hour)
 	for line := range strings.Lines(screen) {
-		if len(line) > 80 || !strings.Contains(screen, "is not kept") {
+		if len(line) > 80 || !strings.Contains(screen, "Remark") {
 			t.Errorf("the line %q in\n%s", line, screen)
 		}
 	}

@@ -66,7 +66,8 @@ func (s importSample) prepare(t *testing.T) (file string) {
 		case "|":
 			minute++
 			at := fmt.Sprintf("2026-03-16T10:%02d:00Z", minute)
-			file += strings.NewReplacer("@", at, "...", "Time,Symbol,Side,Qty,Price").Replace(unescapeSample(text)) + "\n"
+			file += strings.NewReplacer("@", at, `\x40`, "@", "...", "Time,Symbol,Side,Qty,Price").
+				Replace(unescapeSample(text)) + "\n"
 		case "earlier":
 			writeInput(t, "earlier.csv", file)
 			s.run(t, "import s earlier.csv --durability os "+text, "", "")
