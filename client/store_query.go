@@ -9,6 +9,7 @@ import (
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
+	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
 
@@ -41,7 +42,11 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 			return err
 		}
 		s.d.note("%v; downloading the records to run the query here", err)
-		return s.queryHere(ctx, r, w)
+		failure := s.queryHere(ctx, r, w)
+		if errors.Is(failure, stream.ErrDropped) { // only the server has the kept state that stands for those records
+			return err
+		}
+		return failure
 	})
 }
 

@@ -17,6 +17,7 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/internal/host"
@@ -64,8 +65,8 @@ type loggedState struct {
 	revision       uint64
 	hasCheckpoints bool
 	hasBucket      bool
-	deleted        uint64 // see state.Stream.EndOfDeleted
-	othersBytes    int    // of the other streams' files
+	deleted        []journal.Range // see state.Stream.Deleted
+	othersBytes    int             // of the other streams' files
 }
 
 // withState calls f while nobody else on this node replaces the stream's file.
@@ -79,7 +80,7 @@ func withState(ctx context.Context, e *engine, l *listed, f func(loggedState) er
 	err = e.lookAt(ctx, l.number, func(s *state.State, st *state.Stream) error {
 		now.content, now.revision = st.KeptFile(), st.Carried.Revision
 		now.hasCheckpoints, now.hasBucket = st.Carried.Reach.HasCheckpoints, st.Tier.Settings != ""
-		now.deleted = st.EndOfDeleted()
+		now.deleted = st.Deleted()
 		for _, other := range s.Streams() {
 			if other != st {
 				now.othersBytes += len(other.KeptFile())
@@ -151,35 +152,29 @@ func (e *engine) checkSeen(r state.Reach) error {
 	return nil
 }
 
-// carry logs the checkpoints that include a stream's records below end, and reports whether it may have any. Below the
-// level for that, records end without them, as they do under a leader of an older release.
-func (k *keptStates) carry(ctx context.Context, e *engine, l *listed, end uint64) (isKept bool, _ error) {
-	err := k.requireLevel(ctx)
-	if errors.Is(err, ErrLevel) {
-		if st := e.store.Stream(l.number); st != nil && k.carrier.Begins(st.Info()) {
-			k.log.Warn("records end without a kept state", "stream", l.name, "err", err)
-		}
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
+// isOff reports whether a user has erased the state.
+func (old loggedState) isOff() bool {
+	f, _ := statefile.Decode(metafile.StateFile, old.content, metafile.FormatID(old.l.id)) // the carrier reports the error
+	return f.IsOff
+}
+
+// carry logs the checkpoints that include the due records of a stream, and reports whether it may have any.
+func (k *keptStates) carry(ctx context.Context, e *engine, l *listed, due []stream.Range) (isKept bool, err error) {
 	err = withState(ctx, e, l, func(old loggedState) error {
 		st := e.store.Stream(l.number)
 		if st == nil {
 			return missing(l.name, false)
 		}
-		mayBegin := old.content == nil && old.deleted == 0 && k.carrier.Begins(st.Info())
-		isKept = old.hasCheckpoints || mayBegin
+		isKept = old.hasCheckpoints || (old.deleted == nil && !old.isOff() && k.carrier.Begins(st.Info()))
 		if !isKept {
 			return nil
 		}
-		return k.noteOutcome(ctx, l, k.advance(ctx, old, st.Info(), end))
+		return k.noteOutcome(ctx, l, k.advance(ctx, old, st.Info(), due))
 	})
 	return isKept, err
 }
 
-func (k *keptStates) advance(ctx context.Context, old loggedState, info stream.Info, end uint64) error {
+func (k *keptStates) advance(ctx context.Context, old loggedState, info stream.Info, due []stream.Range) error {
 	e, l := old.e, old.l
 	// The carrier reads the files of all partitions, which may have been lost.
 	err := e.lookAt(ctx, l.number, func(_ *state.State, st *state.Stream) (err error) {
@@ -191,8 +186,11 @@ func (k *keptStates) advance(ctx context.Context, old loggedState, info stream.I
 	if err != nil {
 		return err
 	}
-	content, err := k.carrier.Carry(ctx, info, stream.Seq(end))
+	content, err := k.carrier.Carry(ctx, info, due)
 	if err != nil || content == nil {
+		return err
+	}
+	if err := k.requireLevel(ctx); err != nil {
 		return err
 	}
 	return old.replace(ctx, new(audit), content, true)
@@ -225,7 +223,7 @@ func (k *keptStates) failuresOf(id [16]byte) carryFailures {
 }
 
 func (k *keptStates) requireLevel(ctx context.Context) error {
-	return k.node.requireLevel(ctx, state.LevelKept, "kept positions and orders")
+	return k.node.requireLevel(ctx, state.LevelTables, "kept positions and orders")
 }
 
 // CheckKeeping returns ErrLevel if the cluster cannot keep positions and orders yet.
@@ -288,7 +286,7 @@ func (n *Node) Keep(ctx context.Context, name string, content []byte, principal 
 // stream.ErrNotFound.
 func (n *Node) EraseState(ctx context.Context, name, principal string) error {
 	return n.each(ctx, name, func(e *engine, l *listed) error {
-		if err := n.kept.requireLevel(ctx); err != nil {
+		if err := n.kept.node.requireLevel(ctx, state.LevelKept, "erasing the kept state"); err != nil {
 			return err
 		}
 		erased, err := statefile.File{Stream: metafile.FormatID(l.id), IsOff: true}.Encode()

@@ -84,7 +84,7 @@ func (b *bench) carryFillsBelow(end uint64) {
 	b.onLeader(func(n *Node) error {
 		e, l, err := n.find(b.ctx, "fills")
 		if err == nil {
-			_, err = n.kept.carry(b.ctx, e, l, end)
+			_, err = n.kept.carry(b.ctx, e, l, []stream.Range{{To: stream.Seq(end)}})
 		}
 		return err
 	})
@@ -120,15 +120,20 @@ func TestLeaderStopsBetweenStateAndDrop(t *testing.T) {
 	}
 }
 
-// A node of release 12 keeps the cluster at its level, and would stop at the new command.
+// A node of release 13 keeps the cluster at its level, and could not read the file.
 func TestStateNeedsItsLevel(t *testing.T) {
 	t.Parallel()
-	b := newBenchWith(t, 1, nil, func(o *Options) { o.level = state.LevelParties })
+	b := newBenchWith(t, 1, nil, func(o *Options) { o.level = state.LevelKept })
 	b.createFills()
-	b.is(b.leader().Keep(b.ctx, "fills", nil, ""), ErrLevel)
-	b.is(b.leader().EraseState(b.ctx, "fills", ""), ErrLevel)
+	n := b.leader()
+	b.is(n.Keep(b.ctx, "fills", nil, ""), ErrLevel)
+	_, err := n.Retain(b.ctx, "fills", retention.Policy{BeforeSeq: lotsPerSegment}, false, "")
+	b.is(err, ErrLevel)
+	b.expectAllFillsOnEachNode()
+
+	b.ok(n.EraseState(b.ctx, "fills", ""))
 	b.dropFillsBelow(lotsPerSegment)
-	_, err := b.quantityIn(b.dirs[0])
+	_, err = b.quantityIn(b.dirs[0])
 	b.is(err, stream.ErrDropped)
 }
 

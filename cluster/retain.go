@@ -118,7 +118,7 @@ func (e *engine) retainOne(ctx context.Context, l *listed, r retainRequest) ([]r
 		if r.standing && time.Now().Before(e.n.kept.failuresOf(l.id).retry) {
 			return nil, nil
 		}
-		if _, err := e.n.kept.carry(ctx, e, l, chosen[len(chosen)-1].End); err != nil {
+		if _, err := e.n.kept.carry(ctx, e, l, rangesOf(chosen)); err != nil {
 			return nil, err
 		}
 	}
@@ -244,4 +244,11 @@ func (n *Node) Remove(ctx context.Context, name string) error {
 		n.tiers.recordRemovals(ctx, e, func(gone *state.Stream) bool { return gone.Group()[0].Number == st.number })
 	}
 	return nil
+}
+
+func rangesOf(segments []retention.Dropped) (ranges []stream.Range) {
+	for _, d := range segments {
+		ranges = append(ranges, stream.Range{From: stream.Seq(d.First), To: stream.Seq(d.End)})
+	}
+	return ranges
 }

@@ -9,11 +9,12 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/stream"
 )
 
 // carryState gives the log and the bucket the checkpoints that include the records below floor.
 func (j *tierJob) carryState(ctx context.Context, floor uint64) error {
-	isKept, err := j.owner.kept.carry(ctx, j.e, j.l, floor)
+	isKept, err := j.owner.kept.carry(ctx, j.e, j.l, []stream.Range{{To: stream.Seq(floor)}})
 	if err != nil || !isKept {
 		return err
 	}

@@ -13,8 +13,8 @@ var ErrOpeningAmended = errors.New("query: the opening is out of date")
 
 // An Outdated is a record after an Opening that changes what the opening includes.
 type Outdated struct {
-	Amendment        // only its Stream and Seq are set for a late fill, and for the bust of a report
-	Fill      []byte // the record that such a bust amends
+	Amendment        // only its Stream, Seq and Bust are set for a late fill, and for the bust of a report
+	Fill      []byte // the needed fields of the record that is amended, if that was found
 
 	IsLate              bool
 	Account, Instrument uint64 // of the late fill's position
@@ -45,7 +45,11 @@ func (a *amender) inOpening(r *tradeRecord) bool { return r.seq < a.opening.end(
 // checkOpening fails if an amendment after the opening invalidates it.
 func (a *amender) checkOpening(m Amendment, trade *tradeRecord) error {
 	if err := a.amendsOpening(m, trade); err != nil {
-		return a.q.outdated(Outdated{Amendment: m}, err)
+		o := Outdated{Amendment: m}
+		if trade != nil {
+			o.Fill = trade.rec
+		}
+		return a.q.outdated(o, err)
 	}
 	return nil
 }
@@ -58,13 +62,15 @@ func (a *amender) amendsOpening(m Amendment, trade *tradeRecord) error {
 	if trade != nil || a.opening == nil {
 		return nil
 	}
+	// A query that accepts a gap gives the result without its records. But an opening includes those.
+	matters := func(gap *stream.DroppedError) bool { return a.q.env.OnOutdated != nil || a.q.miss(gap) != nil }
 	for i, v := range a.q.snapshots()[:a.own] {
-		if gap, ok := v.Compacted(); ok && gap.From < a.opening.end(i) && a.q.miss(&gap) != nil {
+		if gap, ok := v.Compacted(); ok && gap.From < a.opening.end(i) && matters(&gap) {
 			return fmt.Errorf("%w: record %d amends trade %s, which compaction may have removed",
 				ErrOpeningAmended, m.Seq, m.tradeName())
 		}
 		for _, err := range v.Parts(0, a.opening.end(i)) {
-			if gap, ok := errors.AsType[*stream.DroppedError](err); ok && a.q.miss(gap) != nil {
+			if gap, ok := errors.AsType[*stream.DroppedError](err); ok && matters(gap) {
 				return fmt.Errorf("%w: record %d amends trade %s, which may be among the missing records [%d, %d)",
 					ErrOpeningAmended, m.Seq, m.tradeName(), gap.From, gap.To)
 			}

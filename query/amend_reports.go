@@ -14,8 +14,6 @@ type reportEdits struct {
 	omitted []recordPlace // repeated reports, and busts
 	busts   []reportedBust
 	doubted map[string]bool // the IDs of the orders whose fills still disagree with their totals
-	// substituted has the ends of the saved records that the replay has read in place of dropped ones.
-	substituted openingEnds
 }
 
 // A reportedBust is what a bust has done to one fill.
@@ -54,13 +52,16 @@ func (a *amender) amendReports(ctx context.Context, _ []string) error {
 		edited[at] = nil
 	}
 	isOpened := func(at recordPlace) bool { return at.seq < a.opening.end(at.stream) }
+	isSubstitute := func(at recordPlace) bool { return a.q.env.History.isSubstitute(a.q.snapshots()[at.stream], at.seq) }
 	for _, b := range reports.busts {
 		if b.bust.seq >= stream.Seq(a.end(b.bust.stream)) || !filter.selects(b.rec) {
 			continue
 		}
-		if isOpened(b.fill) && !isOpened(b.bust) {
+		// A dropped fill with a stray time is in no opening, but no edit reaches it either.
+		isOutOfReach := a.opening != nil && a.q.env.OnOutdated != nil && isSubstitute(b.fill) && !isSubstitute(b.bust)
+		if (isOpened(b.fill) || isOutOfReach) && !isOpened(b.bust) {
 			err := fmt.Errorf("%w: record %d amends the fill of record %d", ErrOpeningAmended, b.bust.seq, b.fill.seq)
-			if err := a.q.outdated(Outdated{Stream: b.bust.stream, Seq: b.bust.seq, Fill: b.rec}, err); err != nil {
+			if err := a.q.outdated(Outdated{Stream: b.bust.stream, Seq: b.bust.seq, Bust: true, Fill: b.rec}, err); err != nil {
 				return err
 			}
 		}
@@ -70,7 +71,7 @@ func (a *amender) amendReports(ctx context.Context, _ []string) error {
 		}
 	}
 	for at, rec := range edited {
-		if at.seq >= reports.substituted.end(at.stream) {
+		if !isSubstitute(at) {
 			a.edit(&tradeRecord{stream: at.stream, seq: at.seq}, rec)
 		}
 	}

@@ -24,8 +24,8 @@ import (
 type Join struct {
 	// Name prefixes the other stream's fields: "q" for q.bid.
 	Name string
-	// Right selects the other stream's records. A gap after its oldest record could hide the correct
-	// match, and is ErrIncomplete unless Right has OnMissing. Null("bid", 0) on Right has the same
+	// Right selects the other stream's records. If a gap could hide the correct match of a selected
+	// record, the error is ErrIncomplete, unless Right has OnMissing. Null("bid", 0) on Right has the same
 	// effect as Null("q.bid", 0) on the left query.
 	Right *Query
 	// On lists the fields that must be equal: "sym", or "sym=instrument" if the names differ.
@@ -103,7 +103,8 @@ type joinPlan struct {
 	leftIDs         int   // that fitIDs has listed, with repetitions
 	listed          int64 // an estimate of the right records if fitIDs has narrowed them, and otherwise 0
 
-	index *joinIndex // nil while the streams are merged
+	dropped *droppedMatches // nil if retention has dropped no right record, or if gaps are accepted
+	index   *joinIndex      // nil while the streams are merged
 }
 
 func (j *joinPlan) values() int { return len(j.fields) - 1 - len(j.keys) }
@@ -148,6 +149,7 @@ func (q *Query) bindJoin(p *plan) (*joinPlan, error) {
 		earliest := timemath.MulAdd(lo, j.leftBy, j.offset)
 		j.right.Where(Ge("ts", timemath.MulAdd(earliest, 1, -int64(j.tolerance))/j.rightBy))
 	}
+	j.noteDropped()
 	return j, j.right.bindOnce()
 }
 
@@ -244,6 +246,9 @@ func (j *joinPlan) read(ctx context.Context, table *keytable.Table) iter.Seq2[*r
 }
 
 func (j *joinPlan) gap(d stream.DroppedError) error {
+	if j.dropped.has(d) { // joiner.checkDropped judges each match
+		return nil
+	}
 	d.Reason += metafile.InJoinedStream
 	switch {
 	case j.strict:

@@ -93,6 +93,7 @@ func (m *joiner) refill() error {
 // match sets the matches at the positions sel of the block's window, or at all if that is nil. Those at other
 // positions are undefined.
 func (m *joiner) match(b *block, sel []uint32) error {
+	selected := sel
 	if 2*len(sel) > b.n { // to gather the records and scatter their matches would take longer
 		sel = nil
 	}
@@ -120,7 +121,7 @@ func (m *joiner) match(b *block, sel []uint32) error {
 	if m.null != nil {
 		scatter(m.null, sel)
 	}
-	return nil
+	return m.checkDropped(b, selected)
 }
 
 // scatter moves the first items to the ascending positions sel.

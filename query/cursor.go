@@ -296,13 +296,13 @@ type walk struct {
 	// one, and it is cheaper to test the narrow columns first than to sift.
 	spreadIDs bool
 	unindexed bool // eachIn begins no lookup
+	readsOnce bool // it is a scan, which can report a gap that has come about since the snapshot
 	selects   bool // take reads no value, so a window may be longer than a block
 }
 
 // each goes through the windows that have records for which the condition
 // holds: take gets the positions in the window (nil for all) and their number,
-// and may fault; then give reports whether to go on. Parts that retention took
-// since the snapshot are passed to missing.
+// and may fault; then give reports whether to go on. Gaps are passed to missing.
 func (c *cursor) each(w *walk, take func(sel []uint32, n int), give func() bool) error {
 	asked := 0 // the last part that was
 	slow := 0  // as in an execution
@@ -321,6 +321,9 @@ func (c *cursor) each(w *walk, take func(sel []uint32, n int), give func() bool)
 			began := time.Now()
 			more, err = c.windows(&w.parts[i], w, take, give)
 			slow = countSlow(slow, began, &w.parts[i], c.left == never)
+		}
+		if _, failure := w.parts[i].gapOf(err); !w.readsOnce && errors.Is(failure, ErrOvertaken) {
+			return failure
 		}
 		if d, ok := errors.AsType[*stream.DroppedError](err); ok && w.missing != nil {
 			more, err = true, w.missing(d)

@@ -315,6 +315,9 @@ func (e *execution) part(w *worker, i int) error {
 	if errors.Is(err, ErrIncomplete) { // a gap in the joined stream
 		return err
 	}
+	if _, failure := e.parts[i].gapOf(err); failure != nil {
+		return failure
+	}
 	if err != nil && w.collector != nil { // a shuffle would name only a piece of a gap
 		return err
 	}

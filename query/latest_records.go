@@ -3,7 +3,6 @@ package query
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math"
 	"math/bits"
@@ -190,10 +189,9 @@ func (f *recordFetch) run(ctx context.Context, seqs []uint64, mem *Budget) (err 
 		if wanted := between(pt.First, pt.End); err == nil && len(wanted) > 0 {
 			err = f.part(ctx, pt, wanted)
 		}
-		if d, ok := errors.AsType[*stream.DroppedError](err); ok {
-			if err = nil; len(between(d.From, d.To)) > 0 { // dropped since the search
-				err = f.q.miss(d)
-			}
+		gap, err := pt.gapOf(err)
+		if gap != nil && len(between(gap.From, gap.To)) > 0 {
+			err = f.q.miss(gap)
 		}
 		if err != nil {
 			return err

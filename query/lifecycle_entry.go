@@ -28,7 +28,8 @@ func gapsPrecede(orders, fills *Query, events []Event) bool {
 	}
 	own := orders.snapshots()[entry.Stream]
 	mayBeUnordered := orders.holdsExecutions() && own.GoneUntil(0) > entry.Time // logs are imported in any order
-	if mayBeUnordered || endOfGaps(own, own.End()) > entry.Seq {
+	endsAfterEntry := func(gap stream.DroppedError) bool { return gap.To > entry.Seq }
+	if mayBeUnordered || own.Horizon() > entry.Seq || slices.ContainsFunc(own.Dropped(), endsAfterEntry) {
 		return false
 	}
 	return fills == nil ||

@@ -94,7 +94,13 @@ func describeSegments(v *stream.Snapshot, end stream.Seq) (markedPrefix, error) 
 			return p, err
 		}
 		h, isSealed := part.Header()
-		if !isSealed {
+		if streamAPI.IsSubstitute(part) {
+			saved := markedPrefix{End: part.First}
+			if err := saved.addRows(v, part.End); err != nil {
+				return p, err
+			}
+			h.CRC = saved.Rows
+		} else if !isSealed {
 			break
 		}
 		p.Sealed = part.End

@@ -11,6 +11,24 @@ import (
 // *stream.DroppedError, which names them.
 var ErrIncomplete = errors.New("query: the result is incomplete")
 
+// ErrOvertaken means that another process has dropped records of a snapshot while a query was reading it. Most queries
+// read some records twice, so no query can leave those out. Take a new snapshot, and run the query again. The error is
+// also ErrIncomplete and a *stream.DroppedError.
+var ErrOvertaken = errors.New("retention ran during the query; run it again")
+
+// gapOf returns the gap that an error of reading a part names, if the part's snapshot had that gap from the start.
+// Otherwise it returns the error for the query. Every search that passes over gaps decides here.
+func (p *part) gapOf(err error) (*stream.DroppedError, error) {
+	gap, isGap := errors.AsType[*stream.DroppedError](err)
+	if !isGap {
+		return nil, err
+	}
+	if p.err == nil && streamAPI.IsListed(p.Part) {
+		return nil, fmt.Errorf("%w; %w", incomplete(gap), ErrOvertaken)
+	}
+	return gap, nil
+}
+
 // Complete makes it an error, ErrIncomplete, if any record that the condition on
 // seq allows was dropped, from the stream's very first one on. Use it where an
 // answer about a part of the records would be a wrong one: totals of an account,
@@ -23,7 +41,7 @@ func (q *Query) Complete() *Query {
 
 // OnMissing sets what is called for each range of the query's numbers, after the
 // snapshot's first record, that was dropped. It is called by the goroutine that
-// runs the query, by number; of a range that goes while the query runs, afterwards.
+// runs the query, by number. A range that goes while the query runs is ErrOvertaken.
 // Tiered records that the snapshot cannot read are reported too, and match stream.ErrTiered.
 func (q *Query) OnMissing(f func(*stream.DroppedError)) *Query {
 	q.missing = f

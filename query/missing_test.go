@@ -94,7 +94,7 @@ func awaitFiles(t *testing.T, dir string, n int) {
 }
 
 // TestOnMissing: files that a writer drops after a reader took its snapshot are
-// passed over and named, by aggregates, rows and scans alike.
+// passed over and named by rows and scans, which read each record once.
 func TestOnMissing(t *testing.T) {
 	dir := t.TempDir()
 	st, err := stream.Create(dir, stream.Options{Schema: allKinds, Capacity: 100, Durability: stream.Sealed})
@@ -129,14 +129,8 @@ func TestOnMissing(t *testing.T) {
 		}
 		named = nil
 	}
-	res, err := From(v).OnMissing(note).Run(t.Context(), Sum("seq"), Count())
-	if err != nil {
-		t.Fatal(err)
-	}
-	n, _ := res.At(0, 1).Int64()
-	check("run", int(n), err)
-	if len(res.Stats.Missing) != 3 {
-		t.Errorf("statistics name %v", res.Stats.Missing)
+	if _, err := From(v).OnMissing(note).Run(t.Context(), Sum("seq"), Count()); !errors.Is(err, ErrOvertaken) {
+		t.Errorf("run: %v, want ErrOvertaken", err)
 	}
 	records := 0
 	for r, rowsErr := range From(v).OnMissing(note).Rows(t.Context()) {

@@ -2,6 +2,7 @@ package query
 
 import (
 	"fmt"
+	"iter"
 
 	"example.com/ledger/internal/format/exact"
 	"example.com/ledger/internal/trading/lots"
@@ -24,6 +25,32 @@ type Opening struct {
 	// earlier than dropped ones.
 	Latest    int64      `json:"latest,omitempty"`
 	Positions []Position `json:"positions"`
+
+	more iter.Seq[Position] // see OpeningOf; may be nil
+}
+
+// All yields the positions of the opening. Those of a kept state are not in Positions. o may be nil.
+func (o *Opening) All(yield func(Position) bool) {
+	if o == nil {
+		return
+	}
+	for _, p := range o.Positions {
+		if !yield(p) {
+			return
+		}
+	}
+	if o.more != nil {
+		o.more(yield)
+	}
+}
+
+// OpeningOf returns an opening with the ends of o, and with positions that need not all be in memory. Several
+// goroutines may read them at once.
+//
+// Not public: such an opening cannot be kept as JSON.
+func (internalAPI) OpeningOf(o Opening, positions iter.Seq[Position]) *Opening {
+	o.Positions, o.more = nil, positions
+	return &o
 }
 
 // A Lot is an open quantity at one price.
@@ -51,7 +78,7 @@ func (q *Query) goOn(o *Opening) error {
 
 // open begins with the positions of an Opening.
 func (a *accounts) open(o *Opening) error {
-	for _, p := range o.Positions {
+	for p := range o.All {
 		if a.makerOnly(p.Account) { // the taker's field may have the name by now
 			p.Account = a.makerCodes.of(p.Account - MakerAccounts)
 		}

@@ -38,6 +38,10 @@ type FillDoubt struct {
 	Lacking Value `json:"-"`
 	// MayPrecede means that the missing fills may be older than the stream.
 	MayPrecede bool `json:"-"`
+
+	// These let OrderHistory.Save find the order.
+	id    string
+	first orders.Place
 }
 
 // Note describes the doubt.

@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/base/lazyregexp"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/stream"
@@ -33,15 +35,16 @@ type savedOrders struct {
 	Version int          `json:"orders_version"`
 	Rules   string       `json:"rules"`
 	Naming  roles.Naming `json:"naming,omitempty"`
-	Latest  int64        `json:"latest,string"` // the time of the last record of either stream
+	Latest  int64        `json:"latest,string"` // the greatest time of the included records, without stray times
 	// Partial means that records were missing, and LacksStarts that some order was older than the stream. With either,
 	// an order that the file lacks need not be closed.
 	Partial     bool        `json:"partial,omitempty"`
 	LacksStarts bool        `json:"lacks_starts,omitempty"`
 	Orders      []savedPart `json:"orders"` // by partition
 	Fills       []savedPart `json:"fills,omitempty"`
-	IDs         *savedIDs   `json:"ids,omitempty"` // for reports and states; version 2 adds it
-	Checksum    uint32      `json:"checksum"`      // a CRC-32 of the JSON in which it is 0
+	IDs         *savedIDs   `json:"ids,omitempty"`    // for reports and states; version 2 adds it
+	IsPacked    bool        `json:"packed,omitempty"` // see PackOrders
+	Checksum    uint32      `json:"checksum"`         // a CRC-32 of the JSON in which it is 0
 }
 
 // A savedPart has what one partition contributes.
@@ -53,7 +56,22 @@ type savedPart struct {
 	Seqs   []stream.Seq `json:"seqs"`   // ascending
 	Uses   string       `json:"uses"`   // a recordUse for each
 	Rows   []byte       `json:"rows"`
+
+	// Only the kept state has these. Holes has the first record and the end of each range below End that the checkpoint
+	// does not include. Width is that of the records in a table.
+	Holes [][2]uint64 `json:"holes,omitempty"`
+	Width int         `json:"width,omitempty"`
 }
+
+func (p *savedPart) holes() (holes journal.Ranges) {
+	for _, hole := range p.Holes {
+		holes = append(holes, journal.Range{From: hole[0], To: hole[1]})
+	}
+	return journal.Union(holes)
+}
+
+// included returns the records that the checkpoint stands for.
+func (p *savedPart) included() journal.Ranges { return p.holes().Gaps(0, uint64(p.End)) }
 
 // A recordUse says why a record was saved. The greater one wins.
 type recordUse = byte
@@ -90,6 +108,14 @@ func IsOrderCheckpoint(text []byte) bool {
 
 // ParseOrderCheckpoint decodes the result of OrderCheckpoint.MarshalJSON. The error is ErrCheckpoint.
 func ParseOrderCheckpoint(text []byte) (*OrderCheckpoint, error) {
+	c, err := parseOrderCheckpoint(text)
+	if err == nil && c.saved.IsPacked {
+		return nil, fmt.Errorf("%w: it is only a part of a kept state", ErrCheckpoint)
+	}
+	return c, err
+}
+
+func parseOrderCheckpoint(text []byte) (*OrderCheckpoint, error) {
 	var saved savedOrders
 	switch err := json.Unmarshal(text, &saved); {
 	case err != nil:
@@ -102,44 +128,96 @@ func ParseOrderCheckpoint(text []byte) (*OrderCheckpoint, error) {
 	return &OrderCheckpoint{saved}, nil
 }
 
-// describeEnds returns a checkpoint of the run without records. Call it before an opening hides stored records.
-func (r *orderRun) describeEnds(ctx context.Context, fills *Query) (savedOrders, error) {
-	s := savedOrders{Version: savedOrdersVersion, Latest: math.MinInt64}
-	mode := cmp.Or(r.o.Amendments, new(AmendmentOptions)).Mode
-	s.Rules = fmt.Sprintf("states=%t amendments=%t", r.HoldsStates, mode != IgnoreAmendments)
-	for _, q := range []*Query{r.q, fills} {
-		if q == nil {
-			continue
-		}
-		s.Rules += "; " + q.describeRoles()
-		parts := r.endsOf(q)
-		if q == fills {
-			s.Fills = parts
-			for _, field := range r.o.FillFields {
-				s.Rules += " " + q.v.Versions().Original(field)
-			}
-		} else {
-			s.Orders = parts
-		}
-		latest, err := r.lastTime(ctx, q)
-		if err != nil {
-			return s, err
-		}
-		s.Latest = max(s.Latest, latest)
+// describeEnds returns a checkpoint of the run without records and without its time. Call it before an opening hides
+// stored records.
+func (r *orderRun) describeEnds(fills *Query) savedOrders {
+	s := savedOrders{Version: savedOrdersVersion, Latest: math.MinInt64, Orders: r.endsOf(r.q)}
+	if fills != nil {
+		s.Fills = r.endsOf(fills)
 	}
-	return s, nil
+	s.Rules = r.describeRules(fills, s)
+	return s
+}
+
+// describeRules names all that decides which orders are open. It leaves out the fields that the records of a checkpoint
+// have not had, and are empty in those records.
+func (r *orderRun) describeRules(fills *Query, of savedOrders) string {
+	mode := cmp.Or(r.o.Amendments, new(AmendmentOptions)).Mode
+	rules := fmt.Sprintf("states=%t amendments=%t; %s", r.HoldsStates, mode != IgnoreAmendments,
+		describeRoles(r.q.resolverOf(of.Orders[0].Schema)))
+	if fills == nil {
+		return rules
+	}
+	rules += "; " + describeRoles(fills.resolverOf(of.Fills[0].Schema))
+	for _, field := range r.o.FillFields {
+		rules += " " + fills.v.Versions().Original(field)
+	}
+	return rules
+}
+
+// resolverOf returns the resolver for an earlier version of the schema, if every field with a role that was added since
+// is 0 in the earlier records. Otherwise it returns the query's own.
+func (q *Query) resolverOf(version int) roles.Resolver {
+	now := q.resolver()
+	if _, own := now.History.Find(q.s); version >= own {
+		return now
+	}
+	was := roles.Resolve(now.History, now.History.Version(version).Schema, now.Dictionary, now.Stated)
+	was.HoldsFlag = now.HoldsFlag
+	for role, field := range now.All() {
+		original := now.History.Original(field)
+		isSame := was.Has(role) && now.History.Original(was.Field(role)) == original
+		if !isSame && (was.Has(role) || !was.LacksEmpty(original)) {
+			return now
+		}
+	}
+	for role := range was.All() {
+		if !now.Has(role) {
+			return now
+		}
+	}
+	return was
 }
 
 // describeRoles names all that decides which orders of a stream are open.
-func (q *Query) describeRoles() string {
+func describeRoles(r roles.Resolver) string {
 	var fields []string
 	for _, role := range []string{roles.Order, roles.Client, roles.Prior, roles.Kind, roles.Status, roles.Filled,
 		roles.Leaves, roles.Quantity, roles.OrderQuantity, roles.Symbol} {
-		if q.hasRole(role) {
-			fields = append(fields, role+"="+q.v.Versions().Original(q.field(role)))
+		if r.Has(role) {
+			fields = append(fields, role+"="+r.History.Original(r.Field(role)))
 		}
 	}
-	return fmt.Sprint(fields, q.resolver().Rules())
+	return fmt.Sprint(fields, r.Rules())
+}
+
+// latestIncluded returns the greatest time of the records that a checkpoint includes, or math.MinInt64. A stray time
+// does not count, because it would keep every later period from using the checkpoint.
+func (r *orderRun) latestIncluded(ctx context.Context, fills *Query, s *savedOrders) (int64, error) {
+	latest, snapshots := int64(math.MinInt64), r.q.snapshots()[:len(s.Orders)]
+	if fills != nil {
+		snapshots = slices.Concat(snapshots, fills.snapshots())
+	}
+	for i, p := range slices.Concat(s.Orders, s.Fills) {
+		v := snapshots[i]
+		for _, gap := range v.Dropped() {
+			if gap.From < p.End && metafile.KindOf(gap.Reason).ByRetention() {
+				latest = max(latest, v.GoneUntil(gap.From))
+			}
+		}
+		isPresent := Lt("ts", streamAPI.StrayFrom(v, p.End))
+		for _, part := range p.included() {
+			found, err := r.stored(v, stream.Seq(part.From), stream.Seq(part.To)).Where(isPresent).Run(ctx, Max("ts"))
+			if err != nil {
+				return 0, err
+			}
+			if found.Len() > 0 && !found.At(0, 0).IsNull() {
+				ts, _ := found.At(0, 0).Int64()
+				latest = max(latest, ts)
+			}
+		}
+	}
+	return latest, nil
 }
 
 // continuesRules reports whether orders that were saved with some rules can be continued with others.
@@ -158,7 +236,7 @@ var eventRoles = lazyregexp.New(` (status|kind)=\w+`)
 
 func (r *orderRun) endsOf(q *Query) (parts []savedPart) {
 	for _, v := range q.snapshots() {
-		id, end := v.Position(0).Stream, min(v.End(), *cmp.Or(r.o.To, new(v.End())))
+		id, end := v.Position(0).Stream, r.endOf(v)
 		_, version := v.Versions().Find(q.s)
 		parts = append(parts, savedPart{Stream: hex.EncodeToString(id[:]), End: end, Last: ChecksumBefore(v, end),
 			Schema: version})
@@ -185,8 +263,8 @@ func (r *orderRun) lastTime(ctx context.Context, q *Query) (int64, error) {
 // usesAtEnd returns the records of all open orders, whatever the run selects, and completes s except for its records.
 // later is the result of earliestAfter.
 func (r *orderRun) usesAtEnd(ctx context.Context, fills *Query, s *savedOrders,
-	later int64) (map[orders.Origin]recordUse, error) {
-	o := OrderOptions{FillFields: r.o.FillFields, OrderDictionary: r.o.OrderDictionary, Open: true,
+	later int64, until *int64) (map[orders.Origin]recordUse, error) {
+	o := OrderOptions{FillFields: r.o.FillFields, OrderDictionary: r.o.OrderDictionary, Open: true, Until: until,
 		FillDictionary: r.o.FillDictionary, Withholds: r.o.Withholds, Amendments: &AmendmentOptions{
 			Mode: cmp.Or(r.o.Amendments, new(AmendmentOptions)).Mode}}
 	if r.o.OnMissing != nil {

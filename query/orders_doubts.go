@@ -84,7 +84,8 @@ func (l *doubtList) add(f *orderRun, sought map[string]bool) error {
 		if found.Lacking > 0 && l.isOfOrders && isWhole {
 			d.Lacking = intValue(exact.Of(found.Lacking), f.qtyScale)
 		}
-		l.found[found.First], l.ids[f.names[orders.OrderIDs].KeyOf(found.ID)] = d, true
+		d.id, d.first = f.names[orders.OrderIDs].KeyOf(found.ID), found.First
+		l.found[found.First], l.ids[d.id] = d, true
 	}
 	return nil
 }

@@ -158,18 +158,16 @@ func (r *orderRun) findUnsure(ctx context.Context, ids *savedIDs, goneUntil int6
 // savedHashes returns those of the orders whose records the opening has.
 func (r *orderRun) savedHashes(ctx context.Context) (map[uint64]bool, error) {
 	hashes := map[uint64]bool{}
-	for i, p := range r.opening.orders {
-		err := r.eachID(ctx, i, 0, p.End, func(record *hashedRecord) error {
-			if _, use := r.opening.sideOf(orders.Origin{Place: record.Place}); hasWholeOrder(use) {
-				hashes[record.hash] = true
-			}
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
+	var included partRanges
+	for _, p := range r.opening.orders {
+		included = append(included, p.includes)
 	}
-	return hashes, nil
+	return hashes, r.eachIDIn(ctx, included, func(record *hashedRecord) error {
+		if _, use := r.opening.sideOf(orders.Origin{Place: record.Place}); hasWholeOrder(use) {
+			hashes[record.hash] = true
+		}
+		return nil
+	})
 }
 
 func hasWholeOrder(use recordUse) bool { return use > asContext && use != ofUnsure }
@@ -204,8 +202,8 @@ func (r *orderRun) saveIDs(ctx context.Context, parts []savedPart, uses map[orde
 			err = add(h.at(i), h.Hour)
 		}
 	}
-	for i := 0; i < len(parts) && err == nil; i++ {
-		err = r.eachID(ctx, i, 0, parts[i].End, func(record *hashedRecord) error {
+	if err == nil {
+		err = r.eachIDIn(ctx, includedBy(parts), func(record *hashedRecord) error {
 			if record.ts < ids.Since || hasWholeOrder(uses[orders.Origin{Place: record.Place}]) {
 				return nil
 			}
@@ -213,7 +211,7 @@ func (r *orderRun) saveIDs(ctx context.Context, parts []savedPart, uses map[orde
 		})
 	}
 	if err == nil && isCompared {
-		err = r.passSeen(ctx, ids, firstHour)
+		err = r.passSeen(ctx, ids, r.others(includedBy(parts)), firstHour)
 	}
 	ids.Hours = hoursOf(firstHour, lastHour)
 	ids.forgetOldest(secondsInHour * r.PerSecond)
@@ -251,32 +249,26 @@ func (ids *savedIDs) forgetOldest(hour int64) {
 	}
 }
 
-// passSeen moves ids.Seen from the checkpoint to the end. It keeps the unsure records between them, and removes the IDs
-// that a sure one has from hashed: their orders are saved, or are new.
-func (r *orderRun) passSeen(ctx context.Context, ids *savedIDs, hashed map[uint64]int64) error {
+// passSeen moves ids.Seen from the checkpoint to the end. It keeps the unsure ones of the records that the checkpoint
+// does not include, and removes the IDs that a sure one has from hashed: their orders are saved, or are new.
+func (r *orderRun) passSeen(ctx context.Context, ids *savedIDs, others partRanges, hashed map[uint64]int64) error {
 	unsure := cmp.Or(r.opening, new(orderOpening)).unsure
 	for i, v := range r.q.snapshots() {
-		from, found := ids.Seen[i], []stream.Seq(nil)
-		ids.Seen[i] = min(v.End(), *cmp.Or(r.o.To, new(v.End())))
-		if len(hashed)+len(unsure) == 0 {
-			continue
-		}
-		err := r.eachID(ctx, i, from, ids.Seen[i], func(record *hashedRecord) error {
-			if unsure[record.Place] {
-				found = append(found, stream.Seq(record.Seq))
-			} else {
-				delete(hashed, record.hash)
-			}
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-		if len(unsure) > 0 {
-			ids.Unsure = append(ids.Unsure, found)
-		}
+		ids.Seen[i] = r.endOf(v)
 	}
-	return nil
+	if len(unsure) > 0 {
+		ids.Unsure = make([][]stream.Seq, len(others))
+	} else if len(hashed) == 0 {
+		return nil
+	}
+	return r.eachIDIn(ctx, others, func(record *hashedRecord) error {
+		if unsure[record.Place] {
+			ids.Unsure[record.Stream] = append(ids.Unsure[record.Stream], stream.Seq(record.Seq))
+		} else {
+			delete(hashed, record.hash)
+		}
+		return nil
+	})
 }
 
 // hoursOf lists each hash of first under both of its hours.

@@ -20,7 +20,7 @@ func (q *Query) findReportEdits(ctx context.Context) (*reportEdits, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := &reportEdits{omitted: placesOf(marks, markFound), substituted: q.env.History.substituted(q.snapshots())}
+	all := &reportEdits{omitted: placesOf(marks, markFound)}
 	for _, m := range marks {
 		if m.kind == markBust {
 			all.busts = append(all.busts, reportedBust{bust: m.at, fill: m.other, left: m.amount})

@@ -1,7 +1,6 @@
 package query
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -22,17 +21,17 @@ type OrderHistory struct {
 
 // History returns the orders of all records of the query's snapshots. from, unless it is nil, stands for the dropped
 // records. cut, unless it is nil, is where Save will end. The error may be ErrCheckpoint.
-func (q *Query) History(ctx context.Context, from *OrderCheckpoint, cut []stream.Seq) (*OrderHistory, error) {
+func (q *Query) History(ctx context.Context, from *OrderCheckpoint, cut *OrderCut) (*OrderHistory, error) {
 	h := &OrderHistory{of: q.snapshots()}
-	var ends []stream.Seq
+	var stored []*stream.Snapshot
 	for _, v := range h.of {
-		ends = append(ends, v.End())
+		stored = append(stored, streamAPI.Stored(v))
 	}
 	o := &OrderOptions{OrderDictionary: q.env.Names, OnMissing: func(*stream.DroppedError) {}, From: from}
 	if cut != nil {
-		o.Cut, o.OnEnd = &OrderCut{Orders: cut}, func(c *OrderCheckpoint) { h.saved = c }
+		o.Cut, o.OnEnd = new(*cut), func(c *OrderCheckpoint) { h.saved = c }
 	}
-	h.run = newOrderRun(q.oneBudget().forTotals().prefix(ends), o)
+	h.run = newOrderRun(q.oneBudget().forTotals().on(stored), o)
 	h.run.areGapsEarlier = true
 	var err error
 	if h.ends, err = h.run.beginCheckpoints(ctx, nil); err != nil {
@@ -45,8 +44,10 @@ func (q *Query) History(ctx context.Context, from *OrderCheckpoint, cut []stream
 // Close releases the history.
 func (h *OrderHistory) Close() { closeAll(h.run.q.snapshots()) }
 
-// Save returns the checkpoint at the cut.
-func (h *OrderHistory) Save(ctx context.Context) (*OrderCheckpoint, error) {
+// Save returns the checkpoint at the cut. It also has the orders of some doubts, which a query has found with the same
+// snapshots and the same earlier checkpoint.
+func (h *OrderHistory) Save(ctx context.Context, doubted []FillDoubt) (*OrderCheckpoint, error) {
+	h.run.o.Cut.doubted = doubted
 	h.ends.Partial = h.ends.Partial || hasGaps(h.run.q.snapshots())
 	err := h.run.endCheckpoints(ctx, nil, h.ends)
 	return h.saved, err
@@ -80,7 +81,9 @@ func (h *OrderHistory) continued(q *Query) *Query {
 			snapshots[i] = h.run.q.snapshots()[own]
 		}
 	}
-	return q.on(snapshots)
+	continued := q.on(snapshots)
+	continued.env.marks = q.env.marks // they name the saved records too
+	return continued
 }
 
 // part returns how a snapshot of a query, or one that continued has put in its place, is continued. The result is nil
@@ -96,17 +99,16 @@ func (h *OrderHistory) part(v *stream.Snapshot) *carriedPart {
 	return h.run.opening.part(orders.Origin{Stream: own})
 }
 
-// substituted returns the ends of the saved records in some snapshots. h may be nil.
-func (h *OrderHistory) substituted(snapshots []*stream.Snapshot) (ends openingEnds) {
-	for _, v := range snapshots {
-		ends = append(ends, cmp.Or(h.part(v), new(carriedPart)).end)
-	}
-	return ends
+// isSubstitute reports whether a record of a snapshot is a saved one, which has another number than it had. h may be
+// nil.
+func (h *OrderHistory) isSubstitute(v *stream.Snapshot, seq stream.Seq) bool {
+	_, isSubstitute := h.part(v).runOf(seq)
+	return isSubstitute
 }
 
 // isRemnant reports whether a record is one of an order that had ended at the checkpoint, and may have lost its earlier
 // records since. The saved positions have the doubts about such an order. h may be nil.
 func (h *OrderHistory) isRemnant(v *stream.Snapshot, seq uint64) bool {
 	p := h.part(v)
-	return p != nil && stream.Seq(seq) < p.End && p.useOf(seq) <= asContext
+	return p != nil && p.includes.Has(seq) && p.useOf(seq) <= asContext
 }

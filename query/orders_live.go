@@ -58,8 +58,8 @@ type liveSource struct {
 
 // endOfSaved returns the number below which the first snapshot has had an opening's records, or 0.
 func (s *liveSource) endOfSaved() stream.Seq {
-	if p := s.run.opening.part(orders.Origin{IsFill: s.orderSource == s.run.fills}); p != nil {
-		return p.end
+	if p := s.run.opening.part(orders.Origin{IsFill: s.orderSource == s.run.fills}); p != nil && len(p.runs) > 0 {
+		return p.runs[len(p.runs)-1].end
 	}
 	return 0
 }

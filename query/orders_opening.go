@@ -6,13 +6,14 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/stream"
 )
 
-// An orderOpening continues from a checkpoint. The saved records stand in for the earlier ones of each snapshot, and
-// all other orders that had begun by then are known to be closed.
+// An orderOpening continues from a checkpoint. The saved records stand in for the included ones of each snapshot, and
+// all other orders among those are known to be closed.
 type orderOpening struct {
 	orders, fills []carriedPart
 	unsure        map[orders.Place]bool // see findUnsure
@@ -21,15 +22,35 @@ type orderOpening struct {
 // A carriedPart maps the records of a snapshot to those of a savedPart.
 type carriedPart struct {
 	*savedPart
-	first, end stream.Seq // of the substitutes, which are the first of the saved records
+	includes journal.Ranges
+	runs     []carriedRun
+}
+
+// A carriedRun has the substitutes for one range of records.
+type carriedRun struct {
+	first, end stream.Seq
+	index      int // of the first one in savedPart.Seqs
 }
 
 // original returns the number that the stream has given a record. p may be nil.
 func (p *carriedPart) original(seq uint64) uint64 {
-	if p == nil || stream.Seq(seq) >= p.end {
-		return seq
+	if run, ok := p.runOf(stream.Seq(seq)); ok {
+		return uint64(p.Seqs[run.index+int(stream.Seq(seq)-run.first)])
 	}
-	return uint64(p.Seqs[stream.Seq(seq)-p.first])
+	return seq
+}
+
+// runOf returns the run of a record that is a substitute. p may be nil.
+func (p *carriedPart) runOf(seq stream.Seq) (_ carriedRun, isSubstitute bool) {
+	if p == nil {
+		return carriedRun{}, false
+	}
+	for _, run := range p.runs {
+		if run.first <= seq && seq < run.end {
+			return run, true
+		}
+	}
+	return carriedRun{}, false
 }
 
 // part returns the part of a record, or nil. o may be nil.
@@ -48,7 +69,7 @@ func (o *orderOpening) part(at orders.Origin) *carriedPart {
 }
 
 // checkOpening refuses a checkpoint that does not belong to the run. now describes the run's own end.
-func (r *orderRun) checkOpening(fills *Query, now savedOrders) error {
+func (r *orderRun) checkOpening(ctx context.Context, fills *Query, now savedOrders) error {
 	had := r.o.From.saved
 	switch {
 	case len(had.Fills) > 0 && fills == nil:
@@ -65,17 +86,30 @@ func (r *orderRun) checkOpening(fills *Query, now savedOrders) error {
 		}
 	}
 	switch {
-	case !r.continuesRules(had.Rules, now.Rules):
+	case !r.continuesRules(had.Rules, now.Rules) && !r.continuesRules(had.Rules, r.describeRules(fills, had)):
 		return fmt.Errorf("%w: it was saved with other fields, meanings or options (%.200q, now %q)", ErrCheckpoint,
 			had.Rules, now.Rules)
 	case had.Naming != roles.Unstated && r.BySeq != (had.Naming == roles.BySeq):
 		return fmt.Errorf("%w: it was saved when the fills named their orders in another way", ErrCheckpoint)
 	case had.Partial && r.o.OnMissing == nil:
 		return fmt.Errorf("%w: it was saved with --partial, and lacks records; give --partial again", ErrCheckpoint)
-	case r.o.Until != nil && *r.o.Until <= had.Latest:
+	}
+	return r.checkUntil(ctx, fills)
+}
+
+// checkUntil refuses an opening that includes records from OrderOptions.Until on. An older file has only the time of
+// its last record, so the records are asked too.
+func (r *orderRun) checkUntil(ctx context.Context, fills *Query) error {
+	isOnlySaving := r.o.Cut != nil && r.o.Cut.included != nil
+	if r.o.Until == nil || isOnlySaving {
+		return nil
+	}
+	had := &r.o.From.saved
+	latest, err := r.latestIncluded(ctx, fills, had)
+	if err == nil && *r.o.Until <= max(latest, had.Latest) {
 		return fmt.Errorf("%w: it includes records from --until on; use an earlier one", ErrCheckpoint)
 	}
-	return nil
+	return err
 }
 
 func checkParts(q *Query, had, now []savedPart) error {
@@ -133,38 +167,46 @@ func (r *orderRun) resume(ctx context.Context, fills *Query) (err error) {
 	return err
 }
 
+// substitute puts the saved records into the snapshots of q. With keepsStored, they only fill the gaps.
 func substitute(q *Query, saved []savedPart, keepsStored bool) (parts []carriedPart, _ error) {
 	for i := range saved {
-		p, v := &saved[i], q.snapshots()[i]
-		end := p.End
+		p, v := carriedPart{savedPart: &saved[i], includes: saved[i].included()}, q.snapshots()[i]
+		replaced := p.includes
 		if keepsStored {
-			end = min(end, endOfGaps(v, end))
+			replaced = goneWithin(v, p.includes)
 		}
-		count, _ := slices.BinarySearch(p.Seqs, end)
 		s := v.Versions().Version(p.Schema).Schema
-		if err := v.Substitute(end, s, p.Rows[:count*s.Width()]); err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrIncomplete, err)
+		for _, part := range replaced {
+			from, end := stream.Seq(part.From), stream.Seq(part.To)
+			first, _ := slices.BinarySearch(p.Seqs, from)
+			last, _ := slices.BinarySearch(p.Seqs, end)
+			if err := v.Substitute(from, end, s, p.Rows[first*s.Width():last*s.Width()]); err != nil {
+				return nil, fmt.Errorf("%w: %w", ErrIncomplete, err)
+			}
+			p.runs = append(p.runs, carriedRun{first: end - stream.Seq(last-first), end: end, index: first})
 		}
-		parts = append(parts, carriedPart{savedPart: p, first: end - stream.Seq(count), end: end})
+		parts = append(parts, p)
 	}
 	return parts, nil
 }
 
-// endOfGaps returns the end of the last gap that begins before a record, or 0.
-func endOfGaps(v *stream.Snapshot, before stream.Seq) stream.Seq {
-	end := v.Horizon()
+// goneWithin returns those of some records that were dropped, lost or compacted.
+func goneWithin(v *stream.Snapshot, records journal.Ranges) (gone journal.Ranges) {
+	all := journal.Ranges{}.Add(0, uint64(v.Horizon()))
 	for _, gap := range v.Dropped() {
-		if gap.From < before {
-			end = max(end, gap.To)
-		}
+		all = all.Add(uint64(gap.From), uint64(gap.To))
 	}
-	return end
+	stored := journal.Ranges(all.Gaps(0, math.MaxUint64))
+	for _, part := range records {
+		gone = append(gone, stored.Gaps(part.From, part.To)...)
+	}
+	return gone
 }
 
 // sideOf returns where a record is, and why it was saved.
 func (o *orderOpening) sideOf(at orders.Origin) (orders.OpeningSides, recordUse) {
 	p := o.part(at)
-	if p == nil || stream.Seq(at.Seq) >= p.End {
+	if p == nil || !p.includes.Has(at.Seq) {
 		return orders.AfterOpening, 0
 	}
 	use := p.useOf(at.Seq)

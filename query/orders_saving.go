@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 
 	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/stream"
 )
@@ -16,7 +18,23 @@ import (
 // The later records then show which closed orders are still needed, such as one whose fill is repeated or busted.
 
 // An OrderCut has the first record of each partition that a checkpoint does not include.
-type OrderCut struct{ Orders, Fills []stream.Seq }
+type OrderCut struct {
+	Orders, Fills []stream.Seq
+
+	// These are set for the kept state: see KeptCut.
+	included, leaving partRanges
+	doubted           []FillDoubt
+}
+
+// KeptCut returns the cut of a checkpoint that retention saves. A checkpoint of one stream of reports or states
+// includes only some ranges of each partition, and never hides another stored record. Any other checkpoint ends at
+// cut, which must follow those ranges. leaving has the records that are gone after the drop.
+//
+// Not public: a file of the argument save has no ranges.
+func (internalAPI) KeptCut(cut OrderCut, included, leaving []journal.Ranges) *OrderCut {
+	cut.included, cut.leaving = included, leaving
+	return &cut
+}
 
 // beginCheckpoints takes OrderOptions.From. If the run is to save a checkpoint, the result describes its ends.
 func (r *orderRun) beginCheckpoints(ctx context.Context, fills *Query) (ends savedOrders, err error) {
@@ -27,19 +45,18 @@ func (r *orderRun) beginCheckpoints(ctx context.Context, fills *Query) (ends sav
 		return ends, fmt.Errorf("%w: checkpoints cannot be combined with Events, and OnEnd with Until needs Cut",
 			ErrInvalid)
 	}
-	if ends, err = r.describeEnds(ctx, fills); err != nil {
-		return ends, err
-	}
+	ends = r.describeEnds(fills)
 	from := cmp.Or(r.o.From, &OrderCheckpoint{savedOrders{Latest: math.MinInt64}}).saved
 	if r.o.From != nil {
-		if err := r.checkOpening(fills, ends); err != nil {
+		if err := r.checkOpening(ctx, fills, ends); err != nil {
 			return ends, err
 		}
 	}
 	if cut := r.o.Cut; cut != nil {
-		before, fillsBefore, release := r.before(fills, notBefore(cut.Orders, from.Orders), notBefore(cut.Fills, from.Fills))
-		defer release()
-		if ends, err = before.describeEnds(ctx, fillsBefore); err != nil {
+		ends = r.describeCut(fills, cut, from)
+	}
+	if r.o.OnEnd != nil {
+		if ends.Latest, err = r.latestIncluded(ctx, fills, &ends); err != nil {
 			return ends, err
 		}
 	}
@@ -48,6 +65,32 @@ func (r *orderRun) beginCheckpoints(ctx context.Context, fills *Query) (ends sav
 		return ends, nil
 	}
 	return ends, r.resume(ctx, fills)
+}
+
+// describeCut is describeEnds for a checkpoint that ends at a cut, and follows another.
+func (r *orderRun) describeCut(fills *Query, cut *OrderCut, earlier savedOrders) savedOrders {
+	ends, hasRanges := cut.Orders, cut.included != nil && r.keepsStored() && fills == nil
+	if hasRanges {
+		ends = make([]stream.Seq, len(cut.included))
+		for i, ranges := range cut.included {
+			if len(ranges) > 0 {
+				ends[i] = stream.Seq(ranges[len(ranges)-1].To)
+			}
+		}
+	}
+	before, fillsBefore, release := r.before(fills, notBefore(ends, earlier.Orders), notBefore(cut.Fills, earlier.Fills))
+	defer release()
+	s := before.describeEnds(fillsBefore)
+	for i := 0; hasRanges && i < len(s.Orders); i++ {
+		included := cut.included[i]
+		if i < len(earlier.Orders) {
+			included = journal.Union(slices.Concat(included, earlier.Orders[i].included()))
+		}
+		for _, hole := range included.Gaps(0, uint64(s.Orders[i].End)) {
+			s.Orders[i].Holes = append(s.Orders[i].Holes, [2]uint64{hole.From, hole.To})
+		}
+	}
+	return s
 }
 
 // notBefore moves a cut forward to the ends of an earlier checkpoint.
@@ -114,9 +157,20 @@ func (r *orderRun) endCheckpoints(ctx context.Context, fills *Query, s savedOrde
 	}
 	before, fillsBefore, release := r.before(fills, endsOfParts(s.Orders), endsOfParts(s.Fills))
 	defer release()
-	uses, err := before.usesAtEnd(ctx, fillsBefore, &s, later)
+	strays, err := before.straysOf(ctx, fillsBefore, &s)
+	if err != nil {
+		return err
+	}
+	uses, err := before.usesAtEnd(ctx, fillsBefore, &s, later, nil)
 	if err == nil && r.keepsStored() && fills == nil {
-		err = r.addContinued(ctx, s.Orders, uses)
+		err = r.addContinued(ctx, s.Orders, strays, uses)
+	} else if err == nil && strays != nil {
+		err = before.addOpenBeforeStrays(ctx, fillsBefore, s, later, strays, uses)
+	}
+	if included := includedBy(s.Orders); fills == nil { // the other records stay in the stream
+		maps.DeleteFunc(uses, func(at orders.Origin, _ recordUse) bool {
+			return at.Stream < len(included) && !included.has(at)
+		})
 	}
 	if err == nil && r.keepsStored() {
 		s.IDs, err = r.saveIDs(ctx, s.Orders, uses, fills == nil)
@@ -158,112 +212,47 @@ func (r *orderRun) stored(v *stream.Snapshot, from, to stream.Seq) *Query {
 		OnMissing(func(*stream.DroppedError) {})
 }
 
-// addContinued adds the earlier records of the orders that have further ones after a checkpoint.
-func (r *orderRun) addContinued(ctx context.Context, parts []savedPart, uses map[orders.Origin]recordUse) error {
-	var later hashFilter
-	for i, v := range r.q.snapshots() {
-		later.count += int64(min(v.End(), *cmp.Or(r.o.To, new(v.End()))) - parts[i].End)
-	}
-	if later.count == 0 {
-		return nil
-	}
-	q := *r.q
-	q.pred, q.budget = Pred{}, r.q.budget.Step()
-	defer q.budget.Reset()
-	all := newOrderRun(&q, &OrderOptions{OrderDictionary: r.o.OrderDictionary, To: r.o.To,
-		OnMissing: func(*stream.DroppedError) {}, Amendments: &AmendmentOptions{Mode: IgnoreAmendments}})
-	all.KeepsRecords, all.opening, all.HasOpening, all.areGapsEarlier = true, r.opening, r.HasOpening, true
-	if err := all.openSources(ctx, nil); err != nil {
-		return err
-	}
-	ids, err := all.idsOnBothSides(ctx, parts, &later)
-	if err != nil {
-		return err
-	}
-	isEarlier := func(at orders.Origin) bool {
-		return at.Stream < len(parts) && stream.Seq(at.Seq) < parts[at.Stream].End
-	}
-	return all.examine(ctx, ids, func(f *orderRun, _ map[string]bool) error {
-		for order := range f.table.AllRecords {
-			earlier := slices.DeleteFunc(slices.Clone(order.Places), func(at orders.Origin) bool { return !isEarlier(at) })
-			if len(earlier) == len(order.Places) {
-				continue
-			}
-			use := ofContinued
-			if order.HasGap {
-				use = ofUnsure
-			}
-			for _, at := range earlier {
-				uses[at] = max(uses[at], use)
-			}
-			for _, witness := range f.witnesses[order.Source] {
-				if at := (orders.Origin{Place: witness}); len(earlier) > 0 && isEarlier(at) {
-					uses[at] = max(uses[at], asContext)
+// endOf returns the end of the records of a snapshot that the run may see.
+func (r *orderRun) endOf(v *stream.Snapshot) stream.Seq {
+	return min(v.End(), *cmp.Or(r.o.To, new(v.End())))
+}
+
+// straysOf returns the records of a checkpoint whose times are stray. A query with Until leaves those out, and then
+// needs the orders that they have ended.
+func (r *orderRun) straysOf(ctx context.Context, fills *Query, s *savedOrders) (strays []orders.Origin, _ error) {
+	const originBytes = 32
+	for i, q := range []*Query{r.q, fills} {
+		if q == nil {
+			continue
+		}
+		isFill := i == 1
+		included := includedBy([][]savedPart{s.Orders, s.Fills}[i])
+		later := From(q.snapshots()...).Where(Gt("ts", s.Latest)).OnMissing(func(*stream.DroppedError) {})
+		err := later.eachRows(ctx, []string{"seq"}, func(rows *Rows) error {
+			had := len(strays)
+			for row := range rows.Len() {
+				if at := (orders.Origin{Place: placeIn(rows, row), IsFill: isFill}); included.has(at) {
+					strays = append(strays, at)
 				}
 			}
-		}
-		return nil
-	})
-}
-
-// idsOnBothSides returns the keys of the OrderIDs that occur both before and after a checkpoint, and a few others.
-func (r *orderRun) idsOnBothSides(ctx context.Context, parts []savedPart, later *hashFilter) ([]string, error) {
-	if err := later.reserve(r.mem); err != nil {
-		return nil, err
-	}
-	for i, v := range r.q.snapshots() {
-		err := r.eachID(ctx, i, parts[i].End, v.End(), func(record *hashedRecord) error {
-			later.add(record.hash)
-			return nil
+			return r.mem.Reserve(int64(len(strays)-had) * originBytes)
 		})
 		if err != nil {
 			return nil, err
 		}
 	}
-	var keys []string
-	isListed, id := map[uint64]bool{}, make([]uint64, r.names[orders.OrderIDs].Words)
-	for i := range r.q.snapshots() {
-		err := r.eachID(ctx, i, 0, parts[i].End, func(record *hashedRecord) error {
-			if !later.mayHave(record.hash) || isListed[record.hash] {
-				return nil
-			}
-			copy(id, record.words)
-			keys, isListed[record.hash] = append(keys, orders.Key(id)), true
-			return r.mem.Reserve(soughtBytes / 2)
-		})
-		if err != nil {
-			return nil, err
-		}
+	return strays, nil
+}
+
+// addOpenBeforeStrays adds the stray records, and the orders that are open without them.
+func (r *orderRun) addOpenBeforeStrays(ctx context.Context, fills *Query, s savedOrders, later int64,
+	strays []orders.Origin, uses map[orders.Origin]recordUse) error {
+	earlier, err := r.usesAtEnd(ctx, fills, &s, later, new(s.Latest+1))
+	for at, use := range earlier {
+		uses[at] = cmp.Or(uses[at], use)
 	}
-	return keys, nil
-}
-
-// A hashFilter is a Bloom filter of the hashes of at most count IDs.
-type hashFilter struct {
-	count int64
-	bits  []uint64
-}
-
-// reserve takes two bytes for each ID, or a quarter of the budget.
-func (f *hashFilter) reserve(mem *Budget) error {
-	words := min(f.count/4, mem.Limit()/4/wordSize) + 1
-	if err := mem.Reserve(words * wordSize); err != nil {
-		return err
+	for _, at := range strays {
+		uses[at] = cmp.Or(uses[at], asContext)
 	}
-	f.bits = make([]uint64, words)
-	return nil
-}
-
-func (f *hashFilter) bitsOf(hash uint64) (word *uint64, mask uint64) {
-	return &f.bits[hash>>18%uint64(len(f.bits))], 1<<(hash%64) | 1<<(hash>>6%64) | 1<<(hash>>12%64)
-}
-
-func (f *hashFilter) add(hash uint64) {
-	word, mask := f.bitsOf(hash)
-	*word |= mask
-}
-
-func (f *hashFilter) mayHave(hash uint64) bool {
-	word, mask := f.bitsOf(hash)
-	return *word&mask == mask
+	return err
 }

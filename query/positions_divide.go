@@ -105,8 +105,7 @@ func (p *positionRun) mergeShards(ctx context.Context, d division, whole *accoun
 
 // openShards returns shards with their own opening positions.
 func (p *positionRun) openShards(x *shuffle) ([]bookedShard, error) {
-	openings := make([]Opening, x.shards)
-	for _, opened := range cmp.Or(p.o.Opening, new(Opening)).Positions {
+	shardOfPosition := func(opened Position) int {
 		var key uint64
 		if p.empty.maker < 0 {
 			key = opened.Account
@@ -114,14 +113,19 @@ func (p *positionRun) openShards(x *shuffle) ([]bookedShard, error) {
 		if p.empty.instrument >= 0 {
 			key = fold(key, opened.Instrument)
 		}
-		if err := budget.Append(x.inputs[0].buffers, &openings[shardOf(key, x.shards)].Positions, opened); err != nil {
-			return nil, err
-		}
+		return int(shardOf(key, x.shards))
 	}
 	shards := make([]bookedShard, x.shards)
 	return shards, x.eachShard(func(_, shard int) error {
+		ofShard := func(yield func(Position) bool) {
+			for opened := range p.o.Opening.All {
+				if shardOfPosition(opened) == shard && !yield(opened) {
+					return
+				}
+			}
+		}
 		own := *p
-		own.o.Opening, own.empty.rules.Helpers = &openings[shard], x.shards-1
+		own.o.Opening, own.empty.rules.Helpers = &Opening{more: ofShard}, x.shards-1
 		a, err := own.newAccounts()
 		shards[shard] = bookedShard{accounts: a, times: noTimes}
 		return err

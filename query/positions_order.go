@@ -158,6 +158,7 @@ func (r *reordering) readOpening(ctx context.Context, a *accounts) (overlaps boo
 	harmless, goneUntil := withinTolerance || o.Latest == earliest, int64(math.MinInt64)
 	for i, v := range r.q.snapshots() {
 		included := From(v).Workers(r.q.workers).Within(a.mem).Seqs(0, o.ends().end(i)).Where(And(r.q.pred, later))
+		included.edits = r.all.edits // the report of a bust is no fill
 		err := included.OnMissing(func(*stream.DroppedError) {}).eachRows(ctx, r.fields, func(run *Rows) error {
 			overlaps = true
 			return r.timedLegs(a, run, func(int) int { return i }, r.noteOpened)
@@ -177,7 +178,7 @@ func (r *reordering) readOpening(ctx context.Context, a *accounts) (overlaps boo
 
 // noteDropped lets each position of the opening that has traded end with a fill at the dropped records' last time.
 func (r *reordering) noteDropped(a *accounts, goneUntil int64) error {
-	for _, p := range r.o.Opening.Positions {
+	for p := range r.o.Opening.All {
 		if p.Trades == 0 {
 			continue
 		}

@@ -101,11 +101,6 @@ func (q *attempt) runRanked(ctx context.Context, p *plan, selected int) (*Result
 	if err != nil {
 		return nil, err
 	}
-	for _, gap := range r.Stats.Missing {
-		if !slices.ContainsFunc(stats.Missing, func(known stream.DroppedError) bool { return covers(known, gap) }) {
-			return nil, errChanged
-		}
-	}
 	if !r.endsBefore(best.last, q.top, q.topBy) {
 		return nil, errUnranked
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"slices"
+	"strings"
 	"testing"
 
 	"example.com/ledger/internal/testkit/longtest"
@@ -161,10 +161,9 @@ func TestRankingAndRetention(t *testing.T) {
 		aggs := orPanic(ParseSelect(allKinds, "max(-seq), count()"))
 		return fmt.Sprint(resultText(q.Run(ctx, aggs...)), " with gaps: ", gaps), checks
 	}
-	valid := []string{"0,0,2,1,-1,2 with gaps: 0", "0,0,1,1,-1,1 with gaps: 1"}
 	_, checks := run(math.MaxInt)
 	for at := range checks {
-		if got, _ := run(at); !slices.Contains(valid, got) {
+		if got, _ := run(at); got != "0,0,2,1,-1,2 with gaps: 0" && !strings.Contains(got, ErrOvertaken.Error()) {
 			t.Fatalf("dropped at check %d: %s", at, got)
 		}
 	}

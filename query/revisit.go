@@ -17,7 +17,7 @@ import (
 // group's count, minimum and maximum. With those, they need little memory per record.
 
 // errChanged means that two passes saw different records, because retention ran in between.
-var errChanged = fmt.Errorf("%w: records were dropped during the query; run it again", ErrIncomplete)
+var errChanged = fmt.Errorf("%w: %w", ErrIncomplete, ErrOvertaken)
 
 // A visitor receives a window's records in a further pass. It may read mapped memory.
 type visitor func(h *hashAggregation, all batch) error

@@ -110,11 +110,11 @@ func TestRetentionBetweenPasses(t *testing.T) {
 		}
 		before, checks := run(math.MaxInt)
 		after, _ := run(0)
-		if before == after || !strings.HasSuffix(after, "gaps: 1") {
+		if before == after || !strings.Contains(after, ErrOvertaken.Error()) {
 			t.Fatalf("%s: %s before the drop, %s after it", field, before, after)
 		}
 		for at := 1; at < checks; at += 3 {
-			if got, _ := run(at); got != before && got != after {
+			if got, _ := run(at); got != before && !strings.Contains(got, ErrOvertaken.Error()) {
 				t.Fatalf("%s, dropped at check %d: got %s, want %s or %s", field, at, got, before, after)
 			}
 		}

@@ -210,6 +210,9 @@ func (q *Query) rowScan(ctx context.Context, fields []string) (*rowScan, error) 
 }
 
 func (s *rowScan) run(yield func(*Rows, error) bool) error {
+	if s.p.where == never { // not even a dropped record can match
+		return nil
+	}
 	from, to := s.p.seqs()
 	if err := s.q.begin(from, to); err != nil {
 		return err

@@ -24,7 +24,7 @@ func (q *Query) Run(ctx context.Context, aggs ...Agg) (*Result, error) {
 	}
 	run := attempt{Query: *q, plain: q.workersMax() == 1 && !q.joinsSets()}
 	run.missing = nil // reported once, below
-	for changes := 0; ; {
+	for {
 		mem := q.memory()
 		r, err := run.run(ctx, mem, aggs)
 		if err == nil {
@@ -45,16 +45,11 @@ func (q *Query) Run(ctx context.Context, aggs ...Agg) (*Result, error) {
 		case needsOneWorker(err) && !run.plain:
 			run.plain, run.indexed = true, false
 			run.workers, run.ranks = 1, rankIfSingle // the ranking may have been chosen for lack of memory
-		case err == errChanged && changes < changesMax:
-			changes++
 		default:
 			return nil, err
 		}
 	}
 }
-
-// changesMax is how often a query starts again after retention ran between its passes.
-const changesMax = 3
 
 // errParallel means that several workers have failed, whereas a single one might succeed or fail otherwise.
 var errParallel = errors.New("query: the work cannot be divided")

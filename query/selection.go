@@ -111,7 +111,7 @@ func (f *Filter) Scan(ctx context.Context, v *stream.Snapshot, s Scan) iter.Seq2
 
 func (s *Scan) walk() *walk {
 	w := &walk{reverse: s.Reverse, window: s.Records, missing: s.Missing,
-		damaged: s.Damaged, passed: s.Passed, selects: true}
+		damaged: s.Damaged, passed: s.Passed, selects: true, readsOnce: true}
 	if w.window <= 0 {
 		w.window = math.MaxInt32
 	}

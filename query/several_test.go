@@ -66,11 +66,11 @@ func TestSeveral(t *testing.T) {
 		}
 		several, one := spread(t, s, recs, 1+round%5, round%2 == 0)
 		for name, ask := range map[string]func(q *Query) string{
-			"all":     func(q *Query) string { return table(t, q) },
-			"by sym":  func(q *Query) string { return table(t, q.By("sym")) },
-			"by side": func(q *Query) string { return table(t, q.By("side").Where(Gt("qty", 3))) },
-			"top":     func(q *Query) string { return table(t, q.By("sym").Top(3, 1)) },
-			"session": func(q *Query) string { return table(t, q.Session(9*time.Second, 20*time.Second, nil)) },
+			"all":     func(q *Query) string { return tableText(t, q) },
+			"by sym":  func(q *Query) string { return tableText(t, q.By("sym")) },
+			"by side": func(q *Query) string { return tableText(t, q.By("side").Where(Gt("qty", 3))) },
+			"top":     func(q *Query) string { return tableText(t, q.By("sym").Top(3, 1)) },
+			"session": func(q *Query) string { return tableText(t, q.Session(9*time.Second, 20*time.Second, nil)) },
 			"candles": func(q *Query) string { return candleText(t, q.Every(5*time.Second), CandleOptions{}) },
 			"candles by sym": func(q *Query) string {
 				return candleText(t, q.By("sym").Every(7*time.Second), CandleOptions{Empty: CarryEmpty})
@@ -84,7 +84,7 @@ func TestSeveral(t *testing.T) {
 			"last":    func(q *Query) string { return rowText(t, q.Last(70)) },
 			"between": func(q *Query) string { return rowText(t, q.Last(70).Limit(20).Where(Eq("side", 1))) },
 			"reverse": func(q *Query) string { return rowText(t, q.Reverse().Limit(50)) },
-			"none":    func(q *Query) string { return rowText(t, q.Where(Gt("qty", 100))) + table(t, q) },
+			"none":    func(q *Query) string { return rowText(t, q.Where(Gt("qty", 100))) + tableText(t, q) },
 		} {
 			if got, want := ask(From(several...)), ask(From(one)); got != want {
 				t.Errorf("%s of %d snapshots:\n%s\nof one:\n%s", name, len(several), got, want)
@@ -134,7 +134,7 @@ func TestSeveralRefuses(t *testing.T) {
 	}
 }
 
-func table(t *testing.T, q *Query) string {
+func tableText(t *testing.T, q *Query) string {
 	t.Helper()
 	r, err := q.Run(t.Context(), Count(), Sum("qty"), VWAP("px", "qty"), First("px"), Last("px"),
 		Earliest("qty"), Latest("qty"), Distinct("px"), Stddev("px"), Min("px"), Max("px"))

@@ -268,6 +268,10 @@ func TestSnapshotsSurviveMigrations(t *testing.T) {
 			w := newWorld(t, store.Config{}, store.Config{})
 			w.advance(options(w), 25)
 			w.advance(options(w), 25)
+			_, err := migrate.Run(t.Context(), filepath.Join(w.root, "orders"), filepath.Join(t.TempDir(), "orders"),
+				migrate.Options{Capacity: 128})
+			wantError(t, err, stream.ErrOption, "--no-state") // the replay has made retention keep the open orders
+			must(w.in.Stream().Alter(t.Context(), stream.Change{NoState: true}))
 			for _, name := range []string{"orders", "fills", "orders"} {
 				w.migrateStream(name, func() {})
 			}

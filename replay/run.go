@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/engine/follow"
@@ -108,6 +109,9 @@ func (r *runner[In, Out]) runInTurn(ctx context.Context, fsys disk.FS) error {
 	// The last instance may still be closing its store.
 	if err := r.whileBusy(ctx, stream.ErrLocked, func() error { return r.open(ctx, fsys) }); err != nil {
 		return err
+	}
+	if r.out.Stream() != nil {
+		store.Internal(access.Key{}).Pair(ctx, r.in.Stream(), r.out.Stream())
 	}
 	r.keys = newSharedKeys(r.in.Stream(), r.out.Stream())
 	if r.shelf != nil || r.turn != nil {

@@ -154,7 +154,8 @@ func (x *execution) joinKeys(other *fills.Stream, where query.Pred) []string {
 	return []string{strings.Join(slices.Compact([]string{x.sym, theirs}), "=")}
 }
 
-// checkJoinedGaps refuses a joined stream that has lost its first records. The join itself finds the later gaps.
+// checkJoinedGaps refuses a joined stream that has lost its first records. The join itself finds the later gaps,
+// and the records whose match retention may have dropped.
 func (x *execution) checkJoinedGaps(j *joined, view *View) error {
 	isAccepted := x.args.flag("asof_partial") || x.args.flag("partial")
 	if isAccepted {
@@ -162,7 +163,8 @@ func (x *execution) checkJoinedGaps(j *joined, view *View) error {
 	}
 	for i, snap := range view.Snapshots {
 		for _, d := range snap.Dropped() {
-			if d.To <= view.Start(i) || d.To > snap.Oldest() {
+			isRetained := metafile.KindOf(d.Reason).ByRetention()
+			if isRetained || d.To <= view.Start(i) || d.To > snap.Oldest() {
 				continue
 			}
 			gap := view.Locate(i, d)

@@ -112,15 +112,19 @@ func book(ctx context.Context, x *execution) error {
 		return err
 	}
 	isReplayAsked := x.args.flag("quotes") || b.options.Records == query.Requests || b.options.IgnoreVenue
-	hasSavedOrders := query.IsOrderCheckpoint([]byte(x.args["opening"]))
+	opening, err := x.opening()
+	if err != nil {
+		return err
+	}
+	hasSavedOrders := query.IsOrderCheckpoint(opening)
 	if hasSavedOrders && isReplayAsked {
 		return invalid("--opening has saved orders, which --quotes, --records requests and --ignore-venue cannot use")
 	}
-	reportsStates := x.roles().ReportsStates() && !x.holdsExecutions() && !isReplayAsked && !x.args.has("opening")
+	reportsStates := x.roles().ReportsStates() && !x.holdsExecutions() && !isReplayAsked && !x.hasOpening()
 	if x.args.has("fills") || hasSavedOrders || reportsStates {
 		return b.sumOpenOrders(ctx, false)
 	}
-	if err := b.prepareReplay(ctx); err != nil {
+	if err := b.prepareReplay(ctx, opening); err != nil {
 		return explainCheckpoint(err)
 	}
 	filtersOrders, err := b.filtersOrders()
@@ -136,6 +140,9 @@ func book(ctx context.Context, x *execution) error {
 	if x.args.flag("quotes") {
 		return explainCheckpoint(quotes(ctx, x, b.options))
 	}
+	if x.keptCut() != nil && x.kept.isInUse { // the checkpoint may have records from after the cut's time
+		return b.saveAtCut(ctx)
+	}
 	err = b.replayLevels(ctx)
 	if filtersOrders && errors.Is(err, query.ErrCheckpoint) {
 		err = fmt.Errorf("%w; the file of orders --save takes any --where", err)
@@ -144,7 +151,7 @@ func book(ctx context.Context, x *execution) error {
 }
 
 // prepareReplay checks what the one stream means, and completes the options.
-func (b *bookRun) prepareReplay(ctx context.Context) error {
+func (b *bookRun) prepareReplay(ctx context.Context, opening []byte) error {
 	o := &b.options
 	if o.Records != query.Requests && b.hasField("venue_seq") {
 		o.Left = shapes.KindLeft
@@ -163,8 +170,8 @@ func (b *bookRun) prepareReplay(ctx context.Context) error {
 	if err == nil && b.roles().Has(roles.Prior) {
 		o.Dictionary, err = b.idStrings(ctx, b.source)
 	}
-	if err == nil && b.args.has("opening") {
-		o.From, err = query.ParseBookCheckpoint([]byte(b.args["opening"]), b.memory)
+	if err == nil && b.hasOpening() {
+		o.From, err = query.ParseBookCheckpoint(opening, b.memory)
 	}
 	if err == nil {
 		err = b.checkEntries(ctx)
@@ -177,7 +184,7 @@ func (b *bookRun) prepareReplay(ctx context.Context) error {
 
 // canSum reports whether the list of orders can stand in for the replay.
 func (b *bookRun) canSum() bool {
-	needsReplay := b.args.flag("quotes") || b.args.has("opening") || b.options.IgnoreVenue
+	needsReplay := b.args.flag("quotes") || b.hasOpening() || b.options.IgnoreVenue
 	return b.holdsVenueEvents() && !needsReplay && !b.holdsExecutions()
 }
 
@@ -194,7 +201,7 @@ func (b *bookRun) replayLevels(ctx context.Context) error {
 		o.OnEnd = func(c *query.BookCheckpoint) { final = c }
 	}
 	books, err := q.Books(ctx, o)
-	if errors.Is(err, query.ErrCheckpoint) && !b.args.has("opening") { // the cached one does not fit
+	if errors.Is(err, query.ErrCheckpoint) && !b.hasOpening() { // the cached one does not fit
 		o.From = nil
 		books, err = q.Books(ctx, o)
 	}
@@ -310,7 +317,7 @@ func (b *bookRun) writeDoubts(p *printing.Results, book query.Book, columns int,
 // the gaps and the schema, so that the result does not depend on which queries ran before a drop or a change.
 func useCheckpoints(x *execution, o *query.BookOptions) {
 	cache, snap := x.o.Books, x.view.Snapshots[0]
-	if cache == nil || x.view.Partitioned || x.args.has("until") || x.args.has("opening") {
+	if cache == nil || x.view.Partitioned || x.args.has("until") || x.hasOpening() {
 		return
 	}
 	rules := fmt.Sprint(x.holds, o.Records, o.Amendments, o.IgnoreVenue, snap.Dropped(), snap.Horizon(), x.schema,

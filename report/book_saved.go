@@ -3,9 +3,7 @@ package report
 import (
 	"context"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/query"
-	"example.com/ledger/stream"
 )
 
 // useKeptBook makes the checkpoint of one stream's book the opening, if the query needs one. A book that is the sum of
@@ -28,9 +26,12 @@ func (b *bookRun) bookAtCut(ctx context.Context) (final *query.BookCheckpoint, _
 	if err != nil {
 		return nil, err
 	}
+	if kept := b.keptCut(); kept != nil {
+		cut = kept.ends[0]
+	}
 	before := &View{}
 	for i, snap := range b.view.Snapshots {
-		before.Snapshots = append(before.Snapshots, stream.Internal(access.Key{}).Prefix(snap, cut[i]))
+		before.Snapshots = append(before.Snapshots, streams.Prefix(snap, cut[i]))
 	}
 	defer before.Close()
 	q := b.own.Prepare(b.within(before)).Seqs(b.bounds()).Where(b.where.pred)
@@ -43,11 +44,24 @@ func (b *bookRun) bookAtCut(ctx context.Context) (final *query.BookCheckpoint, _
 	return final, err
 }
 
+// saveAtCut only saves the book of bookAtCut.
+func (b *bookRun) saveAtCut(ctx context.Context) error {
+	final, err := b.bookAtCut(ctx)
+	if err != nil {
+		return explainCheckpoint(err)
+	}
+	return saveBook(b.execution, final)
+}
+
 func saveBook(x *execution, c *query.BookCheckpoint) error {
 	if err := x.memory.Reserve(int64(c.Size())); err != nil { // about what encoding takes
 		return err
 	}
 	state, err := c.MarshalJSON()
+	if x.kept.saving != nil {
+		x.kept.saving.take(state, nil)
+		return err
+	}
 	x.events = append(x.events, Event{State: append(state, '\n')})
 	return err
 }

@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"math"
 	"slices"
+	"strings"
 
 	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/format/metafile"
@@ -17,13 +19,13 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A checkpoint is a saved file that the stream keeps by itself: see package statefile. A query without the argument
-// opening that needs dropped records takes the newest checkpoint that fits, as its opening. Unlike a user's opening, a
-// checkpoint changes no column and no cell. kept_carry.go advances checkpoints, and kept_keep.go adds them.
+// A checkpoint is an opening that the stream keeps by itself: see package statefile. A query without the argument
+// opening that needs dropped records takes the newest checkpoint that fits. Unlike a user's opening, a checkpoint
+// changes no column and no cell. kept_carry.go advances checkpoints, and kept_keep.go adds them.
 
 // A stateSource is a Source with checkpoints.
 type stateSource interface {
-	// States returns the state of each partition of the source's views, or nothing.
+	// States returns the state of each partition of the source's views, or nothing. The caller closes each.
 	States(ctx context.Context) ([]statefile.File, error)
 }
 
@@ -63,21 +65,48 @@ type keptStreams struct {
 	asksBucket bool // which records have expired; otherwise the bucket's catalogue tells that
 }
 
-func (k *keptStreams) add(ctx context.Context, source Source, v *View) (err error) {
+// add adds a stream, and lets its view show the records that have expired in a bucket.
+func (k *keptStreams) add(ctx context.Context, source Source, v *View) error {
+	err := k.read(ctx, source, v)
+	k.showExpired(len(k.views) - 1)
+	return err
+}
+
+// read adds a stream with its states. Call closeStates even after an error.
+func (k *keptStreams) read(ctx context.Context, source Source, v *View) (err error) {
 	var states []statefile.File
 	if s, ok := source.(stateSource); ok {
 		states, err = s.States(ctx)
 	}
+	for _, f := range states {
+		for _, c := range f.Checkpoints {
+			if fees, ok := c.Args["fees"]; ok {
+				c.Args["fees"] = plainFees(fees)
+			}
+		}
+	}
 	k.views, k.states = append(k.views, v), append(k.states, states)
-	for i, snap := range v.Snapshots {
+	return err
+}
+
+// plainFees removes a first sign that only confirms what negative fees mean.
+func plainFees(sum string) string { return strings.TrimPrefix(sum, "+") }
+
+func (k *keptStreams) showExpired(view int) {
+	for i, snap := range k.views[view].Snapshots {
 		var own statefile.File
-		if i < len(states) {
-			own = states[i]
+		if i < len(k.states[view]) {
+			own = k.states[view][i]
 		}
 		latestBelow := func(end stream.Seq) int64 { return own.LatestBelow(uint64(end)) }
 		snap.ShowExpired(k.asksBucket, latestBelow)
 	}
-	return err
+}
+
+func (k *keptStreams) closeStates() {
+	for _, f := range slices.Concat(k.states...) {
+		f.Close()
+	}
 }
 
 func (k *keptStreams) histories() (all []*schema.History) {
@@ -92,6 +121,9 @@ func (k *keptStreams) wanted(name string, args Args) statefile.Checkpoint {
 	deciding := map[string]string{}
 	for param, usual := range decidingArgs {
 		value := args[param]
+		if param == "fees" {
+			value = plainFees(value)
+		}
 		if usual == "false" {
 			value = fmt.Sprint(args.flag(param))
 		}
@@ -107,19 +139,22 @@ func (k *keptStreams) wanted(name string, args Args) statefile.Checkpoint {
 	return c
 }
 
-// endOfGaps returns the end of a snapshot's last range of dropped or lost records, or 0.
-func endOfGaps(snap *stream.Snapshot) (end stream.Seq) {
-	for _, gap := range snap.Dropped() {
-		if metafile.KindOf(gap.Reason) != metafile.DropBefore {
-			end = max(end, gap.To)
-		}
-	}
-	return end
+// isDeletion reports whether a gap had records, and has not lost them by accident.
+func isDeletion(gap stream.DroppedError) bool {
+	return metafile.KindOf(gap.Reason) != metafile.DropBefore && !isLoss(gap)
 }
 
-func (v *View) hasGaps() bool {
-	return slices.ContainsFunc(v.Snapshots, func(snap *stream.Snapshot) bool { return endOfGaps(snap) > 0 })
+func (v *View) hasGap(test func(stream.DroppedError) bool) bool {
+	hasOne := func(snap *stream.Snapshot) bool { return slices.ContainsFunc(snap.Dropped(), test) }
+	return slices.ContainsFunc(v.Snapshots, hasOne)
 }
+
+func (v *View) hasDeleted() bool { return v.hasGap(isDeletion) }
+
+// hasGaps reports whether some records were dropped or lost.
+func (v *View) hasGaps() bool { return v.hasGap(isGone) }
+
+func isGone(gap stream.DroppedError) bool { return isDeletion(gap) || isLoss(gap) }
 
 // mayHaveExpired reports whether records have left the disk for a bucket. v may be nil.
 func (v *View) mayHaveExpired() bool {
@@ -158,8 +193,13 @@ func (k *keptStreams) checkFit(c statefile.Checkpoint) error {
 				return errors.New("the stream has lost records that its checkpoint has seen")
 			case seen.Seq > snap.End():
 				return errAhead
-			case stream.Seq(p.Cut) < endOfGaps(snap):
-				return fmt.Errorf("its checkpoint ends at record %d, and later records are gone", p.Cut)
+			}
+			included := p.Included()
+			for _, gap := range snap.Dropped() {
+				if isDeletion(gap) && !included.Covers(uint64(gap.From), uint64(gap.To)) {
+					return fmt.Errorf("its checkpoint ends at record %d, and later records are gone",
+						included.Skip(uint64(gap.From)))
+				}
 			}
 		}
 	}
@@ -196,25 +236,64 @@ func (k *keptStreams) newest(wanted statefile.Checkpoint) (best statefile.Checkp
 type keptUse struct {
 	isOff      bool  // an earlier attempt has found none that fits
 	isCarrying bool  // the query advances a checkpoint
-	isInUse    bool  // the argument opening is a checkpoint
+	isInUse    bool  // base is the query's opening
 	isAdopted  bool  // the records alone would give other rows
 	isTried    bool  // the query is one that may be kept
 	asksBucket bool  // see keptStreams
 	unfit      error // why the stream's checkpoint cannot be used
+
+	base   statefile.Checkpoint
+	saving *keptSaving // nil unless the query's result is a checkpoint
 }
 
-// hasOwnOpening reports whether the user has given an opening.
-func (x *execution) hasOwnOpening() bool { return x.args.has("opening") && !x.kept.isInUse }
+// hasOpening reports whether the query begins with the user's opening or with a checkpoint.
+func (x *execution) hasOpening() bool { return x.args.has("opening") || x.kept.isInUse }
 
-// useKept makes the checkpoint of a query the argument opening, if it is needed. obstacle, unless it is "", says why
-// this request cannot continue one. fills may be nil.
+// opening returns the JSON of that opening.
+func (x *execution) opening() ([]byte, error) {
+	if x.kept.isInUse {
+		return openingIn(x.kept.base, x.memory)
+	}
+	return []byte(x.args["opening"]), x.memory.Reserve(decodedSize * int64(len(x.args["opening"])))
+}
+
+// decodedSize estimates the memory that a byte of an opening's JSON takes once it is decoded.
+const decodedSize = 4
+
+func openingIn(c statefile.Checkpoint, memory *query.Budget) ([]byte, error) {
+	section := c.Sections[statefile.OpeningSection]
+	if err := memory.Reserve(decodedSize * section.Reader().Size()); err != nil {
+		return nil, err
+	}
+	return section.Bytes()
+}
+
+// tablesOf returns a function that opens the tables of a checkpoint by their names.
+func tablesOf(c statefile.Checkpoint) func(name string) *io.SectionReader {
+	return func(name string) *io.SectionReader { return c.Sections[name].Reader() }
+}
+
+// useKept makes the checkpoint of a query its opening, if it is needed. obstacle, unless it is "", says why this
+// request cannot continue one. fills may be nil.
 func (x *execution) useKept(ctx context.Context, fills *View, obstacle, name string) error {
+	if err := x.findKept(ctx, fills, obstacle, name); err != nil || x.kept.saving == nil {
+		return err
+	}
+	views := []*View{x.view}
+	if fills != nil {
+		views = append(views, fills)
+	}
+	return x.kept.saving.describe(ctx, views, x.kept.base)
+}
+
+func (x *execution) findKept(ctx context.Context, fills *View, obstacle, name string) error {
 	x.kept.isTried = true
-	takesNone := x.kept.isOff || x.args.has("opening") || x.args.flag("flat")
+	takesNone := x.kept.isOff || x.hasOpening() || x.args.flag("flat")
 	if takesNone && !x.view.mayHaveExpired() && !fills.mayHaveExpired() {
 		return nil
 	}
-	k := keptStreams{asksBucket: x.kept.asksBucket}
+	k := &keptStreams{asksBucket: x.kept.asksBucket}
+	x.cleanup = append(x.cleanup, k.closeStates)
 	err := k.add(ctx, x.source, x.view)
 	if fills != nil {
 		err = cmp.Or(err, k.add(ctx, x.sources[fills], fills))
@@ -237,13 +316,31 @@ func (x *execution) useKept(ctx context.Context, fills *View, obstacle, name str
 		return x.refuseKept(errors.New("it was kept with other flags or streams"))
 	case unfit != nil:
 		return x.refuseKept(unfit)
-	case len(c.Opening) == 0:
+	case !c.HasOpening():
 		return nil
 	case obstacle != "":
 		return x.refuseKept(errors.New(obstacle))
 	}
-	x.args["opening"], x.kept.isInUse, x.kept.unfit = string(c.Opening), true, nil
-	return nil
+	x.kept.base, x.kept.isInUse, x.kept.unfit = c, true, nil
+	x.lacksLost(k.views, c)
+	return x.refusal
+}
+
+// lacksLost reports the records that were lost before a checkpoint could read them, as a query of all records would.
+func (x *execution) lacksLost(views []*View, c statefile.Checkpoint) {
+	for _, v := range views {
+		for i, snap := range v.Snapshots {
+			for _, lost := range partOf(c, snap).Lost {
+				gap := stream.DroppedError{From: stream.Seq(lost.From), To: stream.Seq(lost.To), Reason: metafile.ReasonLoss}
+				for _, known := range snap.Dropped() {
+					if known.From <= gap.From && gap.From < known.To {
+						gap.Reason = known.Reason
+					}
+				}
+				x.lacks(v.Locate(i, gap))
+			}
+		}
+	}
 }
 
 func (k *keptStreams) hasCheckpoint(test func(statefile.Checkpoint) bool) bool {
@@ -271,24 +368,29 @@ func (x *execution) refuseKept(cause error) error {
 		ErrState, cause)
 }
 
-// retry decides whether a failed attempt is made again, and how. Retention may have run between the view and the
-// checkpoint, or a checkpoint may turn out not to serve a query that can do without it.
-func (k keptUse) retry(attempt int, failure error) (next keptUse, ok bool) {
+// retry decides whether a failed attempt is made again, and how. Retention may have run during the attempt, or a
+// checkpoint may turn out not to serve a query that can do without it. first is the choice of the first attempt.
+func (k keptUse) retry(first keptUse, attempt int, failure error) (next keptUse, ok bool) {
 	const racesMax = 2
-	isOvertaken := errors.Is(k.unfit, errAhead) || (k.isInUse && errors.Is(failure, stream.ErrDropped))
+	gap, hasGap := errors.AsType[*stream.DroppedError](failure)
+	lacksRecords := k.isInUse && hasGap && !isLoss(*gap)
+	isOvertaken := errors.Is(failure, query.ErrOvertaken) || errors.Is(k.unfit, errAhead) || lacksRecords
 	isRefused := errors.Is(failure, ErrState) || errors.Is(failure, query.ErrCheckpoint)
 	mayHaveExpired := hasExpired(failure) || errors.Is(failure, stream.ErrTiered)
+	next = first
+	next.asksBucket = k.asksBucket
 	switch {
 	case k.isTried && !k.isCarrying && !k.asksBucket && mayHaveExpired: // the catalogue may be behind, or gone
-		return keptUse{asksBucket: true}, true
+		next.asksBucket = true
 	case k.isOff:
+		return k, false
 	case isOvertaken && attempt < racesMax:
-		return keptUse{asksBucket: k.asksBucket}, true
 	case k.isInUse && isRefused && !k.isAdopted:
-		unfit := errors.New("it" + wording.Detail(failure, ErrState))
-		return keptUse{isOff: true, asksBucket: k.asksBucket, unfit: unfit}, true
+		next.isOff, next.unfit = true, errors.New("it"+wording.Detail(failure, ErrState))
+	default:
+		return k, false
 	}
-	return k, false
+	return next, true
 }
 
 // explain adds to an error about dropped records why no checkpoint has stood in for them.

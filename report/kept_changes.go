@@ -18,6 +18,11 @@ import (
 // fieldsFoundByName are the fields that decide a state, and have no role.
 var fieldsFoundByName = []string{"flags", "venue", "taker_acct", "maker_acct"}
 
+// essentialRoles are those in which a 0 has a meaning, so that a new field changes what the dropped records were.
+var essentialRoles = []string{roles.Price, roles.Quantity, roles.Symbol, roles.Side, roles.Account, roles.Order,
+	roles.Kind, roles.Status, roles.Filled, roles.OrderQuantity, roles.Taker, roles.Maker, roles.Buyer, roles.Seller,
+	"first party", "second party"}
+
 // decidingFields returns the first name of each field that decides a state, by its role or its purpose.
 func decidingFields(r roles.Resolver) map[string]string {
 	fields := r.All()
@@ -37,24 +42,16 @@ func decidingFields(r roles.Resolver) map[string]string {
 // keepsFields reports whether the records of an earlier schema have the same deciding values in a later one.
 func keepsFields(was, now roles.Resolver) bool {
 	form := roles.Read(was).FormName()
-	mayBeAdded := []string{"flags", "venue", roles.Trade}
-	if form == string(roles.Fills) { // which count without regard to their orders
-		mayBeAdded = append(mayBeAdded, roles.Order)
-	}
 	had, has := decidingFields(was), decidingFields(now)
-	for _, purpose := range mayBeAdded {
-		if had[purpose] == "" && isAddedEmpty(now.History, was.Schema, has[purpose]) {
+	earlier := roles.Resolve(now.History, was.Schema, nil, nil) // only the later history knows the added fields
+	for purpose, field := range has {
+		isOfFills := purpose == roles.Order && form == string(roles.Fills) // which count without regard to their orders
+		mayBeAdded := isOfFills || !slices.Contains(essentialRoles, purpose)
+		if mayBeAdded && had[purpose] == "" && field != "" && earlier.LacksEmpty(field) {
 			delete(has, purpose)
 		}
 	}
 	return form == roles.Read(now).FormName() && maps.Equal(had, has)
-}
-
-// isAddedEmpty reports whether a field was added after a schema, and is 0 in the earlier records.
-func isAddedEmpty(h *schema.History, s *schema.Schema, original string) bool {
-	_, wasThere := h.Member(s, original)
-	value, _ := h.Default(original)
-	return !wasThere && value == 0
 }
 
 // continuesKept reports whether the query can continue a checkpoint of positions that has other roleChanges.
@@ -78,7 +75,9 @@ func (x *execution) continuesKept(saved string) bool {
 // Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 func KeptOutlives(kept Request, old, next *schema.History) bool {
 	was, now := roles.Resolve(old, old.Newest().Schema, nil, nil), roles.Resolve(next, next.Newest().Schema, nil, nil)
-	if !keepsFields(was, now) || !roles.ContinuesRules(was.Rules(), now.Rules()) || losesNamedField(kept, was, now) {
+	// The words of a new field concern no dropped record, so only the rules for the earlier fields are compared.
+	rules := roles.Resolve(next, was.Schema, nil, nil).Rules()
+	if !keepsFields(was, now) || !roles.ContinuesRules(was.Rules(), rules) || losesNamedField(kept, was, now) {
 		return false
 	}
 	switch kept.Name {

@@ -2,7 +2,9 @@ package report
 
 import (
 	"context"
+	"errors"
 	"maps"
+	"math"
 	"path/filepath"
 	"slices"
 
@@ -49,21 +51,49 @@ type keeping struct {
 	sources []Source
 	places  []string // of the sources
 	added   statefile.File
+
+	hasRestated bool // a statement has replaced single positions
 }
 
-// keep runs the part of a request that the argument keep asks for.
-func keep(ctx context.Context, source Source, r Request, o Options) error {
+// keep runs the part of a request that the argument keep or pair asks for, and returns the request for the rows.
+func keep(ctx context.Context, source Source, r Request, o Options) (Request, error) {
+	rest := Request{r.Name, maps.Clone(r.Args)}
+	delete(rest.Args, keepParam.Name)
+	k := &keeping{request: rest, o: o, sources: []Source{source}}
 	if r.Name == bookQuery.Name && r.Args.has("fills") { // such a book is the sum of the open orders
-		r.Name = ordersQuery.Name
+		k.request.Name = ordersQuery.Name
 	}
-	k := &keeping{request: r, o: o, sources: []Source{source}}
 	if r.Args.has("fills") && o.Open != nil {
 		fills, err := o.Open(ctx, r.Args["fills"])
 		if err != nil {
-			return err
+			return rest, err
 		}
 		k.sources = append(k.sources, fills)
 	}
+	streams, err := openKept(ctx, k.sources...)
+	defer streams.close()
+	if err != nil {
+		return rest, err
+	}
+	if r.Args.flag(pairParam.Name) {
+		return rest, k.pair(ctx, streams)
+	}
+	if err := k.addAll(ctx, streams); err != nil || !k.hasRestated {
+		return rest, err
+	}
+	// The statement alone would give the other positions without their history.
+	for _, param := range []string{"opening", "opening_account", "map", "carry", "since"} {
+		delete(rest.Args, param)
+	}
+	if !rest.Args.has("instruments") && !rest.Args.has("marks") {
+		delete(rest.Args, "decimal")
+		delete(rest.Args, "thousands")
+	}
+	return rest, nil
+}
+
+// findPlaces fails unless the caller can add checkpoints to all streams.
+func (k *keeping) findPlaces(ctx context.Context) error {
 	for _, source := range k.sources {
 		keeper, ok := source.(keepingSource)
 		if !ok {
@@ -75,88 +105,101 @@ func keep(ctx context.Context, source Source, r Request, o Options) error {
 		}
 		k.places = append(k.places, place)
 	}
-	streams, err := openKept(ctx, k.sources...)
-	defer streams.close()
+	return nil
+}
+
+func (k *keeping) addAll(ctx context.Context, streams *keptStreams) error {
+	if err := k.findPlaces(ctx); err != nil {
+		return err
+	}
+	variants, err := k.variants(ctx, streams)
 	if err != nil {
 		return err
 	}
-	for _, args := range k.variants() {
-		if err := k.begin(ctx, streams, args); err != nil {
+	for _, variant := range variants {
+		c, err := k.begin(ctx, streams, variant.Args)
+		switch {
+		case err == nil:
+			k.added.Put(c)
+		case !variant.isOptional || !errors.As(err, new(*ArgumentError)):
 			return err
 		}
 	}
 	return k.store(ctx, streams)
 }
 
-// variants returns the arguments of each query to keep. Positions are kept by both methods, and a statement also stands
-// for those without fees. A saved file has only its own method and fees.
-func (k *keeping) variants() []Args {
+// variants returns each query to keep. Positions are kept by both methods, and a statement also stands for those with
+// any other fees that the stream keeps. A saved file has only its own method and fees.
+func (k *keeping) variants(ctx context.Context, streams *keptStreams) (all []keptDefault, _ error) {
 	asked := maps.Clone(k.request.Args)
 	for _, ofOutput := range []string{"follow", "marks", "marks_stream", "lots", "changes", "levels"} {
 		delete(asked, ofOutput)
 	}
 	isOfFile := asked.has("opening") && !asked.isStatement()
 	if k.request.Name != positionsQuery.Name || isOfFile {
-		return []Args{asked}
+		return []keptDefault{{Request: Request{k.request.Name, asked}}}, nil
 	}
-	fees := []string{asked["fees"]}
-	if asked.has("fees") && asked.has("opening") {
-		fees = append(fees, "")
+	sums := []string{asked["fees"]}
+	if asked.has("opening") {
+		others, err := streams.feeSums(ctx, k.sources[0])
+		if err != nil {
+			return nil, err
+		}
+		isAsked := func(sum string) bool { return sum == plainFees(asked["fees"]) }
+		sums = append(sums, slices.DeleteFunc(others, isAsked)...)
 	}
-	var all []Args
-	for _, method := range []string{"fifo", "average"} {
-		for _, fee := range fees {
+	for i, fees := range sums {
+		for _, method := range costMethods {
 			variant := maps.Clone(asked)
-			variant["method"], variant["fees"] = method, fee
-			all = append(all, variant)
+			variant["method"], variant["fees"] = method, fees
+			all = append(all, keptDefault{Request: Request{k.request.Name, variant}, isOptional: i > 0 && fees != ""})
 		}
 	}
-	return all
+	return all, nil
 }
 
-// begin adds the first checkpoint of a query, unless the streams have one. The query runs in any case, so that nothing
-// is kept that would fail at the first drop.
-func (k *keeping) begin(ctx context.Context, streams *keptStreams, args Args) error {
-	c := streams.wanted(k.request.Name, args)
-	saved, err := saveState(ctx, k.sources, Request{k.request.Name, args}, k.o, keptUse{asksBucket: true})
-	if err != nil {
-		return err
-	}
-	if !args.has("opening") {
-		if c, _, err = streams.newest(c); err == nil {
-			c, err = k.includeExpired(ctx, streams, c)
-		}
-		k.added.Put(c)
-		return err
-	}
-	var cuts [][]stream.Seq
-	for _, v := range streams.views {
-		cuts = append(cuts, v.ends())
-	}
-	c.Opening, c.IsAdopted = saved, c.Query == positionsQuery.Name // saved orders have only what the records had
-	if c.Streams, err = describeCuts(ctx, k.sources, cuts, c); err != nil {
-		return err
-	}
-	now, err := openKept(ctx, k.sources...)
-	defer now.close()
-	for _, v := range now.views {
-		for _, snap := range v.Snapshots {
-			until, err := timeAfter(ctx, snap, snap.End())
-			if err != nil {
-				return err
-			}
-			c.Until = max(c.Until, until)
+// feeSums returns the argument fees of each query of positions that the stream keeps, or will keep by default.
+func (k *keptStreams) feeSums(ctx context.Context, source Source) ([]string, error) {
+	sums, err := k.firstDrop(ctx, source).feeSums(ctx)
+	for _, f := range k.states[0] {
+		for _, c := range f.Checkpoints {
+			sums = append(sums, withFieldNames(c.Args, k.histories(), presentName)["fees"])
 		}
 	}
-	k.added.Put(c)
-	return err
+	sums = append(sums, "")
+	slices.Sort(sums)
+	return slices.Compact(sums), err
+}
+
+// begin returns the first checkpoint of a query, or the one that the streams have. The query runs in any case, so that
+// nothing is kept that would fail at the first drop.
+func (k *keeping) begin(ctx context.Context, streams *keptStreams, args Args) (statefile.Checkpoint, error) {
+	request, wanted := Request{k.request.Name, args}, streams.wanted(k.request.Name, args)
+	kept, _, unfit := streams.newest(wanted)
+	hasEarlier := kept.HasOpening() || (args.has("since") && !streams.views[0].hasDeleted())
+	if args.isStatement() && unfit == nil && hasEarlier {
+		k.hasRestated = true
+		return k.restate(ctx, streams, kept, args)
+	}
+	saving := &keptSaving{next: wanted}
+	if _, err := runKept(ctx, k.sources, request, k.o, keptUse{asksBucket: true, saving: saving}); err != nil {
+		return wanted, err
+	}
+	switch {
+	case args.has("opening"):
+		saving.next.IsAdopted = wanted.Query == positionsQuery.Name // saved orders have only what the records had
+		return saving.next, nil
+	case unfit != nil:
+		return wanted, unfit
+	}
+	return k.includeExpired(ctx, streams, kept)
 }
 
 // includeExpired advances a new checkpoint past all records that may have expired in a bucket. The disk may still have
 // them, but a restore would not bring them, and retention drops them without another checkpoint.
 func (k *keeping) includeExpired(ctx context.Context, streams *keptStreams,
 	c statefile.Checkpoint) (statefile.Checkpoint, error) {
-	until, isBehind := c.Until, false
+	cut, isBehind := keptCut{strayFrom: math.MaxInt64}, false
 	for i, v := range streams.views {
 		for j, snap := range v.Snapshots {
 			hasBucket, err := k.sources[i].(keepingSource).HasBucket(ctx, j)
@@ -171,20 +214,20 @@ func (k *keeping) includeExpired(ctx context.Context, streams *keptStreams,
 			if first, ok := snap.BucketFirst(); ok && first > uint64(snap.Start()) {
 				covered = max(covered, first)
 			}
-			if c.CutOf(own.Stream) >= covered {
+			if c.PartOf(own.Stream).Cut >= covered {
 				continue
 			}
-			after, err := timeAfter(ctx, snap, stream.Seq(covered))
+			after, err := cutAfter(ctx, snap, below(stream.Seq(covered)))
 			if err != nil {
 				return c, err
 			}
-			until, isBehind = max(until, after), true
+			cut.until, cut.strayFrom, isBehind = max(cut.until, after.until), min(cut.strayFrom, after.strayFrom), true
 		}
 	}
 	if !isBehind {
 		return c, nil
 	}
-	return streams.saveUntil(ctx, k.sources, c, until)
+	return streams.saveAt(ctx, k.sources, c, cut, nil)
 }
 
 // store gives the checkpoints to every partition. Those of the fills come first, because only the query's own stream

@@ -10,9 +10,8 @@ import (
 //
 // Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 type Outlook struct {
-	Query     string `json:"query"`
-	Refusal   string `json:"refusal,omitempty"`    // "" if the state is carried forward
-	StopsDrop bool   `json:"stops_drop,omitempty"` // with a refusal; otherwise the drop ends the state
+	Query   string `json:"query"`
+	Refusal string `json:"refusal,omitempty"` // why the drop waits; "" if the state is carried forward
 }
 
 // An outlookSource is the Source of a client, which asks its server.
@@ -42,26 +41,22 @@ func KeptQueries(ctx context.Context, source Source) (all []Outlook, isKnown boo
 	if err != nil || len(k.states[0]) == 0 {
 		return nil, false
 	}
-	var defaults []Request
-	if !k.states[0][0].IsOff && !k.hasGaps() {
-		defaults = KeptByDefault(k.histories()[0])
+	defaults, err := k.defaults(ctx, source)
+	if err != nil {
+		return []Outlook{{Query: ordersQuery.Name, Refusal: err.Error()}}, errors.Is(err, errRequests)
 	}
 	for _, name := range []string{positionsQuery.Name, ordersQuery.Name, bookQuery.Name} {
-		outlook := Outlook{Query: name}
-		isDefault := slices.ContainsFunc(defaults, func(r Request) bool { return r.Name == name })
+		first := slices.IndexFunc(defaults, func(d keptDefault) bool { return d.Name == name && !d.isOptional })
+		refusal := unable
 		switch {
-		case k.hasQuery(name):
-		case isDefault && unable != nil:
-			outlook.Refusal = unable.Error()
-		case isDefault:
-			r := Request{name, Args{}}
-			_, err := saveState(ctx, []Source{source}, r, Options{}, keptUse{isOff: true, isCarrying: true})
-			if err != nil {
-				outlook.Refusal = err.Error()
-				outlook.StopsDrop = !errors.As(err, new(*ArgumentError)) || awaitsStatusWord(ctx, source, k.histories()[0], r)
-			}
-		default:
+		case first < 0 && !k.hasQuery(name):
 			continue
+		case first >= 0 && unable == nil:
+			refusal = tryQuery(ctx, source, defaults[first].Request)
+		}
+		outlook := Outlook{Query: name}
+		if refusal != nil {
+			outlook.Refusal = refusal.Error()
 		}
 		all = append(all, outlook)
 	}

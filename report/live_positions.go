@@ -55,17 +55,23 @@ func (v *liveView) refreshPositions(ctx context.Context, r *liveRead) error {
 	if v.positions == nil || v.positions.areAllStale {
 		account, symbol = "", ""
 	}
-	o := r.o
-	o.onPositions = func(ctx context.Context, run *positionsRun, list iter.Seq[query.Position]) error {
+	take := func(ctx context.Context, x *execution) error {
+		run, err := findPositions(ctx, x, true)
+		if err == nil {
+			err = run.complete(ctx)
+		}
+		if err != nil {
+			return err
+		}
 		if run.refusal != nil || v.streams == nil { // an earlier attempt of the query may have dropped the view
 			return cmp.Or(run.refusal, query.ErrNotLive)
 		}
-		err := v.catchUp(ctx, r.sources, run.view.Snapshots)
+		err = v.catchUp(ctx, r.sources, run.view.Snapshots)
 		if err == nil && v.positions == nil {
 			v.positions, err = newLivePositions(ctx, run, v.streams[0].dictionary, v.memory)
 		}
 		if err == nil {
-			err = v.positions.replace(account, symbol, run, list)
+			err = v.positions.replace(account, symbol, run, run.list)
 		}
 		if err != nil {
 			v.drop()
@@ -73,7 +79,7 @@ func (v *liveView) refreshPositions(ctx context.Context, r *liveRead) error {
 		}
 		return nil
 	}
-	return r.query(ctx, positionsQuery.Name, Args{"account": account, "symbol": symbol, "method": r.Method}, o)
+	return r.query(ctx, positionsQuery.with(take), Args{"account": account, "symbol": symbol, "method": r.Method})
 }
 
 func newLivePositions(ctx context.Context, r *positionsRun, d *dictionary.Dictionary,

@@ -81,7 +81,8 @@ func (r *liveRead) closeViews() {
 }
 
 // query runs an ordinary query, which passes its result to a hook of o instead of printing it.
-func (r *liveRead) query(ctx context.Context, name string, args Args, o Options) error {
+func (r *liveRead) query(ctx context.Context, d Definition, args Args) error {
+	o := r.o
 	o.Live, o.Progress = nil, nil
 	o.Open = func(ctx context.Context, name string) (Source, error) {
 		if name == fillsOfLookup {
@@ -95,7 +96,7 @@ func (r *liveRead) query(ctx context.Context, name string, args Args, o Options)
 	if r.Fills != nil {
 		args["fills"] = fillsOfLookup
 	}
-	return Run(ctx, r.sources[0], Request{name, args}, new(Table), o)
+	return d.runWith(ctx, r.sources[0], Request{d.Name, args}, discarding{}, o, keptUse{})
 }
 
 // fillsOfLookup is the name under which such a query opens Lookup.Fills. No stream can have it.
@@ -180,11 +181,14 @@ func (v *liveView) build(ctx context.Context, r *liveRead) bool {
 	}
 	err := v.beginStreams(ctx, r)
 	if err == nil && (r.IsOfOrders || v.streams[0].holdsReports) {
-		o := r.o
-		o.onOrders = func(ctx context.Context, q *orderQuery, found foundOrders) error {
+		take := func(ctx context.Context, x *execution) error {
+			q, found, err := findOrders(ctx, x)
+			if err != nil {
+				return err
+			}
 			return v.takeOrders(ctx, r, q, found)
 		}
-		err = r.query(ctx, ordersQuery.Name, Args{"open": "true"}, o)
+		err = r.query(ctx, ordersQuery.with(take), Args{"open": "true"})
 	}
 	if err == nil && !r.IsOfOrders {
 		err = v.refreshPositions(ctx, r)

@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -52,7 +51,7 @@ func (x *execution) retained(ctx context.Context) (*query.Query, error) {
 		for _, d := range snap.Dropped() {
 			isOlder := snap.GoneBefore(&d, since)
 			isUnused := metafile.KindOf(d.Reason) == metafile.DropBefore
-			isPassed := !hasRange && x.passes(ctx, snap, &d)
+			isPassed := !hasRange && snap.FollowsStrayTimes(&d)
 			whole := *x.view.Locate(i, d)
 			d.From, d.To = max(d.From, from), min(d.To, to)
 			switch gap := x.view.Locate(i, d); {
@@ -83,15 +82,6 @@ func (x *execution) retained(ctx context.Context) (*query.Query, error) {
 func (x *execution) hasExpiredBefore(gap *stream.DroppedError, since int64) bool {
 	mayBeLater := func(snap *stream.Snapshot) bool { return !snap.GoneBefore(gap, since) }
 	return metafile.KindOf(gap.Reason) == metafile.DropExpired && !slices.ContainsFunc(x.view.Snapshots, mayBeLater)
-}
-
-// passes reports whether a query without a range may pass a gap that only stray times keep from being the stream's
-// start. It must use nothing from before the gap, or leave out the intervals up to the gap's end.
-func (x *execution) passes(ctx context.Context, snap *stream.Snapshot, gap *stream.DroppedError) bool {
-	if !snap.FollowsStrayTimes(gap) {
-		return false
-	}
-	return x.omitsCutIntervals() || !x.hasRecord(ctx, *x.ofPartition(snap).Seqs(0, gap.From), x.testable())
 }
 
 // checkConfirmed fails if a crashed writer may have acknowledged records below to that the view does not show.
@@ -153,24 +143,12 @@ type Reach struct {
 	Since       int64 // the earliest ts that it may accept
 	IsTimeRange bool  // it limits ts at either end
 	Seqs        query.SeqRange
-
-	where query.Pred
-}
-
-// Passes reports whether a scan without a range may pass a gap that only stray times keep from being the stream's
-// start. It must select nothing from before the gap.
-func (r Reach) Passes(ctx context.Context, snap *stream.Snapshot, gap *stream.DroppedError) bool {
-	if !snap.FollowsStrayTimes(gap) {
-		return false
-	}
-	earlier, err := fills.First(ctx, *query.From(snap).Seqs(0, gap.From).Workers(1), r.where, "ts")
-	return err == nil && !earlier.IsFound
 }
 
 // ReachIn returns the bounds of a scan's condition. The scan itself reports a mistake in the condition.
 func (c Condition) ReachIn(ctx context.Context, v *View, load loader) Reach {
 	where := c.inTimes(parseLeniently(ctx, c.Where, v, load))
-	r := Reach{Seqs: where.Seqs(), where: where}
+	r := Reach{Seqs: where.Seqs()}
 	if r.Since, r.IsTimeRange = where.FirstTime(v.Snapshots[0].Schema()); !r.IsTimeRange {
 		r.Since = math.MinInt64
 	}

@@ -72,15 +72,26 @@ type foundOrders struct {
 }
 
 func orders(ctx context.Context, x *execution) error {
-	x.named = roleNamesOf(x.roles(), true)
-	if err := x.takeNamedOrders(); err != nil {
-		return err
-	}
-	q, err := openOrderQuery(ctx, x)
+	q, found, err := findOrders(ctx, x)
 	if err != nil {
 		return err
 	}
-	return q.print(ctx, nil)
+	return q.writeOrders(found.OrderList, q.orderColumns(), found.doubts, false)
+}
+
+// findOrders finds the selected orders and their doubts, for the command, for retention and for a live view. It writes
+// the argument save.
+func findOrders(ctx context.Context, x *execution) (*orderQuery, foundOrders, error) {
+	x.named = roleNamesOf(x.roles(), true)
+	if err := x.takeNamedOrders(); err != nil {
+		return nil, foundOrders{}, err
+	}
+	q, err := openOrderQuery(ctx, x)
+	if err != nil {
+		return nil, foundOrders{}, err
+	}
+	found, err := q.list(ctx, q.args.flag("open"), nil)
+	return q, found, err
 }
 
 // openOrderQuery checks what the streams mean, and opens that of the fills.
@@ -233,20 +244,13 @@ func (q *orderQuery) list(ctx context.Context, onlyOpen bool, events []query.Eve
 	return found, saved.write(q.execution)
 }
 
-// print prints all selected orders, or those of a lifecycle if events is not nil.
+// print prints the orders of a lifecycle, which has some events.
 func (q *orderQuery) print(ctx context.Context, events []query.Event) error {
-	found, err := q.list(ctx, q.args.flag("open"), events)
+	found, err := q.list(ctx, false, events)
 	if err != nil {
 		return err
 	}
-	if q.o.onOrders != nil {
-		return q.o.onOrders(ctx, q, found)
-	}
-	columns := q.orderColumns()
-	if events != nil {
-		columns = append(columns, textColumn("events"))
-	}
-	return q.writeOrders(found.OrderList, columns, found.doubts, events != nil)
+	return q.writeOrders(found.OrderList, append(q.orderColumns(), textColumn("events")), found.doubts, true)
 }
 
 // writeOrders prints a list. withEvents adds the column events.

@@ -23,19 +23,27 @@ func (q *orderQuery) bindSavedOrders(ctx context.Context, o *query.OrderOptions)
 	if q.args.flag("save") {
 		o.OnEnd = func(c *query.OrderCheckpoint) { saved.checkpoint = c }
 	}
-	if err := errors.Join(q.useKeptOrders(ctx, o), q.bindCut(ctx, o)); err != nil {
+	if err := q.useKeptOrders(ctx, o); err != nil {
 		return nil, err
 	}
-	if !q.args.has("opening") {
-		return saved, nil
+	if err := q.bindCut(ctx, o); err != nil || !q.hasOpening() {
+		return saved, err
 	}
-	if err := q.memory.Reserve(decodedSize * int64(len(q.args["opening"]))); err != nil {
+	text, err := q.opening()
+	if err != nil {
 		return nil, err
 	}
 	q.amendments.ExpectMissingTrades() // the opening lacks the fills of closed orders
-	var err error
-	o.From, err = query.ParseOrderCheckpoint([]byte(q.args["opening"]))
+	o.From, err = q.parseOrders(text)
 	return saved, explainCheckpoint(err)
+}
+
+// parseOrders decodes the orders of the query's opening.
+func (x *execution) parseOrders(text []byte) (*query.OrderCheckpoint, error) {
+	if x.kept.isInUse {
+		return queries.OpenOrders(text, tablesOf(x.kept.base), x.memory)
+	}
+	return query.ParseOrderCheckpoint(text)
 }
 
 // useKeptOrders makes a checkpoint the opening, if the query needs one. No checkpoint has the closed orders.
@@ -54,6 +62,10 @@ func (q *orderQuery) useKeptOrders(ctx context.Context, o *query.OrderOptions) e
 
 // bindCut lets orders that are saved with the argument until end at that time.
 func (q *orderQuery) bindCut(ctx context.Context, o *query.OrderOptions) (err error) {
+	if cut := q.keptCut(); cut != nil {
+		o.Cut = cut.forOrders()
+		return nil
+	}
 	if o.OnEnd == nil || o.Until == nil {
 		return nil
 	}
@@ -66,10 +78,16 @@ func (q *orderQuery) bindCut(ctx context.Context, o *query.OrderOptions) (err er
 
 type savedOrders struct{ checkpoint *query.OrderCheckpoint }
 
-// write passes the saved orders to the client, if it has asked for them.
+// write passes the saved orders to the client or to the kept state, if either has asked for them.
 func (s *savedOrders) write(x *execution) error {
 	if s.checkpoint == nil {
 		return nil
+	}
+	if x.kept.saving != nil {
+		tables := map[string][]byte{}
+		text, err := queries.PackOrders(s.checkpoint, tables)
+		x.kept.saving.take(text, tables)
+		return err
 	}
 	state, err := s.checkpoint.MarshalJSON()
 	x.events = append(x.events, Event{State: append(state, '\n')})
@@ -87,7 +105,7 @@ func explainCheckpoint(err error) error {
 // explainOrders adds the remedy for dropped records.
 func (q *orderQuery) explainOrders(err error) error {
 	_, canOpen := q.args["opening"]
-	if canOpen && !q.args.has("opening") && q.kept.unfit == nil && errors.Is(err, stream.ErrDropped) {
+	if canOpen && !q.hasOpening() && q.kept.unfit == nil && errors.Is(err, stream.ErrDropped) {
 		return fmt.Errorf("%w; --opening continues from a file that --save has written before the drop", err)
 	}
 	return explainCheckpoint(err)

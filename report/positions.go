@@ -159,6 +159,17 @@ type positionsRun struct {
 	revised, skipped map[positionKey]change
 	changed          map[positionKey]query.Position // those of both
 
+	// These describe an opening of saved positions.
+	openedKeys  []positionKey          // also those that the filter excludes
+	savedOrders *query.OrderCheckpoint // may be nil
+	restated    map[positionKey]int64  // see restatedKey
+	isSelected  func(positionKey) bool // nil unless the opening is a checkpoint
+
+	// whole has the positions with all their totals, and list with those of the period.
+	whole, list   iter.Seq[query.Position]
+	needsLots     bool              // the caller continues the positions
+	doubtedOrders []query.FillDoubt // that the checkpoint is to save
+
 	onOutdated   func(query.Outdated) // nil until the opening is known to be out of date for good
 	doubted      map[positionKey][]positionDoubt
 	missingFills map[positionKey][2]*big.Rat // the quantity by side, where only the totals of orders show it
@@ -166,11 +177,42 @@ type positionsRun struct {
 }
 
 func positions(ctx context.Context, x *execution) error {
-	x.named = roleNamesOf(x.roles(), false)
-	if err := x.useKept(ctx, nil, "", positionsQuery.Name); err != nil { // which may show further gaps
+	r, err := findPositions(ctx, x, false)
+	if err == nil {
+		err = r.complete(ctx)
+	}
+	if err != nil {
 		return err
 	}
-	r := &positionsRun{execution: x, amendments: x.own.NewLog(), day: x.args["day"]}
+	r.hasNotes = r.hasDoubts(r.list)
+	columns, keys, err := r.positionColumns()
+	if err != nil {
+		return err
+	}
+	p, err := r.begin(columns, keys)
+	if err != nil {
+		return err
+	}
+	return r.write(p, r.list)
+}
+
+// findPositions computes the positions and their doubts, for the command, for retention and for a live view. It writes
+// the argument save.
+func findPositions(ctx context.Context, x *execution, needsLots bool) (*positionsRun, error) {
+	x.named = roleNamesOf(x.roles(), false)
+	if err := x.useKept(ctx, nil, "", positionsQuery.Name); err != nil { // which may show further gaps
+		return nil, err
+	}
+	r := &positionsRun{execution: x, amendments: x.own.NewLog(), day: x.args["day"], needsLots: needsLots}
+	if err := r.prepare(ctx); err != nil {
+		return nil, err
+	}
+	return r, r.explainOpening(r.compute(ctx))
+}
+
+// prepare binds the arguments, reads the opening, and chooses the fills.
+func (r *positionsRun) prepare(ctx context.Context) error {
+	x := r.execution
 	if err := r.bindFields(ctx); err != nil {
 		return err
 	}
@@ -205,7 +247,14 @@ func positions(ctx context.Context, x *execution) error {
 	if err := r.takeFills(ctx); err != nil {
 		return err
 	}
-	return r.run(ctx)
+	if err := r.readCalendar(); err != nil {
+		return err
+	}
+	if err := r.readPrices(ctx); err != nil {
+		return err
+	}
+	_, _, err = r.positionColumns() // a mistake need not wait for the scan
+	return err
 }
 
 // bindFields finds the fields of the accounts, the side and the fees, and asks for what is undecided.
@@ -231,7 +280,7 @@ func (r *positionsRun) bindFields(ctx context.Context) (err error) {
 	if qty, _ := r.schema.Member(r.qty); !qty.Kind.Signed() {
 		return r.requireRoles(r.view.Snapshots[0], roles.Side)
 	}
-	err = r.own.SettleSigns(ctx, r.args.has("opening"))
+	err = r.own.SettleSigns(ctx, r.hasOpening())
 	r.side = r.own.Field(roles.Side)
 	return err
 }
@@ -260,46 +309,18 @@ func (r *positionsRun) takeFills(ctx context.Context) error {
 	return err
 }
 
-// run computes and prints the positions, once the opening is read.
-func (r *positionsRun) run(ctx context.Context) error {
-	if err := r.readCalendar(); err != nil {
-		return err
-	}
-	if err := r.readPrices(ctx); err != nil {
-		return err
-	}
-	if _, _, err := r.positionColumns(); err != nil { // a mistake need not wait for the scan
-		return err
-	}
-	list, err := r.compute(ctx)
-	if err != nil {
-		return r.explainOpening(err)
-	}
+// complete adds the rows that only a change or a doubt has to r.list, and reviews the result.
+func (r *positionsRun) complete(ctx context.Context) error {
 	if r.hasChangedProfit() && r.args.flag("raw") {
 		return invalid("the profit since --opening has changed by an amount that needs the columns of --changes: " +
 			"leave out --raw-values")
 	}
 	if r.hasChangedProfit() || r.args.flag("changes") { // no other day's result has that profit
 		r.showsChanges = true
-		list = r.withChanged(list)
+		r.list = r.withChanged(r.list)
 	}
-	list = r.ofSelectedAccounts(r.withDoubted(list))
-	if err := r.review(ctx, list); err != nil {
-		return err
-	}
-	if r.o.onPositions != nil {
-		return r.o.onPositions(ctx, r, list)
-	}
-	r.hasNotes = r.hasDoubts(list)
-	columns, keys, err := r.positionColumns()
-	if err != nil {
-		return err
-	}
-	p, err := r.begin(columns, keys)
-	if err != nil {
-		return err
-	}
-	return r.write(p, list)
+	r.list = r.ofSelectedAccounts(r.withDoubted(r.list))
+	return r.review(ctx, r.list)
 }
 
 // feeField matches a field in the argument fees, which is a sum of fields.
@@ -311,7 +332,7 @@ func feeFields(sum string) []string { return feeField.FindAllString(sum, -1) }
 func (r *positionsRun) describeRules() {
 	o := &r.options
 	*o = query.PositionOptions{Taker: r.taker, Maker: r.maker, Fee: r.args["fees"],
-		Lots: r.args.flag("save") || r.args.flag("lots") || r.o.onPositions != nil, ByTime: r.args["order"] != "seq",
+		Lots: r.args.flag("save") || r.args.flag("lots") || r.needsLots, ByTime: r.args["order"] != "seq",
 		Unpriced: true, Order: new(query.FillOrder), Amendments: &r.amendments.AmendmentOptions}
 	if r.hasField(r.side) {
 		o.Side = r.side
@@ -369,6 +390,10 @@ func (r *positionsRun) inOneRun(ctx context.Context, q *query.Query) (whole, lis
 func (r *positionsRun) computeEither(ctx context.Context,
 	q *query.Query) (whole, list iter.Seq[query.Position], err error) {
 	r.beginChain()
+	if r.rollsFromBase() {
+		start, end, err := r.rollBase(ctx)
+		return end, r.ofRolledPeriod(start, end), err
+	}
 	if !r.rolls() {
 		whole, list, err = r.inOneRun(ctx, q)
 		if !isOutdated(err) || r.saved == nil {
@@ -387,59 +412,82 @@ func (r *positionsRun) computeEither(ctx context.Context,
 		return nil, nil, invalid("--opening cannot be continued from its end: %s; remove its columns day and end if "+
 			"it is to count as a custodian's statement", bare(err))
 	}
-	r.holds = query.And(r.holds, r.before(r.end))
 	whole = slices.Values(s.end)
-	if r.start == (cut{}) {
-		return whole, whole, err
-	}
-	r.holds = query.And(r.holds, r.after(r.start))
-	return whole, withoutEarlier(whole, s.start), err
+	return whole, r.ofRolledPeriod(s.start, whole), err
 }
 
-func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], error) {
+// ofRolledPeriod returns the positions at the end of a roll with the totals of its period, and limits r.holds to that.
+func (r *positionsRun) ofRolledPeriod(start []query.Position, end iter.Seq[query.Position]) iter.Seq[query.Position] {
+	r.holds = query.And(r.holds, r.before(r.end))
+	if r.start == (cut{}) {
+		return end
+	}
+	r.holds = query.And(r.holds, r.after(r.start))
+	return withoutEarlier(end, start)
+}
+
+// compute sets r.whole and r.list, and finds the doubts that the records raise.
+func (r *positionsRun) compute(ctx context.Context) error {
 	r.options.Dictionary = r.names.accountNames
+	if cut := r.keptCut(); cut != nil {
+		r.doubtAllUnmatched(cut)
+	}
 	q, err := r.selectPositions(ctx)
 	if err == nil {
-		err = cmp.Or(r.checkSides(ctx), r.net.CheckFeeSigns(ctx, r.holds, r.args["fees"]))
+		err = r.checkSides(ctx)
+	}
+	if err == nil {
+		err = r.bindOpening(ctx)
+	}
+	if err == nil {
+		err = r.checkFeeSigns(ctx)
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if err := r.bindOpening(ctx); err != nil {
-		return nil, err
-	}
-	whole, list, err := r.computeEither(ctx, q)
-	if err != nil {
-		return nil, err
+	if r.whole, r.list, err = r.computeEither(ctx, q); err != nil {
+		return err
 	}
 	if err := r.markEnd(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	r.noteCutDay(ctx, r.start.Until)
 	if err := r.checkStoredDays(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	if err := r.doubtOrders(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	r.doubtUnsureFills(ctx)
 	r.doubtOddFills(ctx)
-	r.doubtFIXRecords(ctx, whole)
-	r.doubtMissingFees(ctx, whole)
+	r.doubtFIXRecords(ctx, r.whole)
+	r.doubtMissingFees(ctx, r.whole)
 	r.keepSavedDoubts()
 	r.noteFillOrder(*r.options.Order)
 	r.checkUnnamedMakers(ctx, r.names.accountNames, r.options.Opening)
 	r.refuse(r.own.CheckUnapplied(ctx, q))
 	r.doubtAmendments()
-	if !r.args.flag("save") {
-		return list, nil
+	switch {
+	case r.kept.saving != nil:
+		return r.saveKept(ctx, r.whole)
+	case r.args.flag("save"):
+		return r.save(ctx, r.whole)
 	}
-	r.state.Latest, r.state.Names = r.options.Order.Latest, r.names.added
-	r.state.Basis = r.basisOf(whole)
-	if r.state.Basis.Orders, err = r.ordersToSave(ctx); err != nil {
-		return nil, err
+	return nil
+}
+
+// checkFeeSigns asks what negative fees mean, unless some fee is positive, also among the fills of a checkpoint.
+func (r *positionsRun) checkFeeSigns(ctx context.Context) error {
+	question := r.net.CheckFeeSigns(ctx, r.holds, r.args["fees"])
+	if !errors.Is(question, query.ErrInvalid) || !r.kept.isInUse {
+		return question
 	}
-	return list, savePositions(r.execution, r.state, whole)
+	for p := range r.saved.All {
+		if p.Fees != nil && p.Fees.Paid.Rat().Sign() > 0 {
+			return nil
+		}
+	}
+	return question
 }
 
 // review adds the doubts and the notes that depend on the symbols and accounts of the result.

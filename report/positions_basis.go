@@ -27,6 +27,11 @@ type positionsBasis struct {
 	Doubts []positionDoubt `json:"doubts"`
 	// Orders is a query.OrderCheckpoint, if the fills are compared with the totals of their orders.
 	Orders json.RawMessage `json:"orders,omitempty"`
+
+	// Only the kept state has these.
+	Days     *keptDays      `json:"days,omitempty"`
+	Later    []laterRecords `json:"later,omitempty"`
+	Restated []restatedKey  `json:"restated,omitempty"`
 }
 
 // A savedLineage is text, because programs that edit JSON round large numbers.
@@ -35,8 +40,7 @@ type savedLineage struct {
 }
 
 func (r *positionsRun) basisOf(list iter.Seq[query.Position]) *positionsBasis {
-	basis := &positionsBasis{Names: r.names.checksum(list), Since: r.statementEnd, Chain: r.chain,
-		Doubts: r.doubtsToSave(list)}
+	basis := &positionsBasis{Since: r.statementEnd, Chain: r.chain, Doubts: r.doubtsToSave(list)}
 	for _, snap := range r.view.Snapshots {
 		basis.Lineages = append(basis.Lineages, savedLineage{snap.Position(0).Lineage})
 	}
@@ -65,6 +69,9 @@ func (r *positionsRun) checkBasis() error {
 		return nil
 	}
 	r.statementEnd = basis.Since
+	if r.kept.isInUse { // a restore takes the kept state back too, and checkFit has compared the lineages
+		return nil
+	}
 	hasOtherNames := r.names.checksum(slices.Values(r.saved.Positions)) != basis.Names
 	had := ends(&r.saved.Opening)
 	for i := range min(len(basis.Lineages), len(had), len(r.view.Snapshots)) {

@@ -171,7 +171,7 @@ func (r *positionsRun) dateStatement(ctx context.Context) error {
 	switch date := dateOf(end.Day).Format(time.DateOnly); {
 	case found && s.day == 0:
 		return invalid("if --opening ends with %s, fills such as record %d lie between it and the period; give it a "+
-			"column as_of with its last day, and use --day, which adds such fills", date, seq)
+			"column as_of with its last day; if that day is before such fills, use --day, which adds them", date, seq)
 	case found && stated == 0:
 		return invalid("the column date of --opening has %s, and later fills precede the period; give --map as_of=date "+
 			"if that is the statement's date, or --map lot_date=date if it is that of the lots", date)

@@ -30,7 +30,7 @@ func (r *positionsRun) changeOf(p, was, now query.Position) change {
 
 // findChanges sets the revised and the skipped amounts.
 func (r *positionsRun) findChanges(s stages) {
-	if r.start == (cut{}) || !r.hasOwnOpening() {
+	if r.start == (cut{}) || !r.args.has("opening") {
 		return
 	}
 	r.changed = map[positionKey]query.Position{}

@@ -29,6 +29,7 @@ type statement struct {
 	px, qty     uint8       // decimals
 	printed     bool        // Ledger has written it, so its signs mean what they say
 	lots        []statementLot
+	listed      []positionKey // of each row, also of one without a quantity
 	doubts      []positionDoubt
 	mark        *printedMark // nil unless the argument lots has printed it
 	day         int64        // with which it ends; 0 if it holds at the start of the period
@@ -198,6 +199,7 @@ func (s *statement) add(r inputRow) (err error) {
 	if err := s.readAmounts(&l); err != nil {
 		return err
 	}
+	s.listed = append(s.listed, positionKey{l.account, l.symbol})
 	if l.quantity.Sign() != 0 {
 		s.lots = append(s.lots, l)
 	}

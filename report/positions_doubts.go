@@ -56,10 +56,12 @@ type positionDoubt struct {
 // withhold adds a doubt. A position gets a row for it even if it has no fill that counts.
 func (r *positionsRun) withhold(d positionDoubt) {
 	const perPosition = 3 // a note cannot list thousands of records
-	if r.doubted == nil {
-		r.doubted = map[positionKey][]positionDoubt{}
-	}
 	key := positionKey{d.Account, d.Symbol}
+	isOfOneRow := d.Account != anyCode && d.Symbol != anyCode
+	isExcluded := isOfOneRow && r.isSelected != nil && !r.isSelected(key)
+	if isExcluded || (d.Since != 0 && r.isRestated(key, d.Since)) {
+		return
+	}
 	known := r.doubted[key]
 	isKnown := slices.ContainsFunc(known, func(k positionDoubt) bool { return k.Reason == d.Reason })
 	if isKnown || len(known) >= perPosition {
@@ -74,6 +76,25 @@ func (r *positionsRun) withhold(d positionDoubt) {
 // withholdWhere adds a doubt to each position that has a record of q. The reason of d has a verb for the record's
 // number, and its symbol is 0 or anyCode. A failure refuses the query.
 func (r *positionsRun) withholdWhere(ctx context.Context, q *query.Query, d positionDoubt) {
+	seen := map[positionKey]bool{}
+	r.eachPositionOf(ctx, q, func(key positionKey, seq stream.Seq, ts int64) {
+		if r.isRestated(key, ts) {
+			return
+		}
+		key.instrument = cmp.Or(d.Symbol, key.instrument)
+		if !seen[key] {
+			seen[key] = true
+			found := d
+			found.Account, found.Symbol, found.Since = key.account, key.instrument, ts
+			found.Reason = doubtf(string(d.Reason), seq)
+			r.withhold(found)
+		}
+	})
+}
+
+// eachPositionOf visits the positions of each record of q. A failure refuses the query.
+func (r *positionsRun) eachPositionOf(ctx context.Context, q *query.Query,
+	visit func(key positionKey, seq stream.Seq, ts int64)) {
 	fields := []string{"ts", "ts", "ts", "ts"}
 	has := [...]bool{true, r.hasField(r.names.taker), r.hasField(r.names.maker), r.hasField(r.sym)}
 	for i, name := range []string{"ts", r.names.taker, r.names.maker, r.sym} {
@@ -81,7 +102,6 @@ func (r *positionsRun) withholdWhere(ctx context.Context, q *query.Query, d posi
 			fields[i] = name
 		}
 	}
-	seen := map[positionKey]bool{}
 	for rows, err := range q.OnMissing(func(*stream.DroppedError) {}).Rows(ctx, fields...) {
 		if err != nil {
 			r.refuse(err)
@@ -95,15 +115,7 @@ func (r *positionsRun) withholdWhere(ctx context.Context, q *query.Query, d posi
 				}
 			}
 			for _, account := range r.names.parties(codes[1], codes[2]) {
-				key := positionKey{account, cmp.Or(d.Symbol, codes[3])}
-				if seen[key] {
-					continue
-				}
-				seen[key] = true
-				found := d
-				found.Account, found.Symbol, found.Since = account, key.instrument, ts
-				found.Reason = doubtf(string(d.Reason), rows.Seq(i))
-				r.withhold(found)
+				visit(positionKey{account, codes[3]}, rows.Seq(i), ts)
 			}
 		}
 	}
@@ -156,10 +168,14 @@ func (r *positionsRun) countedFills(p query.Pred) *query.Query {
 	return r.own.Amended(q)
 }
 
+// doubtedOrdersMax limits the orders whose records a checkpoint saves because of a doubt. A later query then finds the
+// doubt again, with the quantity of the missing fills. Of further orders, only the doubt is saved.
+const doubtedOrdersMax = 1 << 14
+
 // doubtOrders adds the doubts about orders whose fills disagree with their totals.
 func (r *positionsRun) doubtOrders(ctx context.Context) error {
 	orders, err := r.own.OrderDoubts(ctx, r.counted())
-	hasOpening := r.chain[0].cut != beforeAll || len(r.chain[0].Positions) > 0
+	hasOpening := r.beginsWithStatement()
 	isByAccount := r.names.taker == r.roles().Field(roles.Account) && !r.hasField(r.names.maker)
 	r.missingFills = map[positionKey][2]*big.Rat{}
 	for _, o := range orders {
@@ -175,6 +191,16 @@ func (r *positionsRun) doubtOrders(ctx context.Context) error {
 			d.Account = 0
 		} else if !isByAccount {
 			d.Account = anyCode
+		}
+		if until, ok := r.restated[positionKey{d.Account, d.Symbol}]; ok {
+			if o.To < until {
+				continue
+			}
+			d.Since = max(d.Since, until)
+		}
+		if r.keptCut() != nil && len(r.doubtedOrders) < doubtedOrdersMax {
+			r.doubtedOrders = append(r.doubtedOrders, o)
+			continue
 		}
 		hasSide := o.Side <= shapes.Sell && r.hasField(r.side)
 		if isWhole && hasSide && !o.Lacking.IsNull() && !r.hasPeriod() && !r.args.flag("lots") {

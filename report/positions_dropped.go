@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"example.com/ledger/internal/base/wording"
-	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 )
 
@@ -20,25 +20,14 @@ import (
 //	a fill that is older than dropped ones       the money is empty, until the position is flat
 //	a bust or correction of a dropped fill       all cells are empty
 
-// comparesTotals reports whether the positions depend on the earlier records of each fill's order.
-func (r *positionsRun) comparesTotals() bool {
-	hasTotals := r.own.Form == roles.Executions || r.own.NetsReports()
-	return hasTotals && r.mode() != query.IgnoreAmendments && r.own.Has(roles.Order)
-}
-
-// savedOrdersOfOpening returns the orders that were saved with the opening, or nil.
-func (r *positionsRun) savedOrdersOfOpening() (*query.OrderCheckpoint, error) {
-	if r.saved == nil || r.saved.Basis == nil || r.saved.Basis.Orders == nil || !r.view.hasGaps() {
-		return nil, nil
-	}
-	return query.ParseOrderCheckpoint(r.saved.Basis.Orders)
-}
-
 // continueOrders lets the searches for repeats and missing fills see the saved orders. Call it before takeFills.
-func (r *positionsRun) continueOrders(ctx context.Context) error {
-	saved, err := r.savedOrdersOfOpening()
-	if err == nil && saved != nil && r.comparesTotals() {
-		r.own.Orders, err = r.from(r.view).History(ctx, saved, nil)
+func (r *positionsRun) continueOrders(ctx context.Context) (err error) {
+	hasOrders := r.saved != nil && r.saved.Basis != nil && r.saved.Basis.Orders != nil
+	if !hasOrders || !r.own.ComparesTotals() || !r.view.hasGaps() {
+		return nil
+	}
+	if r.savedOrders, err = r.parseOrders(r.saved.Basis.Orders); err == nil {
+		r.own.Orders, err = r.from(r.view).History(ctx, r.savedOrders, nil)
 	}
 	if r.own.Orders != nil {
 		r.cleanup = append(r.cleanup, r.own.Orders.Close)
@@ -50,36 +39,38 @@ func (r *positionsRun) continueOrders(ctx context.Context) error {
 }
 
 // ordersToSave returns the orders of the saved positions, or nil if the positions need none.
-func (r *positionsRun) ordersToSave(ctx context.Context) ([]byte, error) {
-	if !r.comparesTotals() || r.state.Others != nil { // a partition cannot save the busts that others have
+func (r *positionsRun) ordersToSave(ctx context.Context) (*query.OrderCheckpoint, error) {
+	if !r.own.ComparesTotals() || r.state.Others != nil { // a partition cannot save the busts that others have
 		return nil, nil
 	}
-	cut := ends(&r.state.Opening)
-	var err error
-	if r.end.Until != nil {
-		cut, err = r.view.cutAt(ctx, *r.end.Until)
-		for i := range cut {
-			cut[i] = min(cut[i], ends(&r.state.Opening)[i])
-		}
-	} else if r.state.End != nil {
-		cut = r.state.End.Next
-	}
-	from, errFrom := r.savedOrdersOfOpening()
-	if err = errors.Join(err, errFrom); err != nil {
+	cut, err := r.cutOfOrders(ctx)
+	if err != nil {
 		return nil, err
 	}
 	memory := r.memory.Step()
 	defer memory.Reset()
-	history, err := r.from(r.view).Within(memory).History(ctx, from, cut)
+	history, err := r.from(r.view).Within(memory).History(ctx, r.savedOrders, cut)
 	if err != nil {
 		return nil, err
 	}
 	defer history.Close()
-	saved, err := history.Save(ctx)
-	if err != nil {
-		return nil, err
+	return history.Save(ctx, r.doubtedOrders)
+}
+
+func (r *positionsRun) cutOfOrders(ctx context.Context) (*query.OrderCut, error) {
+	switch {
+	case r.keptCut() != nil:
+		return r.keptCut().forOrders(), nil
+	case r.end.Until != nil:
+		cut, err := r.view.cutAt(ctx, *r.end.Until)
+		for i := range cut {
+			cut[i] = min(cut[i], ends(&r.state.Opening)[i])
+		}
+		return &query.OrderCut{Orders: cut}, err
+	case r.state.End != nil:
+		return &query.OrderCut{Orders: r.state.End.Next}, nil
 	}
-	return saved.MarshalJSON()
+	return &query.OrderCut{Orders: ends(&r.state.Opening)}, nil
 }
 
 // doubtUnsureFills doubts the positions with a fill of an order whose records were dropped.
@@ -89,7 +80,8 @@ func (r *positionsRun) doubtUnsureFills(ctx context.Context) {
 	}
 	for i, snap := range r.view.Snapshots {
 		if seqs := r.own.Orders.Unsure(i); seqs != nil {
-			fills := query.And(query.In("seq", seqs...), r.isFill(), r.widened, r.before(r.end))
+			counts := query.Or(r.before(r.end), r.own.MayAmend()) // a bust changes the earlier periods too
+			fills := query.And(query.In("seq", seqs...), r.isFill(), r.widened, counts)
 			r.withholdWhere(ctx, r.ofPartition(snap).Seqs(r.bounds()).Where(fills), positionDoubt{Cells: allCells,
 				IsLasting: true, Reason: "record %d may repeat or bust a fill that was dropped"})
 		}
@@ -103,39 +95,84 @@ func (r *positionsRun) mayDoubtOutdated(err error) bool {
 	return isOfRecord && r.saved != nil && (r.kept.isInUse || r.view.hasGaps())
 }
 
-// doubtOutdated returns query.Environment.OnOutdated.
+// doubtOutdated returns a function that withholds the cells which a record changes, if it concerns a fill of the
+// opening. Several workers may call that function at once.
 func (r *positionsRun) doubtOutdated() func(query.Outdated) {
 	var mu sync.Mutex
 	return func(o query.Outdated) {
 		mu.Lock()
 		defer mu.Unlock()
-		d := positionDoubt{Account: anyCode, Cells: allCells, IsLasting: true,
-			Reason: doubtf("record %d amends a fill whose position cannot be computed again", o.Seq)}
 		if o.IsLate {
-			d.Account, d.Symbol, d.Cells = o.Account, o.Instrument, moneyCells|lotFeeCells
-			d.Reason = doubtf("record %d may precede fills that were dropped", o.Seq)
-		} else if o.Fill != nil {
-			d.Account, d.Symbol = r.keyOfFill(o.Fill)
-		} else if symbol, isUnknown := r.amendments.SymbolOf(o.Amendment); isUnknown {
-			d.Symbol = anyCode
-		} else {
-			d.Symbol = symbol
+			r.withhold(positionDoubt{Account: o.Account, Symbol: o.Instrument, Cells: moneyCells | lotFeeCells,
+				IsLasting: true, Reason: doubtf("record %d may precede fills that were dropped", o.Seq)})
+			return
 		}
-		r.withhold(d)
+		for _, key := range r.amendedKeys(o) {
+			r.withhold(positionDoubt{Account: key.account, Symbol: key.instrument, Cells: allCells, IsLasting: true,
+				Reason: doubtf("record %d amends a fill whose position cannot be computed again", o.Seq)})
+		}
 	}
 }
 
-// keyOfFill returns the position of a record. The account is anyCode if the record has two.
-func (r *positionsRun) keyOfFill(record []byte) (account, symbol uint64) {
+// amendedKeys returns the positions that an amendment of a fill in the opening may change. A bust that names its
+// parties changes theirs. A correction may name other parties than its fill had.
+func (r *positionsRun) amendedKeys(o query.Outdated) []positionKey {
+	if o.Fill != nil && o.Bust {
+		keys, _ := r.keysOf(o.Fill)
+		return keys
+	}
+	var named []positionKey
+	var namesAll bool
+	if o.Stream < len(r.view.Snapshots) {
+		if record, err := r.view.Snapshots[o.Stream].Get(nil, o.Seq); err == nil { // otherwise it may change any position
+			named, namesAll = r.keysOf(record)
+		}
+	}
+	symbol, isAnySymbol := r.amendments.SymbolOf(o.Amendment)
+	isNew := func(key positionKey) bool { return !slices.Contains(r.openedKeys, key) }
+	if o.Bust && namesAll && !isAnySymbol && !slices.ContainsFunc(named, isNew) {
+		return named
+	}
+	keys := slices.DeleteFunc(slices.Clone(r.openedKeys), func(key positionKey) bool {
+		return !isAnySymbol && key.instrument != symbol
+	})
+	if o.Fill != nil && !isAnySymbol {
+		keys, _ = r.keysOf(o.Fill)
+	}
+	if len(keys) == 0 { // in executions, an amendment may have only a part of its symbol
+		keys = slices.Clone(r.openedKeys)
+		if !r.holdsExecutions() {
+			keys = []positionKey{{anyCode, symbol}}
+		}
+	}
+	for _, key := range named {
+		switch {
+		case o.Bust:
+		case o.Moved:
+			keys = append(keys, positionKey{anyCode, key.instrument})
+		case key.account != 0 && isAnySymbol:
+			keys = append(keys, positionKey{key.account, anyCode})
+		case key.account != 0:
+			keys = append(keys, positionKey{key.account, symbol})
+		}
+	}
+	return keys
+}
+
+// keysOf returns the positions of a record. namesAll is false if the record lacks an account that the stream can have.
+func (r *positionsRun) keysOf(record []byte) (keys []positionKey, namesAll bool) {
+	namesAll = true
 	code := func(field string) uint64 {
 		m, ok := r.schema.Member(field)
 		if !ok {
 			return 0
 		}
-		return uint64(m.Kind.Int(m.Bytes(record)))
+		value := uint64(m.Kind.Int(m.Bytes(record)))
+		namesAll = namesAll && (value != 0 || field == r.sym)
+		return value
 	}
-	if r.hasField(r.names.maker) {
-		return anyCode, code(r.sym)
+	for _, account := range r.names.parties(code(r.names.taker), code(r.names.maker)) {
+		keys = append(keys, positionKey{account, code(r.sym)})
 	}
-	return code(r.names.taker), code(r.sym)
+	return keys, namesAll
 }

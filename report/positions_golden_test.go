@@ -17,7 +17,7 @@ func TestSavedPositionsVersion3(t *testing.T) {
 	if err := json.Unmarshal(text, &rules); err != nil {
 		t.Fatal(err)
 	}
-	s, err := rules.opening(string(text))
+	s, err := rules.opening(text)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -244,7 +244,7 @@ func (r *positionsRun) checkPlaceOfLots(ctx context.Context) error {
 		return nil
 	}
 	for _, snap := range r.view.Snapshots {
-		if endOfGaps(snap) > 0 {
+		if slices.ContainsFunc(snap.Dropped(), isGone) {
 			end = max(end, snap.GoneUntil(0)+1)
 		}
 	}

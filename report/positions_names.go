@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -94,36 +95,67 @@ func (d *draftNames) holdsNumbers(field string) bool {
 	return taken
 }
 
-// recode gives saved positions the codes that their draft names have now.
-func (d *draftNames) recode(saved *savedPositions) error {
+// recoder returns a function that gives a saved key the codes that some draft names have now.
+func (d *draftNames) recoder(names []draftName) (func(positionKey) positionKey, error) {
 	accounts, symbols := map[uint64]uint64{}, map[uint64]uint64{}
-	for _, name := range saved.Names {
+	for _, name := range names {
 		field, codes := d.taker, accounts
 		if slices.Contains(d.x.roles().History.Names(d.sym), name.Field) {
 			field, codes = d.sym, symbols
 		}
 		code, err := d.assign(field, name.Text)
 		if err != nil {
-			return invalid("--opening: %v", err)
+			return nil, invalid("--opening: %v", err)
 		}
 		codes[name.Code] = code
 	}
-	lists := [][]query.Position{saved.Positions}
-	if saved.Basis != nil {
-		for _, o := range saved.Basis.Chain {
-			lists = append(lists, o.Positions)
+	return func(key positionKey) positionKey {
+		if code, ok := accounts[key.account]; ok {
+			key.account = code
 		}
+		if code, ok := symbols[key.instrument]; ok {
+			key.instrument = code
+		}
+		return key
+	}, nil
+}
+
+// present returns a saved key with the code that its account has now. An account that was only a maker may have become
+// a taker since.
+func (d *draftNames) present(key positionKey) positionKey {
+	if name, isMaker := d.makerOnly(key.account); isMaker {
+		if code, isTaker := d.Number(d.taker, name); isTaker {
+			key.account = code
+		}
+	}
+	return key
+}
+
+// recode gives the positions and the doubts of an opening the codes that their draft names have now.
+func (r *positionsRun) recode() error {
+	recoded, err := r.names.recoder(r.saved.Names)
+	if err != nil {
+		return err
+	}
+	lists, basis := [][]query.Position{r.saved.Positions}, cmp.Or(r.saved.Basis, new(positionsBasis))
+	for _, o := range basis.Chain {
+		lists = append(lists, o.Positions)
 	}
 	for _, list := range lists {
 		for i := range list {
-			p := &list[i]
-			if code, ok := accounts[p.Account]; ok {
-				p.Account = code
-			}
-			if code, ok := symbols[p.Instrument]; ok {
-				p.Instrument = code
-			}
+			key := recoded(keyOf(list[i]))
+			list[i].Account, list[i].Instrument = key.account, key.instrument
 		}
+	}
+	for _, p := range r.saved.Positions {
+		r.openedKeys = append(r.openedKeys, r.names.present(keyOf(p)))
+	}
+	for i, d := range basis.Doubts {
+		key := r.names.present(recoded(positionKey{d.Account, d.Symbol}))
+		basis.Doubts[i].Account, basis.Doubts[i].Symbol = key.account, key.instrument
+	}
+	for _, row := range basis.Restated {
+		r.restated[r.names.present(recoded(positionKey{row.Account, row.Symbol}))] = row.Until
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package report
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 
 	"example.com/ledger/query"
@@ -11,7 +12,8 @@ import (
 // Positions may begin from a statement, or from positions that were saved.
 
 func (r *positionsRun) readOpening() (err error) {
-	if !r.args.has("opening") {
+	r.doubted, r.restated = map[positionKey][]positionDoubt{}, map[positionKey]int64{}
+	if !r.hasOpening() {
 		return nil
 	}
 	r.names.Dictionary = r.names.Clone()
@@ -30,10 +32,16 @@ func (r *positionsRun) readOpening() (err error) {
 	if err := r.saved.checkPeriod(r.since); err != nil {
 		return err
 	}
-	if err := r.names.recode(r.saved); err != nil {
+	if err := r.recode(); err != nil {
 		return err
 	}
-	return r.checkBasis()
+	if err := r.checkBasis(); err != nil || !r.kept.isInUse {
+		return err
+	}
+	if r.saved.Basis == nil {
+		return fmt.Errorf("%w lacks its basis", ErrState)
+	}
+	return r.view.showLater(r.saved.Basis.Later, true, true)
 }
 
 // useStatement makes the statement stand for all records before the selection of q. See passReplacedGaps for failure.
@@ -62,10 +70,13 @@ func (r *positionsRun) useSaved(ctx context.Context, q *query.Query) {
 // bindOpening sets the opening positions that the condition selects.
 func (r *positionsRun) bindOpening(ctx context.Context) (err error) {
 	r.fillFilter = r.onlyFills(r.where.pred)
-	if r.saved != nil {
+	if r.kept.isInUse {
 		if err := errors.Join(r.selectKept(), r.checkKeptDay()); err != nil {
 			return err
 		}
+		r.doubtRestatedLateFills(ctx)
+	}
+	if r.saved != nil {
 		err = r.saved.checkRules(ctx, r.execution, r.options, r.names.accountNames)
 		r.options.Opening = &r.saved.Opening
 		return err

@@ -85,7 +85,7 @@ func (r *positionsRun) cutAccountTerms() (isOfOpening bool) {
 	}
 	terms, rest := syntax.CutTerms(r.filterText, names...)
 	// With save, one account's positions might replace the only file that has the others.
-	isOfOpening = terms != "" && r.hasOwnOpening() && !r.args.flag("save") && isSavedWhere(r.args["opening"], rest)
+	isOfOpening = terms != "" && r.args.has("opening") && !r.args.flag("save") && isSavedWhere(r.args["opening"], rest)
 	if !isOfOpening && !r.hasField(r.makerField()) {
 		return false
 	}

@@ -32,7 +32,7 @@ func (r *positionsRun) takePeriodStart() {
 	if r.since != nil {
 		r.carried = append(r.carried, query.Lt("ts", *r.since))
 	}
-	if whole.from > 0 && !r.args.has("opening") {
+	if whole.from > 0 && !r.hasOpening() {
 		r.carried = append(r.carried, query.Lt("seq", whole.from))
 		whole.from = 0
 	}
@@ -65,7 +65,7 @@ func (r *positionsRun) selectPositions(ctx context.Context) (*query.Query, error
 		return nil, err
 	}
 	r.widened = r.where.pred
-	isPlain := !r.args.has("opening") && r.day == ""
+	isPlain := !r.hasOpening() && r.day == ""
 	if !r.carries() || !isPlain || !r.filtersPeriod() {
 		return q, nil
 	}
@@ -93,7 +93,12 @@ func (r *positionsRun) selectPositions(ctx context.Context) (*query.Query, error
 
 // hasPeriod reports whether the totals of a position are those of only some of its fills.
 func (r *positionsRun) hasPeriod() bool {
-	return r.carried != nil || r.start != (cut{}) || r.hasOwnOpening() || r.kept.isAdopted
+	return r.carried != nil || r.start != (cut{}) || r.args.has("opening") || (r.kept.isInUse && r.beginsWithStatement())
+}
+
+// beginsWithStatement reports whether the positions go back to a statement, and not to the first record.
+func (r *positionsRun) beginsWithStatement() bool {
+	return r.chain[0].cut != beforeAll || len(r.chain[0].Positions) > 0
 }
 
 // inPeriod reduces the totals of the positions of q, which are in list, to those of the period. It leaves out the

@@ -116,7 +116,8 @@ func (r *positionsRun) replayChain(ctx context.Context, o opening, s *stages) (a
 			continue
 		}
 		p, err := r.replay(ctx, base, o, held)
-		if isOutdated(err) || errors.Is(err, query.ErrIncomplete) {
+		lacksRecords := errors.Is(err, query.ErrIncomplete) && !errors.Is(err, query.ErrOvertaken)
+		if isOutdated(err) || lacksRecords {
 			continue
 		}
 		if err != nil {

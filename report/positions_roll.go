@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )
@@ -70,7 +72,7 @@ func (r *positionsRun) rollOpening(ctx context.Context) (opening, error) {
 	if s := r.saved; s != nil {
 		m := *cmp.Or(s.End, &mark{Ends: s.allEnds(), Next: ends(&s.Opening), Latest: s.Latest})
 		err := r.findLastDay(ctx, &m)
-		return opening{m, s.Positions}, err
+		return opening{m, slices.Collect(s.All)}, err
 	}
 	if r.statement == nil || r.statement.mark == nil {
 		return r.chain[0], nil
@@ -103,18 +105,32 @@ func (r *positionsRun) netFills(p query.Pred, pins []stream.Seq) *query.Query {
 type pass struct {
 	pins  []stream.Seq // if not nil, it hides the records from these on
 	notes bool         // what it finds is reported
+
+	// isLazy means that the positions are created while they are read. They then have their lots only with needsLots.
+	isLazy, needsLots bool
+	memory            *query.Budget // replaces that of the query, unless it is nil
 }
 
 // book adds the fills of q to an opening.
-func (r *positionsRun) book(ctx context.Context, q *query.Query, from query.Opening,
-	how pass) ([]query.Position, error) {
+func (r *positionsRun) book(ctx context.Context, q *query.Query, from *query.Opening,
+	how pass) (list iter.Seq[query.Position], err error) {
 	o := r.options
-	o.Opening, o.Lots, o.Order = &from, o.Method == query.FIFO, new(query.FillOrder)
+	o.Opening, o.Order = from, new(query.FillOrder)
+	o.Lots = o.Method == query.FIFO && (how.needsLots || !how.isLazy)
 	if !how.notes {
 		o.Amendments = &query.AmendmentOptions{Mode: o.Amendments.Mode}
 	}
+	if how.memory != nil {
+		q.Within(how.memory)
+	}
 	r.informQuery(ctx, q)
-	list, err := q.Positions(ctx, o)
+	if how.isLazy {
+		list, err = q.PositionsSeq(ctx, o)
+	} else {
+		var all []query.Position
+		all, err = q.Positions(ctx, o)
+		list = slices.Values(all)
+	}
 	if how.notes {
 		o.Order.Latest = max(o.Order.Latest, r.options.Order.Latest)
 		*r.options.Order = *o.Order
@@ -123,37 +139,74 @@ func (r *positionsRun) book(ctx context.Context, q *query.Query, from query.Open
 }
 
 // advance returns the positions of an opening with the further fills for which p holds. p holds for all that it has.
-func (r *positionsRun) advance(ctx context.Context, o opening, p query.Pred,
-	how pass) (list []query.Position, err error) {
-	list = o.Positions
-	partitions := len(r.view.Snapshots)
-	if o.Ends != nil {
-		q, own := r.fills(query.And(p, r.before(o.cut)), how.pins), min(partitions, len(o.Ends))
-		if others := r.around[streamOf(r.view)].others; others != nil {
-			env := q.Environment()
-			env.Others, env.OthersOpened = others.Snapshots, o.Ends[own:]
-		}
-		q.WatchAmendments(r.padded(o.Ends)) // one whose fill is dropped must not pass unnoticed
-		if r.args.flag("partial") {
-			q.OnMissing(r.missing)
-		}
-		list, err = r.book(ctx, q, query.Opening{Seqs: o.Ends[:own], Latest: o.Latest, Positions: list}, how)
-		if err != nil {
-			return nil, err
-		}
-	}
-	q := r.fills(query.And(p, r.after(o.cut)), how.pins)
-	failure := r.passGaps(q, func(partition int, gap stream.DroppedError) bool {
-		if o.Next != nil || o.cut == beforeAll {
-			return gap.To <= seqAt(o.Next, partition)
-		}
-		return r.goneUntil(partition, gap) < *cmp.Or(o.Until, new(r.midnight(o.cut, 1)))
-	})
-	list, err = r.book(ctx, q, query.Opening{Seqs: make([]stream.Seq, partitions), Positions: list}, how)
+func (r *positionsRun) advance(ctx context.Context, o opening, p query.Pred, how pass) ([]query.Position, error) {
+	list, err := r.advanceAll(ctx, o.mark, slices.Values(o.Positions), p, how)
 	if err != nil {
 		return nil, err
 	}
+	return slices.Collect(list), nil
+}
+
+// advanceAll is advance for the positions at a mark.
+func (r *positionsRun) advanceAll(ctx context.Context, m mark, list iter.Seq[query.Position], p query.Pred,
+	how pass) (_ iter.Seq[query.Position], err error) {
+	if m.Ends != nil {
+		if list, err = r.addLateFills(ctx, m, list, p, how); err != nil {
+			return nil, err
+		}
+	}
+	q := r.fills(query.And(p, r.after(m.cut)), how.pins)
+	failure := r.passGaps(q, func(partition int, gap stream.DroppedError) bool {
+		switch {
+		case how.isLazy:
+			return r.isKept(partition, gap)
+		case m.Next != nil || m.cut == beforeAll:
+			isOfCheckpoint := r.saved != nil && r.saved.End != nil && m.Until == r.saved.End.Until
+			return gap.To <= seqAt(m.Next, partition) || (isOfCheckpoint && r.isKept(partition, gap))
+		}
+		return r.goneUntil(partition, gap) < *cmp.Or(m.Until, new(r.midnight(m.cut, 1)))
+	})
+	from := query.Opening{Seqs: make([]stream.Seq, len(r.view.Snapshots))}
+	if list, err = r.book(ctx, q, queries.OpeningOf(from, list), how); err != nil {
+		return nil, err
+	}
 	return list, failure()
+}
+
+// addLateFills adds the fills that are before a mark's cut, and were stored after its ends. It also finds the new
+// amendments of the fills that the positions have.
+func (r *positionsRun) addLateFills(ctx context.Context, m mark, list iter.Seq[query.Position], p query.Pred,
+	how pass) (iter.Seq[query.Position], error) {
+	q, own := r.fills(query.And(p, r.before(m.cut)), how.pins), min(len(r.view.Snapshots), len(m.Ends))
+	if others := r.around[streamOf(r.view)].others; others != nil {
+		env := q.Environment()
+		env.Others, env.OthersOpened = others.Snapshots, m.Ends[own:]
+	}
+	q.WatchAmendments(r.padded(m.Ends)) // one whose fill is dropped must not pass unnoticed
+	if r.args.flag("partial") {
+		q.OnMissing(r.missing)
+	}
+	from := query.Opening{Seqs: m.Ends[:own], Latest: m.Latest}
+	how.needsLots = true
+	if how.isLazy {
+		if hasLate, err := r.hasLateRecords(ctx, m); !hasLate || err != nil { // then the positions need not be read
+			if err == nil {
+				_, err = r.book(ctx, q, &from, how)
+			}
+			return list, err
+		}
+	}
+	return r.book(ctx, q, queries.OpeningOf(from, list), how)
+}
+
+func (r *positionsRun) hasLateRecords(ctx context.Context, m mark) (bool, error) {
+	for i, snap := range r.view.Snapshots {
+		late, err := fills.First(ctx, *query.From(snap).Seqs(seqAt(m.Ends, i), snap.End()), r.before(m.cut), "ts")
+		if late.IsFound || err != nil {
+			return late.IsFound, err
+		}
+	}
+	return false, nil
 }
 
 // padded adds the partitions that a set has gained to a list of ends.
@@ -164,7 +217,9 @@ func (r *positionsRun) padded(ends []stream.Seq) []stream.Seq {
 // unchanged returns the positions of an opening in the form that a query gives them.
 func (r *positionsRun) unchanged(ctx context.Context, o opening) ([]query.Position, error) {
 	q := r.fills(query.Or(), nil).OnMissing(func(*stream.DroppedError) {})
-	return r.book(ctx, q, query.Opening{Seqs: make([]stream.Seq, len(r.view.Snapshots)), Positions: o.Positions}, pass{})
+	from := &query.Opening{Seqs: make([]stream.Seq, len(r.view.Snapshots)), Positions: o.Positions}
+	list, err := r.book(ctx, q, from, pass{})
+	return slices.Collect(list), err
 }
 
 // earlier holds for the fills before the period. If that has no start, it holds for those before its end.

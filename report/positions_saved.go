@@ -92,9 +92,9 @@ func (s savedPositions) corrupt() bool {
 }
 
 // opening decodes a state that was saved for the same stream, method and condition as s.
-func (s savedPositions) opening(state string) (*savedPositions, error) {
+func (s savedPositions) opening(state []byte) (*savedPositions, error) {
 	var got savedPositions
-	switch err := json.Unmarshal([]byte(state), &got); {
+	switch err := json.Unmarshal(state, &got); {
 	case err != nil:
 		return nil, fmt.Errorf("%w is not a file of positions: %w", ErrState, err)
 	case got.Version < plainVersion || got.Version > calendarVersion:
@@ -106,7 +106,7 @@ func (s savedPositions) opening(state string) (*savedPositions, error) {
 		return nil, fmt.Errorf("%w has the positions of another stream", ErrState)
 	case got.Method != s.Method:
 		return nil, fmt.Errorf("%w has positions by another method; use --method %.20s", ErrState, got.Method)
-	case got.Fees != s.Fees:
+	case plainFees(got.Fees) != plainFees(s.Fees):
 		return nil, fmt.Errorf("%w was saved with another --fees: %.40q", ErrState, got.Fees)
 	case got.Where != s.Where:
 		return nil, fmt.Errorf("%w has the positions of records for which another condition holds: %q",
@@ -139,15 +139,13 @@ func ends(o *query.Opening) []stream.Seq {
 	return []stream.Seq{o.Seq}
 }
 
-// decodedSize estimates the memory that a byte of saved positions takes once it is decoded.
-const decodedSize = 4
-
-// loadOpening decodes the argument opening, and checks it against the state that the query would save.
+// loadOpening decodes the query's opening, and checks it against the state that the query would save.
 func loadOpening(x *execution, now savedPositions) (*savedPositions, error) {
-	if err := x.memory.Reserve(decodedSize * int64(len(x.args["opening"]))); err != nil {
+	text, err := x.opening()
+	if err != nil {
 		return nil, err
 	}
-	saved, err := now.opening(x.args["opening"])
+	saved, err := now.opening(text)
 	if err == nil {
 		err = now.checkFields(x, saved)
 	}
@@ -173,7 +171,7 @@ func (x *execution) checkEnds(had []stream.Seq, last []uint32, now []stream.Seq)
 
 // checkPeriod refuses positions that may include fills from the start of a period on. since may be nil.
 func (s *savedPositions) checkPeriod(since *int64) error {
-	hasFills := slices.ContainsFunc(s.Positions, func(p query.Position) bool { return p.Trades > 0 })
+	hasFills := s.Latest != 0 || slices.ContainsFunc(s.Positions, func(p query.Position) bool { return p.Trades > 0 })
 	if since != nil && hasFills && (s.Latest == 0 || s.Latest >= *since) {
 		return fmt.Errorf("%w may include fills of the period; use an earlier --opening or none", ErrState)
 	}
@@ -236,8 +234,26 @@ func positionsDiffer(ctx context.Context, q *query.Query, a, b query.PositionOpt
 	return !reflect.DeepEqual(first, second), err
 }
 
-// savePositions encodes one position at a time, because the text is smaller than the values.
-func savePositions(x *execution, saved savedPositions, list iter.Seq[query.Position]) error {
+// save passes the positions to the client.
+func (r *positionsRun) save(ctx context.Context, list iter.Seq[query.Position]) error {
+	r.state.Latest, r.state.Names, r.state.Basis = r.options.Order.Latest, r.names.added, r.basisOf(list)
+	r.state.Basis.Names = r.names.checksum(list)
+	orders, err := r.ordersToSave(ctx)
+	if orders != nil {
+		r.state.Basis.Orders, err = orders.MarshalJSON()
+	}
+	if err != nil {
+		return err
+	}
+	text, err := encodePositions(r.execution, r.state, list)
+	if err == nil {
+		r.events = append(r.events, Event{State: text})
+	}
+	return err
+}
+
+// encodePositions encodes one position at a time, because the text is smaller than the values.
+func encodePositions(x *execution, saved savedPositions, list iter.Seq[query.Position]) ([]byte, error) {
 	if len(saved.Names) > 0 {
 		saved.Version = namesVersion
 	}
@@ -250,7 +266,7 @@ func savePositions(x *execution, saved savedPositions, list iter.Seq[query.Posit
 	saved.Last = x.lastChecksums(ends(&saved.Opening))
 	basis, err := json.Marshal(saved.Basis)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	const ending = "],\"basis\":%s,\"checksum\":%d}\n"
 	var state []byte
@@ -263,11 +279,7 @@ func savePositions(x *execution, saved savedPositions, list iter.Seq[query.Posit
 		}
 		return err
 	})
-	if err == nil {
-		state = bytes.TrimSuffix(state, []byte(","))
-		x.events = append(x.events, Event{State: fmt.Appendf(state, ending, basis, sum)})
-	}
-	return err
+	return fmt.Appendf(bytes.TrimSuffix(state, []byte(",")), ending, basis, sum), err
 }
 
 // explainOpening adds the remedy to the errors of package query about saved positions.
@@ -276,8 +288,10 @@ func (r *positionsRun) explainOpening(err error) error {
 	case errors.Is(err, query.ErrOpeningAmended):
 		return fmt.Errorf("%w is out of date%s; use an earlier --opening or none", ErrState,
 			wording.Detail(err, query.ErrOpeningAmended))
-	case errors.Is(err, query.ErrIncomplete) && r.carried != nil && !r.args.has("opening"):
+	case errors.Is(err, query.ErrIncomplete) && r.carried != nil && !r.hasOpening():
 		return fmt.Errorf("%w; --opening gives the earlier positions, and --flat starts without them", err)
+	case errors.Is(err, errIncludesPeriod) && r.kept.isInUse && r.kept.base.IsAdopted:
+		return fmt.Errorf("%w; it has positions from --keep, so the period must follow their time", err)
 	case errors.Is(err, errIncludesPeriod):
 		return fmt.Errorf("%w; use an earlier --opening", err)
 	case errors.Is(err, query.ErrOpeningLate):

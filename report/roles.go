@@ -145,5 +145,5 @@ func roleChangesOf(r roles.Resolver) string {
 func (x *execution) mayLackSymbols(refusal error) bool {
 	isRefused := errors.Is(refusal, ErrState) || errors.As(refusal, new(*ArgumentError))
 	isStandard := x.px == roles.Price && x.qty == roles.Quantity && !x.args.has("role")
-	return isRefused && isStandard && x.hasOwnOpening() && x.sym != roles.Symbol && !x.hasWritten
+	return isRefused && isStandard && x.args.has("opening") && x.sym != roles.Symbol && !x.hasWritten
 }

@@ -2,7 +2,6 @@ package report
 
 import (
 	"context"
-	"iter"
 	"slices"
 
 	"example.com/ledger/dictionary"
@@ -90,10 +89,6 @@ type Options struct {
 	Live *LiveViews
 	// Progress, if not nil, is called from another goroutine with an estimate in records.
 	Progress func(done, total int64)
-
-	// If one of these is not nil, it takes the query's result for a live view, and nothing is printed.
-	onOrders    func(context.Context, *orderQuery, foundOrders) error
-	onPositions func(context.Context, *positionsRun, iter.Seq[query.Position]) error
 }
 
 // A KeyedSource is a Source that knows how records are routed to its partitions. Without that

@@ -80,7 +80,7 @@ func (x *execution) useFileEnds(ctx context.Context, q *query.Query) {
 			x.refuse(fmt.Errorf("the order of fills with equal times depends on the history of imports: %w; "+
 				"--order seq takes them as stored", err))
 		}
-		if known > 0 && !x.args.has("opening") {
+		if known > 0 && !x.hasOpening() {
 			x.checkForgottenFiles(ctx, x.view.Snapshots[partition], known)
 		}
 		return ends

@@ -14,7 +14,7 @@ import (
 const AllowUnknown = "allow_unknown"
 
 // unlistedParams are those of every query that only programs set.
-var unlistedParams = []Param{{Name: AllowUnknown, Type: Bool}, printedParam}
+var unlistedParams = []Param{{Name: AllowUnknown, Type: Bool}, printedParam, pairParam}
 
 // accepted returns the parameters that a request may have.
 func (d Definition) accepted() []Param { return slices.Concat(d.Params, unlistedParams) }

@@ -30,6 +30,7 @@ type Live struct {
 // LiveOptions are the settings of LiveWith.
 type LiveOptions struct {
 	// Fills has the trades of a stream of requests. Positions then come from Fills, and open orders from both streams.
+	// From then on, retention keeps the open orders of the two streams.
 	Fills *Stream
 	// Method is the cost method, fifo or average. "" means fifo.
 	Method string
@@ -70,6 +71,7 @@ func (s *Stream) LiveWith(ctx context.Context, o LiveOptions) (*Live, error) {
 		return nil, s.store.reworded(err, queryNames)
 	}
 	ofFills := roles.Resolve(l.fills.Versions(), l.fills.Schema(), nil, nil)
+	s.pairWith(ctx, l.fills)
 	l.ordersLackAccounts = !roles.Resolve(s.Versions(), s.Schema(), nil, nil).Has(roles.Account)
 	l.fillsLackAccounts, l.lacksSymbols = ofFills.IsOneAccount(), !ofFills.Has(roles.Symbol)
 	return l, nil

@@ -31,7 +31,7 @@ func (r *ScanRequest) endsAtBound() bool {
 
 // beginAtStart sets the cursor of a new scan to where retention has left each partition. A range that reaches further
 // back begins within the dropped records, so that the scan reports them.
-func (s *scanner) beginAtStart(ctx context.Context, v *report.View) {
+func (s *scanner) beginAtStart(v *report.View) {
 	s.starts, s.passed = nil, nil
 	for i, snap := range v.Snapshots {
 		start := v.Start(i)
@@ -45,7 +45,7 @@ func (s *scanner) beginAtStart(ctx context.Context, v *report.View) {
 		case s.request.From == nil:
 			s.starts = append(s.starts, start)
 			s.passed = append(s.passed, slices.DeleteFunc(snap.Dropped(), func(d stream.DroppedError) bool {
-				return !s.reach.Passes(ctx, snap, &d)
+				return !snap.FollowsStrayTimes(&d)
 			}))
 		}
 		s.cursor = append(s.cursor, Span{Next: snap.Position(start), End: snap.End()})

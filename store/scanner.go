@@ -200,7 +200,7 @@ func (s *scanner) resolve(ctx context.Context, v *report.View) error {
 	s.bindReach(ctx, v)
 	s.findUnconfirmed(v)
 	if len(s.cursor) == 0 {
-		s.beginAtStart(ctx, v)
+		s.beginAtStart(v)
 	}
 	if r.From != nil || r.To != nil {
 		if err := v.CheckSequenceRange(); err != nil {

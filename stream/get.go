@@ -16,8 +16,8 @@ func (snap *Snapshot) Get(dst []byte, seq Seq) ([]byte, error) {
 	if uint64(seq) >= snap.end {
 		return dst, fmt.Errorf("%w: record %d: the next one is %d", ErrNotFound, seq, snap.end)
 	}
-	if snap.substitutes.covers(uint64(seq)) {
-		return snap.substitutes.get(snap, dst, uint64(seq))
+	if s := snap.substitutes.at(uint64(seq)); s != nil {
+		return s.get(snap, dst, uint64(seq))
 	}
 	files := snap.v.files
 	i := locate(files, uint64(seq))

@@ -49,6 +49,11 @@ func (snap *Snapshot) latestIn(gap *DroppedError) int64 {
 		// This is only an estimate. If d is tiered, the gap could be just the part of d that has expired in the bucket.
 		latest = cmp.Or(d.MaxTime, timeIn(d.At, snap.s.Unit()))
 	}
+	for _, d := range snap.v.drops {
+		if d.From == uint64(gap.To) && d.MaxTime != 0 && !d.Tiered() { // retention has deleted the next record
+			latest = min(latest, snap.storedLatest(d))
+		}
+	}
 	if next, ok := snap.nextTime(gap.To); ok {
 		return min(latest, next)
 	}

@@ -72,17 +72,25 @@ func (snap *Snapshot) eachPart(from, to Seq, f partFilter, yield func(Part, erro
 		return
 	}
 	seq, end := uint64(from), min(uint64(to), snap.end)
-	if s := snap.substitutes; s.covers(seq) {
+	for _, s := range snap.substitutes.all() {
+		if !snap.eachStoredPart(seq, min(end, s.from), f, yield) {
+			return
+		}
 		if p := s.part(snap, seq, end); p.Len() > 0 && !yield(p, nil) {
 			return
 		}
-		seq = s.end
+		seq = max(seq, s.end)
 	}
+	snap.eachStoredPart(seq, end, f, yield)
+}
+
+// eachStoredPart is eachPart for a range without substitutes. It reports whether yield wants further parts.
+func (snap *Snapshot) eachStoredPart(seq, end uint64, f partFilter, yield func(Part, error) bool) bool {
 	hint := 0
 	for seq < end {
 		if b := snap.v.base; b.covers(seq) {
 			if !snap.baseParts(seq, min(end, b.Horizon), yield) {
-				return
+				return false
 			}
 			seq = b.Horizon
 			continue
@@ -93,7 +101,7 @@ func (snap *Snapshot) eachPart(from, to Seq, f partFilter, yield func(Part, erro
 			var err error
 			p, at, err = snap.farPart(seq, min(at, end), &f)
 			if err != nil && !yield(Part{}, err) {
-				return
+				return false
 			}
 			if p.file == nil {
 				seq = at
@@ -116,13 +124,14 @@ func (snap *Snapshot) eachPart(from, to Seq, f partFilter, yield func(Part, erro
 		p.First, p.End = Seq(seq), min(p.End, Seq(end))
 		if p.mem != nil && f.Unsealed != nil && p.Len() >= filterRecords {
 			if !p.yieldMatching(f.Unsealed, yield) {
-				return
+				return false
 			}
 		} else if !yield(p, nil) {
-			return
+			return false
 		}
 		seq = uint64(p.End)
 	}
+	return true
 }
 
 // farPart returns the part in the bucket that holds seq. If the filter f skips those records, the part is zero, and the
@@ -181,4 +190,16 @@ func (p Part) Check(ctx context.Context) error {
 		return err
 	}
 	return p.n.checkIndex(ctx, f)
+}
+
+// IsListed reports whether the snapshot of a part still lists its records. If reading such a part finds a gap, the
+// records were dropped after the snapshot was taken, and an earlier read of the snapshot may have had them.
+//
+// Not public: a scan only reports such a gap, and queries fail by themselves.
+func (internalAPI) IsListed(p Part) bool {
+	if !p.far {
+		return p.file != nil
+	}
+	_, _, err := p.n.elsewhere(uint64(p.First), uint64(p.End)) // the catalogue may be behind the bucket
+	return err == nil
 }

@@ -49,12 +49,12 @@ func (snap *Snapshot) TieredSegments() ([]SegmentInfo, error) {
 // Oldest is like First, but includes tiered records, even if no bucket is attached. Without a bucket, a read that
 // starts at Oldest reports those records with ErrTiered instead of omitting them.
 func (snap *Snapshot) Oldest() Seq {
-	if snap.substitutes != nil {
-		return snap.First()
-	}
 	for _, d := range snap.drops() {
-		if d.Tiered() {
-			return Seq(min(snap.first, d.From))
+		if !d.Tiered() {
+			continue
+		}
+		if shown := snap.substitutes.uncovered(DroppedError{From: Seq(d.From), To: Seq(d.To)}); len(shown) > 0 {
+			return min(snap.First(), shown[0].From)
 		}
 	}
 	return snap.First()

@@ -23,7 +23,7 @@ const reservePerKey = 32
 func (s *Stream) keepReserve() {
 	path := filepath.Join(s.dir, metafile.Reserve)
 	size := reserveSize + s.keys.rules.Load()*int64(s.Info().Capacity)*reservePerKey
-	size += s.state.size.Load() * 5 / 4 // a drop first writes the next kept.json, which may be larger
+	size += s.state.reserve(s)
 	e, err := s.fsys.Stat(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return

@@ -40,12 +40,25 @@ func (s *Stream) Retain(p retention.Policy, dryRun bool) ([]retention.Dropped, e
 	if s.Info().Tier != "" {
 		return s.retainTiered(p, dryRun)
 	}
-	if !dryRun {
-		if err := s.state.carry(s, p); err != nil {
-			return nil, err
+	if dryRun {
+		return s.retain(p, true, nil)
+	}
+	return s.carryAndRetain(p)
+}
+
+// carryAndRetain drops after storing the checkpoints. A full disk can take several rounds.
+func (s *Stream) carryAndRetain(p retention.Policy) (dropped []retention.Dropped, _ error) {
+	for {
+		isAll, err := s.state.carry(s, p)
+		if err != nil {
+			return dropped, err
+		}
+		more, err := s.retain(p, false, nil)
+		dropped = append(dropped, more...)
+		if err != nil || isAll || len(more) == 0 {
+			return dropped, err
 		}
 	}
-	return s.retain(p, dryRun, nil)
 }
 
 // awaitSealer waits until all full segments are sealed, or one can't be.
@@ -285,7 +298,7 @@ func (s *Stream) applyPolicyLocked(isAwaited bool) {
 	s.compactor.wake()
 	if !signed {
 		if isAwaited && !s.retainer.maintenance { // the sealer leaves that to the retainer's job
-			_ = s.state.carry(s, s.retainer.ownPolicy()) // a failure is an event
+			_, _ = s.state.carry(s, s.retainer.ownPolicy()) // a failure is an event
 		}
 		s.retainer.applyUnasked(s, how)
 	} else if e := s.attached.signer.current.Load(); e != nil {

@@ -56,7 +56,7 @@ func (r *retainer) run() {
 		var carrying time.Duration
 		if len(due) > 0 {
 			began := time.Now()
-			if s.state.carry(s, r.ownPolicy()) != nil { // which has reported it
+			if _, failed := s.state.carry(s, r.ownPolicy()); failed != nil { // which has reported it
 				timer.Reset(retainRetry)
 				carrying = retainInterval // each seal would wake the job for another try
 			} else {
@@ -126,7 +126,7 @@ func (r *retainer) apply(s *Stream, how unlinking) {
 		return
 	}
 	if how == unlinkAside {
-		_ = s.state.carry(s, r.ownPolicy()) // a failure is an event
+		_, _ = s.state.carry(s, r.ownPolicy()) // a failure is an event
 	}
 	if err := r.retain(s, how); !errors.Is(err, ErrClosed) {
 		s.noteOutcome(jobRetain, failure(EventRetained, "retention failed and will be retried after the next seal", err))

@@ -191,14 +191,14 @@ func (snap *Snapshot) Dropped() []DroppedError {
 			out = append(out, DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason})
 		}
 	}
-	return snap.substitutes.uncovered(out)
+	return snap.substitutes.uncovered(out...)
 }
 
 // missing is the error for a record that no segment has.
 func (snap *Snapshot) missing(seq, upTo uint64) error {
 	for _, d := range snap.drops() {
 		if d.From <= seq && seq < d.To {
-			return &DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason}
+			return snap.substitutes.around(seq, DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason})
 		}
 		if d.From > seq {
 			upTo = min(upTo, d.From)

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
 
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/internal/format/streamdir"
@@ -33,10 +35,10 @@ import (
 //
 // Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 type Carrier interface {
-	// Begins reports whether a stream without kept.json may need checkpoints. It must be quick.
+	// Begins reports whether a stream without checkpoints may need some. It must be quick.
 	Begins(Info) bool
-	// Carry returns the content of kept.json that includes the records below end, or nil if nothing is to be kept.
-	Carry(ctx context.Context, info Info, end Seq) ([]byte, error)
+	// Carry returns the content of kept.json that includes the due records, or nil if nothing is to be kept.
+	Carry(ctx context.Context, info Info, due []Range) ([]byte, error)
 	// CheckChange refuses settings with which the checkpoints could no longer be continued.
 	CheckChange(old, next Info) error
 	// Attach makes an open writer known until detach is called. The checkpoints of another stream may have seen its
@@ -52,14 +54,17 @@ type stateKeeper struct {
 	carrier Carrier // may be nil
 	detach  func()  // nil without a carrier
 
-	mu      sync.Mutex                 // held from reading the file to writing it; taken before obsoleteFiles.using
-	known   atomic.Pointer[knownState] // nil until the file has been read
-	carried atomic.Uint64              // the records below may be dropped
-	size    atomic.Int64               // of the file that this writer has last written
+	mu      sync.Mutex                     // held from reading the file to writing it; taken before obsoleteFiles.using
+	known   atomic.Pointer[knownState]     // nil until the file has been read
+	carried atomic.Pointer[journal.Ranges] // the records that may be dropped; nil for none
 }
 
 // knownState is what the writer remembers of kept.json.
-type knownState struct{ exists, hasCheckpoints bool }
+type knownState struct{ hasCheckpoints, isOff, awaitsFirstDrop bool }
+
+func knownOf(f statefile.File) *knownState {
+	return &knownState{hasCheckpoints: len(f.Checkpoints) > 0, isOff: f.IsOff, awaitsFirstDrop: f.AwaitsFirstDrop()}
+}
 
 // start and stop tell the carrier while the writer is open.
 func (k *stateKeeper) start(s *Stream) {
@@ -80,31 +85,57 @@ func (k *stateKeeper) isNeeded(s *Stream) (bool, error) {
 		return false, nil
 	}
 	if k.known.Load() == nil {
-		f, err := statefile.Read(s.fsys, s.dir, s.id)
+		f, err := statefile.Open(s.fsys, s.dir, s.id)
 		if err != nil {
 			return true, err
 		}
-		k.known.CompareAndSwap(nil, &knownState{f.Version != 0, len(f.Checkpoints) > 0})
+		f.Close()
+		k.known.CompareAndSwap(nil, knownOf(f))
 	}
-	if known := k.known.Load(); known.exists {
-		return known.hasCheckpoints, nil
+	switch known := k.known.Load(); {
+	case known.hasCheckpoints:
+		return true, nil
+	case known.isOff, s.deleted() != nil: // no checkpoint can begin without the first records
+		return false, nil
+	case k.carrier == nil:
+		return known.awaitsFirstDrop, nil
 	}
-	return k.carrier != nil && s.endOfDrops() == 0 && k.carrier.Begins(s.newestInfo()), nil
+	return k.carrier.Begins(s.newestInfo()), nil
 }
 
-// endOfDrops returns the end of the last range that was dropped or lost, and is not in the bucket, or 0.
-func (s *Stream) endOfDrops() (end uint64) {
+// deleted returns the records that were dropped on purpose, and are not in the bucket.
+func (s *Stream) deleted() (ranges []journal.Range) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, d := range s.drops.Ranges {
 		isUnused := metafile.KindOf(d.Reason) == metafile.DropBefore
 		isInBucket := d.Tiered() && s.info.Tier != ""
-		if !isUnused && !isInBucket {
-			end = max(end, d.To)
+		if !isUnused && !isInBucket && !d.ByDamage() {
+			ranges = append(ranges, journal.Range{From: d.From, To: d.To})
 		}
 	}
-	return end
+	return ranges
 }
+
+// reservePerRecord is the room in kept.json for each record of a segment. A record leaves at most one lot or order.
+const reservePerRecord = 16
+
+// reserve returns the room for the kept.json that the drop of one more segment writes beside the current one.
+func (k *stateKeeper) reserve(s *Stream) int64 {
+	if isNeeded, _ := k.isNeeded(s); !isNeeded { // a drop reports the error
+		return 0
+	}
+	current, _ := s.fsys.Stat(filepath.Join(s.dir, metafile.StateFile)) // a missing file has no size
+	return current.Size*5/4 + int64(s.Info().Capacity)*reservePerRecord
+}
+
+// lacks reports whether this writer's checkpoints do not include some records yet.
+func (k *stateKeeper) lacks(r Range) bool {
+	carried := k.carried.Load()
+	return carried == nil || !carried.Covers(uint64(r.From), uint64(r.To))
+}
+
+func rangeOf(d retention.Dropped) Range { return Range{Seq(d.First), Seq(d.End)} }
 
 // covered takes out of a choice what no checkpoint includes yet, and wakes the job that writes those.
 func (k *stateKeeper) covered(s *Stream, chosen []retention.Dropped) []retention.Dropped {
@@ -114,49 +145,59 @@ func (k *stateKeeper) covered(s *Stream, chosen []retention.Dropped) []retention
 	if isNeeded, _ := k.isNeeded(s); !isNeeded { // carry reports the error
 		return chosen
 	}
-	end := k.carried.Load()
-	if chosen[len(chosen)-1].End > end {
+	included := slices.DeleteFunc(slices.Clone(chosen), func(d retention.Dropped) bool { return k.lacks(rangeOf(d)) })
+	if len(included) < len(chosen) {
 		s.retainer.wake()
 	}
-	return slices.DeleteFunc(chosen, func(d retention.Dropped) bool { return d.End > end })
+	return included
 }
 
-// carry stores the checkpoints for all that a policy would drop now. The caller holds no lock but obsoleteFiles.asked.
-func (k *stateKeeper) carry(s *Stream, p retention.Policy) error {
+// carry stores the checkpoints for all that a policy would drop now. On a full disk they may only include the first
+// segments, whose drop then makes room. The caller holds no lock but obsoleteFiles.asked.
+func (k *stateKeeper) carry(s *Stream, p retention.Policy) (isAll bool, _ error) {
 	if isNeeded, _ := k.isNeeded(s); !isNeeded { // include reports the error
-		return nil
+		return true, nil
 	}
-	due, _ := s.Droppable(p) // the drop itself reports the error
-	if len(due) == 0 {
-		return nil
+	segments, _ := s.Droppable(p) // the drop itself reports the error
+	if len(segments) == 0 {
+		return true, nil
 	}
-	return k.include(s, due[len(due)-1].End)
+	due := make([]Range, len(segments))
+	for i, d := range segments {
+		due[i] = rangeOf(d)
+	}
+	return k.include(s, due)
 }
 
-// include stores the checkpoints for the records below end, if any are needed, and reports a failure.
-func (k *stateKeeper) include(s *Stream, end uint64) error {
+// include stores the checkpoints for the due records, if any are needed, and reports a failure.
+func (k *stateKeeper) include(s *Stream, due []Range) (isAll bool, _ error) {
 	isNeeded, err := k.isNeeded(s)
 	if !isNeeded {
-		return nil
+		return true, nil
 	}
+	count := len(due)
 	if err == nil {
-		err = k.carryTo(s, end)
+		err = k.carryTo(s, due)
+	}
+	for errors.Is(err, ErrNoSpace) && count > 1 {
+		count /= 2
+		err = k.carryTo(s, due[:count])
 	}
 	if errors.Is(err, ErrClosed) {
-		return err
+		return false, err
 	}
 	if err != nil {
 		s.countStateFailure()
 		err = statefile.NotCarried(err)
 	}
 	s.noteOutcome(jobState, Event{Kind: EventRetained, Err: err})
-	return err
+	return count == len(due), err
 }
 
-func (k *stateKeeper) carryTo(s *Stream, end uint64) error {
+func (k *stateKeeper) carryTo(s *Stream, due []Range) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if end <= k.carried.Load() {
+	if !slices.ContainsFunc(due, k.lacks) {
 		return nil
 	}
 	if k.carrier == nil {
@@ -174,22 +215,27 @@ func (k *stateKeeper) carryTo(s *Stream, end uint64) error {
 		case <-ctx.Done():
 		}
 	}()
-	content, err := k.carrier.Carry(ctx, s.newestInfo(), Seq(end))
+	content, err := k.carrier.Carry(ctx, s.newestInfo(), due)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	if err == nil && content != nil {
-		err = k.replace(s, true, "", func() ([]byte, error) { return content, nil })
+		err = k.replace(s, "", func() ([]byte, error) { return content, nil })
 	}
-	if err == nil {
-		k.carried.Store(end)
+	if err != nil {
+		return err
 	}
-	return err
+	var carried journal.Ranges
+	for _, r := range due {
+		carried = carried.Add(uint64(r.From), uint64(r.To))
+	}
+	k.carried.Store(&carried)
+	return nil
 }
 
 // replace writes the content that next returns, while no drop is under way. A change by a user has a reason, for the
 // audit log. The caller holds mu.
-func (k *stateKeeper) replace(s *Stream, hasCheckpoints bool, reason string, next func() ([]byte, error)) error {
+func (k *stateKeeper) replace(s *Stream, reason string, next func() ([]byte, error)) error {
 	if err := s.Sync(); err != nil {
 		return err
 	}
@@ -205,16 +251,21 @@ func (k *stateKeeper) replace(s *Stream, hasCheckpoints bool, reason string, nex
 	if err != nil {
 		return err
 	}
+	f, err := statefile.Decode("the new checkpoints", content, metafile.FormatID(s.id))
+	if err != nil {
+		return err
+	}
 	done, err := s.beginStateChange(reason, content)
 	if err != nil {
 		return err
 	}
-	k.carried.Store(0)
-	k.size.Store(int64(len(content)))
+	k.carried.Store(nil)
 	err = withReserve(s.fsys, s.dir, func() error {
 		return streamdir.Replace(s.fsys, s.dir, metafile.StateFile, disk.Content(content))
 	})
-	k.known.Store(&knownState{exists: true, hasCheckpoints: hasCheckpoints || err != nil}) // then either file may be there
+	known := knownOf(f)
+	known.hasCheckpoints = known.hasCheckpoints || err != nil // then either file may be there
+	k.known.Store(known)
 	done(err)
 	if err != nil {
 		return err
@@ -237,9 +288,13 @@ func (k keptState) IsNeeded() bool {
 }
 
 // Carry stores the checkpoints that include the records below end, which are about to expire in the bucket.
-func (k keptState) Carry(end Seq) error { return k.s.state.include(k.s, uint64(end)) }
+func (k keptState) Carry(end Seq) error {
+	_, err := k.s.state.include(k.s, []Range{{To: end}})
+	return err
+}
 
-// Add adds the checkpoints of a file in the format of kept.json to the stream's own.
+// Add adds the checkpoints of a file in the format of kept.json to the stream's own. A file without any only makes the
+// first drop wait for some.
 func (k keptState) Add(content []byte) error {
 	s := k.s
 	added, err := statefile.Decode("the new checkpoints", content, metafile.FormatID(s.id))
@@ -249,14 +304,17 @@ func (k keptState) Add(content []byte) error {
 	if s.replica {
 		return ErrReplicated
 	}
+	if len(added.Checkpoints) == 0 && s.deleted() != nil {
+		return nil
+	}
 	s.state.mu.Lock()
 	defer s.state.mu.Unlock()
-	return s.state.replace(s, true, added.Addition(), func() ([]byte, error) {
+	return s.state.replace(s, added.Addition(), func() ([]byte, error) {
 		f, err := statefile.Read(s.fsys, s.dir, s.id)
 		if err != nil {
 			return nil, err
 		}
-		if !f.Add(added, s.endOfDrops(), s.Info().Tier != "") {
+		if !f.Add(added, s.deleted(), s.Info().Tier != "") {
 			return nil, fmt.Errorf("%w: retention has overtaken the query; run it again", ErrBusy)
 		}
 		return f.Encode()
@@ -267,7 +325,7 @@ func (k keptState) Add(content []byte) error {
 func (k *stateKeeper) erase(s *Stream) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.replace(s, false, statefile.Erasure, statefile.File{Stream: metafile.FormatID(s.id), IsOff: true}.Encode)
+	return k.replace(s, statefile.Erasure, statefile.File{Stream: metafile.FormatID(s.id), IsOff: true}.Encode)
 }
 
 // alterState erases the checkpoints if a valid change asks for that, and otherwise refuses one that would end them.

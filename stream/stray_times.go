@@ -40,6 +40,28 @@ func (snap *Snapshot) nextTime(seq Seq) (ts int64, ok bool) {
 	return 0, false
 }
 
+// timeAround is nextTime, or the ts of the record before seq if none follows.
+func (snap *Snapshot) timeAround(seq Seq) (ts int64, ok bool) {
+	if ts, ok := snap.nextTime(seq); ok || seq == 0 {
+		return ts, ok
+	}
+	return snap.nextTime(seq - 1)
+}
+
+// StrayFrom returns the ts from which the records before end have stray times, or math.MaxInt64 if the stream has its
+// own clock.
+//
+// Not public: only the kept state must judge times as retention does.
+func (internalAPI) StrayFrom(snap *Snapshot, end Seq) int64 {
+	now := time.Now()
+	next, hasNext := snap.timeAround(end)
+	last, _ := snap.timeAround(snap.End())
+	if hasNext && snap.isAhead(next, now) && snap.isAhead(last, now) {
+		return math.MaxInt64
+	}
+	return timeIn(now.Add(strayMargin), snap.s.Unit())
+}
+
 // storedLatest returns the latest ts that drops.json has for a range, or 0 if it has none. If that is a stray time,
 // the time of the next record stands for it.
 func (snap *Snapshot) storedLatest(d metafile.Drop) int64 {
@@ -70,7 +92,7 @@ func (s *Stream) withoutStrayTimes(drops metafile.Drops, chosen []retention.Drop
 		if !snap.isAhead(d.MaxTime, at) {
 			continue
 		}
-		next, ok := snap.nextTime(Seq(d.End))
+		next, ok := snap.timeAround(Seq(d.End))
 		if !ok || snap.isAhead(next, at) {
 			continue
 		}

@@ -3,21 +3,24 @@ package stream
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/schema"
 )
 
-// Substitute makes the snapshot show some rows in place of all records before end, whether or not those are still
+// Substitute makes the snapshot show some rows in place of the records [from, end), whether or not those are still
 // stored. The rows have the schema s, which is any of the stream's versions. They get the numbers just below end.
 //
-// A query that has saved the records that it still needs can thus continue after retention. Call Substitute at most
-// once, and before another goroutine uses the snapshot.
-func (snap *Snapshot) Substitute(end Seq, s *schema.Schema, rows []byte) error {
-	count := uint64(len(rows) / s.Width())
-	if len(rows)%s.Width() != 0 || count > uint64(end) || end > snap.End() || snap.substitutes != nil {
-		return fmt.Errorf("%w: %d bytes cannot stand for the records before %d", ErrOption, len(rows), end)
+// A query that has saved the records that it still needs can thus continue after retention. The ranges of several calls
+// must ascend. Call Substitute before another goroutine uses the snapshot.
+func (snap *Snapshot) Substitute(from, end Seq, s *schema.Schema, rows []byte) error {
+	count, earlier := uint64(len(rows)/s.Width()), snap.substitutes.all()
+	overlaps := len(earlier) > 0 && uint64(from) < earlier[len(earlier)-1].end
+	if len(rows)%s.Width() != 0 || from > end || count > uint64(end-from) || end > snap.End() || overlaps {
+		return fmt.Errorf("%w: %d bytes cannot stand for the records [%d, %d)", ErrOption, len(rows), from, end)
 	}
-	if gap, ok := snap.Compacted(); ok && gap.To > end {
+	if gap, ok := snap.Compacted(); ok && (gap.To > end || gap.From < from) {
 		return &gap
 	}
 	m, err := snap.Versions().Mapping(s, snap.v.stored)
@@ -30,33 +33,69 @@ func (snap *Snapshot) Substitute(end Seq, s *schema.Schema, rows []byte) error {
 			return err
 		}
 	}
-	snap.first = uint64(end) - count
+	first := uint64(end) - count
 	for i := range count {
-		schema.PutSeq(stored[int(i)*snap.v.stored.Width():], snap.first+i)
+		schema.PutSeq(stored[int(i)*snap.v.stored.Width():], first+i)
 	}
-	snap.substitutes = &substitutes{memtable{first: snap.first, rows: stored}, uint64(end)}
+	added := &substitute{memtable: memtable{first: first, rows: stored}, from: uint64(from), end: uint64(end)}
+	snap.substitutes = &substitutes{list: append(slices.Clip(earlier), added), storedFirst: snap.storedFirst()}
+	switch {
+	case added.from > snap.first:
+	case count > 0:
+		snap.first = first
+	default:
+		snap.first = max(snap.first, added.end)
+	}
 	return nil
 }
 
-// substitutes are the rows of Substitute.
-type substitutes struct {
-	memtable
-	end uint64
+// storedFirst returns what First would without substitutes.
+func (snap *Snapshot) storedFirst() uint64 {
+	if snap.substitutes == nil {
+		return snap.first
+	}
+	return snap.substitutes.storedFirst
 }
 
-// covers reports whether the stored record with a number is hidden. s may be nil.
-func (s *substitutes) covers(seq uint64) bool { return s != nil && seq < s.end }
+// substitutes are the rows of all calls of Substitute. The methods take nil for none.
+type substitutes struct {
+	list        []*substitute
+	storedFirst uint64
+}
+
+// A substitute has the rows that stand for the records [from, end).
+type substitute struct {
+	memtable
+	from, end uint64
+}
+
+func (all *substitutes) all() []*substitute {
+	if all == nil {
+		return nil
+	}
+	return all.list
+}
+
+// at returns the substitute that hides the stored record with a number, or nil.
+func (all *substitutes) at(seq uint64) *substitute {
+	for _, s := range all.all() {
+		if s.from <= seq && seq < s.end {
+			return s
+		}
+	}
+	return nil
+}
 
 // part returns the rows within [from, to), which may be none.
-func (s *substitutes) part(snap *Snapshot, from, to uint64) Part {
+func (s *substitute) part(snap *Snapshot, from, to uint64) Part {
 	to = min(to, s.end)
 	return Part{n: snap, mem: &s.memtable, First: Seq(min(max(from, s.first), to)), End: Seq(to)}
 }
 
-// get is Snapshot.Get for a number that s covers.
-func (s *substitutes) get(snap *Snapshot, dst []byte, seq uint64) ([]byte, error) {
+// get is Snapshot.Get for a number that s hides.
+func (s *substitute) get(snap *Snapshot, dst []byte, seq uint64) ([]byte, error) {
 	if seq < s.first {
-		return dst, fmt.Errorf("%w: record %d: the first one is %d", ErrNotFound, seq, s.first)
+		return dst, fmt.Errorf("%w: record %d: the next one is %d", ErrNotFound, seq, s.first)
 	}
 	g, err := s.part(snap, seq, seq+1).Acquire()
 	if err != nil {
@@ -65,23 +104,52 @@ func (s *substitutes) get(snap *Snapshot, dst []byte, seq uint64) ([]byte, error
 	return g.Record(dst, 0)
 }
 
-// uncovered returns what remains of some gaps. s may be nil.
-func (s *substitutes) uncovered(gaps []DroppedError) []DroppedError {
-	if s == nil {
+// uncovered returns what remains of some gaps.
+func (all *substitutes) uncovered(gaps ...DroppedError) []DroppedError {
+	if all == nil {
 		return gaps
+	}
+	var hidden journal.Ranges
+	for _, s := range all.list {
+		hidden = hidden.Add(s.from, s.end)
 	}
 	var rest []DroppedError
 	for _, gap := range gaps {
-		if gap.To > Seq(s.end) {
-			gap.From = max(gap.From, Seq(s.end))
-			rest = append(rest, gap)
+		for _, r := range hidden.Gaps(uint64(gap.From), uint64(gap.To)) {
+			rest = append(rest, DroppedError{From: Seq(r.From), To: Seq(r.To), Reason: gap.Reason})
 		}
 	}
 	return rest
 }
 
-// Prefix returns another snapshot with the records before end, and with the same substitutes. end must not be below
-// theirs. Close the result before snap.
+// around returns the part of a gap that has the record seq, and that no substitute stands for.
+func (all *substitutes) around(seq uint64, gap DroppedError) *DroppedError {
+	for _, rest := range all.uncovered(gap) {
+		if rest.From <= Seq(seq) && Seq(seq) < rest.To {
+			return &rest
+		}
+	}
+	return &gap
+}
+
+// IsSubstitute reports whether a part has the rows of a call of Substitute.
+//
+// Not public: only marks need it, because such a part precedes sealed ones.
+func (internalAPI) IsSubstitute(p Part) bool {
+	return p.n != nil && p.n.substitutes.at(uint64(p.First)) != nil
+}
+
+// Stored returns another snapshot with the same stored records, and without substitutes. Close the result before snap.
+//
+// Not public: it belongs to Prefix.
+func (api internalAPI) Stored(snap *Snapshot) *Snapshot {
+	p := api.Prefix(snap, snap.End())
+	p.first, p.substitutes = snap.storedFirst(), nil
+	return p
+}
+
+// Prefix returns another snapshot with the records before end, and with the same substitutes.
+// Close the result before snap.
 //
 // Not public: a prefix may end within a batch, which no other snapshot does.
 func (internalAPI) Prefix(snap *Snapshot, end Seq) *Snapshot {

@@ -53,11 +53,16 @@ func (t *Tier) mayKeepState() bool {
 		return stream.Internal(access.Key{}).KeptState(s).IsNeeded()
 	}
 	_, kept, err := t.readState()
-	if err != nil || kept.Version != 0 {
-		return err != nil || len(kept.Checkpoints) > 0 // the writer reports the error
+	switch {
+	case err != nil, len(kept.Checkpoints) > 0: // the writer reports the error
+		return true
+	case kept.IsOff:
+		return false
+	case t.o.Carrier == nil:
+		return kept.AwaitsFirstDrop()
 	}
 	info, err := t.currentInfo()
-	return t.o.Carrier != nil && (err != nil || t.o.Carrier.Begins(info))
+	return err != nil || t.o.Carrier.Begins(info)
 }
 
 // readState returns the stream's kept.json. Without one, content is nil.

@@ -3,6 +3,7 @@ package verify
 import (
 	"slices"
 
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/statefile"
 )
@@ -10,9 +11,8 @@ import (
 // uncoveredDrop returns the first range that retention has dropped beyond the checkpoints in a kept.json.
 func (d *dirState) uncoveredDrop(content []byte) (_ metafile.Drop, found bool) {
 	state, _ := statefile.Decode("", content, metafile.FormatID(d.id)) // auditSidecars reports a corrupt file
-	covered, hasCheckpoints := state.Covered()
 	for _, drop := range d.drops.Ranges {
-		if hasCheckpoints && drop.To > covered && !drop.Tiered() && metafile.KindOf(drop.Reason).ByRetention() {
+		if metafile.KindOf(drop.Reason).ByRetention() && !state.Includes(journal.Range{From: drop.From, To: drop.To}) {
 			return drop, true
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/internal/format/streamdir"
@@ -27,8 +28,11 @@ func (b *backup) state(drops metafile.Drops, end uint64) error {
 		return b.sidecar(metafile.StateFile, content)
 	}
 	earlier, _ := statefile.Decode("", b.earlierState, b.info.ID)
-	covered, _ := earlier.Covered()
-	if slices.ContainsFunc(drops.Ranges, func(d metafile.Drop) bool { return d.To > covered && !d.Tiered() }) {
+	isOvertaken := func(d metafile.Drop) bool {
+		isIncluded := len(earlier.Checkpoints) > 0 && earlier.Includes(journal.Range{From: d.From, To: d.To})
+		return metafile.KindOf(d.Reason).ByRetention() && !isIncluded
+	}
+	if slices.ContainsFunc(drops.Ranges, isOvertaken) {
 		b.damaged = append(b.damaged, errors.New("retention overtook the backup, so the copy has no positions or "+
 			"open orders; run it again"))
 	}

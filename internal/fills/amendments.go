@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/shapes"
@@ -71,7 +72,10 @@ func (s *Stream) selectsAmendments(sel Selection) (bool, error) {
 }
 
 func (s *Stream) hasDropped() bool {
-	return slices.ContainsFunc(s.snapshots, func(snap *stream.Snapshot) bool { return snap.Oldest() > 0 })
+	isRetained := func(gap stream.DroppedError) bool { return metafile.KindOf(gap.Reason).ByRetention() }
+	return slices.ContainsFunc(s.snapshots, func(snap *stream.Snapshot) bool {
+		return snap.Oldest() > 0 || slices.ContainsFunc(snap.Dropped(), isRetained)
+	})
 }
 
 // A Log turns the amendments that a query finds into doubts and statistics.

@@ -49,6 +49,11 @@ func (n *Net) doubts(ctx context.Context, selected, ofOrders query.Pred, log *Lo
 	for _, d := range orders {
 		doubts = append(doubts, Doubt{Cause: d.Note(), Symbol: d.Symbol, From: d.From, To: d.To})
 	}
+	unsure, err := n.unsureDoubts(ctx, query.And(selected, n.IsFill))
+	if err != nil {
+		return nil, err
+	}
+	doubts = append(doubts, unsure...)
 	var more []Doubt
 	if qty := n.Field(roles.Quantity); n.NetsReports() {
 		negative := n.Amended(n.inRange(query.And(query.Lt(qty, 0), selected)))
@@ -59,6 +64,41 @@ func (n *Net) doubts(ctx context.Context, selected, ofOrders query.Pred, log *Lo
 		more, err = n.storedDoubts(ctx, selected, n.choice.Records, fixrecord.CausePrices)
 	}
 	return append(doubts, more...), err
+}
+
+// ComparesTotals reports whether the net fills depend on the earlier records of each fill's order.
+func (s *Stream) ComparesTotals() bool {
+	hasTotals := s.Form == roles.Executions || s.NetsReports()
+	return hasTotals && s.Mode != query.IgnoreAmendments && s.Has(roles.Order)
+}
+
+// MayAmend holds for the reports that take back a fill. The amendments of executions have flags instead.
+func (s *Stream) MayAmend() query.Pred {
+	if qty := s.member(roles.Quantity); s.NetsReports() && qty.Kind.Signed() {
+		return query.Lt(qty.Name, 0)
+	}
+	return query.Or()
+}
+
+// unsureDoubts returns a doubt for each selected record that may repeat a report of an order whose records were dropped.
+func (s *Stream) unsureDoubts(ctx context.Context, selected query.Pred) (doubts []Doubt, _ error) {
+	if s.Orders == nil {
+		return nil, nil
+	}
+	cause := func(seq stream.Seq) string { return fmt.Sprintf("record %d may repeat a fill that was dropped", seq) }
+	for i, snap := range s.snapshots {
+		seqs := s.Orders.Unsure(i)
+		if seqs == nil {
+			continue
+		}
+		q := s.Prepare(query.From(snap)).Seqs(s.From, s.To).Where(query.And(query.In("seq", seqs...), selected))
+		more, err := s.doubtEach(ctx, q, cause)
+		if err != nil {
+			return nil, err
+		}
+		doubts = append(doubts, more...)
+	}
+	return doubts, nil
 }
 
 // OrderDoubts returns the orders whose fills disagree with their totals, among those that a condition concerns. The

@@ -103,6 +103,8 @@ func (n *Net) takeEvents(ctx context.Context, need Need) error {
 		return n.CheckCodes(ctx, n.Sized(), roles.Kind)
 	case isListed:
 		return n.noteHiddenExecutions(ctx)
+	case hasWords && need == Holdings && n.Form == roles.Events && n.hasDropped(): // the kept state may have all trades
+		return nil
 	}
 	return n.checkKinds(ctx, hasWords && !n.choice.names(kinds.Field.Name))
 }

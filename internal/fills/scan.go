@@ -34,8 +34,17 @@ func (s *Stream) NetFilters(ctx context.Context, where *query.Filter, ends []str
 	for _, m := range s.Schema.Members() {
 		fields = append(fields, m.Name)
 	}
-	stored, err := s.StoredDoubts(ctx, query.And(s.partOf(where, fields...), query.Ge("seq", s.From)))
-	for _, d := range stored {
+	selected := query.And(s.partOf(where, fields...), query.Ge("seq", s.From))
+	stored, err := s.StoredDoubts(ctx, selected)
+	if err != nil {
+		return nil, nil, err
+	}
+	isFill := s.Sized()
+	if s.Form == roles.Executions {
+		isFill = s.HasFillKind()
+	}
+	unsure, err := s.unsureDoubts(ctx, query.And(selected, isFill))
+	for _, d := range slices.Concat(stored, unsure) {
 		causes = append(causes, d.Cause)
 	}
 	return filters, slices.Compact(causes), err

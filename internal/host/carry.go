@@ -15,9 +15,11 @@ import (
 	"example.com/ledger/internal/backup"
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/format/statefile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -43,7 +45,39 @@ func placeOf(info stream.Info) (string, error) {
 // Begins implements stream.Carrier. A new partition has no file yet, although its set may have checkpoints.
 func (Carrier) Begins(info stream.Info) bool {
 	dir, _ := placeOf(info) // Carry reports the error
-	return len(report.KeptByDefault(info.Versions())) > 0 || exists(partition.Dir(dir, 0), metafile.StateFile)
+	return report.KeepsState(info.Versions()) || exists(partition.Dir(dir, 0), metafile.StateFile)
+}
+
+// firstState returns the kept.json with which a new policy begins the state of a stream, or nil if it needs none. That
+// file keeps a writer without a Carrier from dropping records. A cluster has no such writer.
+func firstState(info stream.Info) ([]byte, error) {
+	needsNone := info.Durability == stream.Replicated || exists(info.Dir, metafile.StateFile)
+	if needsNone || !report.KeepsState(info.Versions()) {
+		return nil, nil
+	}
+	return statefile.File{Stream: metafile.FormatID(info.ID)}.Encode()
+}
+
+// beginState writes the firstState of each partition of a new stream or set.
+func beginState(dir string) error {
+	dirs, err := partition.Dirs(dir)
+	if err != nil { // it is a plain stream
+		dirs = []string{dir}
+	}
+	for _, dir := range dirs {
+		info, err := stream.ReadInfo(dir)
+		if err != nil {
+			return err
+		}
+		content, err := firstState(info)
+		if content != nil {
+			err = streamdir.Replace(disk.OS(), dir, metafile.StateFile, disk.Content(content))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // A carrying has the readers of one call of a Carrier.
@@ -91,14 +125,18 @@ func (c *carrying) open(ctx context.Context, path string) (Source, error) {
 }
 
 // Carry implements stream.Carrier.
-func (carrier Carrier) Carry(ctx context.Context, info stream.Info, end stream.Seq) ([]byte, error) {
+func (carrier Carrier) Carry(ctx context.Context, info stream.Info, due []stream.Range) ([]byte, error) {
 	c, err := carrier.begin(ctx, info)
 	if err != nil {
 		return nil, err
 	}
 	defer c.dirs.Close()
 	open := func(ctx context.Context, path string) (report.Source, error) { return c.open(ctx, path) }
-	f, err := report.Internal(access.Key{}).Carry(ctx, c.own, info.ID, end, open)
+	var ranges journal.Ranges
+	for _, r := range due {
+		ranges = ranges.Add(uint64(r.From), uint64(r.To))
+	}
+	f, err := report.Internal(access.Key{}).Carry(ctx, c.own, info.ID, ranges, open)
 	if err != nil || (f.Version == 0 && len(f.Checkpoints) == 0) {
 		return nil, err
 	}

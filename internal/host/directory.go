@@ -151,7 +151,14 @@ func (b *Directory) Create(_ context.Context, name string, c store.Config) error
 
 // Create makes a stream or a set in dir, and leaves it closed. The stream is visible before its lock is free, so the
 // lock is a brief one: a writer that starts meanwhile waits, and does not take the creator for another writer.
-func Create(dir string, c store.Config) (err error) {
+func Create(dir string, c store.Config) error {
+	if err := create(dir, c); err != nil || c.Retention.IsZero() {
+		return err
+	}
+	return beginState(dir)
+}
+
+func create(dir string, c store.Config) (err error) {
 	if err := checkSpelling(dir); err != nil {
 		return err
 	}

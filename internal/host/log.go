@@ -243,8 +243,29 @@ func (l log) Alter(ctx context.Context, c stream.Change) (store.Config, error) {
 }
 
 func (l log) alter(ctx context.Context, c stream.Change) (store.Config, error) {
-	info, err := maintain(ctx, l, NeedManage, func(m Maintainer) (stream.Info, error) { return m.Alter(c) })
+	info, err := maintain(ctx, l, NeedManage, func(m Maintainer) (stream.Info, error) {
+		if err := l.beginState(m, c); err != nil {
+			return stream.Info{}, err
+		}
+		return m.Alter(c)
+	})
 	return store.ConfigOf(info), err
+}
+
+// beginState stores the firstState before a valid change that sets a policy.
+func (l log) beginState(m Maintainer, c stream.Change) error {
+	if c.Retention == nil || c.Retention.IsZero() || c.NoState {
+		return nil
+	}
+	next, err := l.d.Settings(l.index).With(c)
+	if err != nil || next.Tier != "" { // the change reports the error, and with a bucket the policy ends no record
+		return nil
+	}
+	content, err := firstState(next)
+	if content == nil {
+		return err
+	}
+	return m.Keep(content)
 }
 
 // Evidence implements evidencecall.Runner.

@@ -15,14 +15,15 @@ import (
 // Package report looks for these methods in a Source, to find and to add checkpoints.
 
 // States returns the state of each partition. A single partition of a set has none, because checkpoints are of sets.
+// The caller closes each file, also after an error.
 func (s Source) States(context.Context) (files []statefile.File, _ error) {
 	if s.isMember() {
 		return nil, nil
 	}
 	for i := range max(1, s.d.Layout().Partitions) {
-		f, err := statefile.Read(disk.OS(), s.dirOf(i), s.d.ID(i))
+		f, err := statefile.Open(disk.OS(), s.dirOf(i), s.d.ID(i))
 		if err != nil {
-			return nil, err
+			return files, err
 		}
 		files = append(files, f)
 	}

@@ -304,6 +304,9 @@ func keptLatestBelow(ctx context.Context, source report.Source, index int, end s
 		return 0
 	}
 	states, err := own.States(ctx)
+	for _, f := range states {
+		f.Close() // the times are in its JSON
+	}
 	if err != nil || index >= len(states) {
 		return 0
 	}

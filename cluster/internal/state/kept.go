@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/stream"
@@ -33,6 +34,7 @@ type Carried struct {
 type Reach struct {
 	HasCheckpoints bool              `json:"has_checkpoints,omitempty"`
 	Covered        uint64            `json:"covered,omitempty"` // the stream's records below may end
+	Later          []statefile.Range `json:"later,omitempty"`   // further records that may end; from LevelTables on
 	Seen           map[string]uint64 `json:"seen,omitempty"`    // see statefile.Part; by the ID of any stream
 }
 
@@ -41,6 +43,11 @@ func ReachOf(f statefile.File) Reach {
 	r := Reach{Seen: map[string]uint64{}}
 	r.Covered, r.HasCheckpoints = f.Covered()
 	for _, c := range f.Checkpoints {
+		for _, later := range c.PartOf(f.Stream).Later {
+			if f.Includes(journal.Range(later)) && !slices.Contains(r.Later, later) {
+				r.Later = append(r.Later, later)
+			}
+		}
 		for _, s := range c.Streams {
 			for _, p := range s.Parts {
 				r.Seen[p.ID] = max(r.Seen[p.ID], p.Seen)
@@ -50,8 +57,11 @@ func ReachOf(f statefile.File) Reach {
 	return r
 }
 
-// allows reports whether the records below end may be dropped or expire.
-func (r Reach) allows(end uint64) bool { return !r.HasCheckpoints || end <= r.Covered }
+// allows reports whether the records [from, to) may be dropped or expire.
+func (r Reach) allows(from, to uint64) bool {
+	hasThem := func(later statefile.Range) bool { return later.From <= from && to <= later.To }
+	return !r.HasCheckpoints || to <= r.Covered || slices.ContainsFunc(r.Later, hasThem)
+}
 
 // A KeptPiece is the body of command.Carry.
 type KeptPiece struct {
@@ -102,14 +112,14 @@ func (s *Stream) KeptFile() []byte {
 	return nil
 }
 
-// EndOfDeleted returns the end of the last records that the log has dropped without a bucket, or 0.
-func (s *Stream) EndOfDeleted() (end uint64) {
+// Deleted returns the records that the log has dropped without a bucket.
+func (s *Stream) Deleted() (ranges []journal.Range) {
 	for _, d := range s.Dropped {
 		if d.Tier == 0 {
-			end = max(end, d.To)
+			ranges = append(ranges, journal.Range{From: d.From, To: d.To})
 		}
 	}
-	return end
+	return ranges
 }
 
 // NotUploadedFor returns the streams whose buckets lack records that the checkpoints of st have seen. Until there are

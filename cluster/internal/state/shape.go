@@ -17,7 +17,7 @@ import (
 
 // LevelMax is the newest format level that this release knows. A release that gives entries a new
 // kind, or files another content, raises it, and does neither before the log has that level.
-const LevelMax = LevelReadings
+const LevelMax = LevelTables
 
 // levelPacked is that of streams with layout packed.
 const levelPacked = 2
@@ -76,6 +76,9 @@ const LevelReadings = 18
 
 // LevelKept adds command.Carry.
 const LevelKept = LevelReadings
+
+// LevelTables adds version 2 of kept.json, which an older release cannot read, and Reach.Later, which it would ignore.
+const LevelTables = 19
 
 // LevelToState returns the format level that some meanings need, and a name for them in a message.
 func LevelToState(m *schema.Meanings) (level uint32, what string) {
@@ -219,6 +222,9 @@ func (s *State) Adopt(a Adopted) error {
 	}
 	if st.KeptFile() != nil && s.Level < LevelKept {
 		return fmt.Errorf("%w: kept positions and orders need level %d", ErrLevel, LevelKept)
+	}
+	if metafile.HasSections(st.KeptFile()) && s.Level < LevelTables {
+		return fmt.Errorf("%w: these kept positions and orders need level %d", ErrLevel, LevelTables)
 	}
 	if a.Tier.Settings != "" && s.Level < LevelTiers {
 		return fmt.Errorf("%w: a bucket needs level %d", ErrLevel, LevelTiers)

@@ -87,7 +87,7 @@ func (s *Stream) advance(c command.Command) error {
 		t.Uploaded = max(t.Uploaded, p.Below)
 	case p.Back:
 		t.Floor = min(t.Floor, p.Below)
-	case !s.Carried.Reach.allows(p.Below):
+	case !s.Carried.Reach.allows(0, p.Below):
 		return ErrNotCarried
 	default:
 		t.Floor = max(t.Floor, p.Below)
@@ -104,7 +104,7 @@ func (s *Stream) mayDrop(d Dropped) error {
 		return ErrTierChanged
 	case d.Tier != 0 && d.To > s.Tier.Uploaded:
 		return ErrNotUploaded
-	case d.Tier == 0 && !s.Carried.Reach.allows(d.To):
+	case d.Tier == 0 && !s.Carried.Reach.allows(d.From, d.To):
 		return ErrNotCarried
 	}
 	return nil

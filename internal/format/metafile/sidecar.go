@@ -62,6 +62,9 @@ func DecodeSidecar(path string, b []byte, v any) error {
 	if strings.HasPrefix(filepath.Base(path), KeysFile) { // in quarantine it may have a suffix
 		return DecodeSidecarUpTo(KeysVersion, path, b, v)
 	}
+	if HasSections(b) {
+		return decodeWithSections(path, b, v)
+	}
 	return DecodeSidecarUpTo(version, path, b, v)
 }
 

@@ -99,11 +99,11 @@ func (g Reading) lacks(role string) bool {
 		namesTrades := g.Has(Trade) || len(g.usuallyNamed(Trade, g.Schema)) > 0
 		return g.Form == Fills && !g.IsDeclared && namesOrders && !namesTrades
 	}
-	return g.mayHoldRequests()
+	return g.MayHoldRequests()
 }
 
-// mayHoldRequests is false for the events of a venue, which shows only the orders that rest.
-func (g Reading) mayHoldRequests() bool {
+// MayHoldRequests is false for the events of a venue, which shows only the orders that rest.
+func (g Reading) MayHoldRequests() bool {
 	mayLackTrades := g.Form == Requests || (g.Form == Events && !g.IsDeclared)
 	return mayLackTrades && g.Has(Order) && !g.has("venue_seq")
 }

@@ -58,3 +58,10 @@ func cutStatuses(rules string) (rest string, stated map[string]map[string]string
 	})
 	return rest, stated
 }
+
+// LacksEmpty reports whether the schema is older than the field with a first name, and that field is 0 in its records.
+func (r Resolver) LacksEmpty(original string) bool {
+	_, isThere := r.History.Member(r.Schema, original)
+	value, _ := r.History.Default(original)
+	return !isThere && value == 0
+}

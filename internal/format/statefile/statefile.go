@@ -6,44 +6,41 @@
 package statefile
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
+	"io"
 	"maps"
-	"path/filepath"
 	"slices"
 
-	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/metafile"
-	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/format/journal"
 )
 
-const version = 1
-
-// A File is the state of one plain stream or one partition.
+// A File is the state of one plain stream or one partition. A file without checkpoints that is not off says that the
+// first drop must begin some.
 type File struct {
-	Version int    `json:"version"`
-	Stream  string `json:"stream"`
+	Version int // 0 if the stream has no file
+	Stream  string
 	// IsOff means that the state was erased, and that retention begins no checkpoint by itself.
-	IsOff bool `json:"off,omitempty"`
+	IsOff bool
 	// Partners has the paths of the other streams of the checkpoints, by ID. They begin at the directory that contains
 	// the stream or its set.
-	Partners    map[string]string `json:"partners,omitempty"`
-	Checkpoints []Checkpoint      `json:"checkpoints"`
+	Partners    map[string]string
+	Checkpoints []Checkpoint
+
+	open io.Closer // nil unless the file is from Open
 }
 
-// A Checkpoint has all that one query needs of the records before a cut.
+// A Checkpoint has all that one query needs of the records that it includes.
 type Checkpoint struct {
 	Query string            `json:"query"`
 	Args  map[string]string `json:"args,omitempty"` // those that decide the state; fields have their first names
 	// Streams has the query's own stream or set, and then that of its fills.
 	Streams []Stream `json:"streams"`
-	// Until is later than each record before the cut.
+	// Until is later than each included record, except those with stray times.
 	Until int64 `json:"until,string"`
 	// IsAdopted means that the checkpoint began with a user's opening, which no record can replace.
 	IsAdopted bool `json:"adopted,omitempty"`
-	// Opening is the query's saved file. It is empty while the query can begin with the first record.
-	Opening []byte `json:"opening,omitempty"`
+	// Sections has the query's state, by name. It is empty while the query can begin with the first record.
+	Sections map[string]Section `json:"-"`
 }
 
 // A Stream is a plain stream or a set.
@@ -54,13 +51,45 @@ type Stream struct {
 	Statuses []string `json:"statuses,omitempty"`
 }
 
-// A Part says where a checkpoint lies in one partition.
+// A Part says which records of one partition a checkpoint includes. Those may be dropped.
 type Part struct {
 	ID      string `json:"id"`
 	Lineage uint64 `json:"lineage,string"`
-	Cut     uint64 `json:"cut"`  // the records below may be dropped
+	Cut     uint64 `json:"cut"`  // the records below are included
 	Seen    uint64 `json:"seen"` // the records below may have changed the checkpoint, as a bust after the cut does
+	// Later has further included records, such as old history that was stored after newer.
+	Later []Range `json:"later,omitempty"`
+	// Lost has the included records that were lost before the checkpoint could read them.
+	Lost []Range `json:"lost,omitempty"`
 }
+
+// A Range has the sequence numbers from From up to, but without, To.
+type Range struct {
+	From uint64 `json:"from"`
+	To   uint64 `json:"to"`
+}
+
+// Included returns all records that the part includes.
+func (p Part) Included() journal.Ranges {
+	all := []journal.Range{{To: p.Cut}}
+	for _, r := range p.Later {
+		all = append(all, journal.Range(r))
+	}
+	return journal.Union(all)
+}
+
+// Include sets the records that the part includes.
+func (p *Part) Include(all journal.Ranges) {
+	p.Cut, p.Later = all.Skip(0), nil
+	for _, r := range all {
+		if r.From > 0 {
+			p.Later = append(p.Later, Range(r))
+		}
+	}
+}
+
+// HasOpening reports whether the checkpoint has a state, and does not only name a query.
+func (c Checkpoint) HasOpening() bool { return len(c.Sections) > 0 }
 
 // IsOfSameQuery reports whether one checkpoint can take the place of the other.
 func (c Checkpoint) IsOfSameQuery(other Checkpoint) bool {
@@ -69,8 +98,11 @@ func (c Checkpoint) IsOfSameQuery(other Checkpoint) bool {
 		slices.EqualFunc(c.Streams, other.Streams, hasSameID)
 }
 
-// CutOf returns the cut in the partition with an ID. It is 0 for a partition that is newer than the checkpoint.
-func (c Checkpoint) CutOf(id string) uint64 { return c.partOf(id).Cut }
+// Includes reports whether the checkpoint includes some records of the partition with an ID.
+func (c Checkpoint) Includes(id string, records ...journal.Range) bool {
+	included := c.PartOf(id).Included()
+	return !slices.ContainsFunc(records, func(r journal.Range) bool { return !included.Covers(r.From, r.To) })
+}
 
 // StatusesOf returns Stream.Statuses for the partition with an ID.
 func (c Checkpoint) StatusesOf(id string) []string {
@@ -82,7 +114,8 @@ func (c Checkpoint) StatusesOf(id string) []string {
 	return nil
 }
 
-func (c Checkpoint) partOf(id string) Part {
+// PartOf returns the part with an ID. It is empty for a partition that is newer than the checkpoint.
+func (c Checkpoint) PartOf(id string) Part {
 	for _, s := range c.Streams {
 		for _, p := range s.Parts {
 			if p.ID == id {
@@ -98,13 +131,13 @@ func (f *File) Put(c Checkpoint) {
 	f.Checkpoints = append(slices.DeleteFunc(f.Checkpoints, c.IsOfSameQuery), c)
 }
 
-// Add takes the checkpoints of another file, unless they lack some of the dropped records, which end at dropped. With a
-// bucket, all records that f includes may have expired.
-func (f *File) Add(added File, dropped uint64, hasBucket bool) (ok bool) {
+// Add takes the checkpoints of another file, unless they lack some of the dropped records. With a bucket, all records
+// that f includes may have expired.
+func (f *File) Add(added File, dropped []journal.Range, hasBucket bool) (ok bool) {
 	if covered, _ := f.Covered(); hasBucket {
-		dropped = max(dropped, covered)
+		dropped = append(slices.Clip(dropped), journal.Range{To: covered})
 	}
-	if covered, _ := added.Covered(); covered < dropped {
+	if !added.Includes(dropped...) {
 		return false
 	}
 	for _, c := range added.Checkpoints {
@@ -117,58 +150,18 @@ func (f *File) Add(added File, dropped uint64, hasBucket bool) (ok bool) {
 	return true
 }
 
-// Encode returns the file's content.
-func (f File) Encode() ([]byte, error) {
-	f.Version = version
-	if f.Checkpoints == nil {
-		f.Checkpoints = []Checkpoint{}
-	}
-	content, err := metafile.EncodeSidecar(f)
-	if len(content) > metafile.SidecarMax {
-		return nil, fmt.Errorf("the state has %d bytes, and the limit is 1 GiB", len(content))
-	}
-	return content, err
+// Includes reports whether every checkpoint includes some records of the file's stream.
+func (f File) Includes(records ...journal.Range) bool {
+	return !slices.ContainsFunc(f.Checkpoints, func(c Checkpoint) bool { return !c.Includes(f.Stream, records...) })
 }
 
-// Decode reads the file of the stream with an ID. The error is disk.ErrCorrupt or disk.ErrVersion, and names path.
-func Decode(path string, content []byte, id string) (File, error) {
-	var f File
-	if err := metafile.DecodeSidecar(path, content, &f); err != nil {
-		return File{}, err
-	}
-	if f.Stream != id {
-		return File{}, &disk.CorruptError{Path: path, Offset: -1, Field: "stream", Err: metafile.ErrForeign}
-	}
-	for _, c := range f.Checkpoints {
-		if n := len(c.Streams); n < 1 || n > 2 {
-			return File{}, &disk.CorruptError{Path: path, Offset: -1, Field: "streams", Detail: "not one or two"}
-		}
-	}
-	return f, nil
-}
-
-// Read returns the state in a stream's directory. If the stream never had a file, the state has no checkpoints, and its
-// Version is 0. A lost file is disk.ErrCorrupt.
-func Read(fsys disk.FS, dir string, id [16]byte) (File, error) {
-	path := filepath.Join(dir, metafile.StateFile)
-	content, err := streamdir.Read(fsys, path, metafile.SidecarMax)
-	if errors.Is(err, fs.ErrNotExist) {
-		drops, _ := streamdir.ReadDrops(fsys, dir, id) // whoever reads the records reports the error
-		if IsLost(fsys, dir, drops) {
-			return File{}, Lost(dir)
-		}
-		return File{Stream: metafile.FormatID(id)}, nil
-	}
-	if err != nil {
-		return File{}, err
-	}
-	return Decode(path, content, metafile.FormatID(id))
-}
+// AwaitsFirstDrop reports whether the file only says that the first drop must begin the checkpoints.
+func (f File) AwaitsFirstDrop() bool { return f.Version != 0 && !f.IsOff && len(f.Checkpoints) == 0 }
 
 // Covered returns the number below which every checkpoint includes the stream's records. ok is false without any.
 func (f File) Covered() (end uint64, ok bool) {
 	for i, c := range f.Checkpoints {
-		if cut := c.CutOf(f.Stream); i == 0 || cut < end {
+		if cut := c.PartOf(f.Stream).Cut; i == 0 || cut < end {
 			end = cut
 		}
 	}
@@ -178,7 +171,7 @@ func (f File) Covered() (end uint64, ok bool) {
 // SeenOf returns the number below which any checkpoint has seen the records of the partition with an ID.
 func (f File) SeenOf(id string) (end uint64) {
 	for _, c := range f.Checkpoints {
-		end = max(end, c.partOf(id).Seen)
+		end = max(end, c.PartOf(id).Seen)
 	}
 	return end
 }
@@ -186,7 +179,7 @@ func (f File) SeenOf(id string) (end uint64) {
 // LatestBelow returns a time that no record of the file's stream below end exceeds, or 0 if it has none.
 func (f File) LatestBelow(end uint64) (latest int64) {
 	for _, c := range f.Checkpoints {
-		if c.CutOf(f.Stream) >= end && (latest == 0 || c.Until-1 < latest) {
+		if c.PartOf(f.Stream).Cut >= end && (latest == 0 || c.Until-1 < latest) {
 			latest = c.Until - 1
 		}
 	}
@@ -204,14 +197,3 @@ const Remedy = "stop the appends, write ledgerctl positions DIR --lots to a file
 	"run ledgerctl alter DIR --no-state, make the change, and run ledgerctl positions DIR --opening FILE --keep, " +
 	"which after a migration asks for a time; that keeps the open lots, but loses the realised profit, the totals, " +
 	"and the open orders of the dropped records"
-
-// HasOpenings reports whether the state in a directory has what its records may no longer tell.
-func HasOpenings(fsys disk.FS, dir string) bool { return len(WithOpenings(fsys, dir)) > 0 }
-
-// WithOpenings returns the checkpoints that make HasOpenings true.
-func WithOpenings(fsys disk.FS, dir string) []Checkpoint {
-	var f File
-	content, _ := streamdir.Read(fsys, filepath.Join(dir, metafile.StateFile), metafile.SidecarMax)
-	_ = metafile.DecodeSidecar(metafile.StateFile, content, &f) // a file that cannot be read has nothing to lose
-	return slices.DeleteFunc(f.Checkpoints, func(c Checkpoint) bool { return len(c.Opening) == 0 })
-}

@@ -80,7 +80,8 @@ func (c changedStream) afterDrop(t *testing.T, drops bool) *site {
 
 func TestHarmlessChangesKeepTheRows(t *testing.T) {
 	ofBoth := []stream.Change{adding("venue", schema.U16, 0), adding("trade", schema.U64, 0),
-		adding("flags", schema.U32, 0), renaming("account", "acct"), renaming("sym", "symbol")}
+		adding("flags", schema.U32, 0), adding("exec_id", schema.U64, 0), adding("tif", schema.U8, 0),
+		renaming("account", "acct"), renaming("sym", "symbol")}
 	weirdAs := func(word string) stream.Change {
 		return withStatuses(map[string]string{"NEW": "open", "PARTIALLY_FILLED": "open", "FILLED": "filled", "WEIRD": word})
 	}
@@ -88,7 +89,8 @@ func TestHarmlessChangesKeepTheRows(t *testing.T) {
 		&changedFills: {adding("order_id", schema.U64, 0), renaming("px", "price"), renaming("qty", "quantity"),
 			renaming("side", "direction")},
 		&changedReports: {weirdAs("open"), weirdAs("cancelled"), renaming("last_qty", "last_shares"),
-			renaming("order_id", "oid"), renaming("status", "order_status")},
+			renaming("order_id", "oid"), renaming("status", "order_status"),
+			adding("client_order_id", schema.U64, 0)},
 	} {
 		for i, change := range slices.Concat(ofBoth, changes) {
 			whole, pruned := c.afterDrop(t, false), c.afterDrop(t, true)

@@ -263,7 +263,7 @@ func TestClientLearnsWhatTheStateServes(t *testing.T) {
 		t.Errorf("the outlook is %v, %v", outlook, isKnown)
 	}
 	s.dropAll("fills")
-	_, err := s.stream("fills").Query(t.Context(), "positions", report.Args{"fees": "fee"})
+	_, err := s.stream("fills").Query(t.Context(), "positions", report.Args{"fees": "qty"})
 	if unserved, _ := errors.AsType[report.UnservedError](err); !strings.Contains(string(unserved), "other flags") {
 		t.Errorf("positions with fees: %v", err)
 	}

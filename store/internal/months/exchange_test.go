@@ -79,7 +79,7 @@ func (x *exchange) trade(now time.Time, events, reach int) func(*site) {
 	for range events {
 		now = now.Add(time.Second)
 		switch choice := x.rng.IntN(40); {
-		case choice == 0 && len(x.sent) > 0:
+		case choice == 0 && len(x.sent) > 0 && reach >= 3:
 			at := len(x.sent) - 1 - x.rng.IntN(min(len(x.sent), reach/3))
 			bust := x.sent[at]
 			bust.Time, bust.Flags = now, shapes.FlagBust

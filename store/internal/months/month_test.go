@@ -127,14 +127,18 @@ func (m *month) compare(when string) {
 	for _, q := range m.market.questions() {
 		want, got := m.whole.ask(q), m.pruned.ask(q)
 		m.answered += m.pruned.compareLive(when, q, got) * min(m.dropped, 1)
-		difference := m.difference(q.query, want, got)
-		if difference == "" && m.isOrdinary && !slices.Equal(rowsOf(want), rowsOf(got)) {
-			difference = "a cell is empty on an ordinary day"
-		}
-		if difference != "" {
-			m.t.Fatalf("%s: %v: %s\nwith all records:\n%s\nafter retention:\n%s", when, q, difference,
-				strings.Join(rowsOf(want), "\n"), strings.Join(rowsOf(got), "\n"))
-		}
+		m.compareTables(when, q, want, got)
+	}
+}
+
+func (m *month) compareTables(when string, q question, want, got *report.Table) {
+	difference := m.difference(q.query, want, got)
+	if difference == "" && m.isOrdinary && !slices.Equal(rowsOf(want), rowsOf(got)) {
+		difference = "a cell is empty on an ordinary day"
+	}
+	if difference != "" {
+		m.t.Fatalf("%s: %v: %s\nwith all records:\n%s\nafter retention:\n%s", when, q, difference,
+			strings.Join(rowsOf(want), "\n"), strings.Join(rowsOf(got), "\n"))
 	}
 }
 

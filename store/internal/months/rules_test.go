@@ -81,7 +81,7 @@ func TestPeriodsAfterADrop(t *testing.T) {
 	s.expect(positions(report.Args{"since": "2026-10-14", "where": `account == "alice"`}), "alice,ACME,60,600,30,0,10,1")
 	s.expect(positions(report.Args{"until": "2026-10-13"}), "alice,ACME,100,1000,0", "bob,ACME,7")
 	for _, args := range []report.Args{{"day": "2026-10-12"}, {"until": "2026-10-12"}, {"since": "2026-10-12"},
-		{"where": "qty > 20"}, {"fees": "fee"}} {
+		{"where": "qty > 20"}, {"fees": "px"}} {
 		s.expectError(positions(args), stream.ErrDropped, "does not serve this query")
 	}
 }
@@ -128,7 +128,8 @@ func TestAdoptedStatement(t *testing.T) {
 		for _, method := range []string{"fifo", "average"} {
 			s.expect(positions(report.Args{"where": `sym == "ACME"`, "method": method}), "alice,ACME,110,1080", "bob,ACME,7")
 		}
-		s.expectError(positions(report.Args{"fees": "fee"}), report.ErrState, "adopted")
+		s.expect(positions(report.Args{"where": `sym == "ACME"`, "fees": "fee"}), "alice,ACME,110,1080", "bob,ACME,7")
+		s.expectError(positions(report.Args{"fees": "px"}), report.ErrState, "adopted")
 		appendTo(s, "fills", []fill{{on(13 + day), "alice", "BOLT", shapes.Buy, 1, 1, 0}})
 		s.dropAll("fills")
 	}
@@ -182,16 +183,15 @@ func TestCorruptState(t *testing.T) {
 	s.expect(positions(nil), "alice,ACME,100", "bob,ACME,8")
 }
 
-func TestMarketDataKeepsNothing(t *testing.T) {
+func TestATapeWithoutSidesKeepsNothing(t *testing.T) {
 	type print struct {
 		Time    time.Time `ledger:"ts"`
 		Sym     string    `ledger:"sym,dict"`
-		Side    shapes.Side
 		Px, Qty int64
 	}
 	s := newSite(t, true)
 	must(store.Ensure[print](t.Context(), s.db, "prints", store.Config{Capacity: capacity}))
-	appendTo(s, "prints", []print{{on(12), "ACME", shapes.Buy, 10, 1}})
+	appendTo(s, "prints", []print{{on(12), "ACME", 10, 1}})
 	s.dropAll("prints")
 	if _, err := os.Stat(filepath.Join(s.dir, "prints", metafile.StateFile)); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the state: %v", err)

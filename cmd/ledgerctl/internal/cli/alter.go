@@ -107,7 +107,7 @@ func (a *app) alter(ctx context.Context, dir string, f *alterFlags) error {
 			return err
 		}
 		if c.Schema != nil || c.Meanings != nil {
-			return a.alterSchema(ctx, s, dir, c)
+			return a.alterSchemaAndPolicy(ctx, s, dir, c)
 		}
 		return a.eachPart(ctx, dir, func(part *store.Stream, location string) error {
 			now, err := part.Alter(ctx, c)
@@ -116,6 +116,19 @@ func (a *app) alter(ctx context.Context, dir string, f *alterFlags) error {
 			}
 			return asUsage(err)
 		})
+	})
+}
+
+// alterSchemaAndPolicy is alterSchema, and then asks what a new policy still needs under the new meanings.
+func (a *app) alterSchemaAndPolicy(ctx context.Context, s *store.Stream, dir string, c stream.Change) error {
+	if err := a.alterSchema(ctx, s, dir, c); err != nil || c.Retention == nil {
+		return err
+	}
+	return a.withStream(ctx, dir, func(changed *store.Stream) error {
+		if err := a.checkKeptState(ctx, changed, c); err != nil {
+			return usagef("the stream is changed, but %w", err)
+		}
+		return nil
 	})
 }
 

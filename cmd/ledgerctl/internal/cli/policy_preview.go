@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"example.com/ledger/internal/base/disk"
-	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/report"
@@ -31,10 +30,12 @@ func (a *app) confirmPolicy(ctx context.Context, s *store.Stream, location strin
 	if c.Retention == nil || c.Retention.IsZero() {
 		return nil
 	}
-	a.noteRemovedRules(ctx, s, *c.Retention)
-	if !c.NoState {
-		a.noteKeptState(ctx, s)
+	if c.Schema == nil && c.Meanings == nil { // otherwise the change itself may answer the question
+		if err := a.checkKeptState(ctx, s, c); err != nil {
+			return usagef("the policy is not set, because %w", err)
+		}
 	}
+	a.noteRemovedRules(ctx, s, *c.Retention)
 	plan, tiered, err := planChange(ctx, s, location, c)
 	if errors.Is(err, stream.ErrOption) {
 		return nil // the change itself is refused
@@ -61,49 +62,28 @@ func (a *app) confirmPolicy(ctx context.Context, s *store.Stream, location strin
 	return nil
 }
 
-// noteKeptState says what a policy does to the positions and orders of a stream.
-func (a *app) noteKeptState(ctx context.Context, s *store.Stream) {
+// checkKeptState says which queries outlive the drops of a new policy. It fails if those drops would wait for an answer.
+func (a *app) checkKeptState(ctx context.Context, s *store.Stream, c stream.Change) error {
+	if c.Retention == nil || c.Retention.IsZero() || c.NoState {
+		return nil
+	}
 	described, err := s.Describe(ctx)
 	if err != nil || described[0].Config.Tier != "" { // the change reports the error, and a bucket has the records
-		return
+		return nil
 	}
-	h := s.Versions()
-	hasDefaults := len(report.KeptByDefault(h)) > 0
-	reading := roles.Read(roles.Resolve(h, h.Newest().Schema, nil, nil))
-	hasOrders := !reading.IsTable && reading.Has(roles.Order)
-	kept, isKnown := report.KeptQueries(ctx, s.Source())
-	switch {
-	case !hasDefaults && !hasOrders && kept == nil:
-	case kept != nil:
-		a.noteOutlooks(kept)
-	case isKnown || !hasDefaults:
-		a.note("ledgerctl: a drop ends positions, orders and book, unless the query was run with --keep")
-	}
-}
-
-// noteOutlooks names the queries whose state the next drop keeps, ends or waits for.
-func (a *app) noteOutlooks(all []report.Outlook) {
+	outlooks, _ := report.KeptQueries(ctx, s.Source()) // without them, a drop that waits raises the alert
 	var kept []string
-	for _, o := range all {
-		if o.Refusal == "" {
-			kept = append(kept, o.Query)
-		} else if o.StopsDrop {
-			a.warnTier("retention drops nothing while %s fails: %s", o.Query, printable(oneLine(errors.New(o.Refusal))))
+	for _, o := range outlooks {
+		if o.Refusal != "" {
+			return fmt.Errorf("no record can be dropped while the state of %s cannot be kept: %s; "+
+				"ledgerctl alter DIR --no-state gives it up", o.Query, o.Refusal)
 		}
+		kept = append(kept, o.Query)
 	}
 	if kept != nil {
 		a.note("ledgerctl: retention keeps the state of %s", strings.Join(kept, " and "))
 	}
-	a.warnOfEndingState(all)
-}
-
-func (a *app) warnOfEndingState(all []report.Outlook) {
-	for _, o := range all {
-		if o.Refusal != "" && !o.StopsDrop {
-			a.warnTier("the first drop ends %s for good, unless that query works by then: %s", o.Query,
-				printable(oneLine(errors.New(o.Refusal))))
-		}
-	}
+	return nil
 }
 
 // noteRemovedRules names the rules that a stream has and its new policy lacks.

@@ -13,12 +13,10 @@ import (
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/status"
 	"example.com/ledger/internal/text/units"
-	"example.com/ledger/report"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"
-	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
 )
 
@@ -60,9 +58,6 @@ func (a *app) retain(ctx context.Context, dir string, f *retainFlags) (err error
 	if !f.policy.given() {
 		return usagef("no retention rule: give at least one, such as --max-age 30d")
 	}
-	if !connect.IsRemote(dir) { // the drop itself reports any error
-		_ = a.withStream(ctx, dir, func(s *store.Stream) error { return a.previewEndingState(ctx, s, f) })
-	}
 	var confirmed []retention.Policy // for each partition
 	if a.inTerminal && !f.yes && !f.dryRun {
 		err := a.withStream(ctx, dir, func(s *store.Stream) (err error) {
@@ -100,27 +95,6 @@ func (a *app) retain(ctx context.Context, dir string, f *retainFlags) (err error
 		}
 		return a.noteHold(ctx, part)
 	})
-}
-
-// previewEndingState warns of each default query that a drop would end.
-func (a *app) previewEndingState(ctx context.Context, s *store.Stream, f *retainFlags) error {
-	if len(report.KeptByDefault(s.Versions())) == 0 {
-		return nil
-	}
-	described, err := s.Describe(ctx)
-	if err != nil || described[0].Config.Tier != "" {
-		return err
-	}
-	p, err := f.policy.policy(a, s.Schema().Unit())
-	if err != nil {
-		return err
-	}
-	plans, err := s.Retain(ctx, p, true)
-	if len(slices.Concat(plans...)) > 0 {
-		outlooks, _ := report.KeptQueries(ctx, s.Source())
-		a.warnOfEndingState(outlooks)
-	}
-	return err
 }
 
 // confirmRetain asks once about all partitions, and returns for each a policy that drops what was confirmed. The rules

@@ -138,6 +138,10 @@ func TestFrozenLevel18(t *testing.T) {
 	}
 	s := p.serve("node --node " + ports.Reserve(t))
 	root := "ledger://" + s.wire
+	p.expectTable("positions "+root+"/fills", keptByFIFO)
+	p.run("seal " + root + "/fills")
+	p.expectFailure("retain "+root+"/fills --before-seq 100 --yes", "cluster upgrade")
+	p.run("cluster upgrade " + root)
 	p.expectKeptStreams(root)
 	p.expectKeptPositions(root + "/late")
 	p.expectTable("book "+root+"/timed", "bid_px,bid_qty\n10,100\n") // the order at 11 was immediate or cancel

@@ -1,0 +1,206 @@
+package query
+
+import (
+	"context"
+	"slices"
+
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/trading/orders"
+	"example.com/ledger/stream"
+)
+
+// A checkpoint of reports or states saves more than the open orders. Whatever a later query sees of an order, it must
+// see the whole order, or a repeat would count twice and a bust would lack its fill:
+//
+//	included records        other records      the included ones are
+//	A new, A filled                            not saved
+//	B new, B filled         B filled again     saved
+//	C filled                C new              saved: old history was stored after newer
+//	D new, D ends in 2062                      saved, because it is open for a query with Until
+//	E new, E lacks a fill                      saved, so that every query finds the doubt as the whole journal does
+
+// A partRanges has some records of each partition.
+type partRanges []journal.Ranges
+
+func (s partRanges) has(at orders.Origin) bool { return at.Stream < len(s) && s[at.Stream].Has(at.Seq) }
+
+// hasHoles reports whether some record that the set lacks precedes one that it has.
+func (s partRanges) hasHoles() bool {
+	return slices.ContainsFunc(s, func(r journal.Ranges) bool { return len(r) > 0 && r[len(r)-1].From > 0 })
+}
+
+func includedBy(parts []savedPart) (included partRanges) {
+	for i := range parts {
+		included = append(included, parts[i].included())
+	}
+	return included
+}
+
+// others returns the records that the run may see, and that a set lacks.
+func (r *orderRun) others(s partRanges) (others partRanges) {
+	for i, v := range r.q.snapshots() {
+		others = append(others, s[i].Gaps(0, uint64(r.endOf(v))))
+	}
+	return others
+}
+
+// eachIDIn is eachID for a set of records.
+func (r *orderRun) eachIDIn(ctx context.Context, s partRanges, visit func(*hashedRecord) error) error {
+	for i, ranges := range s {
+		for _, part := range ranges {
+			if err := r.eachID(ctx, i, stream.Seq(part.From), stream.Seq(part.To), visit); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// addContinued adds the included records of the orders that a checkpoint or its drop divides, of the doubted ones, and of
+// those with stray times.
+func (r *orderRun) addContinued(ctx context.Context, parts []savedPart, strays []orders.Origin,
+	uses map[orders.Origin]recordUse) error {
+	q := *r.q
+	q.pred, q.budget = Pred{}, r.q.budget.Step()
+	defer q.budget.Reset()
+	all := newOrderRun(&q, &OrderOptions{OrderDictionary: r.o.OrderDictionary, To: r.o.To,
+		OnMissing: func(*stream.DroppedError) {}, Amendments: &AmendmentOptions{Mode: IgnoreAmendments}})
+	all.KeepsRecords, all.opening, all.HasOpening, all.areGapsEarlier = true, r.opening, r.HasOpening, true
+	if err := all.openSources(ctx, nil); err != nil {
+		return err
+	}
+	c := continuation{included: includedBy(parts), uses: uses, doubted: map[orders.Place]bool{}}
+	c.sides = []partRanges{c.included}
+	if strays != nil {
+		side := make(partRanges, len(r.q.snapshots()))
+		for _, at := range strays {
+			side[at.Stream] = side[at.Stream].Add(at.Seq, at.Seq+1)
+		}
+		c.sides = append(c.sides, side)
+	}
+	var ids []string
+	if cut := r.o.Cut; cut != nil {
+		if cut.leaving != nil && !slices.EqualFunc(cut.leaving, c.included, slices.Equal) {
+			c.sides = append(c.sides, cut.leaving)
+		}
+		for _, d := range cut.doubted {
+			c.doubted[d.first], ids = true, append(ids, d.id)
+		}
+	}
+	for _, side := range c.sides {
+		divided, err := all.idsOnBothSides(ctx, side)
+		if err != nil {
+			return err
+		}
+		ids = append(ids, divided...)
+	}
+	slices.Sort(ids)
+	return all.examine(ctx, slices.Compact(ids), c.add)
+}
+
+// A continuation chooses among the orders of a replay.
+type continuation struct {
+	included partRanges
+	sides    []partRanges          // an order is saved if one of these has some of its records, but not all
+	doubted  map[orders.Place]bool // the first records of further orders to save
+	uses     map[orders.Origin]recordUse
+}
+
+func (c *continuation) isSaved(places []orders.Origin) bool {
+	divides := func(side partRanges) bool {
+		isOutside := func(at orders.Origin) bool { return !side.has(at) }
+		return slices.ContainsFunc(places, side.has) && slices.ContainsFunc(places, isOutside)
+	}
+	isDoubted := func(at orders.Origin) bool { return c.doubted[at.Place] }
+	return slices.ContainsFunc(c.sides, divides) || slices.ContainsFunc(places, isDoubted)
+}
+
+// add is an examiner.
+func (c *continuation) add(f *orderRun, _ map[string]bool) error {
+	for order := range f.table.AllRecords {
+		if !c.isSaved(order.Places) || !slices.ContainsFunc(order.Places, c.included.has) {
+			continue
+		}
+		use := ofContinued
+		if order.HasGap {
+			use = ofUnsure
+		}
+		for _, at := range order.Places {
+			c.uses[at] = max(c.uses[at], use)
+		}
+		for _, witness := range f.witnesses[order.Source] {
+			at := orders.Origin{Place: witness}
+			c.uses[at] = max(c.uses[at], asContext)
+		}
+	}
+	return nil
+}
+
+// idsOnBothSides returns the keys of the OrderIDs that occur both inside and outside a set of records, and some others.
+func (r *orderRun) idsOnBothSides(ctx context.Context, inside partRanges) ([]string, error) {
+	var later hashFilter
+	outside := r.others(inside)
+	for _, ranges := range outside {
+		for _, part := range ranges {
+			later.count += int64(part.To - part.From)
+		}
+	}
+	if later.count == 0 {
+		return nil, nil
+	}
+	if err := later.reserve(r.mem); err != nil {
+		return nil, err
+	}
+	err := r.eachIDIn(ctx, outside, func(record *hashedRecord) error {
+		later.add(record.hash)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	// A replacement may change the OrderID. Without holes, an order that continues so is open at the cut, and is saved.
+	listsAll := inside.hasHoles() && r.q.hasRole(roles.Prior)
+	var keys []string
+	isListed, id := map[uint64]bool{}, make([]uint64, r.names[orders.OrderIDs].Words)
+	err = r.eachIDIn(ctx, inside, func(record *hashedRecord) error {
+		mayContinue := listsAll || later.mayHave(record.hash)
+		if !mayContinue || isListed[record.hash] {
+			return nil
+		}
+		copy(id, record.words)
+		keys, isListed[record.hash] = append(keys, orders.Key(id)), true
+		return r.mem.Reserve(soughtBytes / 2)
+	})
+	return keys, err
+}
+
+// A hashFilter is a Bloom filter of the hashes of at most count IDs.
+type hashFilter struct {
+	count int64
+	bits  []uint64
+}
+
+// reserve takes two bytes for each ID, or a quarter of the budget.
+func (f *hashFilter) reserve(mem *Budget) error {
+	words := min(f.count/4, mem.Limit()/4/wordSize) + 1
+	if err := mem.Reserve(words * wordSize); err != nil {
+		return err
+	}
+	f.bits = make([]uint64, words)
+	return nil
+}
+
+func (f *hashFilter) bitsOf(hash uint64) (word *uint64, mask uint64) {
+	return &f.bits[hash>>18%uint64(len(f.bits))], 1<<(hash%64) | 1<<(hash>>6%64) | 1<<(hash>>12%64)
+}
+
+func (f *hashFilter) add(hash uint64) {
+	word, mask := f.bitsOf(hash)
+	*word |= mask
+}
+
+func (f *hashFilter) mayHave(hash uint64) bool {
+	word, mask := f.bitsOf(hash)
+	return *word&mask == mask
+}
