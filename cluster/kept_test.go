@@ -19,7 +19,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-const lotsPerSegment = 2048 // so that a kept.json needs several pieces
+const lotsPerSegment = 16384 // so that a kept.json needs several pieces
 
 var fillSchema = schematest.Parse("account:u32 sym:u32 side:u8 px:i64 qty:i64")
 
@@ -34,7 +34,7 @@ func (b *bench) createFills() {
 		for i := range count {
 			row, n := rows[i*fillSchema.Width():], int64(batch*lotsPerSegment+i)
 			schema.PutTime(row, 1+n)
-			for name, value := range map[string]int64{"account": 1, "sym": 1, "px": 100 + n, "qty": 1} {
+			for name, value := range map[string]int64{"account": 1, "sym": 1, "px": 100 + n*n*n%(1<<40), "qty": 1} {
 				field, _ := fillSchema.Index(name)
 				b.ok(fillSchema.PutBits(row, field, value))
 			}

@@ -210,7 +210,7 @@ func (e *execution) list(w *worker, snapshot int, from, to uint64) error {
 	first, last := e.p.where.times()
 	lookup := indexLookup(q.v, e.p.where)
 	wanted := func(p stream.Part) bool { return w.enter(new(partOf(p))) }
-	listed := streamAPI.PartsWhere(q.v, stream.Seq(from), stream.Seq(to),
+	listed := streamAPI.Snapshots().PartsWhere(q.v, stream.Seq(from), stream.Seq(to),
 		index.Filter{First: first, Last: last, Lookup: lookup, Passed: &e.listed}, wanted)
 	for p, err := range listed {
 		if err != nil {

@@ -180,7 +180,7 @@ func (f *Filter) lookupIn(v *stream.Snapshot) *index.Lookup {
 func (f *Filter) WindowEnd(v *stream.Snapshot, from, to stream.Seq, n int) stream.Seq {
 	first, last := f.t.times()
 	filter := index.Filter{First: first, Last: last, Lookup: f.lookupIn(v), Uncounted: true}
-	for p, err := range streamAPI.PartsWhere(v, from, to, filter, nil) {
+	for p, err := range streamAPI.Snapshots().PartsWhere(v, from, to, filter, nil) {
 		n--
 		if err == nil && n <= 0 {
 			return p.End

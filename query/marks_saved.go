@@ -94,7 +94,7 @@ func describeSegments(v *stream.Snapshot, end stream.Seq) (markedPrefix, error) 
 			return p, err
 		}
 		h, isSealed := part.Header()
-		if streamAPI.IsSubstitute(part) {
+		if streamAPI.Snapshots().IsSubstitute(part) {
 			saved := markedPrefix{End: part.First}
 			if err := saved.addRows(v, part.End); err != nil {
 				return p, err

@@ -23,7 +23,7 @@ func (p *part) gapOf(err error) (*stream.DroppedError, error) {
 	if !isGap {
 		return nil, err
 	}
-	if p.err == nil && streamAPI.IsListed(p.Part) {
+	if p.err == nil && streamAPI.Snapshots().IsListed(p.Part) {
 		return nil, fmt.Errorf("%w; %w", incomplete(gap), ErrOvertaken)
 	}
 	return gap, nil

@@ -46,9 +46,7 @@ func (o *Opening) All(yield func(Position) bool) {
 
 // OpeningOf returns an opening with the ends of o, and with positions that need not all be in memory. Several
 // goroutines may read them at once.
-//
-// Not public: such an opening cannot be kept as JSON.
-func (internalAPI) OpeningOf(o Opening, positions iter.Seq[Position]) *Opening {
+func (keptAPI) OpeningOf(o Opening, positions iter.Seq[Position]) *Opening {
 	o.Positions, o.more = nil, positions
 	return &o
 }

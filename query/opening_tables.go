@@ -14,6 +14,13 @@ import (
 // The kept state has its positions in two tables, so that a query reads only the lots that it needs, and never has all
 // of them as values. docs/spec/format.md lists the columns.
 
+// Kept returns the operations on the checkpoints of a kept state.
+//
+// Not public: only package report knows such checkpoints, and a file of the argument save needs none of them.
+func (internalAPI) Kept() keptAPI { return keptAPI{} }
+
+type keptAPI struct{}
+
 // valueColumns is the number of columns of an amount: three words and its decimals.
 const valueColumns = 4
 
@@ -54,9 +61,7 @@ func amountAt(columns [][]int64, row int) Value {
 }
 
 // PackPositions returns the tables of some positions.
-//
-// Not public: the tables are part of the kept state.
-func (internalAPI) PackPositions(list iter.Seq[Position]) (totals, lots []byte) {
+func (keptAPI) PackPositions(list iter.Seq[Position]) (totals, lots []byte) {
 	ofTotals, ofLots := table.NewBuilder(totalsColumns), table.NewBuilder(lotColumns)
 	var row [totalsColumns]int64
 	var lot [lotColumns]int64
@@ -101,9 +106,7 @@ type packedPosition struct {
 
 // OpenPositions gives an opening some of the positions from PackPositions. choose gets the key of each position, may
 // change it, and reports whether the query needs the position. The error may be stream.ErrCorrupt.
-//
-// Not public: the tables are part of the kept state.
-func (internalAPI) OpenPositions(o *Opening, totals, lots *io.SectionReader, mem *Budget,
+func (keptAPI) OpenPositions(o *Opening, totals, lots *io.SectionReader, mem *Budget,
 	choose func(account, instrument *uint64) bool) error {
 	ofTotals, err := table.Open(totals, totalsColumns)
 	if err != nil {

@@ -205,7 +205,7 @@ func (r *orderRun) latestIncluded(ctx context.Context, fills *Query, s *savedOrd
 				latest = max(latest, v.GoneUntil(gap.From))
 			}
 		}
-		isPresent := Lt("ts", streamAPI.StrayFrom(v, p.End))
+		isPresent := Lt("ts", streamAPI.Snapshots().StrayFrom(v, p.End))
 		for _, part := range p.included() {
 			found, err := r.stored(v, stream.Seq(part.From), stream.Seq(part.To)).Where(isPresent).Run(ctx, Max("ts"))
 			if err != nil {

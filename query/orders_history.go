@@ -25,7 +25,7 @@ func (q *Query) History(ctx context.Context, from *OrderCheckpoint, cut *OrderCu
 	h := &OrderHistory{of: q.snapshots()}
 	var stored []*stream.Snapshot
 	for _, v := range h.of {
-		stored = append(stored, streamAPI.Stored(v))
+		stored = append(stored, streamAPI.Snapshots().Stored(v))
 	}
 	o := &OrderOptions{OrderDictionary: q.env.Names, OnMissing: func(*stream.DroppedError) {}, From: from}
 	if cut != nil {

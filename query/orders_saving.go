@@ -8,7 +8,6 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/stream"
@@ -29,9 +28,7 @@ type OrderCut struct {
 // KeptCut returns the cut of a checkpoint that retention saves. A checkpoint of one stream of reports or states
 // includes only some ranges of each partition, and never hides another stored record. Any other checkpoint ends at
 // cut, which must follow those ranges. leaving has the records that are gone after the drop.
-//
-// Not public: a file of the argument save has no ranges.
-func (internalAPI) KeptCut(cut OrderCut, included, leaving []journal.Ranges) *OrderCut {
+func (keptAPI) KeptCut(cut OrderCut, included, leaving []journal.Ranges) *OrderCut {
 	cut.included, cut.leaving = included, leaving
 	return &cut
 }
@@ -131,7 +128,7 @@ func closeAll(snapshots []*stream.Snapshot) {
 func (q *Query) prefix(ends []stream.Seq) *Query {
 	var prefixes []*stream.Snapshot
 	for i, v := range q.snapshots() {
-		prefixes = append(prefixes, stream.Internal(access.Key{}).Prefix(v, ends[i]))
+		prefixes = append(prefixes, streamAPI.Snapshots().Prefix(v, ends[i]))
 	}
 	return q.on(prefixes)
 }

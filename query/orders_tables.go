@@ -39,9 +39,7 @@ func (s *savedOrders) eachPart(visit func(name string, p *savedPart) error) erro
 }
 
 // PackOrders returns the JSON of a checkpoint without its long lists, and adds those to some tables.
-//
-// Not public: the tables are part of the kept state.
-func (internalAPI) PackOrders(c *OrderCheckpoint, tables map[string][]byte) ([]byte, error) {
+func (keptAPI) PackOrders(c *OrderCheckpoint, tables map[string][]byte) ([]byte, error) {
 	s := c.saved
 	s.IsPacked, s.Orders, s.Fills = true, slices.Clone(s.Orders), slices.Clone(s.Fills)
 	_ = s.eachPart(func(name string, p *savedPart) error { // this cannot fail
@@ -84,9 +82,7 @@ func (p *savedPart) packRecords() []byte {
 }
 
 // OpenOrders is ParseOrderCheckpoint for a text that may be from PackOrders. open returns a table by its name.
-//
-// Not public: the tables are part of the kept state.
-func (internalAPI) OpenOrders(text []byte, open func(name string) *io.SectionReader,
+func (keptAPI) OpenOrders(text []byte, open func(name string) *io.SectionReader,
 	mem *Budget) (*OrderCheckpoint, error) {
 	c, err := parseOrderCheckpoint(text)
 	if err != nil || !c.saved.IsPacked {

@@ -40,7 +40,7 @@ func parts(dst []part, v *stream.Snapshot, from, to uint64) []part {
 // candidateParts is parts without those that the times of a condition or its lookup, which may be nil, rule out.
 func candidateParts(dst []part, v *stream.Snapshot, from, to uint64, where *tree, lookup *index.Lookup) []part {
 	first, last := where.times()
-	for p, err := range streamAPI.PartsWhere(v, stream.Seq(from), stream.Seq(to),
+	for p, err := range streamAPI.Snapshots().PartsWhere(v, stream.Seq(from), stream.Seq(to),
 		index.Filter{First: first, Last: last, Lookup: lookup, Unsealed: unsealedMatch(v, where)}, nil) {
 		if err != nil {
 			dst = append(dst, part{err: within(err, from, to)})
@@ -64,7 +64,7 @@ func (t *tree) times() (first, last int64) {
 func startByTime(v *stream.Snapshot, from, to uint64, where *tree) uint64 {
 	first, _ := where.times()
 	filter := index.Filter{First: first, Last: math.MaxInt64, Uncounted: true}
-	for p, err := range streamAPI.PartsWhere(v, stream.Seq(from), stream.Seq(to), filter, nil) {
+	for p, err := range streamAPI.Snapshots().PartsWhere(v, stream.Seq(from), stream.Seq(to), filter, nil) {
 		if err == nil {
 			return uint64(p.First)
 		}

@@ -36,7 +36,7 @@ func (q *Query) survey(where *tree) survey {
 			return survey{}
 		}
 		var list []part
-		for p, err := range streamAPI.PartsWhere(v, stream.Seq(from), stream.Seq(to),
+		for p, err := range streamAPI.Snapshots().PartsWhere(v, stream.Seq(from), stream.Seq(to),
 			index.Filter{First: first, Last: last}, nil) {
 			if err != nil || p.Remote() {
 				return survey{}

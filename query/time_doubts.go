@@ -72,7 +72,7 @@ func (n *node) checkTimes(ctx context.Context, snapshots []*stream.Snapshot) (no
 func areAllAfter(ctx context.Context, snapshots []*stream.Snapshot, ts int64) bool {
 	for _, v := range snapshots {
 		// Headers decide for sealed segments, because a check must not wait for a bucket.
-		for p, err := range streamAPI.PartsWhere(v, v.Oldest(), v.End(),
+		for p, err := range streamAPI.Snapshots().PartsWhere(v, v.Oldest(), v.End(),
 			index.Filter{First: math.MinInt64, Last: ts - 1}, nil) {
 			if err != nil {
 				return false

@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/engine/codeguard"
 	"example.com/ledger/internal/engine/follow"
@@ -111,7 +110,10 @@ func (r *runner[In, Out]) runInTurn(ctx context.Context, fsys disk.FS) error {
 		return err
 	}
 	if r.out.Stream() != nil {
-		store.Internal(access.Key{}).Pair(ctx, r.in.Stream(), r.out.Stream())
+		// This makes retention keep the open orders of the two streams, and starts nothing.
+		if _, err := r.in.Stream().LiveWith(ctx, store.LiveOptions{Fills: r.out.Stream()}); err != nil {
+			return err
+		}
 	}
 	r.keys = newSharedKeys(r.in.Stream(), r.out.Stream())
 	if r.shelf != nil || r.turn != nil {

@@ -59,6 +59,7 @@ func (c *candleRun) barOptions() (o query.BarOptions, err error) {
 }
 
 func bars(ctx context.Context, x *execution) error {
+	x.joinsRecords = true
 	isGuessed := x.hasField(x.qty) && x.qty != roles.Quantity && x.stated[roles.Quantity] == ""
 	if x.args.has("ticks") && !x.args.has("quantity") && isGuessed {
 		_, _, isSigned := x.findLast(ctx, query.Lt(x.qty, 0), x.qty)

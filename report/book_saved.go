@@ -31,7 +31,7 @@ func (b *bookRun) bookAtCut(ctx context.Context) (final *query.BookCheckpoint, _
 	}
 	before := &View{}
 	for i, snap := range b.view.Snapshots {
-		before.Snapshots = append(before.Snapshots, streams.Prefix(snap, cut[i]))
+		before.Snapshots = append(before.Snapshots, snapshots.Prefix(snap, cut[i]))
 	}
 	defer before.Close()
 	q := b.own.Prepare(b.within(before)).Seqs(b.bounds()).Where(b.where.pred)

@@ -21,6 +21,13 @@ import (
 //
 // So the checkpoint has the late fill and the bust. Only what arrives after the drop can concern a dropped record.
 
+// Kept returns the operations on the kept state that no query has.
+//
+// Not public: the engine alone may store a state, and a user keeps a query with the argument keep.
+func (internalAPI) Kept() keptAPI { return keptAPI{} }
+
+type keptAPI struct{}
+
 // A carrying advances the checkpoints of one partition.
 type carrying struct {
 	own  Source
@@ -31,9 +38,7 @@ type carrying struct {
 
 // Carry returns the state of one partition of a source, with checkpoints that include the records that are due. open
 // returns the stream at a path of statefile.File.Partners.
-//
-// Not public: the engine alone may store the result.
-func (internalAPI) Carry(ctx context.Context, own Source, partition [16]byte, due seqs.Ranges,
+func (keptAPI) Carry(ctx context.Context, own Source, partition [16]byte, due seqs.Ranges,
 	open func(context.Context, string) (Source, error)) (statefile.File, error) {
 	c := &carrying{own: own, open: open}
 	k, err := openKept(ctx, own)

@@ -25,7 +25,7 @@ import (
 //
 // A stray time, as from a wrong year, does not count for the cut. Its record is saved as it is.
 
-var streams = stream.Internal(access.Key{})
+var snapshots = stream.Internal(access.Key{}).Snapshots()
 
 // A keptCut says where a new checkpoint ends.
 type keptCut struct {
@@ -49,7 +49,7 @@ type keptCut struct {
 func cutAfter(ctx context.Context, snap *stream.Snapshot, due seqs.Ranges) (keptCut, error) {
 	c := keptCut{partition: metafile.FormatID(snap.Position(0).Stream), due: due, strayFrom: math.MaxInt64}
 	if len(due) > 0 {
-		c.strayFrom = streams.StrayFrom(snap, stream.Seq(due[len(due)-1].To))
+		c.strayFrom = snapshots.StrayFrom(snap, stream.Seq(due[len(due)-1].To))
 	}
 	var err error
 	c.until, err = timeAfter(ctx, snap, due, c.strayFrom)
@@ -190,7 +190,7 @@ func (c *keptCut) forOrders() *query.OrderCut {
 	if len(c.ends) > 1 {
 		cut.Fills = c.ends[1]
 	}
-	return queries.KeptCut(cut, c.included[0], c.leaving[0])
+	return queries.Kept().KeptCut(cut, c.included[0], c.leaving[0])
 }
 
 // isWithin holds for the times from the first up to, but without, the second.

@@ -36,7 +36,7 @@ func KeepsState(h *schema.History) bool {
 		return false
 	case g.Form == roles.Executions:
 		return true
-	case g.HasShape(g.Field(roles.Side)) && accountCandidates(g) == nil:
+	case g.HasShape(g.Field(roles.Side)) && len(accountCandidates(g)) == 0:
 		return false
 	case g.Form == roles.Requests:
 		return mayHave(g, roles.Order)

@@ -19,9 +19,7 @@ import (
 
 // ContinueFills lets the searches of s, which reads v, see the dropped records that the kept state has. Call the result
 // after those searches, and before closing v. memory may be nil.
-//
-// Not public: only scans need it beside the queries.
-func (internalAPI) ContinueFills(ctx context.Context, source Source, v *View, s *fills.Stream,
+func (keptAPI) ContinueFills(ctx context.Context, source Source, v *View, s *fills.Stream,
 	memory *query.Budget) (done func(), _ error) {
 	done = func() {}
 	comparesTotals := s.ComparesTotals()
@@ -55,7 +53,7 @@ func (internalAPI) ContinueFills(ctx context.Context, source Source, v *View, s 
 		return done, err
 	}
 	if comparesTotals && basis.Orders != nil {
-		saved, err := queries.OpenOrders(basis.Orders, tablesOf(c), memory)
+		saved, err := queries.Kept().OpenOrders(basis.Orders, tablesOf(c), memory)
 		if err == nil {
 			s.Orders, err = s.Query().History(ctx, saved, nil)
 		}
@@ -88,7 +86,7 @@ func (x *execution) continueFills(ctx context.Context) error {
 	if !x.addsUpTrades {
 		return nil
 	}
-	done, err := internalAPI{}.ContinueFills(ctx, x.source, x.view, x.own, x.memory)
+	done, err := keptAPI{}.ContinueFills(ctx, x.source, x.view, x.own, x.memory)
 	x.cleanup = append(x.cleanup, done)
 	return err
 }

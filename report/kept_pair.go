@@ -15,16 +15,12 @@ import (
 var pairParam = Param{Name: "pair", Type: Bool}
 
 // PairRequest returns that query. Its stream of fills is the argument fills.
-//
-// Not public: a user names the streams with the argument keep, which also tries the query.
-func (internalAPI) PairRequest() Request {
+func (keptAPI) PairRequest() Request {
 	return Request{Name: ordersQuery.Name, Args: Args{pairParam.Name: "true"}}
 }
 
 // AreRequestsAndFills reports whether a query of orders could take two streams.
-//
-// Not public: the resolver is an internal type.
-func (internalAPI) AreRequestsAndFills(requests, fills roles.Resolver) bool {
+func (keptAPI) AreRequestsAndFills(requests, fills roles.Resolver) bool {
 	asked, answered := roles.Read(requests), roles.Read(fills)
 	namesOrders := answered.NamingFields() != nil || answered.Has(roles.Order)
 	return !asked.IsTable && asked.Has(roles.Order) && hasAmounts(answered) && namesOrders

@@ -51,7 +51,7 @@ func (x *execution) retained(ctx context.Context) (*query.Query, error) {
 		for _, d := range snap.Dropped() {
 			isOlder := snap.GoneBefore(&d, since)
 			isUnused := metafile.KindOf(d.Reason) == metafile.DropBefore
-			isPassed := !hasRange && snap.FollowsStrayTimes(&d)
+			isPassed := !hasRange && !x.joinsRecords && snap.FollowsStrayTimes(&d)
 			whole := *x.view.Locate(i, d)
 			d.From, d.To = max(d.From, from), min(d.To, to)
 			switch gap := x.view.Locate(i, d); {

@@ -41,7 +41,7 @@ func (q *orderQuery) bindSavedOrders(ctx context.Context, o *query.OrderOptions)
 // parseOrders decodes the orders of the query's opening.
 func (x *execution) parseOrders(text []byte) (*query.OrderCheckpoint, error) {
 	if x.kept.isInUse {
-		return queries.OpenOrders(text, tablesOf(x.kept.base), x.memory)
+		return queries.Kept().OpenOrders(text, tablesOf(x.kept.base), x.memory)
 	}
 	return query.ParseOrderCheckpoint(text)
 }
@@ -85,7 +85,7 @@ func (s *savedOrders) write(x *execution) error {
 	}
 	if x.kept.saving != nil {
 		tables := map[string][]byte{}
-		text, err := queries.PackOrders(s.checkpoint, tables)
+		text, err := queries.Kept().PackOrders(s.checkpoint, tables)
 		x.kept.saving.take(text, tables)
 		return err
 	}

@@ -72,7 +72,7 @@ func (r *positionsRun) selectKept() (err error) {
 		return err
 	}
 	open := tablesOf(r.kept.base)
-	return queries.OpenPositions(&r.saved.Opening, open(totalsTable), open(lotsTable), r.memory,
+	return queries.Kept().OpenPositions(&r.saved.Opening, open(totalsTable), open(lotsTable), r.memory,
 		func(account, instrument *uint64) bool {
 			key := r.names.present(recoded(positionKey{*account, *instrument}))
 			*account, *instrument, r.openedKeys = key.account, key.instrument, append(r.openedKeys, key)
@@ -200,12 +200,12 @@ func (r *positionsRun) saveKept(ctx context.Context, list iter.Seq[query.Positio
 	}
 	orders, err := r.ordersToSave(ctx)
 	if orders != nil {
-		basis.Orders, err = queries.PackOrders(orders, tables)
+		basis.Orders, err = queries.Kept().PackOrders(orders, tables)
 	}
 	if err != nil {
 		return err
 	}
-	tables[totalsTable], tables[lotsTable] = queries.PackPositions(list)
+	tables[totalsTable], tables[lotsTable] = queries.Kept().PackPositions(list)
 	text, err := encodePositions(r.execution, *state, slices.Values([]query.Position(nil)))
 	r.kept.saving.take(text, tables)
 	return err

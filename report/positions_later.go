@@ -73,16 +73,14 @@ func (r *positionsRun) laterToSave(ctx context.Context, cut *keptCut) (all []lat
 func (r *positionsRun) addLaterAmendments(ctx context.Context, q *query.Query, cut *keptCut,
 	found []map[stream.Seq][]byte) (err error) {
 	var amendments []query.Amendment
-	q.Amend(query.AmendmentOptions{Mode: r.mode(), OnAmendment: func(a query.Amendment) {
+	err = r.own.EachAmendment(ctx, q, func(a query.Amendment) {
 		isOwn := a.Stream < len(found) && cut.included[0][a.Stream].Has(uint64(a.Seq))
 		if isOwn && a.Matched && a.TradeTime >= cut.until {
 			amendments = append(amendments, a)
 		}
-	}})
-	for _, err := range q.Limit(1).Rows(ctx, "ts") {
-		if err != nil {
-			return err
-		}
+	})
+	if err != nil {
+		return err
 	}
 	for _, a := range amendments {
 		if found[a.Stream][a.Seq], err = r.view.Snapshots[a.Stream].Get(nil, a.Seq); err != nil {

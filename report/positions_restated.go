@@ -81,7 +81,7 @@ func errEarlyStatement(v *View) error {
 // argument, both follow all stored records.
 func cutOfStatement(ctx context.Context, v *View, args Args) (cut keptCut, since int64, _ error) {
 	first := v.Snapshots[0]
-	cut = keptCut{strayFrom: streams.StrayFrom(first, first.End()), isRestated: true}
+	cut = keptCut{strayFrom: snapshots.StrayFrom(first, first.End()), isRestated: true}
 	asked, err := args.period(first.Schema().Unit())
 	if err != nil {
 		return cut, 0, err

@@ -167,7 +167,7 @@ func (r *positionsRun) advanceAll(ctx context.Context, m mark, list iter.Seq[que
 		return r.goneUntil(partition, gap) < *cmp.Or(m.Until, new(r.midnight(m.cut, 1)))
 	})
 	from := query.Opening{Seqs: make([]stream.Seq, len(r.view.Snapshots))}
-	if list, err = r.book(ctx, q, queries.OpeningOf(from, list), how); err != nil {
+	if list, err = r.book(ctx, q, queries.Kept().OpeningOf(from, list), how); err != nil {
 		return nil, err
 	}
 	return list, failure()
@@ -196,7 +196,7 @@ func (r *positionsRun) addLateFills(ctx context.Context, m mark, list iter.Seq[q
 			return list, err
 		}
 	}
-	return r.book(ctx, q, queries.OpeningOf(from, list), how)
+	return r.book(ctx, q, queries.Kept().OpeningOf(from, list), how)
 }
 
 func (r *positionsRun) hasLateRecords(ctx context.Context, m mark) (bool, error) {

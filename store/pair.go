@@ -9,16 +9,11 @@ import (
 	"example.com/ledger/report"
 )
 
-// Pair makes retention keep the open orders of a stream of requests with the stream of their fills. It does nothing for
-// streams of another kind.
-//
-// Not public: LiveWith and a replay call it, and any other program runs the query orders with the argument keep.
-func (internalAPI) Pair(ctx context.Context, requests, fills *Stream) { requests.pairWith(ctx, fills) }
-
-// pairWith is Pair. A caller that may only read can still get its answers, so a failure is no error. Retention then
-// drops no request until an admin has named the two streams.
+// pairWith makes retention keep the open orders of a stream of requests with the stream of their fills. It does nothing
+// for streams of another kind. A caller that may only read can still get its answers, so a failure is no error.
+// Retention then drops no request until an admin has named the two streams.
 func (s *Stream) pairWith(ctx context.Context, fills *Stream) {
-	reports := report.Internal(access.Key{})
+	reports := report.Internal(access.Key{}).Kept()
 	meanings := func(of *Stream) roles.Resolver { return roles.Resolve(of.Versions(), of.Schema(), nil, nil) }
 	if s.ID() == fills.ID() || !reports.AreRequestsAndFills(meanings(s), meanings(fills)) {
 		return

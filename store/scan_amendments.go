@@ -105,7 +105,7 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	if len(v.Snapshots) == 1 {
 		net.From, net.To = s.cursor[0].Next.Seq, s.cursor[0].End
 	}
-	done, err := report.Internal(access.Key{}).ContinueFills(ctx, s.source, v, net, s.memory)
+	done, err := report.Internal(access.Key{}).Kept().ContinueFills(ctx, s.source, v, net, s.memory)
 	defer done()
 	if err != nil {
 		return err

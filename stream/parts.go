@@ -19,9 +19,7 @@ func (snap *Snapshot) Parts(from, to Seq) iter.Seq2[Part, error] {
 //
 // For each segment in the bucket, wanted(part) sees the locally cached header and bounds, and returns false to skip the
 // segment without a request. If wanted == nil, those parts are yielded with only the cached information.
-//
-// Not public: f has a lookup in the index, whose hashes are internal.
-func (internalAPI) PartsWhere(snap *Snapshot, from, to Seq, f index.Filter,
+func (snapshotAPI) PartsWhere(snap *Snapshot, from, to Seq, f index.Filter,
 	wanted func(Part) bool) iter.Seq2[Part, error] {
 	return snap.partsBy(from, to, partFilter{Filter: f, catalogue: true, wanted: wanted})
 }
@@ -192,11 +190,16 @@ func (p Part) Check(ctx context.Context) error {
 	return p.n.checkIndex(ctx, f)
 }
 
+// Snapshots returns the operations on snapshots and their parts that only the query engine needs.
+//
+// Not public: they show how a snapshot has its records, which may change with each release.
+func (internalAPI) Snapshots() snapshotAPI { return snapshotAPI{} }
+
+type snapshotAPI struct{}
+
 // IsListed reports whether the snapshot of a part still lists its records. If reading such a part finds a gap, the
 // records were dropped after the snapshot was taken, and an earlier read of the snapshot may have had them.
-//
-// Not public: a scan only reports such a gap, and queries fail by themselves.
-func (internalAPI) IsListed(p Part) bool {
+func (snapshotAPI) IsListed(p Part) bool {
 	if !p.far {
 		return p.file != nil
 	}

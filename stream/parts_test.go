@@ -74,6 +74,6 @@ func list(parts iter.Seq2[Part, error], within func(file int) bool) (out []strin
 }
 
 func partsAt(snap *Snapshot, from, to Seq, first, last int64, passed *int) iter.Seq2[Part, error] {
-	return internalAPI{}.PartsWhere(snap, from, to,
+	return snapshotAPI{}.PartsWhere(snap, from, to,
 		index.Filter{First: first, Last: last, Passed: passed}, func(Part) bool { return true })
 }

@@ -50,9 +50,7 @@ func (snap *Snapshot) timeAround(seq Seq) (ts int64, ok bool) {
 
 // StrayFrom returns the ts from which the records before end have stray times, or math.MaxInt64 if the stream has its
 // own clock.
-//
-// Not public: only the kept state must judge times as retention does.
-func (internalAPI) StrayFrom(snap *Snapshot, end Seq) int64 {
+func (snapshotAPI) StrayFrom(snap *Snapshot, end Seq) int64 {
 	now := time.Now()
 	next, hasNext := snap.timeAround(end)
 	last, _ := snap.timeAround(snap.End())

@@ -133,16 +133,12 @@ func (all *substitutes) around(seq uint64, gap DroppedError) *DroppedError {
 }
 
 // IsSubstitute reports whether a part has the rows of a call of Substitute.
-//
-// Not public: only marks need it, because such a part precedes sealed ones.
-func (internalAPI) IsSubstitute(p Part) bool {
+func (snapshotAPI) IsSubstitute(p Part) bool {
 	return p.n != nil && p.n.substitutes.at(uint64(p.First)) != nil
 }
 
 // Stored returns another snapshot with the same stored records, and without substitutes. Close the result before snap.
-//
-// Not public: it belongs to Prefix.
-func (api internalAPI) Stored(snap *Snapshot) *Snapshot {
+func (api snapshotAPI) Stored(snap *Snapshot) *Snapshot {
 	p := api.Prefix(snap, snap.End())
 	p.first, p.substitutes = snap.storedFirst(), nil
 	return p
@@ -150,9 +146,7 @@ func (api internalAPI) Stored(snap *Snapshot) *Snapshot {
 
 // Prefix returns another snapshot with the records before end, and with the same substitutes.
 // Close the result before snap.
-//
-// Not public: a prefix may end within a batch, which no other snapshot does.
-func (internalAPI) Prefix(snap *Snapshot, end Seq) *Snapshot {
+func (snapshotAPI) Prefix(snap *Snapshot, end Seq) *Snapshot {
 	v := cmp.Or(snap.base, snap.v)
 	v.refs.Add(1)
 	p := newSnapshot(v, snap.s, min(uint64(end), snap.end), snap.gone, ReadOptions{Recheck: snap.base != nil})

@@ -108,7 +108,7 @@ func (h *history) checkLocalWork() {
 		h.t.Fatalf("%+v, %v; want [%d, %d)", totals, err, h.floor, h.end-4)
 	}
 	found := 0
-	parts := stream.Internal(access.Key{}).PartsWhere(snap, 0, snap.End(),
+	parts := stream.Internal(access.Key{}).Snapshots().PartsWhere(snap, 0, snap.End(),
 		index.Filter{First: int64(h.end-4) * 1000, Last: math.MaxInt64}, func(stream.Part) bool { return true })
 	for p, err := range parts {
 		if !errors.Is(err, stream.ErrDropped) {

@@ -43,6 +43,11 @@ func (l *Log) OfSelectedOrders(ctx context.Context, where query.Pred) (*Log, err
 		narrow.AmendmentOptions)
 }
 
+// EachAmendment visits the busts and corrections that concern the records of q.
+func (s *Stream) EachAmendment(ctx context.Context, q *query.Query, visit func(query.Amendment)) error {
+	return s.examine(ctx, q, query.AmendmentOptions{Mode: s.Mode, OnAmendment: visit})
+}
+
 // examine makes q find its amendments, and reads no more than that needs.
 func (s *Stream) examine(ctx context.Context, q *query.Query, o query.AmendmentOptions) error {
 	memory := s.Memory.Step()

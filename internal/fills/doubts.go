@@ -104,8 +104,7 @@ func (s *Stream) unsureDoubts(ctx context.Context, selected query.Pred) (doubts 
 // OrderDoubts returns the orders whose fills disagree with their totals, among those that a condition concerns. The
 // condition need not select fills.
 func (s *Stream) OrderDoubts(ctx context.Context, where query.Pred) ([]query.FillDoubt, error) {
-	hasTotals := s.Form == roles.Executions || s.NetsReports()
-	if s.Mode == query.IgnoreAmendments || !hasTotals {
+	if !s.ComparesTotals() {
 		return nil, nil
 	}
 	return s.inRange(where).FillDoubts(ctx)

@@ -136,7 +136,7 @@ func (carrier Carrier) Carry(ctx context.Context, info stream.Info, due []stream
 	for _, r := range due {
 		ranges = ranges.Add(uint64(r.From), uint64(r.To))
 	}
-	f, err := report.Internal(access.Key{}).Carry(ctx, c.own, info.ID, ranges, open)
+	f, err := report.Internal(access.Key{}).Kept().Carry(ctx, c.own, info.ID, ranges, open)
 	if err != nil || (f.Version == 0 && len(f.Checkpoints) == 0) {
 		return nil, err
 	}

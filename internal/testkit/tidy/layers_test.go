@@ -36,6 +36,7 @@ var layers = []struct{ name, packages string }{
 var singleUser = map[string]string{
 	"internal/base/raftfiles": "the tests of packages outside cluster set it",
 	"internal/export/tables":  "tier/iceberg, which is another module, uses it too",
+	"internal/format/table":   "it is a stored format, like its neighbors",
 	"internal/trading/book":   "below query, nothing would keep the rules from importing stream",
 	"internal/trading/lots":   "likewise",
 	"internal/trading/orders": "likewise",

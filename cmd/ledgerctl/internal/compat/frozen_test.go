@@ -166,6 +166,7 @@ func TestFrozenMigration(t *testing.T) {
 func TestFrozenPositions(t *testing.T) {
 	longtest.Sequential(t)
 	p := unpack(t, "a7945b9-progress")
+	p.run("alter source --no-state")
 	p.run("retain source --before-seq 256 --yes") // only the saved positions account for these
 	p.exercise("source", 256)
 	p.run("alter source" + statedSides)
@@ -188,6 +189,7 @@ func TestFrozenPositions(t *testing.T) {
 func TestFrozenBook(t *testing.T) {
 	longtest.Sequential(t)
 	p := unpack(t, "d54550d-book")
+	p.run("alter events --no-state")
 	p.run("retain events --before-seq 4 --yes") // only the saved book has these orders
 	p.pipe("ts,kind,order,side,px,qty,sym,venue\n5,1,4,0,99,2,7,2\n", "append events --defaults", 0)
 	p.expect("book events --opening book.json", "sym,level,bid_orders,bid_qty,bid_px,ask_px,ask_qty,ask_orders\n"+

@@ -191,7 +191,7 @@ func checkCreate(c *cell, r result) {
 func checkAlter(c *cell, r result) {
 	c.ok(r.err)
 	c.reference("stat $REF")
-	c.must("alter $REF --keep-records 900")
+	c.must("alter $REF --keep-records 900 --no-state")
 	policy := c.reference("stat $REF").rows[0]["retention"]
 	want := newTable("capacity retention")
 	for range c.model.next {
