@@ -61,6 +61,14 @@ func TestEachKindIsKnownOrAskedAbout(t *testing.T) {
 		{file: kinds("Event", "Eingang", "Eingang"), question: `rows with "Eingang" in`},
 		{file: kinds("X", "LIMIT_ORDER", "ORDER_FILL"), question: `rows with "LIMIT_ORDER" in`},
 		{file: kinds("X", "placed", "hit"), question: `rows with "placed", "hit" in`},
+		{file: kinds("X,order_id", "A,11", "E,11"), question: `"A", "E" in "X" may be events`,
+			flags: []string{"--only", "X=E"}, fields: "qty", stored: "2"},
+		{file: kinds("X,order_id", "A,11", "R,11"), question: "--accept events=X",
+			flags: []string{"--accept", "events=X"}, fields: "qty", stored: "5 2"},
+		{file: kinds("X,order_id", "A,11", "R,12"), fields: "qty", stored: "5 2"},
+		{file: kinds("X,order_id,trade_id", "A,11,901", "R,11,902"), fields: "qty", stored: "5 2"},
+		{file: kinds("Liquidity,order_id", "A,11", "R,11"), fields: "qty", stored: "5 2"},
+		{file: kinds("Type", "Common Stock", "Mutual Fund"), fields: "qty", stored: "5 2"},
 		{file: kinds("Status", "Order accepted", "Order filled"), question: `rows with "Order accepted" in`},
 		{file: kinds("Type", `"Day, lit"`, `"Day, dark"`), question: "--accept events=Type",
 			flags: []string{"--accept", "events=Type"}, fields: "qty", stored: "5 2"},
@@ -72,6 +80,10 @@ func TestEachKindIsKnownOrAskedAbout(t *testing.T) {
 		{file: sentences, fields: "side qty", stored: "buy,5 sell,2"},
 		{file: sentences + "\n1780000120,Buy cancelled,A,5,10", question: `"Buy cancelled"`},
 		{file: sentences + "\n1780000120,Purchase fee,A,5,10", question: `"Purchase fee"`},
+		{file: sentences + "\n1780000120,Sell failed,A,5,10", question: `"Sell failed"`},
+		{file: sentences + "\n1780000120,Buy order placed,A,5,10", question: `"Buy order placed"`,
+			flags: []string{"--skip", "Action=Buy order placed"}, fields: "side qty", stored: "buy,5 sell,2"},
+		{file: sentences + "\n1780000120,Buy order,A,1,10", fields: "side qty", stored: "buy,5 sell,2 buy,1"},
 	})
 	if got := emptySite(t).doubts(importer.Options{}, assignment); strings.Contains(got, "(2)") {
 		t.Errorf("one value has two questions:\n%s", got)
@@ -84,10 +96,10 @@ func TestNamesMatchByWholeWords(t *testing.T) {
 	for _, name := range []string{"Exercise Price", "STRIKEPRICE", "strikePx", "Basispreis", "Prix d'exercice"} {
 		cases = append(cases, ruled{file: two(name), question: "may stand for several instruments"})
 	}
-	for _, name := range []string{"BROKERFEE", "feeAmount", "Ordergebühr", "Stamp duty"} {
+	for _, name := range []string{"BROKERFEE", "feeAmount", "Ordergebühr", "Stamp duty", "networkfee", "Commision"} {
 		cases = append(cases, ruled{file: two(name), fields: "fee", stored: "65 60"})
 	}
-	for _, name := range []string{"Coffee", "Syntax", "Recommended", "Airstrike", "Tax Year"} {
+	for _, name := range []string{"Coffee", "Syntax", "Recommended", "Airstrike", "Tax Year", "Margin incl. fees"} {
 		cases = append(cases, ruled{file: withColumns(3, name+",Fee", "Buy,5,70,65,1", "Sell,5,72,60,2"), fields: "fee",
 			stored: "1 2"})
 	}
@@ -116,11 +128,16 @@ func TestChargesAreAddedUpOrAskedAbout(t *testing.T) {
 		return withColumns(3, headers, "Buy,100,10,"+first, "Sell,100,12,"+second)
 	}
 	var cases []ruled
-	for _, name := range []string{"Tax", "STAMP_DUTY", "VAT", "Fees", "SEC Fee"} {
+	for _, name := range []string{"Tax", "STAMP_DUTY", "VAT", "Fees", "SEC Fee", "CGST", "Impuestos"} {
 		cases = append(cases, ruled{file: two("Commission,"+name, "1,5", "1,0.5"), fields: "fee", stored: "6 1.5"})
 	}
 	checkRuled(t, append(cases,
 		ruled{file: two("Commission,Currency conversion fee", "1,5", "1,0.5"), question: "would be left out"},
+		ruled{file: two("Commission excl. VAT,VAT", "5,1", "10,2"), question: "would be left out",
+			flags: []string{"--map", "fee=Commission excl. VAT:plus=VAT:8"}, fields: "fee", stored: "6 12"},
+		ruled{file: two("Commission,Odd lot fee", "1,5", "1,0.5"), question: `"Odd lot fee" may be`},
+		ruled{file: two("Commission per share", "0.01", "0.02"), question: `"Commission per share" may be`},
+		ruled{file: two("Commission,Fees", "1,5", "--,0.5"), question: `replace "--" in "Commission" by a number`},
 		ruled{file: two("Tax Free Amount", "1000", "1200"), question: "may be a total, or no charge"},
 		ruled{file: two("fee,_fee", "1,1.0", "2,2.0"), fields: "fee", stored: "1 2"},
 		ruled{file: two("Commission,Tax,Fees", "1,5,6", "1,0.5,1.5"), question: `"Fees" may repeat other charges`,
@@ -164,23 +181,23 @@ func TestEqualColumnsAreOneChoice(t *testing.T) {
 	})
 }
 
-// Release 13 stored the kinds L and M, left out the tax, and did not ask about the addresses.
+// Release 13 stored the kinds L and M, left out the tax, and did not ask about the addresses or the column X.
 func TestMappingOfRelease13Continues(t *testing.T) {
-	const headers = "Type,Fee,Tax,Email"
+	const headers = "Type,Fee,Tax,Email,X,OrderID"
 	s := emptySite(t)
-	header := sha256.Sum256([]byte("email\nfee\nprice\nqty\nside\nsymbol\ntax\ntime\ntype"))
+	header := sha256.Sum256([]byte("email\nfee\norderid\nprice\nqty\nside\nsymbol\ntax\ntime\ntype\nx"))
 	entry := fmt.Sprintf("(import) %.8x 13 1 1 map=fee%%3DFee&map=sym%%3DSymbol", header)
 	watch := fmt.Sprintf("(import) %.8x-watch 13 1 1 unconfirmed=0&unused=", header)
 	o := importer.Options{Preset: "csv", TimeColumn: "ts", Map: []string{"import_map=m:text", "sym=s:text"},
 		Set: []string{"side=buy", "px=0", "qty=0", "fee=0"}}
 	must(s.infer(direct, o, "ts,s,m\n"+tradedAt+",ACME,"+watch+"\n"+tradedAt+",ACME,"+entry))
-	rows := []string{"Buy,5,10,L,1,3,ada@example.com", "Buy,2,10,M,2,4,bob@example.com"}
+	rows := []string{"Buy,5,10,L,1,3,ada@example.com,A,11", "Buy,2,10,M,2,4,bob@example.com,R,11"}
 	notes := must(s.infer(direct, importer.Options{}, withColumns(3, headers, rows...)))
 	wantDoubt(t, "March", notes, `the fee lacks "Tax"`)
 	wantDoubt(t, "April", s.doubts(importer.Options{}, withColumns(4, headers, rows...)), "")
 	if got := strings.Join(s.columns("fee"), " "); got != "0 0 1 2 1 2" {
 		t.Errorf("the fees are %s", got)
 	}
-	newKind := withColumns(5, headers, "Buy,5,10,P,1,3,ada@example.com")
+	newKind := withColumns(5, headers, "Buy,5,10,P,1,3,ada@example.com,A,12")
 	wantDoubt(t, "May", s.doubts(importer.Options{}, newKind), `rows with "P" in "Type"`)
 }

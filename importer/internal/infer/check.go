@@ -59,6 +59,7 @@ func (ck *checker) checkDroppedColumns() {
 		ck.checkOrder()
 	}
 	ck.doubtFailures()
+	ck.doubtCodes()
 	ck.doubtRepeatedIDs()
 	ck.doubtRevisions()
 }

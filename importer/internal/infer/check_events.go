@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -37,6 +38,38 @@ func (ck *checker) doubtFailures() {
 			words = c.valuesIn(rows)
 			ck.doubt(aboutRows, c.name+"="+strings.Join(words, ","), fmt.Sprintf("rows with %s in %q may be no trades, the "+
 				"first on line %d", listed(words), c.name, rows[0].line), "store them as trades", leavingOut(c, words...))
+		}
+	}
+}
+
+// doubtCodes finds a column of kinds whose name and values are both unknown. Without trade IDs, rows that repeat an
+// order and its price under different letters, such as A, E and D, may be the events of that order.
+func (ck *checker) doubtCodes() {
+	order := cmp.Or(ck.order, firstOf(ck.columnsNamed(orderName)))
+	if order == nil || ck.px == nil || !ck.hasPositions() {
+		return
+	}
+	rows := where(ck.trades(), func(r *row) bool { return isID(r.cell(order)) })
+	identifies := func(c *column) bool {
+		return (c == ck.trade || ck.holdsTradeIDs(c)) && all(rows, func(r *row) bool { return isID(r.cell(c)) })
+	}
+	if slices.ContainsFunc(ck.table.columns, identifies) {
+		return
+	}
+	orderAndPrice := &column{index: order.index, terms: []*column{ck.px}}
+	isLetter := func(text string) bool { return len(text) == 1 && isWord(text) }
+	for _, c := range ck.table.columns {
+		codes := c.valuesIn(rows)
+		isExplained := c.sorts || ck.hasRole(c) || otherSide.names(c) || venueName.names(c) || ck.isSettled(c)
+		if isExplained || !all(codes, isLetter) || variesWithin(rows, orderAndPrice, c.in) == "" {
+			continue
+		}
+		open := where(codes, func(code string) bool { return !ck.isAccepted(aboutEvents, c.name+"="+code) })
+		ck.acceptIf(ck.lacksAnswers && len(open) == len(codes), aboutEvents, c.name) // see inheritAnswers
+		if len(open) > 0 {
+			ck.doubt(aboutEvents, c.name, fmt.Sprintf("%s in %q may be events of orders, and not all of them trades",
+				listed(codes), c.name), eachIsATrade, withValue("store only the events that are trades, with commas "+
+				"between them", "--only", c.name+"=VALUES", "VALUES", valuesOf(codes...)...))
 		}
 	}
 }

@@ -45,6 +45,11 @@ func (ck *checker) askAboutCharges(due []*column) {
 	}
 	sum := with("store all of them as costs in the currency of the price", "--map",
 		feeField+"="+sumOf(ck.asCharges(due))+":"+ck.scaleOfFees())
+	for _, c := range due { // the import would refuse a sum with such a cell
+		if texts := where(c.valuesIn(ck.records), func(text string) bool { return !ck.isNumber(text) }); len(texts) > 0 {
+			sum = byHand(fmt.Sprintf("replace %s in %q by a number, such as 0", listed(texts[:1]), c.name))
+		}
+	}
 	ck.ask(fmt.Sprintf("the charges in %s would be left out, because %s", listed(namesOf(due)),
 		ck.reasonForNoFee(due)), sum, ck.naming("store one column as it is", feeField), without)
 }

@@ -50,7 +50,7 @@ var topics = []string{aboutAccounts, aboutAddresses, aboutAmounts, aboutCoinFee,
 	aboutOrderTotal, aboutPrice, aboutProduct, aboutRepeats, aboutRows, aboutSales, aboutSigns, aboutSpare, aboutSpelling,
 	aboutSymbol, aboutTable, aboutTime, aboutLeg, aboutPart, aboutRejects, importing.OverlapDoubt}
 
-// CheckAccepted refuses a value of --accept that names no doubt.
+// CheckAccepted refuses a value of --accept that names no question.
 func CheckAccepted(names []string) error {
 	for _, name := range names {
 		if !slices.Contains(topics, leftOf(name)) {

@@ -60,7 +60,7 @@ func (mp *mapping) reasonForNoFee(fees []*column) string {
 	for _, c := range fees {
 		others := where(fees, func(other *column) bool { return other != c })
 		isCopy := func(other *column) bool { return mp.areEqual(mp.records, other, c) }
-		isOnlyFee := len(others) == 0 && fee.names(c)
+		isOnlyFee := len(others) == 0 && fee.names(c) && !perUnitName.names(c)
 		switch flaw := mp.flawOfFee(c); {
 		case flaw != "":
 			return fmt.Sprintf("%q %s", c.name, flaw)

@@ -89,12 +89,13 @@ const (
 	zones = `utc\d* gmt\d* [ecmp][sd]?t ces?t ist jst ms us ns milli micro nano`
 	ids   = `id no nr num number nummer ref reference`
 
-	fees = `fee commission comm comms? brokerage gebue?hr(en)? provision(en)? courtage kurtasje kosten spesen frais
-		comision(es)? commission[ei] commissie corretagem charge`
-	taxes = `tax taxes duty duties levy levies vat gst stt ftt sdrt steuern? mwst tva iva`
+	fees = `fee comm?iss?ion(es? i)? comms? brokerage gebue?hr(en)? provision(en)? courtage kurtasje kosten spesen frais
+		commissie comissao corretagem avgift(er)? (sur)?charge`
+	taxes = `tax taxes duty duties levy levies vat [csi]?gst hst stt ftt sdrt steuern? mwst tva iva impuesto impost[aeo]
+		skatt belasting`
 	// The payees and the causes of a charge.
 	charging = `broker exchange exch clearing reg regulatory sec taf finra nfa ecn ptm other misc trading stamp service
-		order platform handling additional paid`
+		order platform handling additional paid network gas`
 	strikes = `strike strk exerci[sc]e ejercicio exercicio esercizio basis_preis (ausue?bungs losen uitoefen)\pL*`
 
 	revoking  = `cancel(l?ed|lation)? cxl bust(ed)? correct(ed|ion)? revers(ed|al) storno storniert void`
@@ -139,12 +140,14 @@ var (
 	anyCurrency = having(`currency`)
 
 	fee         = having(fees + ` \pL+(gebue?hr(en)? provision kosten spesen courtage)`)
-	tax         = having(taxes + ` ^stamp \pL+steuern?`)
+	tax         = having(taxes + ` ^stamp \pL+(steuern? abgaben?)`)
 	plainFee    = oneOf(`fees? commissions?`)
 	plainCharge = phrase(`(`+fees+" "+taxes+`)s?`, charging+" "+executed+" "+currencies+` and in amount amt`)
-	notFee      = having(`currency ccy asset coin unit rate type (incl excl)\pL* less plus after before pre with(out)?
-		net_of bps pct percent(age)? tier year lot code basis date ` + ids)
-	moneyIn     = having(`^currency_conversion in_(.*_)?(currency ccy asset)`) // it has amounts, and no currencies
+	notFee      = having(`currency ccy asset coin unit rate type bps pct percent(age)? tier year lot code basis
+		date ` + ids)
+	endsInFee   = having(`(` + fees + " " + taxes + `)s?$`)
+	inclusion   = having(`inc ex (incl excl)\pL* less plus after before pre with(out)? net_of vor nach inkl exkl ohne`)
+	moneyIn     = having(`in_(.*_)?(currency ccy asset)`) // it has amounts, and no currencies
 	notCharge   = having(`accrued interest \pL*zins(en)? pnl profit gain`)
 	feeCurrency = having(`(` + fees + `)s?_.*(currency ccy asset coin) currency_(.*_)?(` + fees + `)`)
 
@@ -225,7 +228,8 @@ var (
 	// Such a row changes another one, or only a part of it has traded.
 	doubtfulWord = oneOf(revoking + ` ca reinvest(ed|ment)?`)
 	revokingWord = oneOf(revoking + ` rejected`)
-	sideSuffix   = oneOf(`ca fees? commission tax interest`) // the name of a security may have these words too
+	// The name of a security may have these words too, so they count only as the one word after a side.
+	sideSuffix = oneOf(`ca fees? commission tax interest placed submitted pending`)
 	// Under any name, these words show that a column says what has become of an order.
 	doneEvent = oneOf(`(order)?((fully)?filled fill executed) trade execut(ion ee? ad[ao]) ejecutad[ao] eseguit[ao]
 		ausgefuhrt uitgevoerd completed? matched`)
@@ -247,7 +251,8 @@ var (
 		abgerechnet execute eseguito`)
 	// These say how or what a row has traded, and not whether it has.
 	neutralWord = oneOf(`margin cash spot exch(ange)? stocks? shares? equity equities etf funds? bonds? options?
-		futures? perp(etual)? cfd forex fx crypto call put long short maker taker regular normal block`)
+		futures? perp(etual)? cfd forex fx crypto call put long short maker taker regular normal block common
+		preferred mutual`)
 	orderTypeWord = oneOf(`limit lmt market mkt stop stp loss take profit trailing ioc fok gtc open close`)
 	limitWord     = oneOf(`limit`)
 	besideTrade   = oneOf(`order fully partial(ly)?`)
@@ -274,9 +279,12 @@ func symbolRank(c *column) int {
 	return 0
 }
 
+// namesCharge ignores what a name includes or excludes. So "Fee excl. VAT" is a charge, and "Total incl. fees" is none.
+// The last word says what a column has, as "Flat rate fee" and "Fee rate" show.
 func namesCharge(c *column) bool {
-	isOther := (notFee.names(c) && !moneyIn.names(c)) || strings.Contains(c.title, "%")
-	return (fee.names(c) || tax.names(c)) && !isOther
+	subject := &column{words: inclusion.compiled().Split(c.words, 2)[0]}
+	isOther := notFee.names(subject) && !endsInFee.names(subject) && !moneyIn.names(subject)
+	return (fee.names(subject) || tax.names(subject)) && !isOther && !strings.Contains(c.title, "%")
 }
 
 func namesTradeID(c *column) bool {

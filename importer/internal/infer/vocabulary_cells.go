@@ -67,10 +67,11 @@ func verdictOf(text string) verdict {
 	return sell
 }
 
-// revokes reports whether some words deny that their row is a trade, as "Buy cancelled" and "Purchase fee" do.
+// revokes reports whether some words deny that their row is a trade, as "Buy order placed" and "Purchase fee" do.
 func revokes(words []string) bool {
 	hasSide := buyWord.hasWord(words[0]) || sellWord.hasWord(words[0])
-	hasSuffix := hasSide && len(words) == 2 && sideSuffix.hasWord(words[1])
+	rest := where(words[1:], func(word string) bool { return fold(word) != "order" })
+	hasSuffix := hasSide && len(rest) == 1 && (sideSuffix.hasWord(rest[0]) || hasFailed(rest[0]))
 	return hasSuffix || slices.ContainsFunc(words, revokingWord.hasWord)
 }
 

@@ -19,7 +19,7 @@ var (
 		expiry expiration maturity option contract currency ccy rate fx type side buy sell maker taker position pos
 		balance account acct client cl ord ib con perm user symbol sym ticker pair isin instrument security product name
 		created? updated? block server local event activity report start end sent recv received? unique external parent
-		hash uuid realized realised pnl profit tick force zone)s?`)
+		incl excl hash uuid realized realised pnl profit tick force zone)s?`)
 	capital = lazyregexp.New(`(\p{Ll})(\p{Lu})|(\p{Lu})(\p{Lu}\p{Ll}{2})`)
 	letters = lazyregexp.New(`[a-z]+`)
 )

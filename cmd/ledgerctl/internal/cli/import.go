@@ -23,8 +23,8 @@ may be compressed (gz, zst, xz, zip).
 The import recognizes the format by the content, and infers which column fills
 which field. A flag overrides its part of that mapping, and the stream remembers
 the mapping for the next file with the same header. --dry-run shows the mapping
-and the first records. If the mapping is in doubt, nothing is stored: a terminal
-asks you, and a script gets an error with a command to complete.
+and the first records. If the import has a question, it stores nothing: a
+terminal asks you, and a script gets an error with a command to complete.
 
 Files are validated before anything is appended. One bad row stops the import,
 which names the file, line and column, unless you pass --rejects. Standard
@@ -73,8 +73,8 @@ ambiguous, a note or an error prints a line to put into the file of --rules.
 sequence numbers. If a crash left a file's record count at 0, all complete
 records of that file are imported.
 
-docs/reference/import.md has the rules for doubts, --change, overlaps and each
-format, and docs/reference/values.md has those for numbers and times.`
+docs/reference/import.md has the rules for questions, --change, overlaps and
+each format, and docs/reference/values.md has those for numbers and times.`
 
 func newImport(a *app) *cobra.Command {
 	f := &importFlags{}

@@ -67,7 +67,7 @@ func (f *importFlags) addCells(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&f.Skip, "skip", nil, "skip rows with `COLUMN=VALUE`, as in Date=Total")
 	flags.StringArrayVar(&f.Change, "change", nil,
 		"store rows with `COLUMN=VALUE:DIRECTION` as changes of a holding, as in Action=Split:in")
-	flags.StringArrayVar(&f.Accept, "accept", nil, "import despite the `doubt` that an error has named; repeatable")
+	flags.StringArrayVar(&f.Accept, "accept", nil, "import despite the `question` that an error has named; repeatable")
 	flags.StringVar(&f.TimeColumn, "time-column", "", "`column` with the timestamp")
 	flags.StringVar(&f.DateColumn, "date-column", "", "`column` with the date, if it is separate from the time")
 	flags.StringVar(&f.Symbol, "symbol", "",
