@@ -57,8 +57,8 @@ func (r *orderRun) eachIDIn(ctx context.Context, s partRanges, visit func(*hashe
 	return nil
 }
 
-// addContinued adds the included records of the orders that a checkpoint or its drop divides, of the doubted ones, and of
-// those with stray times.
+// addContinued adds the included records of the orders that a checkpoint or its drop divides, of the doubted ones, and
+// of those with stray times.
 func (r *orderRun) addContinued(ctx context.Context, parts []savedPart, strays []orders.Origin,
 	uses map[orders.Origin]recordUse) error {
 	q := *r.q

@@ -157,7 +157,8 @@ func (c *keptCut) olderSegments(ctx context.Context, snap *stream.Snapshot) (old
 	return seqs.Union(older), nil
 }
 
-// includeGaps adds the lost records among the included ones of a partition, and finds those that are gone after the drop.
+// includeGaps adds the lost records among the included ones of a partition, and finds those that are gone after the
+// drop.
 func (c *keptCut) includeGaps(view, partition int, snap *stream.Snapshot, base statefile.Part) {
 	included, had := c.included[view][partition], base.Included()
 	end := endOfRanges(included)

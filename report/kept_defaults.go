@@ -15,8 +15,8 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// A drop ends no answer, so the first drop begins a checkpoint of each query that the stream can answer. If such a query
-// fails, as for an open question, the drop waits:
+// A drop ends no answer, so the first drop begins a checkpoint of each query that the stream can answer. If such a
+// query fails, as for an open question, the drop waits:
 //
 //	the stream has                     it keeps
 //	executions or reports              positions and open orders

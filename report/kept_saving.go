@@ -24,8 +24,8 @@ type keptSaving struct {
 	describes *View // the query's own view, once next has its streams
 }
 
-// runKept runs a query without printing. If use has a keptSaving, the query fills it. The result is nil unless the query
-// is one of positions.
+// runKept runs a query without printing. If use has a keptSaving, the query fills it. The result is nil unless the
+// query is one of positions.
 func runKept(ctx context.Context, sources []Source, r Request, o Options, use keptUse) (found *positionsRun, _ error) {
 	args := Args{}
 	maps.Copy(args, r.Args)

@@ -170,8 +170,8 @@ func (r *positionsRun) rollBase(ctx context.Context) (start []query.Position, en
 	return start, end, r.reviewStatement(ctx, o)
 }
 
-// doubtAllUnmatched makes a query that saves a checkpoint doubt the amendments after its cut too, if they find no trade.
-// After the drop, such an amendment would look like one of a dropped trade.
+// doubtAllUnmatched makes a query that saves a checkpoint doubt the amendments after its cut too, if they find no
+// trade. After the drop, such an amendment would look like one of a dropped trade.
 func (r *positionsRun) doubtAllUnmatched(cut *keptCut) {
 	r.amendments.OnAmendment = func(a query.Amendment) {
 		a.Selected = a.Selected || (!a.Matched && a.Time >= cut.until)

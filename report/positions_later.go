@@ -11,9 +11,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-// The positions of a checkpoint have the fills before its cut. A dropped fill with a stray time counts after the cut, so
-// the checkpoint saves its record, and also each dropped amendment of such a fill. A query puts those records back at
-// the end of their gap, and books them like any stored record.
+// The positions of a checkpoint have the fills before its cut. A dropped fill with a stray time counts after the cut,
+// so the checkpoint saves its record, and also each dropped amendment of such a fill. A query puts those records back
+// at the end of their gap, and books them like any stored record.
 
 // laterRecords has such records of one partition.
 type laterRecords struct {

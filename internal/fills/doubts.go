@@ -80,7 +80,8 @@ func (s *Stream) MayAmend() query.Pred {
 	return query.Or()
 }
 
-// unsureDoubts returns a doubt for each selected record that may repeat a report of an order whose records were dropped.
+// unsureDoubts returns a doubt for each selected record that may repeat a report of an order whose records were
+// dropped.
 func (s *Stream) unsureDoubts(ctx context.Context, selected query.Pred) (doubts []Doubt, _ error) {
 	if s.Orders == nil {
 		return nil, nil

@@ -62,7 +62,8 @@ func (a *app) confirmPolicy(ctx context.Context, s *store.Stream, location strin
 	return nil
 }
 
-// checkKeptState says which queries outlive the drops of a new policy. It fails if those drops would wait for an answer.
+// checkKeptState says which queries outlive the drops of a new policy. It fails if those drops would wait for an
+// answer.
 func (a *app) checkKeptState(ctx context.Context, s *store.Stream, c stream.Change) error {
 	if c.Retention == nil || c.Retention.IsZero() || c.NoState {
 		return nil
