@@ -94,7 +94,7 @@ func awaitFiles(t *testing.T, dir string, n int) {
 }
 
 // TestOnMissing: files that a writer drops after a reader took its snapshot are
-// passed over and named by rows and scans, which read each record once.
+// passed over and named by a scan, which reads each record once. A query fails.
 func TestOnMissing(t *testing.T) {
 	dir := t.TempDir()
 	st, err := stream.Create(dir, stream.Options{Schema: allKinds, Capacity: 100, Durability: stream.Sealed})
@@ -132,19 +132,16 @@ func TestOnMissing(t *testing.T) {
 	if _, err := From(v).OnMissing(note).Run(t.Context(), Sum("seq"), Count()); !errors.Is(err, ErrOvertaken) {
 		t.Errorf("run: %v, want ErrOvertaken", err)
 	}
-	records := 0
-	for r, rowsErr := range From(v).OnMissing(note).Rows(t.Context()) {
-		if err = rowsErr; err != nil {
-			break
+	for _, err := range From(v).OnMissing(note).Rows(t.Context()) {
+		if !errors.Is(err, ErrOvertaken) {
+			t.Errorf("rows: %v, want ErrOvertaken", err)
 		}
-		records += r.Len()
 	}
-	check("rows", records, err)
 	f, err := NewFilter(allKinds, And())
 	if err != nil {
 		t.Fatal(err)
 	}
-	records = 0
+	records := 0
 	missing := func(d *stream.DroppedError) error { note(d); return nil }
 	for found, scanErr := range f.Scan(t.Context(), v, Scan{Missing: missing}) {
 		if err = scanErr; err != nil {

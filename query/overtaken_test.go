@@ -49,7 +49,7 @@ func TestQueryBesideADropFails(t *testing.T) {
 			return err
 		},
 		"positions": func(q *Query) error {
-			_, err := q.Positions(ctx, PositionOptions{})
+			_, err := q.Where(Eq("kind", shapes.Limit)).Positions(ctx, PositionOptions{})
 			return err
 		},
 		"books": func(q *Query) error {

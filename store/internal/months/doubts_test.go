@@ -194,7 +194,7 @@ func TestStatementLeavesTheOtherRowsBeforeAndAfterADrop(t *testing.T) {
 		args := report.Args{"opening": "account,symbol,quantity,cost\nalice,ACME,40,360\ncarol,ACME,0,0\n", "keep": "true"}
 		if drops {
 			s.dropAll("fills")
-			s.expectError(positions(args), query.ErrInvalid, "give its time as --since")
+			s.expectError(positions(args), query.ErrInvalid, "must be 2026-10-12T10:00:00.000000001Z or later")
 		}
 		args["since"] = on(13).Format(time.RFC3339)
 		s.ask(positions(args))
