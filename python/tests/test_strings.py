@@ -131,12 +131,13 @@ class StringsTest(ServerTest):
         database = sqlite3.connect(":memory:")
         self.addCleanup(database.close)
         database.row_factory = sqlite3.Row
-        rows = [row(ts=1, qty=3, px=2), row(Index=0, qty=3, px=2, ts=1), row(a=1, b=2, c=3), row(time=1, px=2, n=3)]
+        rows = [row(ts=1, qty=3, px=2), row(Index=0, qty=3, px=2, ts=1), row(time=1, px=2, qty=3)]
         rows += database.execute("select 3 as qty, 1 as ts, 2 as px")
         stream = self.create("px:i64 qty:i64")
         stream.append(rows)
         self.assertEqual([(r["ts"], r["px"], r["qty"]) for r in stream.read(raw=True)], [(1, 2, 3)] * len(rows))
         self.assertRaisesRegex(ValueError, "another place", stream.append, [row(time=1, qty=3, px=2)])
+        self.assertRaisesRegex(ValueError, "quantity, price", stream.append, [row(ts=1, quantity=3, price=2)])
 
     @unittest.skipUnless(HAS_FRAMES, "needs pandas and pyarrow")
     def test_only_datasets_widen(self) -> None:

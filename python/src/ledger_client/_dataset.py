@@ -22,8 +22,15 @@ from ._pruning import Ranges, mentioned
 from ._session import Nodes
 from ._snapshot import Snapshot
 from ._target import Target
+from ._to_frames import with_room_for_products
 
 _NO_FILES = "a Ledger dataset has no files or fragments: use its scanner(), to_batches() or to_table()"
+
+
+def _is_called_by_polars() -> bool:
+    """Reports whether Polars has called the method that calls this. The methods of pyarrow's classes have no frames."""
+    caller = sys._getframe(1).f_back
+    return caller is not None and caller.f_globals.get("__name__", "").startswith("polars.")
 
 
 class Source:
@@ -96,10 +103,20 @@ class Dataset(pyarrow.dataset.UnionDataset):  # type: ignore[misc, unused-ignore
         if fragment_scan_options is not None or memory_pool is not None:
             raise UnsupportedError("a Ledger dataset takes neither fragment_scan_options nor memory_pool")
         condition = self._condition if filter is None else self._and(filter)
-        caller = sys._getframe().f_back  # the methods of the base class have no frames
-        if filter is not None and caller and caller.f_globals.get("__name__", "").startswith("polars."):
-            check_polars_filter(filter, self.schema)
-        return Scanner(self._source, self._pinned, columns, condition, batch_size, filter)
+        scanner = Scanner(self._source, self._pinned, columns, condition, batch_size, filter)
+        if _is_called_by_polars():
+            if filter is not None:
+                check_polars_filter(filter, self._source.columns.schema)
+            scanner.convert_to(self._polars_schema())
+        return scanner
+
+    @property
+    def schema(self) -> Any:
+        """The columns. Polars gets decimals with a larger scale, as from to_polars, so that its products are exact."""
+        return self._polars_schema() if _is_called_by_polars() else self._source.columns.schema
+
+    def _polars_schema(self) -> Any:
+        return with_room_for_products(self._source.columns.schema.empty_table()).schema
 
     def _and(self, expression: Any) -> Any:
         if not isinstance(expression, pyarrow.dataset.Expression):
@@ -132,7 +149,7 @@ class Scanner:
         own_filter: Any | None = None,
     ) -> None:
         """own_filter is the part of the condition that was given to scanner()."""
-        self._own_filter = own_filter
+        self._own_filter, self._converts = own_filter, False
         self._source, self._pinned, self._condition, self._batch_size = source, pinned, condition, batch_size
         self.dataset_schema = source.columns.schema
         self._projection = self.dataset_schema.names if columns is None else columns
@@ -148,6 +165,11 @@ class Scanner:
         else:
             expressions += map(pyarrow.dataset.field, self._projection)
         self._needed = mentioned(source.columns, expressions) or source.columns.all[:1]  # one, for the number of rows
+
+    def convert_to(self, schema: Any) -> None:
+        """Makes the scan give its columns the types that they have in a schema."""
+        self.projected_schema = pyarrow.schema(map(schema.field, self.projected_schema.names))
+        self._converts = True
 
     def to_batches(self) -> Generator[Any]:
         """Yields the records in the order of their partitions and sequence numbers."""
@@ -168,6 +190,8 @@ class Scanner:
         with contextlib.closing(snapshot.read(fields, ranges, self._source.options)) as batches:
             for batch in batches:
                 table = self._evaluate(columns.convert(batch.stored, self._needed, batch.dictionary, batch.partition))
+                if self._converts and table.num_columns:
+                    table = table.cast(self.projected_schema)
                 if table.num_rows:
                     yield from table.to_batches(self._batch_size)
 

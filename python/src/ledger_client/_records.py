@@ -54,6 +54,13 @@ def by_name(i: int, record: Any, target: Target, defaults: Mapping[str, Default]
                 f"record {i} has {name} in another place than {target.name}, and not all of its names: "
                 f"use {', '.join(names)}, or a plain tuple"
             )
+    # One other name leaves its value only one place. A label such as 0 or _1 is no name.
+    unknown = [name for name in own if isinstance(name, str) and name not in names and not name.startswith("_")]
+    if len(unknown) > 1:
+        raise ValueError(
+            f"record {i} has the names {', '.join(unknown)}, which {target.name} lacks: "
+            f"use {', '.join(names)}, or a plain tuple in that order"
+        )
     return record
 
 

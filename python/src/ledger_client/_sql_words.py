@@ -45,9 +45,8 @@ def check_words(stream: Stream, fields_read: set[str], strings: set[str]) -> Non
         if name not in fields_read or not missed:
             continue
         held = {row[name] for row in stream._run_query("query", {"by": name, "partial": "true"}, raw=False)}
-        for text in sorted(missed & held):
-            if codes.words[text] not in held:  # as in a query, a string that the field has selects only itself
-                raise UnsupportedError(
-                    f"{stream.name}: '{codes.words[text]}' does not match {text!r} in the {codes.role} {name}; "
-                    f"compare with the stored strings, which are {', '.join(sorted(filter(None, held)))}"
-                )
+        if text := min(missed & held, default=None):
+            raise UnsupportedError(
+                f"{stream.name}: '{codes.words[text]}' does not match {text!r} in the {codes.role} {name}; "
+                f"compare with the stored strings, which are {', '.join(sorted(filter(None, held)))}"
+            )

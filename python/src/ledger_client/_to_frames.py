@@ -58,7 +58,7 @@ class ToFrames:
                 raise ValueError(f"{field.name} has more than the 38 digits of Polars: pass floats=True")
             if pa.types.is_decimal(field.type) and not field.type.scale:  # or 3 divided by 4 would be 1
                 table = table.set_column(at, field.name, narrowed(table.column(at)))
-        return polars.from_arrow(_with_room_for_products(table))
+        return polars.from_arrow(with_room_for_products(table))
 
     def _frame_table(self, floats: bool, names: bool) -> Any:
         pa, named = load(), self._named_columns() if names else {}
@@ -81,7 +81,7 @@ class ToFrames:
         return table
 
 
-def _with_room_for_products(table: Any) -> Any:
+def with_room_for_products(table: Any) -> Any:
     """Polars rounds a product to the larger scale of its factors, so 0.25 times 0.5 would be 0.12."""
     pa = load()
     kinds = {at: kind for at, kind in enumerate(table.schema.types) if pa.types.is_decimal(kind) and kind.scale}
