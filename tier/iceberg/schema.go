@@ -48,14 +48,14 @@ func schemaOf(s *schema.Schema, allNanos bool) *iceberg.Schema {
 	return iceberg.NewSchema(0, fields...)
 }
 
-// nullableColumns returns the columns of files with the schema s in which the streams declare a null.
+// nullableColumns returns the columns of files with the schema s in which the streams have a null.
 func nullableColumns(s *schema.Schema, tiers []*tier.Tier) (names []string, _ error) {
 	for _, t := range tiers {
 		h, err := t.Versions()
 		if err != nil {
 			return nil, err
 		}
-		for name := range roles.Resolve(h, s, nil, nil).DeclaredNulls() {
+		for name := range roles.Resolve(h, s, nil, nil).Nulls() {
 			names = append(names, name)
 			if m, _ := s.Member(name); m.IsTime() {
 				exact, _ := parquet.NanosName(s, name)

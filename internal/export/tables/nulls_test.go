@@ -34,3 +34,14 @@ func TestFilesFromBeforeANullAreReported(t *testing.T) {
 		t.Errorf("the fields with a number for their null are %q", got)
 	}
 }
+
+func TestAnAbsentTimeIsNull(t *testing.T) {
+	f := newFixture(t, nil, schema.Field{Name: "settled_ts", Kind: schema.I64})
+	f.grow(1)
+	f.update(remainder)
+	_, rows := f.read("parquet/")
+	const settled = 8 // after venue_ts and its nanoseconds
+	if len(rows) != 1 || !rows[0][settled].IsNull() || rows[0][settled-2].IsNull() {
+		t.Errorf("the rows are %v", rows)
+	}
+}

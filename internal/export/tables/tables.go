@@ -23,8 +23,8 @@ const Records = 1 << 23
 // Options choose what the files have.
 type Options struct {
 	// Parquet must be the same for all files, or engines won't take them as one table. Types are
-	// always those of Iceberg, and AllNanos is what the function AllNanos returns. The stream's declared nulls
-	// are added to Nulls.
+	// always those of Iceberg, and AllNanos is what the function AllNanos returns. The stream's declared nulls,
+	// and the 0 of each time other than ts, are added to Nulls.
 	Parquet parquet.Options
 	Records uint64 // 0 means Records
 	// Remainder also writes the records after the last whole file, up to the end of the bucket's
@@ -98,7 +98,7 @@ func (a *Archive) Update(ctx context.Context, o Options) (Result, error) {
 	var namesErr error
 	result.Names, namesErr = a.publishNames(ctx, readable, o.version)
 	o.Parquet.Iceberg, o.Parquet.Portable = true, false
-	declared := roles.Resolve(o.version.history, o.version.Schema, nil, nil).DeclaredNulls()
+	declared := roles.Resolve(o.version.history, o.version.Schema, nil, nil).Nulls()
 	if declared != nil {
 		maps.Copy(declared, o.Parquet.Nulls)
 		o.Parquet.Nulls = declared
