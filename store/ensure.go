@@ -202,11 +202,7 @@ func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool)
 			view.refuseAppends(text)
 		}
 		view.fields, view.times = fields, newNumberTimes(version.Unit(), fields.NumberTimes(version, stamped))
-		newCodec := func(s structs.Stream) *structs.Codec {
-			codec := fields.Codec(version, s, stamped)
-			codec.OnWarning(view.warn)
-			return codec
-		}
+		newCodec := func(s structs.Stream) *structs.Codec { return fields.Codec(version, s, stamped) }
 		typed := Typed[T]{s: view, codec: newCodec(view), direct: new(atomic.Pointer[direct])}
 		typed.integers = newIntegerFields(view, typed.codec.StringFields())
 		if typed.codec.StringFields() != nil {

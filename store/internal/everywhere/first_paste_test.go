@@ -111,11 +111,12 @@ func TestPastedTagsStoreUnsetValues(t *testing.T) {
 	orders, advice := paste[order](t, db)
 	tenth, now := 0.1, time.Now().UTC()
 	full := order{now, now, "A", "NEW", 77, 0.3, 1, uuid.NullUUID{UUID: uuid.UUID{1}, Valid: true}, new("x"), nil, nil}
-	got := roundTrip(t, orders, full, order{CreatedAt: time.Unix(0, 0), Price: tenth * 3, Rest: 5.5e-17, Text: new("")})
-	if want := []order{full, {Price: 0.3}}; !reflect.DeepEqual(got, want) {
+	sparse := order{CreatedAt: time.Unix(0, 0), UpdatedAt: now, Price: tenth * 3, Rest: 5.5e-17, Text: new("")}
+	got := roundTrip(t, orders, full, sparse)
+	if want := []order{full, {UpdatedAt: now, Price: 0.3}}; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
-	if len(*notes) != 1 || !strings.Contains((*notes)[0], "UpdatedAt is not set") {
+	if len(*notes) != 0 {
 		t.Errorf("the warnings are %q", *notes)
 	}
 	if !strings.Contains(advice, "id,char64,role=order") || !strings.Contains(advice, "filled=done") {

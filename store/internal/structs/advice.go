@@ -55,6 +55,7 @@ type suggestion struct {
 	tag, remark string
 	isAverage   bool // the field may be the average price of an order's fills
 	mayBeHash   bool // an ID here may be a hash, because the struct seems to come from a blockchain venue
+	mayBeAmount bool // the field may be the price or the quantity, which no other field is
 }
 
 // advice returns the text of a suggested call of Register that makes the struct valid, for an error message.
@@ -67,12 +68,11 @@ func (s *Struct) advice() string {
 		line := fmt.Sprintf("\t\t%q: %q, // %s", x.path, x.tag, x.remark)
 		b.WriteString(strings.TrimSuffix(line, " // ") + "\n")
 	}
-	for _, request := range askForAmounts(all) {
+	for _, request := range slices.Concat(askForAmounts(all), askForRoles(all)) {
 		fmt.Fprintf(&b, "\t\t// %s\n", request)
 	}
 	b.WriteString("\t})\n\nCheck each scale: one decimal less gives ten times the range. Trading queries need the " +
-		"roles price, quantity, symbol and side; state a missing one as in role=price. If no field is the " +
-		"account, say so in Config.Meanings, or positions asks about the fields without a role.")
+		"roles price, quantity, symbol and side; state a missing one as in role=price.")
 	if !slices.ContainsFunc(all, suggestion.givesTS) {
 		b.WriteString(" The type also needs a time: tag one as ts. If it has none, embed it in a struct with a field " +
 			"TS of type time.Time, and register that with these tags and the tag ts for TS.")
@@ -95,6 +95,7 @@ func (s *Struct) suggestions() (all []suggestion) {
 		}
 		all = append(all, newSuggestion(f, all))
 	}
+	suggestLatestFill(all)
 	suggestRoles(all)
 	var omitted []suggestion
 	for _, f := range s.omitted {
@@ -112,6 +113,7 @@ func (s *Struct) suggestions() (all []suggestion) {
 	}
 	suggestRoles(all) // a second pass, to give the remaining roles to unexported fields
 	for i := range all {
+		all[i].mayBeAmount = mayBeOpenAmount(all, all[i])
 		all[i].suggest()
 	}
 	for _, unexported := range []bool{false, true} {
@@ -288,14 +290,14 @@ func suggestTS(all []suggestion, unexported bool) {
 		x.tag, x.remark = "ts,unit=s,round", "check the unit; rounds to microseconds"
 	case integerKind(f.typ) != 0 && f.converter == nil:
 		x.tag, x.remark = "ts,unit=ms", "check the unit"
-	default: // role=time stores the field and derives ts; unlike the tag ts, it accepts an unset time and more forms
-		x.tag, x.remark = x.tag+",role=time", "gives ts, which should be the time of the event"
+	default: // role=time stores the field and derives ts; unlike the tag ts, it accepts more forms of text
+		x.tag, x.remark = x.tag+",role=time", "gives ts, which should be the time of the event, and must be set"
 	}
 }
 
 // leaveOutExcess suggests omitting the least useful fields until the rest fit in a record. A field is less useful if it
-// has no role in queries, or if JSON omits it. An order's ID and status always stay, because without them queries would
-// mistake the order's updates for fills.
+// can have no role in queries, or if JSON omits it. An order's ID and status always stay, because without them queries
+// would mistake the order's updates for fills.
 func leaveOutExcess(all []suggestion) {
 	excess := -schema.MaxFields
 	for _, x := range all {
@@ -307,6 +309,9 @@ func leaveOutExcess(all []suggestion) {
 	for _, goes := range []func(suggestion) bool{
 		func(x suggestion) bool { return x.unexported && x.usedRole() == "" },
 		func(x suggestion) bool { return x.notInJSON },
+		func(x suggestion) bool { return x.isTime() && x.Name != "seq" },
+		func(x suggestion) bool { return !x.mayHaveRole() && x.isID() },
+		func(x suggestion) bool { return !x.mayHaveRole() && x.Name != "seq" },
 		func(x suggestion) bool { return x.usedRole() == "" && x.Name != "seq" },
 		func(x suggestion) bool { return x.Name != "seq" },
 	} {

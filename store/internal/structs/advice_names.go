@@ -64,6 +64,7 @@ func suggestRoles(all []suggestion) {
 		suggestOrderRoles(all)
 	}
 	suggestParties(all)
+	suggestNestedRoles(all)
 	for _, vague := range vagueNames {
 		for _, name := range vague.names {
 			i := slices.IndexFunc(all, func(x suggestion) bool { return x.Name == name && x.isOpen() })
@@ -179,6 +180,8 @@ func (x *suggestion) textOptions() string {
 	isID := hasWord(last, "id", "uuid", "oid", "tid") || slices.Contains([]string{roles.Order, roles.Client}, role) ||
 		x.isOrderOfParty()
 	switch {
+	case x.mayBeAmount && !isLimited: // as a text, it could not take the role later
+		return fmt.Sprintf(",scale=%d,round,null=min", scale)
 	case isLimited && texts.methods: // a decimal type may hold a quotient of any length, so it needs rounding
 		return fmt.Sprintf(",scale=%d,round,null=min", scale)
 	case isLimited:

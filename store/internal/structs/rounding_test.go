@@ -19,8 +19,7 @@ func TestRoundingAgreesWithPrinting(t *testing.T) {
 		scale := uint8(rng.IntN(schema.ScaleMax + 1))
 		c := column{decimals: scale, factor: powerOfTen(scale), isPrice: rng.IntN(2) == 0}
 		c.Kind, c.typ, c.round = oneOf(schema.I64, schema.I64, schema.U32)(rng), reflect.TypeFor[float64](), true
-		warnings := 0
-		c.isNearPrice, c.onWarning = c.isPrice, func(string) { warnings++ }
+		c.isNearPrice = c.isPrice
 		f := (float64(rng.Int64()>>(8+rng.IntN(56))) + oneOf(0, 0.5, 0.5, rng.Float64())(rng)) / float64(c.factor)
 		f = oneOf(f, -f, math.Nextafter(f, 0), math.Nextafter(f, 2*f))(rng)
 		steps, isQuick := c.stepsOf(f)
@@ -30,8 +29,8 @@ func TestRoundingAgreesWithPrinting(t *testing.T) {
 		quick++
 		var printed [wordSize]byte
 		err := c.putPrinted(printed[:c.Kind.Size()], f, 64)
-		if want := c.Kind.Int(printed[:c.Kind.Size()]); err != nil || steps != want || warnings > 0 {
-			t.Fatalf("%v at scale %d is %d; printed, it is %d, with %d warnings and %v", f, scale, steps, want, warnings, err)
+		if want := c.Kind.Int(printed[:c.Kind.Size()]); err != nil || steps != want {
+			t.Fatalf("%v at scale %d is %d; printed, it is %d, with %v", f, scale, steps, want, err)
 		}
 	}
 	if quick < runs/4 {

@@ -144,8 +144,8 @@ func (s *Struct) checkUnit(name string, version *schema.Schema, columns []column
 
 func (c *Codec) putTime(column *column, stored []byte, t time.Time) error {
 	if column.copiesTime && !c.stamped && (t.IsZero() || t.Equal(time.Unix(0, 0))) {
-		column.warn(" is not set in a record; ts is then the time of the append")
-		t = time.Now().Truncate(time.Millisecond) // truncated, so that it fits any stream's unit
+		return fmt.Errorf("%w: the time is not set, and gives ts; set it, give role=time to a field that is always "+
+			"set, or use Config.AppendTime with the right to read", schema.ErrRange)
 	}
 	v, fits := countOf(t, c.schema.Unit())
 	putInteger(stored, v)
