@@ -309,7 +309,7 @@ func (r *bookReplay) bindReader(order, prior schema.Member) error {
 	if err := r.bind(r.q); err != nil {
 		return err
 	}
-	return cmp.Or(checkCodes(r.side.Codes), checkCodes(r.kind.Codes), r.bindTimeInForce(r.q), r.bindIDs(order, prior))
+	return cmp.Or(checkCodes(r.side.Codes), checkCodes(r.kind.Codes), r.bindTerms(r.q), r.bindIDs(order, prior))
 }
 
 // run applies the records.
@@ -373,6 +373,9 @@ func (r *bookReplay) add(rows *Rows) error {
 				rows.At(i, r.places[ofPrice]), rows.At(i, r.places[ofQuantity]))
 		}
 		kind, priorID := r.kindOf(v[ofKind][i], v[ofFlags][i]), r.priorCodes.of(uint64(prior[i]))
+		if r.isStop(kind, rows, i) { // a replay does not know when the order is triggered
+			kind = book.KindUnclear
+		}
 		instrument, venue := uint64(v[ofSymbol][i]), uint64(v[ofSource][i])
 		if instrument == 0 && r.mayLackSymbols && changesOrder(kind) {
 			if instrument, err = r.bookWith(cmp.Or(priorID, uint64(id[i])), venue); err != nil {
@@ -416,7 +419,7 @@ func (r *bookReplay) add(rows *Rows) error {
 // kindOf returns the kind that an event has for a book. A kind of the application changes no order.
 func (r *bookReplay) kindOf(kind, flags int64) shapes.Kind {
 	switch {
-	case kind == 0 && (!r.kind.IsStandard || r.tif.Field.Name != ""), kind == int64(shapes.Reject) && r.namesRequests:
+	case kind == 0 && (!r.kind.IsStandard || r.hasTerms()), kind == int64(shapes.Reject) && r.namesRequests:
 		return book.KindUnclear
 	case uint64(kind) >= uint64(book.KindUnclear), flags&amendmentBits != 0 && kind == int64(shapes.Execute):
 		return shapes.Memo

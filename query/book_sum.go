@@ -42,7 +42,7 @@ func NewBookSum(orders *Query) *BookSum {
 func (s *BookSum) Add(o *Order, countsMissing bool) error {
 	open, isKnown := o.Open.num.Int64()
 	isKnown = isKnown && !o.Open.IsNull()
-	restsNowhere := isKnown && (open == 0 || (o.Price.IsNull() && s.unpriced))
+	restsNowhere := isKnown && (open == 0 || o.awaitsTrigger || (o.Price.IsNull() && s.unpriced))
 	isMissing := countsMissing && o.Entry.IsNull() && o.Status != "rejected"
 	if restsNowhere && !isMissing {
 		return nil

@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/base/keytable"
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -237,7 +238,27 @@ func (q *Query) ungrouped() *Query {
 }
 
 func (q *Query) isTraded() Pred {
-	return And(Not(isEmpty(q.role(roles.Trade))), Ne(q.field(roles.Quantity), 0))
+	trade := q.role(roles.Trade)
+	return And(Not(isEmpty(trade)), Not(q.isPlaceholder(trade)), Ne(q.field(roles.Quantity), 0))
+}
+
+// isPlaceholder holds if a field has a value such as -1 in place of a trade's ID.
+func (q *Query) isPlaceholder(trade schema.Member) Pred {
+	var values []Pred
+	for _, text := range fixrecord.Placeholders {
+		switch {
+		case trade.Kind == schema.UUID:
+		case trade.Kind.IsID():
+			values = append(values, Eq(trade.Name, text))
+		case hasStrings(q.env.Names, trade.Name):
+			if code, ok := q.env.Names.Number(trade.Name, text); ok {
+				values = append(values, Eq(trade.Name, code))
+			}
+		case trade.Kind.Signed() && text == "-1":
+			values = append(values, Eq(trade.Name, -1))
+		}
+	}
+	return Or(values...)
 }
 
 // isSale holds for the records that run counts as sales.

@@ -9,15 +9,23 @@ import (
 
 // This file sets Event.Kind, by the rules of eventReader.
 
-// nameTimesInForce names the limit orders that have another kind by their time in force.
+// nameTimesInForce names the limit orders that have another kind by their type or their time in force.
 func nameTimesInForce(orders *Query, events []Event) {
 	tif, kinds := orders.codes(roles.TimeInForce), orders.codes(roles.Kind)
-	if tif.Field.Name == "" || orders.resolver().HoldsStates() {
+	types := roles.Read(orders.resolver()).OrderTypes()
+	if (tif.Field.Name == "" && types.Field.Name == "") || orders.resolver().HoldsStates() {
 		return
 	}
 	for i, e := range events {
 		isLimit := kinds.Field.Name == "" || kinds.In(e.Record) == int64(shapes.Limit)
-		if kind := kindInForce(&tif, tif.KeyIn(e.Record), nil); isLimit && kind != shapes.Limit && kind != 0 {
+		kind := shapes.Limit
+		if types.Field.Name != "" {
+			kind = kindOfType(&types, types.KeyIn(e.Record), nil)
+		}
+		if kind == shapes.Limit && tif.Field.Name != "" {
+			kind = kindInForce(&tif, tif.KeyIn(e.Record), nil)
+		}
+		if isLimit && kind != shapes.Limit && kind != 0 {
 			events[i].Kind = kind.String()
 		}
 	}

@@ -71,6 +71,8 @@ type Order struct {
 	Notes                         []string
 	IsUndecided                   bool  // the status is unknown, or a value is null for a reason that Notes gives
 	Events                        []int // indexes in OrderOptions.Events
+
+	awaitsTrigger bool // it is a stop order that is not in the book yet
 }
 
 // An OrderList is the result of Orders.

@@ -15,13 +15,15 @@ func (r *orderRun) learnDays(ctx context.Context, session int64) error {
 		return nil
 	}
 	day := r.own.members[ofDay].Name
+	var lastTime int64
 	lastDay := func(p Pred) (uint32, error) {
 		q := r.upToEnd(r.q).Where(Eq(r.own.members[ofSource].Name, session)).Where(p).Reverse().Limit(1)
-		for rows, err := range q.storedRows(ctx, day) {
+		for rows, err := range q.storedRows(ctx, day, "ts") {
 			if err != nil {
 				return 0, err
 			}
 			r.addWitness(session, rows)
+			lastTime = max(lastTime, rows.Bits(1)[0])
 			return uint32(rows.Bits(0)[0]), nil
 		}
 		return 0, nil
@@ -44,7 +46,8 @@ func (r *orderRun) learnDays(ctx context.Context, session int64) error {
 	if err != nil {
 		return err
 	}
-	days := orders.SessionDays{Last: max(last, lastTraded), SecondTraded: secondTraded, HasOnlyFills: !hasEvents}
+	days := orders.SessionDays{Last: max(last, lastTraded), SecondTraded: secondTraded, HasOnlyFills: !hasEvents,
+		LastSecond: lastTime / r.PerSecond}
 	if days.Previous, err = lastDay(Lt(day, days.Last)); err != nil {
 		return err
 	}

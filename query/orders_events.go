@@ -1,7 +1,6 @@
 package query
 
 import (
-	"fmt"
 	"slices"
 
 	"example.com/ledger/internal/format/roles"
@@ -37,10 +36,12 @@ type eventReader struct {
 	places          [orderNumbers]int           // the index of each member in fields
 	texts           [orderNumbers]*textColumn   // the codes of account, symbol and source, if stored as text or UUIDs
 	side, kind, tif codeColumn
+	orderType       codeColumn
 	keyNulls        [orderNumbers]int64 // the null of such a key, where that is to become 0
 	defaultKind     shapes.Kind         // if not 0, every record has this kind
 	kinds           []int64             // scratch
 	timesInForce    []int64             // the keys of the current batch; nil if tif is not bound
+	orderTypes      []int64             // likewise
 }
 
 func isKeyColumn(column int) bool {
@@ -77,33 +78,15 @@ func (r *eventReader) addField(q *Query, m schema.Member) (at int) {
 	return at
 }
 
-// bindTimeInForce lets the time in force overrule the kind limit, if the stream has one.
-func (r *eventReader) bindTimeInForce(q *Query) error {
-	m := q.role(roles.TimeInForce)
-	if m.Name == "" {
-		return nil
-	}
-	r.fields = append(r.fields, m.Name)
-	if err := q.refuseIDsBeside([]string{m.Name}, 0); err != nil {
-		return err
-	}
-	r.tif = q.codeColumn(roles.TimeInForce, &r.fields, len(r.fields)-1)
-	if len(r.tif.Values) == 0 && !r.tif.AreStrings && !r.tif.IsStated && q.storedRecords() > 0 {
-		return fmt.Errorf("%w: the stream does not state what the values of %s mean; state that, as in "+
-			"ledgerctl alter DIR --values '%[2]s:{0=gtc,1=ioc,2=fok}'", ErrInvalid, m.Name)
-	}
-	return checkCodes(r.tif.Codes)
-}
-
 // detachScratch ends the sharing of scratch space with the reader that r is a copy of.
 func (r *eventReader) detachScratch() {
-	r.side.scratch, r.kind.scratch, r.tif.scratch, r.kinds = nil, nil, nil, nil
+	r.side.scratch, r.kind.scratch, r.tif.scratch, r.orderType.scratch, r.kinds = nil, nil, nil, nil, nil
 }
 
 // readColumns returns the columns of a batch. A null becomes 0, except in the places that are kept. The side is as
 // roles.Codes knows it, and the kind is a standard one.
 func (r *eventReader) readColumns(rows *Rows, kept ...int) (v eventColumns, err error) {
-	kept = append(kept, r.side.at, r.kind.at, r.tif.at)
+	kept = append(kept, r.side.at, r.kind.at, r.tif.at, r.orderType.at)
 	for key, null := range r.keyNulls {
 		if null != 0 {
 			kept = append(kept, r.places[key])
@@ -137,36 +120,20 @@ func (r *eventReader) readKinds(rows *Rows) []int64 {
 	var kinds []int64
 	switch {
 	case r.defaultKind != 0:
-		if len(r.kinds) < rows.n || r.tif.Field.Name != "" {
+		if len(r.kinds) < rows.n || r.hasTerms() {
 			r.kinds = slices.Repeat([]int64{int64(r.defaultKind)}, rows.n)
 		}
 		kinds = r.kinds[:rows.n]
-	case r.tif.Field.Name != "":
+	case r.hasTerms():
 		r.kinds = append(r.kinds[:0], r.kind.read(rows)[:rows.n]...)
 		kinds = r.kinds
 	default:
 		return r.kind.read(rows)
 	}
-	if r.tif.Field.Name != "" {
-		r.timesInForce = r.tif.keys(rows)[:rows.n]
-		for i, key := range r.timesInForce {
-			if kinds[i] == int64(shapes.Limit) {
-				kinds[i] = int64(kindInForce(&r.tif.Codes, key, rows.nulls[r.tif.at]))
-			}
-		}
+	if r.hasTerms() {
+		r.applyTerms(rows, kinds)
 	}
 	return kinds
-}
-
-// kindInForce returns the kind of a limit order with a stored time in force, or 0 if that value has no word. An order
-// that states no time in force rests. null may be nil.
-func kindInForce(tif *roles.Codes, key int64, null *int64) shapes.Kind {
-	kind := roles.KindInForce(tif.Of(key))
-	isUnstated := (tif.AreStrings && key == 0) || (null != nil && key == *null)
-	if kind == 0 && isUnstated {
-		return shapes.Limit
-	}
-	return kind
 }
 
 // sideOf returns the side for a value of the column ofSide.

@@ -78,6 +78,7 @@ func (r *orderRun) describe(o *Order, row *orders.Row) *Order {
 	number(&o.Entry, row.Entry, 0, row.HasStart)
 	number(&o.Last, row.Last, 0, true)
 	number(&o.FirstFill, row.FirstFill, 0, row.HasFirstFill)
+	o.awaitsTrigger = row.AwaitsTrigger
 	o.Status, o.IsUndecided, o.Notes = row.Status, row.IsUndecided, append(o.Notes[:0], row.Notes...)
 	if r.o.Events != nil {
 		o.Events = slices.Compact(slices.Sorted(slices.Values(row.Tags)))

@@ -30,7 +30,7 @@ func (r *orderRun) markSearch(name string) (s markSearch, ok bool) {
 
 // wordRules describes what the stored sides, kinds and statuses mean, which a dictionary may change.
 func (s *orderSource) wordRules() string {
-	text := fmt.Sprint(s.amends, s.side.Values, s.kind.Values, s.tif.Values)
+	text := fmt.Sprint(s.amends, s.side.Values, s.kind.Values, s.tif.Values, s.orderType.Values)
 	if s.states != nil {
 		text += fmt.Sprint(s.states.status.Values)
 	}

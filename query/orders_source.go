@@ -167,7 +167,7 @@ func (s *orderSource) bindKinds(q *Query) error {
 	if r.IsReports || r.HoldsStates || r.isCheck { // such records say by themselves when an order has ended
 		return nil
 	}
-	return s.bindTimeInForce(q)
+	return s.bindTerms(q)
 }
 
 // findAmendments finds the busts and corrections, and stores each amended fill's final price and quantity in s.amended.
@@ -275,8 +275,8 @@ func (s *orderSource) read(events []orders.Event, rows *Rows) ([]orders.Event, e
 			continue
 		}
 		s.name(e, rows, i)
-		if e.Kind == shapes.New && s.timesInForce != nil {
-			s.readTimeInForce(e, rows, i)
+		if s.hasTerms() {
+			s.readTerms(e, rows, i)
 		}
 		if s.run.BySeq {
 			e.EntrySeq = s.run.opening.part(e.Origin).original(e.Seq)
@@ -294,10 +294,16 @@ func (s *orderSource) read(events []orders.Event, rows *Rows) ([]orders.Event, e
 	return events, nil
 }
 
-// readTimeInForce completes an event of the kind New. It keeps that kind, because it may only acknowledge an order.
-func (s *orderSource) readTimeInForce(e *orders.Event, rows *Rows, i int) {
-	kind := kindInForce(&s.tif.Codes, s.timesInForce[i], rows.nulls[s.tif.at])
-	e.NeverRests, e.HasUnknownTimeInForce = kind == shapes.IOC || kind == shapes.FOK, kind == 0
+// readTerms completes the entry of a stop order, and an event of the kind New. That event keeps its kind, because it
+// may only acknowledge an order.
+func (s *orderSource) readTerms(e *orders.Event, rows *Rows, i int) {
+	e.IsStop = s.isStop(e.Kind, rows, i)
+	if e.Kind != shapes.New && !e.IsStop {
+		return
+	}
+	kind, _ := s.termsOf(rows, i)
+	e.NeverRests = kind == shapes.IOC || kind == shapes.FOK || kind == shapes.Market
+	e.HasUnknownTerms = kind == 0
 }
 
 // scaleQuantity converts the quantity of e to the decimals of the result.

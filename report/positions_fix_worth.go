@@ -47,7 +47,7 @@ func amountConflict(parts map[string][]string) string {
 	stated := parts[fixrecord.WorthMultiplier]
 	switch {
 	case len(stated) == 0 && len(parts[fixrecord.WorthDenied]) > 0:
-		return "no multiplier that applies, and a GrossTradeAmt that is not price times quantity"
+		return "no multiplier that applies, and are options or have a GrossTradeAmt that is not price times quantity"
 	case len(stated) == 0:
 		return ""
 	case slices.Contains(parts[fixrecord.WorthDenied], stated[0]):

@@ -46,6 +46,8 @@ type Mapper struct {
 	reports []*Message
 	inner   Scanner // of wrapped messages
 
+	requests map[uint64]lifetime // by requestKey
+
 	accounts, symbols, sessions stringField
 
 	symbolOf func(code uint64) string
@@ -80,7 +82,7 @@ type sender struct {
 func NewMapper(l *Layout, o MapperOptions) *Mapper {
 	p := &Mapper{Layout: l, rules: o.Rules, memory: o.Memory, senders: map[string]sender{}, symbolOf: o.Symbol,
 		clock: clock{unit: l.schema.Unit(), round: o.Round}}
-	p.feeCurrencies = map[string]string{}
+	p.feeCurrencies, p.requests = map[string]string{}, map[uint64]lifetime{}
 	p.bindFees(o)
 	p.prices = o.Parser(l.px.Field, false)
 	p.quantities = o.Parser(l.qty.Field, false)
@@ -216,6 +218,8 @@ func (p *Mapper) putAll(rec []byte, m *Message, r *Report) error {
 	}
 	if r.hasTotals() {
 		p.keepTotals(rec, r)
+	} else if r.totals.SpreadQty > 0 {
+		p.putTotals(rec, r.totals)
 	}
 	return nil
 }
@@ -313,7 +317,7 @@ func (p *Mapper) putCodes(rec []byte, m *Message, r *Report) error {
 			r.Flags |= fixrecord.Rebuilt
 		}
 	}
-	r.duration, r.totals.Expiry = durationOf(m, p.get(rec, &p.day))
+	p.setDuration(m, r, p.get(rec, &p.day))
 	r.isRestatedAsEndless = m.char(execType) == 'D' && m.char(timeInForce) == '1'
 	if p.holdsCopies() {
 		r.Flags |= r.stateFlags(m, r.Kind)

@@ -2,6 +2,8 @@ package fix
 
 import (
 	"hash/maphash"
+	"slices"
+	"strings"
 
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/shapes"
@@ -14,14 +16,23 @@ var matchSeed = maphash.MakeSeed()
 
 // matchOf returns a hash of the ID that a report shares with the other party's, or 0 if it has none.
 func matchOf(m *Message) uint64 {
-	id := m.first(trdMatchID, tradeID)
-	if id == noSlot && m.source&fixrecord.Capture != 0 {
-		id = m.first(tradeReportID, execID) // of the message that has both sides
+	candidates := []slot{trdMatchID, tradeID, tradeReportID, execID}
+	if m.source&fixrecord.Capture == 0 { // the last two are shared only in a message that has both sides
+		candidates = candidates[:2]
 	}
-	if id == noSlot || isZero(m.value(id)) {
-		return 0
+	for _, s := range candidates {
+		if id := m.value(s); !isZero(id) && !isPlaceholder(id) {
+			return maphash.Bytes(matchSeed, id)
+		}
 	}
-	return maphash.Bytes(matchSeed, m.value(id))
+	return 0
+}
+
+// isPlaceholder reports whether an ID is what a sender writes if a tag is required and has no value.
+func isPlaceholder(id []byte) bool {
+	return slices.ContainsFunc(fixrecord.Placeholders, func(none string) bool {
+		return len(id) == len(none) && strings.EqualFold(asString(id), none)
+	})
 }
 
 // isSecondParty remembers the side of a fill's trade, and reports whether the other side was first. It must also see

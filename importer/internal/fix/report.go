@@ -62,7 +62,7 @@ type Report struct {
 	precedesEntry bool   // the totals include further fills of its message
 	showsState    bool   // it has a status or a LeavesQty
 	olderReading  bool   // of a status report: the stream has an earlier reading
-	duration      uint32 // see durationOf
+	duration      uint32 // see setDuration
 
 	isRestatedAsEndless bool   // a restatement says that the order is good till cancelled
 	sentAt              int64  // of a status report; 0 if it is unknown

@@ -74,6 +74,8 @@ func (p *Mapper) split(m *Message) (unread bool) {
 	case kind != "n" && m.habits.reads[kind]:
 		p.settleUnread(m)
 		p.splitExecution(m)
+	case kind == "D", kind == "G":
+		p.seeRequest(m)
 	case !Tradeless(kind):
 		p.leaveUnread(m)
 		return true

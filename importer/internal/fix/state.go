@@ -37,6 +37,10 @@ func (p *Mapper) readTotals(m *Message, r *Report) {
 	t, status := &r.totals, m.char(ordStatus)
 	r.showsState = status != 'A' && (status != 0 || m.has(leavesQty))
 	if r.Multileg { // legs and summaries count in different units
+		isOfSpread := m.char(multiLegReportingType) == '3' && !m.habits.summaries
+		if isOfSpread && r.TradeFlags&amendmentFlags == 0 {
+			t.SpreadQty = t.CumQty
+		}
 		t.CumQty = 0
 		return
 	}
@@ -81,12 +85,16 @@ func (l *Layout) keepTotals(rec []byte, r *Report) {
 			t.Duration = fixrecord.Lasting
 		}
 	case t.Leaves == 0: // no duration concerns the order any more
-		t.Expiry = 0
+		t.Expiry, t.ExpiresAt = 0, 0
 	case r.duration == shapes.FlagDay:
 		t.Duration = fixrecord.ForTheDay
 	case r.duration == shapes.FlagLasting:
 		t.Duration = fixrecord.Lasting
 	}
+	if l.putTotals(rec, t) {
+		return
+	}
+	t.ExpiresAt = 0
 	if l.putTotals(rec, t) {
 		return
 	}
@@ -106,7 +114,7 @@ func (l *Layout) keepTotals(rec []byte, r *Report) {
 
 // putTotals stores totals, if there are any, and reports whether ref had room.
 func (l *Layout) putTotals(rec []byte, t fixrecord.Totals) bool {
-	if t.CumQty == 0 && !t.HasLeaves && t.Expiry == 0 && !t.IsUntraded {
+	if t.CumQty == 0 && !t.HasLeaves && t.Expiry == 0 && t.ExpiresAt == 0 && t.SpreadQty == 0 && !t.IsUntraded {
 		return true
 	}
 	var scratch [128]byte
@@ -197,38 +205,6 @@ func (r *Report) filledFlags(m *Message, kind shapes.Kind) uint32 {
 		return fixrecord.OtherLeaves
 	}
 	return 0
-}
-
-// durationOf returns shapes.FlagDay, shapes.FlagLasting or 0 for a report of some trading day, and the last day of an
-// order that lasts until a later date. FIX makes a day order the default, but many senders leave out TimeInForce
-// whatever it is, so only a stated one counts.
-// A replacement or a restatement may extend an order by its date alone.
-func durationOf(m *Message, day int64) (duration, expiry uint32) {
-	const dateDigits = len("20261012")
-	stated := m.char(timeInForce)
-	isChange := m.char(execType) == '5' || m.char(execType) == 'D'
-	if stated == 0 && isChange && (m.has(expireDate) || m.has(expireTime)) {
-		stated = '6'
-	}
-	switch stated {
-	case '0', '2', '3', '4', '7': // day, at the opening, immediate or cancel, fill or kill, at the close
-		return shapes.FlagDay, 0
-	case '1':
-		return shapes.FlagLasting, 0
-	case '6': // good till date
-		end := m.value(m.first(expireDate, expireTime))
-		last, isDate := wholeNumber(end[:min(len(end), dateDigits)])
-		switch {
-		case !isDate || len(end) < dateDigits:
-			return shapes.FlagLasting, 0
-		case last <= day && !m.has(timeInForce): // some senders write the date of the report into each
-			return 0, 0
-		case last <= day:
-			return shapes.FlagDay, 0
-		}
-		return shapes.FlagLasting, uint32(last)
-	}
-	return 0, 0
 }
 
 // endsByCancelReject reports whether a message refuses a request because the order has ended. The status "rejected" is

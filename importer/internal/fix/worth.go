@@ -92,7 +92,7 @@ func multiplierOf(m *Message, form priceForm) string {
 }
 
 // An amountVerdict is what the GrossTradeAmt of a fill says about its multiplier. A multiplier alone does not give
-// money: grain is quoted in cents, an inverse future is not worth its price, and an option may omit the tag.
+// money: grain is quoted in cents, an inverse future is not worth its price, and a future may omit the tag.
 type amountVerdict uint8
 
 const (
@@ -104,8 +104,11 @@ const (
 // judgeAmount compares the GrossTradeAmt of a fill with its price times its quantity times its factors. Before FIX 5.0,
 // the amount may also be that of all the order's fills so far.
 func judgeAmount(m *Message, form priceForm) amountVerdict {
-	if !m.has(grossTradeAmt) || lacksUnitPrice(m, form) || isOfSeveralFills(m) {
+	if lacksUnitPrice(m, form) {
 		return amountIsSilent
+	}
+	if !m.has(grossTradeAmt) || isOfSeveralFills(m) {
+		return judgeWithoutAmount(m, form)
 	}
 	multiplier := multiplierOf(m, form)
 	amount, worth := magnitude(m, grossTradeAmt), 1.0
@@ -136,6 +139,20 @@ func judgeAmount(m *Message, form priceForm) amountVerdict {
 		return amountIsSilent
 	}
 	return amountConfirms
+}
+
+// judgeWithoutAmount is judgeAmount for a fill that has no amount of its own. The premium of an option is quoted for
+// one unit of its underlying, so the multiplier gives its worth, and nothing else does.
+func judgeWithoutAmount(m *Message, form priceForm) amountVerdict {
+	hasOptionTerms := !m.has(securityType) && !isZero(m.value(strikePrice))
+	switch {
+	case string(m.value(securityType)) != "OPT" && !hasOptionTerms:
+	case multiplierOf(m, form) != "":
+		return amountConfirms
+	case lacksMultiplier(m):
+		return amountDenies
+	}
+	return amountIsSilent
 }
 
 // judgeOtherAmount is judgeAmount for an amount that is some times what the fill seems to be worth. The amount of a

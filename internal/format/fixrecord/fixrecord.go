@@ -26,6 +26,9 @@ const (
 // SecondParty marks the fill of a trade that an earlier fill reports for the other party. Amendments have Vague there.
 const SecondParty = 1 << 22
 
+// Placeholders are what senders write in place of a trade's ID. Two fills that share one are not the same trade.
+var Placeholders = []string{"-1", "NONE", "N/A", "NULL", "UNKNOWN"}
+
 // These bits keep the state of an order where the kind of its record suggests another.
 const (
 	Working     = 1 << 25 // after a rejection, a partial cancellation, or being done for the day; never with a fill

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"math"
 	"math/bits"
+	"time"
 
 	"example.com/ledger/schema"
 )
@@ -22,6 +23,9 @@ const (
 	quantityTag = " 38="
 	durationTag = " 59="
 	expiryTag   = " 432="
+	expiresTag  = " 126="
+	// spreadPrefix is for the CumQty of a spread. Its legs count in other units, so it is no total of the stored fills.
+	spreadPrefix = Unproven + "spread "
 )
 
 // Totals are what a report says about its whole order, in the steps of a quantity.
@@ -29,6 +33,8 @@ type Totals struct {
 	CumQty    int64 // 0 if it is not stated
 	Leaves    int64
 	Quantity  int64  // OrderQty; 0 if it is not stated, or is the sum of the others
+	SpreadQty int64  // the CumQty of a spread whose legs count; a ref that has it has no other total
+	ExpiresAt uint32 // the Unix time of an ExpireTime, whose date in UTC is Expiry; or 0
 	Expiry    uint32 // the last day of an order that is good till a date, as in 20261013; or 0
 	Duration  byte   // of a fill, whose flags lack it: ForTheDay, Lasting or 0
 	HasLeaves bool
@@ -45,12 +51,18 @@ const (
 // Append appends what a ref keeps of the totals. Each part is optional, and earlier releases stop at the first part
 // that they do not know. So a new part goes to the end.
 func (t Totals) Append(b []byte, scale uint8) []byte {
+	if t.SpreadQty > 0 {
+		return appendAmount(b, spreadPrefix, t.SpreadQty, scale)
+	}
 	b = appendAmount(b, Unproven, t.CumQty, scale)
 	if t.HasLeaves {
 		b = appendAmount(b, leavesTag, t.Leaves, scale)
 	}
 	if t.HasLeaves && t.Quantity > 0 && t.Quantity != t.CumQty+t.Leaves {
 		b = appendAmount(b, quantityTag, t.Quantity, scale)
+	}
+	if t.ExpiresAt != 0 {
+		return appendAmount(b, expiresTag, int64(t.ExpiresAt), 0)
 	}
 	if t.Expiry != 0 {
 		return appendAmount(b, expiryTag, int64(t.Expiry), 0)
@@ -94,6 +106,10 @@ func (t *Totals) Read(ref []byte, scale uint8) {
 	if !hasTag(ref, Unproven) {
 		return
 	}
+	if hasTag(ref, spreadPrefix) {
+		t.SpreadQty, _, _ = cutAmount(ref[len(spreadPrefix):], scale)
+		return
+	}
 	var hasCumQty bool
 	t.CumQty, ref, hasCumQty = cutAmount(ref[len(Unproven):], scale)
 	if hasTag(ref, leavesTag) {
@@ -108,6 +124,10 @@ func (t *Totals) Read(ref []byte, scale uint8) {
 	} else if hasTag(ref, expiryTag) {
 		expiry, _, _ := cutAmount(ref[len(expiryTag):], 0)
 		t.Expiry, t.Duration = uint32(expiry), Lasting
+	} else if hasTag(ref, expiresTag) {
+		expiresAt, _, _ := cutAmount(ref[len(expiresTag):], 0)
+		year, month, day := time.Unix(expiresAt, 0).UTC().Date()
+		t.ExpiresAt, t.Expiry, t.Duration = uint32(expiresAt), uint32(year*10000+int(month)*100+day), Lasting
 	}
 }
 

@@ -19,11 +19,15 @@ func (t *Table) settleBustedRests(learn func() (map[int64]BustHabit, error)) err
 		if err != nil {
 			return err
 		}
+		busted := s.bustedSince(Moment{s.decided, s.last})
+		if s.left > busted { // a rest was open before the busts, so the order had not ended
+			s.notes &^= noteReopened
+		}
 		switch habit := habits[s.source]; {
 		case habit.keeps && habit.returns:
 			s.unsure |= unsureStatus
 		case habit.keeps:
-			s.left = max(0, s.left-s.bustedSince(Moment{s.decided, s.last}))
+			s.left = max(0, s.left-busted)
 			s.notes &^= noteReopened
 			if s.left == 0 {
 				s.ending, s.unsure = shapes.Cancel, 0

@@ -8,6 +8,7 @@ import "example.com/ledger/shapes"
 
 // SessionDays holds the latest days on which a FIX session was active. They show whether a day order has expired.
 type SessionDays struct {
+	LastSecond   int64  // the Unix time of the last record
 	Last         uint32 // the last day with any record, as YYYYMMDD
 	SecondTraded uint32 // the second to last day with fills
 	Previous     uint32 // the day with records before the last
@@ -19,6 +20,11 @@ type SessionDays struct {
 // expiry is only likely, the order gets a note, or the status unknown. This is rule 5 in rules.go.
 func (t *Table) settleDay(s *orderState, now uint32) {
 	if s.isOver() {
+		return
+	}
+	if t.hasPassedExpireTime(s, now) {
+		s.ending = shapes.Expire
+		s.notes |= noteDayPassed
 		return
 	}
 	lastDay := s.day
@@ -48,4 +54,14 @@ func (t *Table) settleDay(s *orderState, now uint32) {
 	case days.SecondTraded > lastDay: // no TimeInForce was stated, and two later days have had fills
 		s.notes |= noteLapsed
 	}
+}
+
+// hasPassedExpireTime reports whether the order's session has a record after the order's ExpireTime. A report of the
+// order itself from after that time shows that the venue has kept the order.
+func (t *Table) hasPassedExpireTime(s *orderState, now uint32) bool {
+	if s.more == nil || s.more.expiresAt == 0 || s.more.isExpiryUnsure || now <= s.more.expiry {
+		return false
+	}
+	expiresAt := int64(s.more.expiresAt)
+	return s.last/t.PerSecond < expiresAt && expiresAt < t.Days[s.source].LastSecond
 }

@@ -109,7 +109,9 @@ func (t *Table) applyDecision(s *orderState, e *Event) {
 		if !s.hasEnded() {
 			s.px, s.qty, s.left = cmp.Or(e.Px, s.px), s.qty-s.left+e.Qty, e.Qty
 		}
-	case e.Enters(), e.Kind == shapes.Pending, e.Kind == shapes.Memo: // an acknowledgement
+	case e.Enters() && e.Kind != shapes.New: // the engine enters the order, which it has held back if that is a stop
+		s.trigger()
+	case e.Kind == shapes.New, e.Kind == shapes.Pending, e.Kind == shapes.Memo: // an acknowledgement
 	default:
 		s.notes |= noteUnclear
 	}

@@ -20,21 +20,22 @@ type Origin struct {
 // An Event is the part of a record that concerns one order. A trade between two orders gives two events.
 type Event struct {
 	Origin
-	TS, Px, Qty           int64
-	Account, Sym, Source  int64
-	fixrecord.Totals               // CumQty, LeavesQty and so on, if the execution report stores them
-	EntrySeq              uint64   // the sequence number by which fills name an order: see Rules.BySeq
-	Net                   *NetFill // the fill after its bust or correction; nil if it has none
-	Report                *Report  // the order state in the record, if any; valid until the next batch
-	Order, Client, Prior  ID
-	Day, Flags            uint32 // day is the trading day of an execution report, as YYYYMMDD; otherwise 0
-	Kind                  shapes.Kind
-	Side                  shapes.Side
-	SidePlace             uint16 // roles.Codes.Place of the side, for filters; 0 if the stream uses standard codes
-	IsMaker               bool   // the event is a fill, and its order is known to have rested
-	FollowsGap            bool
-	NeverRests            bool // the kind is New, and the time in force is that of an immediate order
-	HasUnknownTimeInForce bool // the kind is New, and the time in force has no word
+	TS, Px, Qty          int64
+	Account, Sym, Source int64
+	fixrecord.Totals              // CumQty, LeavesQty and so on, if the execution report stores them
+	EntrySeq             uint64   // the sequence number by which fills name an order: see Rules.BySeq
+	Net                  *NetFill // the fill after its bust or correction; nil if it has none
+	Report               *Report  // the order state in the record, if any; valid until the next batch
+	Order, Client, Prior ID
+	Day, Flags           uint32 // day is the trading day of an execution report, as YYYYMMDD; otherwise 0
+	Kind                 shapes.Kind
+	Side                 shapes.Side
+	SidePlace            uint16 // roles.Codes.Place of the side, for filters; 0 if the stream uses standard codes
+	IsMaker              bool   // the event is a fill, and its order is known to have rested
+	FollowsGap           bool
+	IsStop               bool // the event enters a stop order
+	NeverRests           bool // the kind is New or the order is a stop, and its terms are those of an immediate order
+	HasUnknownTerms      bool // the kind is New, and the time in force or the order's type has no word
 }
 
 // A NetFill is the price and quantity of a fill after an amendment (a bust or correction), and the amendment's time.

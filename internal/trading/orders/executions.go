@@ -24,6 +24,7 @@ type statedTotals struct {
 	skipped        ID     // a ClOrdID that was replaced before the report that introduces it arrived
 	base           int64  // the quantity that was filled before a replacement restarted CumQty at 0
 	expiry         uint32 // the expiry date (YYYYMMDD) of an order that is good beyond one day; 0 if unknown
+	expiresAt      uint32 // the Unix time of that expiry, if the report has an ExpireTime; otherwise 0
 	isExpiryUnsure bool   // a later report without an expiry date may have extended the order
 	hasOwnAmended  bool   // a fill that is not a copy was busted or corrected
 	amendment      *NetFill
@@ -51,6 +52,9 @@ func (t *Table) applyReport(s *orderState, e *Event) {
 	before, known := s.ending, s.knownFilled()
 	if e.Kind == shapes.Execute || e.IsCopy() {
 		t.applyReportedFill(s, e)
+	}
+	if e.SpreadQty > 0 || s.more != nil {
+		t.followSpread(s, e)
 	}
 	rank := new(reportRank)
 	rank.place(s, e, known)
@@ -93,6 +97,9 @@ func (s *orderState) applyStatus(e *Event, before shapes.Kind) {
 		s.ending = cmp.Or(s.ending, shapes.Expire)
 	case s.notes&markLasting != 0:
 		s.ending = before
+	case s.hasStart: // no report has had a TimeInForce, which in FIX means a day order
+		s.isPresumedOver = s.ending == 0
+		s.ending = cmp.Or(s.ending, shapes.Expire)
 	}
 	s.notes |= noteDoneForDay
 }
@@ -116,9 +123,10 @@ func (t *Table) takeDuration(s *orderState, e *Event) {
 	switch {
 	case e.Expiry != 0:
 		t.rare(s).expiry, s.more.isExpiryUnsure = e.Expiry, false
+		s.more.expiresAt = e.ExpiresAt
 	case s.more == nil:
 	case e.Kind == shapes.Replace, s.notes&markDayOnly != 0, isRestated && e.Duration == fixrecord.Lasting:
-		s.more.expiry, s.more.isExpiryUnsure = 0, false
+		s.more.expiry, s.more.expiresAt, s.more.isExpiryUnsure = 0, 0, false
 	case isRestated: // a restatement with no stored expiry date (not sent, or no room): the old date may be stale
 		s.more.isExpiryUnsure = true
 	}
@@ -132,6 +140,7 @@ func (s *orderState) beginDay(e *Event) {
 		s.notes |= noteRenewed
 	}
 	s.notes &^= noteDoneForDay
+	s.isPresumedOver = false
 	if e.deniesFillsOf(s) { // e reports CumQty 0 for an order with fills, so e may belong to another order
 		s.notes |= markUnsureID
 		// Some venues always send CumQty 0, so add the note only if there is further evidence of a second order.
@@ -414,6 +423,9 @@ func (t *Table) applyReportedFill(s *orderState, e *Event) {
 
 // settleReports computes an order's final filled and open quantities after its last execution report.
 func (s *orderState) settleReports() {
+	if s.notes&noteLegs != 0 && s.settleSpread() {
+		return
+	}
 	traded, total := s.filled, s.qty
 	if more := s.more; more != nil {
 		traded, total = s.settleFilled(), s.qty+more.beyond

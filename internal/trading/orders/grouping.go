@@ -353,6 +353,8 @@ func (e *Event) continues(s *orderState) bool {
 		return false
 	case s.isOver() && e.isOppositeTo(s) && e.Flags&shapes.FlagImplied == 0:
 		return false
+	case e.endsOtherThan(s):
+		return false
 	case !e.Opens(): // a report that cannot start an order, such as a fill, continues s
 		return true
 	case e.Flags&fixrecord.Working != 0: // the order is still working, as when the venue rejects a duplicate
@@ -360,7 +362,8 @@ func (e *Event) continues(s *orderState) bool {
 	}
 	// A first report on a later day usually starts a new order with reused IDs. But an order that lasts may be
 	// acknowledged again each morning, and a request to change it need not name its ClOrdID.
-	if e.Order != s.order || e.Sym != s.sym || e.Qty != s.qty || s.ending != 0 {
+	mayResume := s.ending == 0 || (s.ending == shapes.Expire && s.isPresumedOver)
+	if e.Order != s.order || e.Sym != s.sym || e.Qty != s.qty || !mayResume {
 		return false
 	}
 	hasSameTotal := e.CumQty == s.knownFilled() || s.notes&markAmended != 0
@@ -370,6 +373,18 @@ func (e *Event) continues(s *orderState) bool {
 		return true
 	}
 	return e.Client == s.client && (isLasting || s.notes&noteDoneForDay != 0)
+}
+
+// endsOtherThan reports whether e ends an order with other terms than s, which had ended for good on an earlier day.
+// Such a report has overtaken the acknowledgement of its own order.
+func (e *Event) endsOtherThan(s *orderState) bool {
+	mayResume := s.ending == shapes.Expire && s.notes&markDayOnly == 0
+	isEnding := e.Kind == shapes.Cancel || e.Kind == shapes.Expire
+	if !isEnding || !s.isOver() || mayResume {
+		return false
+	}
+	hasRestarted := s.more != nil && s.more.base > 0 // so s has another quantity than its reports
+	return differ(e.Px, s.px) || (e.deniesFillsOf(s) && differ(e.Qty, s.qty) && !hasRestarted)
 }
 
 // skipsClientOf reports whether e refers to a ClOrdID other than that of s, as if a replacement were missing.

@@ -27,13 +27,14 @@ type Row struct {
 
 	Entry, FirstFill, Last int64 // times
 
-	KnowsTerms   bool // the readings of the records agree on Price and Quantity
-	KnowsFills   bool
-	HasAverage   bool
-	HasStart     bool // and so an Entry
-	HasFirstFill bool
-	IsUndecided  bool // the status is unknown, or a value is missing for a reason that Notes gives
-	Notes        []string
+	KnowsTerms    bool // the readings of the records agree on Price and Quantity
+	KnowsFills    bool
+	HasAverage    bool
+	HasStart      bool // and so an Entry
+	HasFirstFill  bool
+	AwaitsTrigger bool // it is a stop order that is not in the book yet
+	IsUndecided   bool // the status is unknown, or a value is missing for a reason that Notes gives
+	Notes         []string
 
 	Matched uint64 // the union of the Marks.Matched of the order's events
 	Tags    []int  // likewise, in no particular order
@@ -144,12 +145,14 @@ func (t *Table) describe(r *Row, s *orderState) *Row {
 	r.Entry, r.FirstFill, r.Last = s.entry, s.firstFill, s.lastEvent
 	r.KnowsTerms, r.KnowsFills, r.HasStart = s.unsure&unsureTerms == 0, s.knowsFills(), s.hasStart
 	r.StatusKey, r.Matched, r.Tags = nil, 0, nil
+	r.AwaitsTrigger = s.stop != 0
 	hasSurplus := false
 	if more := s.more; more != nil {
 		r.StatusKey, r.Matched, r.Tags, hasSurplus = &more.report.Key, more.matched, more.events, more.surplus > 0
 	}
 	hasPrices := !t.HoldsStates || t.FillsApart || s.hasAllLastFills()
 	r.HasAverage = r.KnowsFills && hasPrices && !hasSurplus && s.filled != 0 && s.notes&(noteUnpriced|noteUnstored) == 0
+	r.HasAverage = r.HasAverage && !s.isSpread
 	r.HasFirstFill = hasPrices && s.firstFill != math.MaxInt64 && s.notes&noteUnstored == 0
 	lacksAverage := s.notes&(noteUnpriced|noteUnstored|noteSurplus|noteLegs|noteShrunk) != 0 && !r.HasAverage
 	r.IsUndecided = r.Status == "unknown" || s.unsure != 0 || lacksAverage

@@ -16,7 +16,7 @@ import (
 //     last_fills.go and bases.go.
 //  3. An order that has ended stays closed, unless a bust, a replacement or a renewal reopens it.
 //  4. Quantities take precedence over the status, and timestamps only break ties.
-//  5. Only a report or a stated TimeInForce or expiry date ends an order: see Table.settleDay.
+//  5. Only a report or a stated TimeInForce or expiry ends an order: see Table.settleDay.
 //  6. If rule 2 or 3 overrules a report with a later timestamp and sequence number, the order gets a note. In states,
 //     which tell no bust from a late report, the cells that depend on the choice are empty.
 //

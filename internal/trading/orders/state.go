@@ -109,7 +109,18 @@ type orderState struct {
 	request, earlierRequest request // the last two, if the engine's decisions are stored
 	hasEarlyFill            bool    // a record of the stream of fills is older than the order
 	replacement             replacementTie
+	stop                    stopState
+	isPresumedOver          bool // it was done for the day with a rest, and has ended only because it has no TimeInForce
+	isSpread                bool // filled is the progress of a spread, and value is that of its legs
 }
+
+// A stopState says what becomes of a stop order once it is triggered. It is 0 for any other order, and after that.
+type stopState uint8
+
+const (
+	restsOnceTriggered stopState = iota + 1
+	lapsesOnceTriggered
+)
 
 // unsureCells are the parts of an order's row in which two readings of its records differ.
 type unsureCells uint8
@@ -136,6 +147,7 @@ type rareOrderState struct {
 	sinceReport      int64           // the quantity filled in the stream of fills since the last state record
 	records          []Origin        // see Rules.KeepsRecords
 	beforeChange     *formerTerms    // see changeRequest
+	spread           spreadProgress
 	opening          OpeningSides
 	hasLostID        bool   // the order is unclear only because a later entry has its ID
 	matched          uint64 // see Row.Matched
@@ -244,11 +256,16 @@ func (t *Table) applyTerms(s *orderState, e *Event) {
 	switch {
 	case e.Enters() && (e.Qty == 0 || e.Side > shapes.Sell):
 		s.ending = shapes.Reject
+	case e.IsStop:
+		s.stop = restsOnceTriggered
+		if e.NeverRests || e.Px == 0 {
+			s.stop = lapsesOnceTriggered
+		}
 	case e.isImmediate(), e.Qty == 0:
 		s.ending = shapes.Cancel
 	case e.Kind == shapes.PostOnly && !t.IsFeed && !t.HasDecisions && !t.TradesInOrders:
 		s.notes |= notePostOnly
-	case e.HasUnknownTimeInForce:
+	case e.HasUnknownTerms:
 		s.notes |= noteUnclear
 	}
 }
@@ -266,6 +283,15 @@ func (t *Table) applyTrade(s *orderState, e *Event) {
 	if e.Px == 0 && (!s.hasStart || t.HasNullPrices) {
 		s.notes |= noteUnpriced
 	}
+	s.trigger()
+}
+
+// trigger makes a stop order an ordinary one.
+func (s *orderState) trigger() {
+	if s.stop == lapsesOnceTriggered {
+		s.ending = cmp.Or(s.ending, shapes.Cancel)
+	}
+	s.stop = 0
 }
 
 func (s *orderState) reduce(qty int64) {
@@ -346,6 +372,9 @@ func (t *Table) merge(s, other *orderState) *orderState {
 		s.more.events = append(s.more.events, more.events...)
 		s.more.amended = append(s.more.amended, more.amended...)
 		s.more.former = append(s.more.former, more.former...)
+		if more.spread.filled > s.more.spread.filled {
+			s.more.spread = more.spread
+		}
 		if more.cumQty > s.more.cumQty || (more.cumQty == s.more.cumQty && !wasReplaced) {
 			s.more.statedTotals = more.statedTotals
 		}

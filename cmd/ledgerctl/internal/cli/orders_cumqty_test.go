@@ -125,7 +125,7 @@ func TestCumQtyDoesNotRestoreAmendedFills(t *testing.T) {
 		writeInput(t, "a.log", log.String())
 		succeeds(t, "create s --shape execution --capacity 16 --durability os")
 		succeeds(t, "import s a.log -p fix")
-		hasRows(t, "orders s", "filled avg_px note", want+" reopened by amendment; CumQty not amended")
+		hasRows(t, "orders s", "filled avg_px note", want+" CumQty not amended")
 	}
 }
 

@@ -436,5 +436,5 @@ func TestManyBustsInOneOrder(t *testing.T) {
 		ts += 2
 	}
 	appendText(t, "s", rows)
-	hasRows(t, "orders s", "filled open avg_px note", "150 850 10 reopened by amendment")
+	hasRows(t, "orders s", "filled open avg_px note", "150 850 10 -")
 }
