@@ -2,6 +2,7 @@ package query
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -56,6 +57,56 @@ func storedCode(f scopedField, text string) (uint64, bool) {
 func hasString(f scopedField, text string) bool {
 	_, ok := storedCode(f, text)
 	return ok
+}
+
+// codeHider is implemented by the Texts of package report. Their user sees the strings of a field, and not its codes.
+type codeHider interface{ HidesCodes(field string) bool }
+
+// hidesCodes is false for a side or a kind whose strings have Ledger's own codes, which users know.
+func (f scopedField) hidesCodes() bool {
+	h, ok := f.texts.(codeHider)
+	if !ok || f.id < 0 || f.scale > 0 || f.unit != 0 || !h.HidesCodes(f.name) {
+		return false
+	}
+	codes, isCoded := f.codes()
+	return !isCoded || !codes.IsStandard
+}
+
+// numberAsString resolves an unquoted number for a field that hides its codes. It is one of the strings, or a
+// stored number that has no string and so is printed as it is.
+func (c *comparand) numberAsString(f scopedField, t syntax.Token) (literal, error) {
+	if err := c.checkUnordered(t.Pos); err != nil {
+		return literal{}, err
+	}
+	if hasString(f, t.Text) {
+		return c.stringLiteral(f, t)
+	}
+	if err := c.checkNotString(f, t); err != nil {
+		return literal{}, err
+	}
+	number, err := strconv.ParseUint(t.Text, 10, 64)
+	if d, isListed := f.texts.(Dictionary); isListed && err == nil && number > uint64(d.Len(f.name)) {
+		return literal{mag: number, pos: t.Pos}, nil
+	}
+	return literal{}, syntax.BadAt(t.Pos, "%s holds strings, and %s is none of them: write a string in quotes, "+
+		"or %q for the string with that code", c.name, t.Text, codetext.Code(t.Text))
+}
+
+// checkCalculated refuses a comparison that calculates with the codes of a field, or puts them in order.
+func (c *comparand) checkCalculated() error {
+	var search numberSearch
+	isOrdered := c.op != opEq && c.op != opNe && c.op != opIn && c.op != opNull
+	withLiterals := !slices.ContainsFunc(c.right, func(e *expr) bool { return !e.unresolved() })
+	search.inExpression(c.left, isOrdered && !withLiterals) // numberAsString judges a literal
+	for _, e := range c.right {
+		search.inExpression(e, isOrdered)
+	}
+	for _, name := range search.found {
+		if f, err := c.scope.field(name, 0); err == nil && f.hidesCodes() {
+			return syntax.BadAt(c.left.tok.Pos, "%s holds strings, which are no numbers", name)
+		}
+	}
+	return nil
 }
 
 // checkNotString refuses an unquoted number, which is a code, if it also spells one of the field's strings.

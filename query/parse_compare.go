@@ -51,6 +51,9 @@ func (p *parser) comparison() (*node, error) {
 	}
 	n, err := c.node()
 	if err == nil && !p.grouped {
+		err = c.checkCalculated()
+	}
+	if err == nil && !p.grouped {
 		_, err = n.bind(new(p.scope.checker()), false)
 	}
 	if negate != isOpposite {
@@ -264,6 +267,9 @@ func (c *comparand) withLiterals(o op, right []*expr) (*node, error) {
 // literal replaces a dictionary string with its code.
 func (c *comparand) literal(f scopedField, t syntax.Token) (literal, error) {
 	l := literal{form: formText, text: t.Text, pos: t.Pos}
+	if t.Kind != syntax.String && t.Text != "0" && f.hidesCodes() { // 0 is how a missing string is printed
+		return c.numberAsString(f, t)
+	}
 	if t.Kind != syntax.String {
 		return l, c.checkNotString(f, t)
 	}

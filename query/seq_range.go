@@ -2,6 +2,7 @@ package query
 
 import (
 	"math"
+	"slices"
 
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -30,11 +31,15 @@ func (n *node) seqs() SeqRange {
 		return seqsOfAll(n.kids)
 	case n.op == opOr:
 		return seqsOfAny(n.kids)
+	case n.op == opNot && n.kids[0].calculatesWithSeq():
+		return n.kids[0].seqs()
 	case n.op == opNot:
 		if outside, ok := n.kids[0].opposite(); ok {
 			return outside.seqs()
 		}
 		return allSeqs
+	case n.calculatesWithSeq(): // the range is unknown, so it may reach back to the first record
+		return boundedSeqs(0, math.MaxUint64)
 	case n.field != "seq":
 		return allSeqs
 	}
@@ -62,6 +67,19 @@ func (n *node) seqs() SeqRange {
 		return boundedSeqs(lowest, highest+1)
 	}
 	return allSeqs
+}
+
+// calculatesWithSeq reports whether n compares arithmetic on seq alone, as seq + 1 < 10 does. A remainder or a mask
+// takes a sample, and limits no range.
+func (n *node) calculatesWithSeq() bool {
+	if n.left == nil || n.op == opNe || n.op == opNull || n.left.takesSample() || n.right.takesSample() {
+		return false
+	}
+	return slices.Equal(Pred{n}.Fields(), []string{"seq"})
+}
+
+func (e *expr) takesSample() bool {
+	return e != nil && (e.op == '%' || e.op == '&' || e.a.takesSample() || e.b.takesSample())
 }
 
 func boundedSeqs(from, to stream.Seq) SeqRange {

@@ -22,8 +22,9 @@ const onlyAccount = "0"
 // takeNamedKeys adds the arguments account and symbol to the filter. account is the name by which the filter selects an
 // account's rows, or "" if the stream is one account.
 func (x *execution) takeNamedKeys(account string) error {
+	isOnlyAccount := x.args["account"] == onlyAccount || x.args["account"] == codetext.None
 	switch {
-	case account == "" && x.args.has("account") && x.args["account"] != onlyAccount:
+	case account == "" && x.args.has("account") && !isOnlyAccount:
 		return invalid("the stream has no accounts, so --account can only be %s", onlyAccount)
 	case x.args.has("symbol") && !x.hasField(x.sym):
 		return invalid("the stream has no symbols: leave out --symbol")
@@ -32,7 +33,7 @@ func (x *execution) takeNamedKeys(account string) error {
 		if term[0] == "" || term[1] == "" {
 			continue
 		}
-		where, err := query.Fill(term[0]+" == ?", term[1])
+		where, err := query.Fill(term[0]+" == ?", x.keyAsString(term[0], term[1]))
 		if err != nil {
 			return err
 		}
@@ -43,6 +44,31 @@ func (x *execution) takeNamedKeys(account string) error {
 		x.filterText, x.where = where, parsedFilter{}
 	}
 	return nil
+}
+
+// keyAsString returns the string by which a filter selects the account or the symbol that is printed as some name.
+func (x *execution) keyAsString(field, name string) string {
+	if name != onlyAccount && name != codetext.None {
+		return name
+	}
+	m, isOwnField := x.schema.Member(field)
+	if !isOwnField { // the column account of two parties
+		m, _ = x.schema.Member(x.taker)
+	}
+	_, isString := x.own.Dictionary.Number(m.Name, name)
+	none := "0"
+	if null, ok := x.own.DeclaredNulls()[m.Name]; ok && name == codetext.None {
+		none = string(m.AppendValue(nil, null))
+	}
+	switch {
+	case m.Kind.IsID() && name == codetext.None:
+		return ""
+	case m.Kind.IsID(), isString:
+		return name
+	case x.own.Dictionary.Has(m.Name):
+		return codetext.Code(none)
+	}
+	return none
 }
 
 // takeNamedPosition is takeNamedKeys for positions. Call it after bindAccount.
@@ -76,13 +102,29 @@ func joinTerms(field, term, where string) string {
 // liveNames say how a view finds the rows of an account or a symbol, which it knows by their cells.
 type liveNames struct {
 	hasField, areStrings, areNumbers bool
+	printsNoneAsZero                 bool
 }
 
 func newLiveNames(x *execution, field string) liveNames {
 	m, hasField := x.schema.Member(field)
 	d, err := x.ownDictionary()
 	areStrings := hasField && err == nil && d.Has(field)
-	return liveNames{hasField, areStrings, hasField && !areStrings && !m.Kind.IsID() && m.Scale == 0}
+	_, hasNull := x.own.DeclaredNulls()[field]
+	hasZero := false
+	if areStrings {
+		_, hasZero = d.Number(field, onlyAccount)
+	}
+	return liveNames{hasField: hasField, areStrings: areStrings,
+		areNumbers:       hasField && !areStrings && !m.Kind.IsID() && m.Scale == 0,
+		printsNoneAsZero: !m.Kind.IsID() && !hasNull && !hasZero}
+}
+
+// cellOf returns the cell of the rows that the argument account selects.
+func (n liveNames) cellOf(name string) string {
+	if name == codetext.None && n.printsNoneAsZero {
+		return onlyAccount
+	}
+	return name
 }
 
 // keyOf returns the argument account that selects the rows with a cell.

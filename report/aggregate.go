@@ -47,7 +47,7 @@ docs/reference/queries.md has the exact rules.`,
 	Example: `  ledgerctl query data/fills --select 'count(), sum(qty), vwap(px,qty)' --by sym
   ledgerctl query data/fills --select 'sum(qty) as volume' --by sym --top 10
   ledgerctl query data/fills -s 'max(px)' --by sym --every 1h --since 2026-10-12
-  ledgerctl query data/fills -s 'avg(px)' --where 'sym == 3 && side == 0'
+  ledgerctl query fills -s 'avg(px)' --where 'sym == "ACME" && side == buy'
   ledgerctl query data/fills -s 'sum(px*qty)' --by sym --having 'count() > 100'
   ledgerctl query fills --asof q=quotes --on sym -s 'avg(px - q.bid_px)'`,
 	Params: append(groupParams(
@@ -146,7 +146,10 @@ func bindAggregates(ctx context.Context, x *execution) (*aggregateRun, error) {
 	if err := x.own.CheckWords(ctx, sum.Outline.Words, x.selected(where).Records, fills.AllRecords); err != nil {
 		return nil, err
 	}
-	if err = x.checkNumbers(sum.Outline.Numbers...); err == nil && sum.ReadsPrices() {
+	if err := cmp.Or(x.checkNumbers(sum.Outline.Numbers...), x.checkSums(ctx, sum)); err != nil {
+		return nil, err
+	}
+	if sum.ReadsPrices() {
 		err = x.separateSymbols(ctx)
 		sum.Keys = x.by
 	}

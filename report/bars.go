@@ -23,7 +23,7 @@ Bars have the columns of candles, and are listed in the order of their first
 trades. ts and end_ts are the times of the first and the last trade. The column
 complete is 0 for a group's last bar if that bar is not full yet.`,
 	Example: `  ledgerctl bars data/fills --ticks 500 --by sym
-  ledgerctl bars data/fills --volume 10000 --where sym==3 --since 2026-10-12`,
+  ledgerctl bars data/fills --volume 10000 --where 'sym == "ACME"'`,
 	Params: slices.Concat([]Param{
 		{Name: "ticks", Type: Integer, check: between(1, math.MaxInt64), Help: "a bar for every `n` trades"},
 		{Name: "volume", Help: "end a bar when it reaches this `quantity`, as in 2.5"},

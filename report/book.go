@@ -52,8 +52,8 @@ docs/reference/trading.md has the exact rules, and docs/reference/state.md
 explains --keep.`,
 	Example: `  ledgerctl book data/aapl --levels 5
   ledgerctl book data/aapl --until 2012-06-21T14:00:00Z
-  ledgerctl book data/orders data/fills --where account==7
-  ledgerctl book data/orders --to 5000 --where sym==3
+  ledgerctl book data/orders data/fills --where 'account == "bob"'
+  ledgerctl book data/orders --to 5000 --where 'sym == "ACME"'
   ledgerctl book data/orders --opening noon.json --save evening.json
   ledgerctl book data/aapl --quotes --since 2012-06-21T14:00:00Z --format csv`,
 	Params: slices.Concat([]Param{

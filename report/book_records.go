@@ -83,10 +83,18 @@ func hasAny[Code ~uint8](ctx context.Context, b *bookRun, role string, codes ...
 	return found
 }
 
-// hasImmediateOrders reports whether some order never rests, by its kind or by its time in force.
+// hasImmediateOrders reports whether some order never rests, by its kind, its type or its time in force.
 func (b *bookRun) hasImmediateOrders(ctx context.Context) bool {
 	if b.hasKind(ctx, shapes.IOC, shapes.FOK, shapes.Market) {
 		return true
+	}
+	if types := b.own.OrderTypes(); types.Field.Name != "" {
+		immediate := types.Literals(uint8(shapes.IOC), uint8(shapes.FOK), uint8(shapes.Market))
+		found, err := b.own.ExistsAnywhere(ctx, query.In(types.Field.Name, immediate...))
+		b.refuse(err)
+		if found {
+			return true
+		}
 	}
 	tif := b.roles().Codes(roles.TimeInForce)
 	if tif.Field.Name == "" {

@@ -43,9 +43,9 @@ Ctrl-C. It prints a candle again if a late record or a bust changes it.
 
 --plot draws a chart for each group. A candle's body goes from open to close,
 its wick goes from low to high, and its volume is below.`,
-	Example: `  ledgerctl candles data/fills --every 1m --where sym==3
+	Example: `  ledgerctl candles data/fills --every 1m --where 'sym == "ACME"'
   ledgerctl candles data/fills --every 1h --by sym --since 2026-10-12
-  ledgerctl candles data/fills --every 5m --where sym==3 --empty carry --plot
+  ledgerctl candles data/fills --every 5m --empty carry --plot
   ledgerctl candles data/trades --every 1d --by sym --role price=paid
   ledgerctl candles data/quotes --every 1m --by sym --price bid_px,ask_px
   ledgerctl candles data/fills --every 1w --by sym --tz Asia/Tokyo -o weeks.csv

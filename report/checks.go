@@ -19,6 +19,11 @@ func (x *execution) check(ctx context.Context, d Definition) error {
 			return err
 		}
 	}
+	if d.takes == orderEvents {
+		if err := x.own.CheckAmounts(x.orderAmounts()...); err != nil {
+			return err
+		}
+	}
 	if err := x.checkPeriod(ctx); err != nil {
 		return err
 	}
@@ -33,4 +38,14 @@ func (x *execution) check(ctx context.Context, d Definition) error {
 		x.own.NoteAbsentFills(ctx)
 	}
 	return nil
+}
+
+// orderAmounts returns the fields with which a replay of orders calculates.
+func (x *execution) orderAmounts() []string {
+	r := x.roles()
+	fields := []string{x.px, x.qty, r.Field(r.OfOrder(roles.Price)), r.Field(r.OfOrder(roles.Quantity))}
+	if r.ReportsStates() {
+		fields = append(fields, r.Field(roles.Filled), r.Field(roles.Leaves))
+	}
+	return fields
 }

@@ -151,7 +151,7 @@ func (composer) Composed(text string) string {
 	return composed
 }
 
-// joinedTexts are the strings of a joined stream, where an unquoted number is always a code.
+// joinedTexts are the strings of a joined stream.
 type joinedTexts struct {
 	*dictionary.Dictionary
 	codes *lazyDictionary
@@ -163,6 +163,11 @@ func (t joinedTexts) Composed(text string) string { return t.codes.Composed(text
 // CodesOf is as for the stream's own strings.
 func (t joinedTexts) CodesOf(field string) (roles.Codes, bool) { return t.codes.CodesOf(field) }
 
+// HidesCodes is as for the stream's own strings.
+func (t joinedTexts) HidesCodes(field string) bool {
+	return !t.codes.showsCodes && t.Dictionary != nil && t.Len(field) > 0
+}
+
 // Excuses is as for the stream's own strings.
 func (t joinedTexts) Excuses(field, text string) bool { return t.codes.Excuses(field, text) }
 
@@ -173,8 +178,9 @@ type lazyDictionary struct {
 	d            *dictionary.Dictionary
 	err          error
 	allowUnknown bool
+	showsCodes   bool                     // the request prints stored values, and so may compare with them
 	awaited      map[string]*awaitedField // nil unless allowUnknown applied
-	peeked       bool                     // Stored has tried to load d
+	peeked       bool                     // peek has tried to load d
 	onUnknown    func(Event)              // if not nil, a string that has not traded yet is a note
 	excused      []string                 // if not nil, only a string of these fields may not have traded yet
 	meanings     roles.Resolver           // without a dictionary; may be zero
@@ -231,19 +237,29 @@ func (l *lazyDictionary) Has(field string) bool {
 	return l.err == nil && (l.d.Has(field) || l.allowUnknown && !builtIn)
 }
 
-// Stored lets package query check that an unquoted number is not meant as a string. That check does not
-// need the dictionary, so a failure to load it is not kept.
-func (l *lazyDictionary) Stored(field, text string) (uint64, bool) {
+// peek loads the dictionary for a check of an unquoted number, and reports whether there is one. A condition on
+// numbers does not need the dictionary, so a failure to load it is not kept.
+func (l *lazyDictionary) peek() bool {
 	if l.d == nil && !l.peeked {
 		l.peeked = true
 		if d, err := l.load(l.ctx); err == nil {
 			l.d = d
 		}
 	}
-	if l.d == nil {
+	return l.d != nil
+}
+
+// Stored lets package query check that an unquoted number is not meant as a string.
+func (l *lazyDictionary) Stored(field, text string) (uint64, bool) {
+	if !l.peek() {
 		return 0, false
 	}
 	return l.d.Number(field, text)
+}
+
+// HidesCodes keeps package query from taking an unquoted number for the code of a string.
+func (l *lazyDictionary) HidesCodes(field string) bool {
+	return !l.showsCodes && l.peek() && l.d.Len(field) > 0
 }
 
 // Number implements query.Texts.

@@ -63,6 +63,34 @@ func (x *execution) ask(ctx context.Context, needed ...string) error {
 	return nil
 }
 
+// checkSums asks of aggregates what takeTrades asks of candles. Call it after selection.
+func (x *execution) checkSums(ctx context.Context, sum *fills.Summing) error {
+	used := slices.Concat(x.by, sum.Outline.Fields, x.where.pred.Pinned())
+	var needed []string
+	if sum.NeedsFills() {
+		needed = append(needed, roles.Kind)
+		if err := sum.CheckOneSide(ctx, slices.Concat(x.by, sum.Outline.Fields, x.args.fieldNames("on"))); err != nil {
+			return err
+		}
+	}
+	if sum.NeedsSymbol() && x.own.Ask([]string{roles.Symbol}, used) != nil {
+		for _, field := range x.own.Spare() { // a field with one value in each row mixes no symbols
+			isMixed, err := x.own.Mixes(ctx, x.testable(), field, x.by)
+			if err != nil {
+				return err
+			}
+			if isMixed && !slices.Contains(used, field) {
+				needed = append(needed, roles.Symbol)
+				break
+			}
+		}
+	}
+	if question := x.own.Ask(needed, used); question != nil {
+		return asInvalid(question)
+	}
+	return nil
+}
+
 // takeTrades chooses the fills of candles, bars and levels, whose rows are each of one symbol. Call it before keys.
 func (x *execution) takeTrades(ctx context.Context) error {
 	if err := x.askAmounts(); err != nil {
@@ -77,6 +105,9 @@ func (x *execution) takeTrades(ctx context.Context) error {
 	where, err := x.parseWhere(ctx)
 	if err == nil {
 		x.net, err = x.own.Take(ctx, x.selected(where), fills.Trades)
+	}
+	if err == nil {
+		err = x.net.CheckOneSide(ctx, x.by)
 	}
 	if err == nil {
 		_, err = x.selection(ctx)

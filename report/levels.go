@@ -22,7 +22,7 @@ var levelsQuery = Definition{
 	Help: `Print the volume traded at each price, in ascending order, for each --by group.
 --tick groups prices into steps, each labeled with its lowest price. --sides
 adds the volumes of buying and selling takers.`,
-	Example: `  ledgerctl levels data/fills --where sym==3
+	Example: `  ledgerctl levels data/fills --where 'sym == "ACME"'
   ledgerctl levels data/fills --by sym --tick 0.50 --sides --since 2026-10-12`,
 	Params: slices.Concat([]Param{
 		{Name: "price", Type: Field, Default: "px", Help: "the `field` with the price"},

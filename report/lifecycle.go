@@ -199,6 +199,7 @@ func openFills(ctx context.Context, x *execution, o *query.LifecycleOptions) (fi
 		x.surround(source, v)
 		fills, snap = v, v.Snapshots[0]
 		err = cmp.Or(x.checkStated(snap.Schema()), x.requireRoles(snap, roles.Price, roles.Quantity),
+			x.streams[v].CheckAmounts(x.rolesOf(snap).Field(roles.Price), x.rolesOf(snap).Field(roles.Quantity)),
 			checkSecondStream(roles.Read(x.rolesOf(snap)), x.args.fieldNames("fill_field")))
 		if err != nil {
 			return nil, invalid("fills: %v", err)

@@ -97,6 +97,7 @@ func placeOfOrder(list []liveOrder, first stream.Seq) int {
 }
 
 func (l *liveOrders) answer(account string) (Table, bool) {
+	account = l.accounts.cellOf(account)
 	list := l.byAccount[account]
 	if len(list) == 0 && !l.accounts.isAsPrinted(account) {
 		return Table{}, false

@@ -299,6 +299,7 @@ func (l *livePositions) book(record []byte) (err error) {
 
 // selected returns the positions of the arguments account and symbol.
 func (l *livePositions) selected(account, symbol string) []*livePosition {
+	account = l.accounts.cellOf(account)
 	list := l.byAccount[account]
 	if symbol == "" {
 		return list
@@ -317,8 +318,9 @@ func (l *livePositions) isStale(account, symbol string) bool {
 
 func (l *livePositions) answer(account, symbol string) (Table, bool) {
 	list := l.selected(account, symbol)
+	isAccountAsPrinted := l.accounts.isAsPrinted(l.accounts.cellOf(account))
 	isSymbolAsPrinted := symbol == "" || (l.symbols.hasField && l.symbols.isAsPrinted(symbol))
-	if l.areAllStale || (len(list) == 0 && (!l.accounts.isAsPrinted(account) || !isSymbolAsPrinted)) {
+	if l.areAllStale || (len(list) == 0 && (!isAccountAsPrinted || !isSymbolAsPrinted)) {
 		return Table{}, false
 	}
 	t := Table{Columns: l.columns, Rows: make([][]string, len(list))}

@@ -67,6 +67,9 @@ func newLiveStream(ctx context.Context, source Source, snap *stream.Snapshot) (*
 			s.wordFields, odd = append(s.wordFields, g.Field(role)), append(odd, fills.LacksWord(g.Codes(role)))
 		}
 	}
+	if types := g.OrderTypes(); types.Field.Name != "" && g.Form == roles.Requests {
+		s.wordFields, odd = append(s.wordFields, types.Field.Name), append(odd, fills.LacksWord(types))
+	}
 	flagged := fmt.Sprintf("flags & %d != 0", shapes.FlagBust|shapes.FlagCorrect)
 	if isAmendment, err := query.ParseWhere(s.schema, flagged); err == nil { // otherwise there are no such flags
 		odd = append(odd, isAmendment)
@@ -124,6 +127,10 @@ func (s *liveStream) hasSameWords(d *dictionary.Dictionary) bool {
 	old := s.dictionary
 	for _, m := range s.schema.Members() {
 		if d.Has(m.Name) != old.Has(m.Name) || d.Len(m.Name) < old.Len(m.Name) {
+			return false
+		}
+		_, hasZero := d.Number(m.Name, "0")
+		if _, hadZero := old.Number(m.Name, "0"); hasZero != hadZero { // no string is then printed otherwise
 			return false
 		}
 	}

@@ -42,7 +42,7 @@ docs/reference/trading.md has the exact rules. docs/reference/state.md explains
 --keep, and docs/live.md explains --follow.`,
 	Example: `  ledgerctl orders data/executions --open
   ledgerctl orders data/executions --open --follow
-  ledgerctl orders data/orders data/fills --where account==7
+  ledgerctl orders data/orders data/fills --where 'account == "bob"'
   ledgerctl orders data/executions --where status==cancelled
   ledgerctl orders data/executions --open --opening mon.json --save tue.json`,
 	Params: append([]Param{
@@ -165,14 +165,17 @@ func askTimeInForce(ctx context.Context, x *execution) error {
 	return x.ask(ctx, roles.TimeInForce)
 }
 
-// checkTimesInForce refuses a limit order whose time in force has no word.
+// checkTimesInForce refuses a limit order whose time in force or whose type has no word.
 func checkTimesInForce(ctx context.Context, x *execution) error {
 	r := x.roles()
-	if err := x.askRoles(roles.TimeInForce); err != nil || !r.Has(roles.TimeInForce) {
+	if err := x.askRoles(roles.TimeInForce); err != nil {
 		return err
 	}
 	if r.HoldsStates() || x.holdsExecutions() { // such records say by themselves when an order has ended
 		return nil
+	}
+	if err := x.own.CheckOrderTypes(ctx, x.holds); err != nil || !r.Has(roles.TimeInForce) {
+		return err
 	}
 	limits := x.own.Known(r.Field(roles.TimeInForce), query.And())
 	if r.Has(roles.Kind) {

@@ -131,7 +131,7 @@ func RangeParams() []Param {
 			Help: "start at this `time`: RFC 3339, a date, a Unix time with ns, us, ms or s, or an age such as 10m"},
 		{Name: "until", Type: Time, Help: "stop before this `time`"},
 		{Name: "where", Type: Expression,
-			Help: "read only records that match this `condition`, as in 'sym == 3 && qty > 0'"},
+			Help: "read only records that match this `condition`, as in 'px < 10 && qty > 0'"},
 	}
 }
 

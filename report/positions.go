@@ -55,7 +55,7 @@ lot that its fill opens, and reduces the profit when that lot is closed.
 docs/reference/trading.md has the exact rules. docs/reference/state.md explains
 --keep, and docs/live.md explains --follow.`,
 	Example: `  ledgerctl positions data/trades
-  ledgerctl positions data/trades --method average --where sym==3
+  ledgerctl positions data/trades --method average --symbol ACME
   ledgerctl positions data/trades --account alice --follow
   ledgerctl positions data/trades --day 2026-10-13
   ledgerctl positions data/trades --instruments instruments.csv --fees fee
@@ -269,6 +269,9 @@ func (r *positionsRun) bindFields(ctx context.Context) (err error) {
 	}
 	if _, r.feeScale, err = query.FeeFields(r.schema, r.args["fees"]); err != nil {
 		return invalid("%s; --fees names another field", bare(err))
+	}
+	if err := r.own.CheckAmounts(append(feeFields(r.args["fees"]), r.px, r.qty)...); err != nil {
+		return err
 	}
 	needed := []string{roles.Symbol, roles.Kind}
 	if r.taker == "" {

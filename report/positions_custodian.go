@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"math/big"
 	"slices"
 	"strings"
@@ -99,6 +100,9 @@ func (x *execution) readStatement(names *draftNames, all instruments) (*statemen
 	if err := s.checkSeveralDates(); err != nil {
 		return nil, err
 	}
+	if err := s.checkSpellings(); err != nil {
+		return nil, err
+	}
 	if len(t.rows) == 0 {
 		x.note("--opening has no rows, so positions start flat")
 	}
@@ -110,6 +114,42 @@ func (x *execution) readStatement(names *draftNames, all instruments) (*statemen
 		x.note("names in --opening that no record has: %d, such as %.60q", len(names.added), names.added[0].Text)
 	}
 	return s, nil
+}
+
+// checkSpellings refuses a name that no record has, if the stream has that name in another spelling. The fills in BRK.B
+// would not close a position in BRK B. A statement that has both spellings tells them apart.
+func (s *statement) checkSpellings() error {
+	added := map[string]map[string]string{} // by field and by bare spelling
+	for _, name := range s.names.added {
+		if added[name.Field] == nil {
+			added[name.Field] = map[string]string{}
+		}
+		added[name.Field][bareSpelling(name.Text)] = name.Text
+	}
+	for _, field := range slices.Sorted(maps.Keys(added)) {
+		column := "account"
+		if field == s.names.sym {
+			column = "symbol"
+		}
+		for code := range uint64(s.names.Len(field)) {
+			stored, _ := s.names.Text(field, code+1)
+			name := added[field][bareSpelling(stored)]
+			isListed := func(r inputRow) bool { return r.text(column) == stored }
+			if name != "" && name != stored && !slices.ContainsFunc(s.rows, isListed) {
+				return invalid("--opening has the %s %.60q, and the stream has %.60q; if they are the same, write it as "+
+					"the stream does; otherwise add a row for %[3].60q with the quantity 0 and the cost 0", column, name, stored)
+			}
+		}
+	}
+	return nil
+}
+
+// decimalPoint matches the point of a number, such as a strike, which is no matter of spelling.
+var decimalPoint = lazyregexp.New(`(\d)\.(\d)`)
+
+// bareSpelling returns the letters and digits of a name, in lower case.
+func bareSpelling(name string) string {
+	return roles.Fold(decimalPoint.ReplaceAllString(name, "${1}point${2}"))
 }
 
 func (s *statement) checkColumns() error {

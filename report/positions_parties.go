@@ -164,6 +164,11 @@ func (t accountTexts) Has(string) bool {
 	return t.isEmpty || t.names.Has(t.names.taker) || t.names.Has(t.names.maker)
 }
 
+// HidesCodes keeps an unquoted number from selecting the account with that code.
+func (t accountTexts) HidesCodes(string) bool {
+	return t.names.Len(t.names.taker)+t.names.Len(t.names.maker) > 0
+}
+
 // Excuses lets an account that has not traded yet select no position.
 func (accountTexts) Excuses(_, _ string) bool { return true }
 

@@ -98,6 +98,9 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := other.own.CheckAmounts(px); err != nil {
+		return err
+	}
 	kinds := r.rolesOf(snap).Codes(roles.Kind)
 	if err := other.own.CheckCodes(ctx, query.Pred{}, roles.Kind); err != nil {
 		return invalid("--marks: %s", bare(err))

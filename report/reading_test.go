@@ -146,7 +146,7 @@ func TestMemoryChangesNoRow(t *testing.T) {
 
 // The test answers as a user would, who knows the field's role and takes the flag's form from the message.
 func TestUnknownNameIsHarmlessOrRefused(t *testing.T) {
-	remedy := regexp.MustCompile(`as in --role (\w+=\w+);`)
+	remedy := regexp.MustCompile(`as in ledgerctl alter DIR --role (\w+=\w+);`)
 	for seed := range uint64(4) {
 		name := fmt.Sprintf("x%x", rand.New(rand.NewPCG(seed, 0)).Uint32())
 		for _, c := range [][2]string{{"fills", "account"}, {"fills", "sym"}, {"reports", "account"}, {"reports", "sym"},

@@ -21,7 +21,7 @@ func (d Definition) accepted() []Param { return slices.Concat(d.Params, unlisted
 
 // codes returns the strings of a stream for the query's expressions.
 func (x *execution) codes(ctx context.Context, v *View, load loader) *lazyDictionary {
-	codes := &lazyDictionary{ctx: ctx, load: load, meanings: x.rolesOf(v.Snapshots[0])}
+	codes := &lazyDictionary{ctx: ctx, load: load, meanings: x.rolesOf(v.Snapshots[0]), showsCodes: x.args.flag("raw")}
 	if !x.args.flag(AllowUnknown) {
 		if len(x.named.accounts) == 0 {
 			return codes

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"example.com/ledger/internal/engine/codetext"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
@@ -23,8 +24,7 @@ import (
 type Live struct {
 	orders, fills *Stream // they may be the same
 	method        string
-	// What the stream of the orders, and that of the fills, lacks.
-	ordersLackAccounts, fillsLackAccounts, lacksSymbols bool
+	lacksSymbols  bool // the stream of the fills has no such field
 }
 
 // LiveOptions are the settings of LiveWith.
@@ -70,15 +70,14 @@ func (s *Stream) LiveWith(ctx context.Context, o LiveOptions) (*Live, error) {
 	if err := cmp.Or(s.usable(ctx), l.fills.usable(ctx), err); err != nil {
 		return nil, s.store.reworded(err, queryNames)
 	}
-	ofFills := roles.Resolve(l.fills.Versions(), l.fills.Schema(), nil, nil)
 	s.pairWith(ctx, l.fills)
-	l.ordersLackAccounts = !roles.Resolve(s.Versions(), s.Schema(), nil, nil).Has(roles.Account)
-	l.fillsLackAccounts, l.lacksSymbols = ofFills.IsOneAccount(), !ofFills.Has(roles.Symbol)
+	l.lacksSymbols = !roles.Resolve(l.fills.Versions(), l.fills.Schema(), nil, nil).Has(roles.Symbol)
 	return l, nil
 }
 
-// Position returns an account's position in a symbol. Its values are 0 if the account has not traded the symbol. Give
-// "" for the account or the symbol if the stream has no such field, and a number in decimal digits.
+// Position returns an account's position in a symbol. Its values are 0 if the account has not traded the symbol. The
+// account "" has the records without an account. Give "" for the symbol if the stream has no such field, and a number
+// in decimal digits.
 //
 // The errors are those of Stream.Query. With report.ErrUndecided, the position has the values that are known.
 func (l *Live) Position(ctx context.Context, account, symbol string) (Position, error) {
@@ -86,7 +85,7 @@ func (l *Live) Position(ctx context.Context, account, symbol string) (Position, 
 		return Position{}, fmt.Errorf("%w: %s has symbols, so a position needs one", stream.ErrOption, l.fills.Name())
 	}
 	lookup := report.Lookup{Account: account, Symbol: symbol, Method: l.method}
-	t, err := l.ask(ctx, l.fills, lookup, l.fillsLackAccounts)
+	t, err := l.ask(ctx, l.fills, lookup)
 	if err != nil && !errors.Is(err, report.ErrUndecided) {
 		return Position{}, err
 	}
@@ -106,7 +105,7 @@ func (l *Live) Position(ctx context.Context, account, symbol string) (Position, 
 //
 // The errors are those of Stream.Query. With report.ErrUndecided, the list is complete, and some values are unknown.
 func (l *Live) OpenOrders(ctx context.Context, account string) ([]OpenOrder, error) {
-	t, err := l.ask(ctx, l.orders, report.Lookup{IsOfOrders: true, Account: account}, l.ordersLackAccounts)
+	t, err := l.ask(ctx, l.orders, report.Lookup{IsOfOrders: true, Account: account})
 	if err != nil && !errors.Is(err, report.ErrUndecided) {
 		return nil, err
 	}
@@ -122,14 +121,11 @@ func (l *Live) OpenOrders(ctx context.Context, account string) ([]OpenOrder, err
 }
 
 // ask returns the result of a query. In this process it tries the view first, which spares the checks of a request.
-func (l *Live) ask(ctx context.Context, s *Stream, q report.Lookup, lacksAccounts bool) (t report.Table, _ error) {
-	if q.Account == "" && !lacksAccounts {
-		return t, fmt.Errorf("%w: %s has accounts, so name one", stream.ErrOption, s.Name())
-	}
+func (l *Live) ask(ctx context.Context, s *Stream, q report.Lookup) (t report.Table, _ error) {
 	if err := cmp.Or(s.usable(ctx), l.fills.usable(ctx)); err != nil {
 		return t, err
 	}
-	q.Account = cmp.Or(q.Account, "0")
+	q.Account = cmp.Or(q.Account, codetext.None)
 	source := s.Source()
 	_, isRemote := source.(executor)
 	if s != l.fills {

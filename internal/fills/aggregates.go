@@ -40,9 +40,22 @@ func (s *Stream) Sum(ctx context.Context, sel Selection, a Aggregates) (*Summing
 		err = m.checkStates(ctx)
 	case s.KnowsFillKinds() && m.readsAmounts() && !m.reads(s.Field(roles.Kind)):
 		m.IsFill = s.HasFillKind()
+		m.only, err = m.IsFill, m.checkUnknownKinds(ctx)
+	case s.Form == roles.Events && m.NeedsFills() && !m.reads(s.Field(roles.Kind)):
+		err = m.takeEvents(ctx, Trades)
 		m.only = m.IsFill
 	}
 	return m, err
+}
+
+// NeedsFills reports whether the aggregates take the prices or quantities of a stream that shows signs of trading.
+func (m *Summing) NeedsFills() bool { return !m.IsTable && m.readsTrades() && !m.HasOnlyAmounts() }
+
+// NeedsSymbol reports whether a result would be wrong if it had the prices of several symbols. The mean of a list of
+// prices has a meaning outside trading too.
+func (m *Summing) NeedsSymbol() bool {
+	isVWAP := func(c query.Call) bool { return c.Weight != "" }
+	return m.ReadsPrices() && (!m.HasOnlyAmounts() || slices.ContainsFunc(m.Outline.Calls, isVWAP))
 }
 
 // reads reports whether the filter, a key or an aggregate names one of some fields.

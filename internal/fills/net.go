@@ -30,8 +30,11 @@ type Net struct {
 }
 
 const (
-	confirmFills  = "if each record is a fill, state that: ledgerctl alter DIR --holds fills"
-	askWhatIsHeld = "state what the records are: ledgerctl alter DIR --holds fills, or ledgerctl alter DIR --holds " +
+	nameKind = "if a field tells fills from other records, name it: ledgerctl alter DIR --role kind=FIELD, or in Go " +
+		"with the tag role=kind"
+	confirmFills  = nameKind + "; if each record is a fill, state that: ledgerctl alter DIR --holds fills"
+	askWhatIsHeld = nameKind + "; otherwise " +
+		"state what the records are: ledgerctl alter DIR --holds fills, or ledgerctl alter DIR --holds " +
 		"orders, or --holds table if they are not about trading"
 )
 
@@ -106,7 +109,25 @@ func (n *Net) takeEvents(ctx context.Context, need Need) error {
 	case hasWords && need == Holdings && n.Form == roles.Events && n.hasDropped(): // the kept state may have all trades
 		return nil
 	}
-	return n.checkKinds(ctx, hasWords && !n.choice.names(kinds.Field.Name))
+	if err := n.checkKinds(ctx, hasWords && !n.choice.names(kinds.Field.Name)); err != nil || excludesFills {
+		return err
+	}
+	return n.checkUnknownKinds(ctx)
+}
+
+// checkUnknownKinds refuses a selected record that has a quantity and a kind without a word. It may be a fill, as an
+// assignment is. The kinds of a shape that have no word belong to the application.
+func (n *Net) checkUnknownKinds(ctx context.Context) error {
+	kinds := n.Codes(roles.Kind)
+	if n.Form != roles.Events || (!kinds.AreStrings && !kinds.IsStated) {
+		return nil
+	}
+	v, err := n.findValue(ctx, kinds, query.And(n.choice.Records, n.Sized(), LacksWord(kinds)))
+	if !v.IsFound {
+		return err
+	}
+	return n.refuseWithRemedy(ctx, kinds, "record %d has %.40q in %s, which is no known kind, so it may be a fill",
+		v.Seq, v.Text, kinds.Field.Name)
 }
 
 // checkKinds refuses selected records that are no trades, unless the kinds have words and the stream has trades. Among

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"example.com/ledger/internal/format/roles"
@@ -169,6 +170,39 @@ func (s *Stream) CheckMatchedSides(ctx context.Context, other *Stream, ours, the
 	if merged != nil && !own.Field.Kind.IsID() {
 		s.note("the sides %.40q and %.40q count as equal: both mean %s, and only one of the streams has both values",
 			merged[0].Text, merged[1].Text, own.Word(merged[0].Code))
+	}
+	return nil
+}
+
+// CheckOneSide refuses a result by side that has both kinds of trade in a venue's events. An execution has the side of
+// the resting order, and a print has that of the taker. used are the fields by which the request tells records apart,
+// beside its filter.
+func (n *Net) CheckOneSide(ctx context.Context, used []string) error {
+	side, kind := n.Field(roles.Side), n.Field(roles.Kind)
+	usesSide := slices.Contains(used, side) || n.choice.names(side)
+	if n.Form != roles.Events || !n.Has(roles.Order) || !n.Has(roles.Side) || !usesSide || slices.Contains(used, kind) {
+		return nil
+	}
+	_, selected, _ := n.choice.bound.Split(side)
+	hasSide := HasCode(n.Resolver, roles.Side, shapes.Buy, shapes.Sell)
+	for _, trade := range []shapes.Kind{shapes.Print, shapes.Execute} {
+		found, err := n.Exists(ctx, query.And(selected, HasCode(n.Resolver, roles.Kind, trade), hasSide))
+		if !found {
+			return err
+		}
+	}
+	return refuse("%s is the resting order's in a record of the kind execute, and the taker's in a print, so one row "+
+		"would add up buyers and sellers; ledgerctl levels --sides has the takers' volumes; otherwise add %s to --by, "+
+		"or select one kind", side, kind)
+}
+
+// CheckAmounts refuses dictionary strings in some fields that a query calculates with.
+func (s *Stream) CheckAmounts(fields ...string) error {
+	for _, field := range fields {
+		if m, ok := s.Schema.Member(field); ok && m.Scale == 0 && s.Dictionary.Has(field) {
+			return refuse("%s holds strings, which are no numbers; name another field with --role, or copy the "+
+				"records to a stream in which %[1]s is a number: ledgerctl dump DIR | ledgerctl append NEW", field)
+		}
 	}
 	return nil
 }

@@ -146,7 +146,7 @@ func (n *Net) checkStatus(ctx context.Context, c roles.Codes, allowed ...uint8) 
 			return err
 		}
 		if !roles.SaysFill(v.Text) {
-			return refuse("a record has %.40q in %s, so it may be no fill; select the fills with --where, or %s",
+			return refuse("a record has %.40q in %s, so it may be no fill; select the fills with --where; %s",
 				v.Text, c.Field.Name, askWhatIsHeld)
 		}
 		unseen = query.And(unseen, v.others)

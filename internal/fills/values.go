@@ -3,9 +3,11 @@ package fills
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
+	"example.com/ledger/shapes"
 )
 
 // This file finds the values of a side, a kind or a status that have no word.
@@ -113,4 +115,34 @@ func (s *Stream) Remedy(ctx context.Context, c roles.Codes) string {
 
 func (s *Stream) refuseWithRemedy(ctx context.Context, c roles.Codes, format string, args ...any) error {
 	return refuse(format+"; %s", append(args, s.Remedy(ctx, c))...)
+}
+
+// CheckOrderTypes refuses a selected order whose type has no word. If no field is known to have the type, it refuses a
+// limit order without a price beside a spare field, which may say that the order is a market order.
+func (s *Stream) CheckOrderTypes(ctx context.Context, selected query.Pred) error {
+	const remedy = "give each value one of the words limit, market, or pending for a stop order: " +
+		"ledgerctl alter DIR --values '%s:{%s=WORD}'"
+	orders := query.And(selected, s.Sized())
+	if s.Has(roles.Kind) {
+		orders = query.And(orders, HasCode(s.Resolver, roles.Kind, shapes.Limit))
+	}
+	if types := s.OrderTypes(); types.Field.Name != "" {
+		field := types.Field.Name
+		v, err := s.findValue(ctx, types, s.Known(field, query.And(orders, LacksWord(types))))
+		if !v.IsFound {
+			return err
+		}
+		return refuse("record %d has %.40q in %s, which is no known type of order; "+remedy, v.Seq, v.Text, field,
+			field, strings.Join(s.valuesWhere(ctx, types, hasValue(types)), "=WORD,"))
+	}
+	spare, px := s.Spare(), s.member(roles.Price)
+	if len(spare) == 0 || px.Name == "" || s.Form != roles.Requests {
+		return nil
+	}
+	unpriced, err := s.Last(ctx, query.And(orders, query.Not(s.Known(px.Name, query.Ne(px.Name, 0)))), "ts")
+	if !unpriced.IsFound {
+		return err
+	}
+	return refuse("record %d is a limit order without a price, so %s may be the type of the order; "+remedy,
+		unpriced.Seq, strings.Join(spare, " or "), "FIELD", "VALUE")
 }

@@ -16,6 +16,9 @@ const (
 	stringPrefix = "(string "
 )
 
+// None is the spelling of no string that cannot be mistaken for the string 0.
+const None = codePrefix + "0)"
+
 // Code returns the spelling of a code that is written as these digits.
 func Code(digits string) string { return codePrefix + digits + ")" }
 

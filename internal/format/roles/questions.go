@@ -24,7 +24,7 @@ var knownNames = []string{
 	"first", "last", "taker_hi", "taker_lo", "maker_hi", "maker_lo", // the IDs that presets of imports store
 }
 
-// Spare returns the fields that nothing explains. A time and a number with decimals are never spare.
+// Spare returns the fields that nothing explains. A time, a price and a number with decimals are never spare.
 func (g Reading) Spare() (fields []string) {
 	explained := slices.Concat(g.Selectors, g.SymbolFields(), g.OrderFields())
 	for role := range usualNames {
@@ -36,15 +36,26 @@ func (g Reading) Spare() (fields []string) {
 		explained = append(explained, p.First, p.Second)
 	}
 	for _, m := range g.Schema.Members() {
-		isNumber := m.IsTime() || m.Scale > 0
+		isNumber := m.IsTime() || m.Scale > 0 || isNamedAsPrice(m.Name)
 		hasWords := g.statedValues(m.Name) != nil
 		isExplained := slices.Contains(explained, m.Name) || g.isKnownName(m.Name)
+		isExplained = isExplained || g.isTaken(m.Name) || g.isFlagged(m.Name) || isTimeAsText(m)
 		if !isNumber && !hasWords && (!isExplained || g.mayBeParty(m)) {
 			fields = append(fields, m.Name)
 		}
 	}
 	return fields
 }
+
+// isNamedAsPrice reports whether a name ends as that of a price does, such as stop_price.
+func isNamedAsPrice(field string) bool { return Of(lastWord(field)) == Price }
+
+// isTimeAsText reports whether a field is stored as a program's text with the tag role=time is.
+func isTimeAsText(m schema.Member) bool {
+	return m.Kind.IsID() && slices.Contains([]string{"time", "timestamp", "ts", "at"}, lastWord(m.Name))
+}
+
+func lastWord(field string) string { return field[strings.LastIndexByte(field, '_')+1:] }
 
 // mayBeParty reports whether a field has the name of an order's ID in a shape, and may be a customer all the same.
 func (g Reading) mayBeParty(m schema.Member) bool {
@@ -174,9 +185,9 @@ func (g Reading) Ask(needed, used []string) error {
 	if g.Form == Fills && slices.Contains(open, Account) && len(fields) > 1 { // one account would leave a party out
 		naming += "; a trade's two parties take --role taker=FIELD,maker=FIELD or --role buyer=FIELD,seller=FIELD"
 	}
-	return fmt.Errorf("%s may be %s; if not, declare that: ledgerctl alter DIR %s; otherwise name the field, as in %s; "+
-		"a query takes the same flags, and Go has Config.Meanings", either(fields), either(nouns),
-		strings.Join(denials, " "), naming)
+	return fmt.Errorf("%s may be %s; if so, name the field, as in ledgerctl alter DIR %s; if not, declare that: "+
+		"ledgerctl alter DIR %s; a query takes the same flags, and Go has Config.Meanings", either(fields), either(nouns),
+		naming, strings.Join(denials, " "))
 }
 
 // either joins some words as in "a, b or c".

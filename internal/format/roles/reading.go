@@ -40,8 +40,8 @@ type Reading struct {
 	FillKinds []uint8
 }
 
-// Read decides the reading of a stream from its schema, its declared meanings and a query's flags. It reads no record
-// and no dictionary, so no append can change its result.
+// Read decides the reading of a stream from its schema, its declared meanings and a query's flags. It reads no record,
+// and asks the dictionary only whether the status of a list of sales has strings.
 func Read(r Resolver) Reading {
 	g := Reading{Resolver: r, Statuses: r.statusFields()}
 	g.Selectors = slices.Concat(g.Statuses, r.fieldsOf(Filled, Leaves))
@@ -54,8 +54,26 @@ func Read(r Resolver) Reading {
 	case Events, Requests:
 		g.FillKinds = []uint8{uint8(shapes.Execute), uint8(shapes.Print)}
 	}
-	g.IsTable = r.holds() == schema.HoldsTable || !r.isAboutTrading()
+	g.IsTable = r.holds() == schema.HoldsTable || !r.isAboutTrading() || g.isListOfSales()
 	return g
+}
+
+// HasOnlyAmounts reports whether nothing but a price and a quantity suggests that the stream is about trading.
+func (g Reading) HasOnlyAmounts() bool {
+	if g.IsDeclared || g.hasQuotes() || g.IsStated(Kind) || g.Parties() != (Parties{}) {
+		return false
+	}
+	return len(g.fieldsOf(Side, Order, Client, Trade, Exec, Filled, Leaves))+len(g.SymbolFields()) == 0
+}
+
+// isListOfSales is true of a stream such as a shop's, with a price, a quantity and a status. Numbers without declared
+// words do not say that the status is that of an order.
+func (g Reading) isListOfSales() bool {
+	hasWords := func(field string) bool {
+		c := g.CodesIn(field, Status)
+		return c.AreStrings || c.IsStated
+	}
+	return len(g.Statuses) > 0 && g.HasOnlyAmounts() && !slices.ContainsFunc(g.Statuses, hasWords)
 }
 
 // holds returns what a flag or the stream declares its records to be, or "".

@@ -23,12 +23,24 @@ class Sums:
             raise self._unknown_records()
         if "kind" in holds.undecided and not self._fields_read.intersection(holds.spare):
             raise UnsupportedError(
-                f"in {self._stream.name}, {' or '.join(holds.spare)} may be the kind of record; if not, declare that: "
-                "ledgerctl alter DIR --holds fills; otherwise name the field, as in --role kind=FIELD"
+                f"in {self._stream.name}, {' or '.join(holds.spare)} may be the kind of record; if so, name the "
+                "field, as in ledgerctl alter DIR --role kind=FIELD; if not, declare that with --holds fills"
             )
         if needs_all_fills and (holds.last_fills or self._stream._target.holds_executions):
             for where in self._conditions():
                 self._total(where)
+        elif needs_all_fills:
+            self._check_events()
+
+    def _check_events(self) -> None:
+        """Lets the query sum(qty) refuse kinds that it does not know, and sides that have two meanings."""
+        holds, field_of = self._meanings.holds, self._meanings.field_of
+        lacks_kind = "kind" in holds.undecided and not self._fields_read.intersection(holds.spare)
+        if self._tells_events or (holds.form != "events" and not lacks_kind):
+            return
+        by = {"by": field_of("side")} if field_of("side") in self._fields_read else {}
+        for where in self._conditions():
+            self._rows(where, select=f"sum({field_of('qty')})", partial="true", **by)
 
     def check_once(self) -> None:
         """Refuses a sum that takes the reports to both parties of a trade, because nothing tells them apart."""
@@ -40,9 +52,11 @@ class Sums:
             return
         total = f"sum({field_of('qty')})"
         for where in self._conditions():
+            if self._has_kinds_of_trade():
+                where = " && ".join(filter(None, [where, f"({self._meanings.holds.fills})"]))
             # Only the sum of a quantity makes count() take such a trade once.
             [once] = self._rows(where, select=f"count(), {total}", partial="true")
-            by_side = self._rows(where, select=f"count(), {total}", by=field_of("side"), partial="true")
+            by_side = self._rows(where, select=f"count(), {total}", by=self._side_keys(), partial="true")
             counts = [row["count"] for row in (once, *by_side)]
             if None not in counts and counts[0] < sum(counts[1:]):
                 raise UnsupportedError(
@@ -57,6 +71,7 @@ class Sums:
             raise self._unknown_records()
         if holds.last_fills and self._tells_events:
             return
+        self._check_events()
         for where in self._conditions():
             # A statement that groups by flags or tests a bit is about the amendments. flags = 0 keeps busted fills.
             asks_for_flags = "flags" in self._fields_read and "flags >=" not in where
@@ -92,9 +107,16 @@ class Sums:
     def _total(self, where: str, **arguments: str) -> list[Any]:
         amounts = [field for field in map(self._meanings.field_of, ("qty", "px")) if field in self._fields_read]
         arguments["select"] = ", ".join(f"sum({field})" for field in amounts)
-        if (side := self._meanings.field_of("side")) in self._stream.schema.names:
-            arguments["by"] = side  # or a trade that is reported to both parties would count once
+        if self._meanings.field_of("side") in self._stream.schema.names:
+            arguments["by"] = self._side_keys()  # or a trade that is reported to both parties would count once
         return self._rows(where, **arguments)
+
+    def _has_kinds_of_trade(self) -> bool:
+        return self._meanings.holds.form == "events" and bool(self._meanings.holds.fills)
+
+    def _side_keys(self) -> str:
+        """Returns the keys that tell the sides apart. In a venue's events, the kind says whose side a record has."""
+        return ",".join(map(self._meanings.field_of, ("side", "kind") if self._has_kinds_of_trade() else ("side",)))
 
     def _rows(self, where: str, **arguments: str) -> list[Any]:
         if where:

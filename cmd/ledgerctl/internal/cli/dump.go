@@ -41,7 +41,7 @@ unreadable, it prints the other records and exits with 3.`,
   ledgerctl dump data/fills --since 2026-10-12T09:30:00Z \
     --until 2026-10-12T09:31:00Z
   ledgerctl dump data/fills --from 1000 --to 2000 --columns px --format jsonl
-  ledgerctl dump data/fills --where 'sym==3&&px>=64000.00' --limit 10
+  ledgerctl dump data/fills --where 'sym == "ACME" && px >= 10.50' --limit 10
   ledgerctl dump data/fills --reverse --limit 1
   ledgerctl dump data/quotes --latest-by sym`,
 	}, func(ctx context.Context, args []string) error { return a.dump(ctx, args[0], f) })

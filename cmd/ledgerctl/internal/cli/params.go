@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/internal/engine/codetext"
 	"example.com/ledger/report"
 )
 
@@ -56,6 +57,9 @@ func (v paramValue) Set(text string) error {
 		}
 	case report.Fields:
 		text = strings.Trim(v.args[v.Name]+","+text, ",")
+	}
+	if text == "" && v.Name == "account" { // an empty argument would select all accounts
+		text = codetext.None
 	}
 	v.args[v.Name] = text
 	return v.Check(text)

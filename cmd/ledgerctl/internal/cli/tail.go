@@ -31,7 +31,7 @@ string that is not in the dictionary yet.`,
 		Example: `  ledgerctl tail data/fills
   ledgerctl tail data/fills -n 100 --columns ts,px,qty
   ledgerctl tail data/fills --since 10m
-  ledgerctl tail data/fills --follow --where 'sym==3&&qty>=1000'
+  ledgerctl tail data/fills --follow --where 'sym == "ACME" && qty >= 1000'
   ledgerctl tail data/fills -f --format jsonl | while read -r x; do …; done`,
 	}
 	a.streamVerb(cmd, func(ctx context.Context, args []string) error {

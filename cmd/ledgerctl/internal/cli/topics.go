@@ -31,7 +31,7 @@ const filtersTopic = `  ledgerctl dump data/fills --where 'sym == "BTC-USD" && p
 A condition compares fields, seq and ts with values or with each other:
 
   comparison   px >= 64000.00          == != < <= > >=, with decimals as printed
-  list, range  sym in [1, 2]           not in [1, 2], between 1 and 5
+  list, range  qty in [1, 2]           not in [1, 2], between 1 and 5
   logic        qty > 0 && !(px < 10)   && || ! and brackets
   arithmetic   flags & 512 != 0        + - * / % & |, on both sides
   time         ts >= 2026-10-12        ts >= 10m, ts - venue_ts > 5ms
