@@ -43,8 +43,9 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 		}
 		s.d.note("%v; downloading the records to run the query here", err)
 		failure := s.queryHere(ctx, r, w)
-		if errors.Is(failure, stream.ErrDropped) { // only the server has the kept state that stands for those records
-			return err
+		if errors.Is(failure, stream.ErrDropped) && errors.Is(err, query.ErrMemory) {
+			s.d.note("a download lacks the kept state; if the stream has one, select fewer accounts, or give the " +
+				"server more memory for queries")
 		}
 		return failure
 	})

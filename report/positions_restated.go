@@ -46,12 +46,17 @@ func (k *keeping) restate(ctx context.Context, streams *keptStreams, base statef
 		return base, err
 	}
 	cut.until = max(cut.until, base.Until)
-	args = maps.Clone(args)
-	args["until"] = absolute(cut.until, streams.views[0].Snapshots[0].Schema().Unit())
-	rows, err := k.rowsOfStatement(ctx, args, since)
+	// Only the later fills show whether the statement fits its time.
+	_, err = runKept(ctx, k.sources, Request{positionsQuery.Name, args}, k.o, keptUse{asksBucket: true})
 	if errors.Is(err, stream.ErrDropped) && !errors.Is(err, query.ErrOvertaken) {
 		return base, errEarlyStatement(streams.views[0])
 	}
+	if err != nil {
+		return base, err
+	}
+	args = maps.Clone(args)
+	args["until"] = absolute(cut.until, streams.views[0].Snapshots[0].Schema().Unit())
+	rows, err := k.rowsOfStatement(ctx, args, since)
 	if err != nil {
 		return base, err
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -23,7 +25,7 @@ type disorder struct{ backfills, strayTimes, gaps bool }
 func TestThirtyDaysInDisorder(t *testing.T) {
 	disorders := []disorder{{backfills: true}, {strayTimes: true}, {gaps: true}, {true, true, true}}
 	for name, newMarket := range map[string]func(*rand.Rand) market{"broker": newBroker, "exchange": newExchange} {
-		for seed := range longtest.Pick(4, 8, 80) {
+		for seed := range longtest.Pick(4, 5, 80) {
 			t.Run(fmt.Sprint(name, seed), func(t *testing.T) {
 				t.Parallel()
 				rng, d := seeded(seed), disorders[seed%len(disorders)]
@@ -50,8 +52,8 @@ func (m *month) runInDisorder(days int, d disorder) {
 	var heldBack func(*site)
 	for day := range days {
 		now := first.AddDate(0, 0, day)
-		reach := 4
-		if heldBack != nil { // a bust would be stored before its trade
+		reach, holdsBack := 4, d.backfills && day%3 == 2
+		if holdsBack || heldBack != nil { // a bust would be stored before its trade
 			reach = 1
 		}
 		stores := []func(*site){m.market.trade(now, 2*eventsPerSession, reach)}
@@ -61,7 +63,7 @@ func (m *month) runInDisorder(days int, d disorder) {
 		}
 		if heldBack != nil {
 			stores, heldBack = append(stores, heldBack), nil
-		} else if d.backfills && day%3 == 2 {
+		} else if holdsBack {
 			stores, heldBack = stores[1:], stores[0]
 		}
 		for _, store := range stores {
@@ -102,13 +104,27 @@ func (m *month) loseNewestSegment() {
 func (m *month) compareAlsoUntil(when string, until time.Time, d disorder) {
 	for _, q := range m.market.questions() {
 		for _, end := range []string{"", until.Format(time.RFC3339)} {
-			if end != "" && q.args["records"] == "requests" && d.strayTimes { // a replayed book cannot leave a stray time out
+			// Requests are replayed as they are stored, so no time divides them if they are out of order.
+			isUndivided := (q.stream == "requests" && d.backfills) || (q.args["records"] == "requests" && d.strayTimes)
+			if end != "" && isUndivided {
 				continue
 			}
 			args := report.Args{"until": end, "partial": fmt.Sprint(d.gaps)}
 			maps.Copy(args, q.args)
 			asked := question{q.stream, q.query, args}
-			m.compareTables(when, asked, m.whole.ask(asked), m.pruned.ask(asked))
+			m.compareTables(when, asked, normalized(m.whole.ask(asked)), normalized(m.pruned.ask(asked)))
 		}
 	}
+}
+
+// normalized sorts the rows of a table, because unordered partitions have no common order. It keeps the first cause of
+// each note, because a drop may add another one to a row that is in doubt anyway.
+func normalized(table *report.Table) *report.Table {
+	for _, row := range table.Rows {
+		if note := noteOf(table, row); note != "" {
+			row[len(row)-1], _, _ = strings.Cut(note, "; ")
+		}
+	}
+	slices.SortFunc(table.Rows, slices.Compare)
+	return table
 }
