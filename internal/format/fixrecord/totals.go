@@ -24,6 +24,8 @@ const (
 	durationTag = " 59="
 	expiryTag   = " 432="
 	expiresTag  = " 126="
+	// clockTag follows an expiry date with the seconds from its start in UTC. A ref has no room for both tags in full.
+	clockTag = " @"
 	// spreadPrefix is for the CumQty of a spread. Its legs count in other units, so it is no total of the stored fills.
 	spreadPrefix = Unproven + "spread "
 )
@@ -34,7 +36,7 @@ type Totals struct {
 	Leaves    int64
 	Quantity  int64  // OrderQty; 0 if it is not stated, or is the sum of the others
 	SpreadQty int64  // the CumQty of a spread whose legs count; a ref that has it has no other total
-	ExpiresAt uint32 // the Unix time of an ExpireTime, whose date in UTC is Expiry; or 0
+	ExpiresAt uint32 // the Unix time of an ExpireTime; or 0
 	Expiry    uint32 // the last day of an order that is good till a date, as in 20261013; or 0
 	Duration  byte   // of a fill, whose flags lack it: ForTheDay, Lasting or 0
 	HasLeaves bool
@@ -61,16 +63,25 @@ func (t Totals) Append(b []byte, scale uint8) []byte {
 	if t.HasLeaves && t.Quantity > 0 && t.Quantity != t.CumQty+t.Leaves {
 		b = appendAmount(b, quantityTag, t.Quantity, scale)
 	}
-	if t.ExpiresAt != 0 {
-		return appendAmount(b, expiresTag, int64(t.ExpiresAt), 0)
-	}
 	if t.Expiry != 0 {
-		return appendAmount(b, expiryTag, int64(t.Expiry), 0)
+		b = appendAmount(b, expiryTag, int64(t.Expiry), 0)
+		if seconds := int64(t.ExpiresAt) - startOf(t.Expiry); t.ExpiresAt != 0 && seconds >= 0 {
+			b = appendAmount(b, clockTag, seconds, 0)
+		}
+		return b
 	}
 	if t.Duration != 0 {
-		return append(append(b, durationTag...), t.Duration)
+		b = append(append(b, durationTag...), t.Duration)
+	}
+	if t.ExpiresAt != 0 {
+		b = appendAmount(b, expiresTag, int64(t.ExpiresAt), 0)
 	}
 	return b
+}
+
+// startOf returns the Unix time at which a day such as 20261013 starts in UTC.
+func startOf(day uint32) int64 {
+	return time.Date(int(day/10000), time.Month(day/100%100), int(day%100), 0, 0, 0, 0, time.UTC).Unix()
 }
 
 func appendAmount(b []byte, tag string, amount int64, scale uint8) []byte {
@@ -120,14 +131,19 @@ func (t *Totals) Read(ref []byte, scale uint8) {
 		t.Quantity, ref, _ = cutAmount(ref[len(quantityTag):], scale)
 	}
 	if hasTag(ref, durationTag) {
-		t.Duration = ref[len(durationTag)]
+		t.Duration, ref = ref[len(durationTag)], ref[len(durationTag)+1:]
 	} else if hasTag(ref, expiryTag) {
-		expiry, _, _ := cutAmount(ref[len(expiryTag):], 0)
+		var expiry int64
+		expiry, ref, _ = cutAmount(ref[len(expiryTag):], 0)
 		t.Expiry, t.Duration = uint32(expiry), Lasting
+	}
+	if hasTag(ref, clockTag) {
+		seconds, _, _ := cutAmount(ref[len(clockTag):], 0)
+		t.ExpiresAt = uint32(startOf(t.Expiry) + seconds)
 	} else if hasTag(ref, expiresTag) {
 		expiresAt, _, _ := cutAmount(ref[len(expiresTag):], 0)
 		year, month, day := time.Unix(expiresAt, 0).UTC().Date()
-		t.ExpiresAt, t.Expiry, t.Duration = uint32(expiresAt), uint32(year*10000+int(month)*100+day), Lasting
+		t.ExpiresAt, t.Expiry = uint32(expiresAt), uint32(year*10000+int(month)*100+day)
 	}
 }
 

@@ -1,6 +1,7 @@
 package fixrecord
 
 import (
+	"cmp"
 	"math"
 	"math/rand/v2"
 	"testing"
@@ -32,6 +33,26 @@ func TestTotalsAreReadAsTheyWereKept(t *testing.T) {
 	for _, id := range []string{"CumQty: 12x 151=5      ", "14=1:2        ", "E1", "14="} {
 		if got := KeptTotals([]byte(id), 2); got != (Totals{}) || KeptCumQty([]byte(id), 2) != 0 {
 			t.Errorf("%q gives %+v", id, got)
+		}
+	}
+}
+
+// A node of an earlier release stops at the ExpireTime, so it must have read the date or the duration by then.
+func TestAnExpireTimeFollowsTheOtherTotals(t *testing.T) {
+	const expiresAt = 1791817200 // 2026-10-12T15:00:00Z
+	for text, totals := range map[string]Totals{
+		"CumQty: 1 151=9 432=20261012 @54000":  {Expiry: 20261012, Duration: Lasting},
+		"CumQty: 1 151=9 432=20261011 @140400": {Expiry: 20261011, Duration: Lasting},
+		"CumQty: 1 151=9 59=0 126=1791817200":  {Duration: ForTheDay},
+		"CumQty: 1 151=9 126=1791817200":       {},
+	} {
+		totals.CumQty, totals.Leaves, totals.HasLeaves, totals.ExpiresAt = 1, 9, true, expiresAt
+		if got := string(totals.Append(nil, 0)); got != text {
+			t.Errorf("%+v is kept as %q, want %q", totals, got, text)
+		}
+		totals.Expiry = cmp.Or(totals.Expiry, 20261012)
+		if got := KeptTotals([]byte(text), 0); got != totals {
+			t.Errorf("%q gives %+v, want %+v", text, got, totals)
 		}
 	}
 }

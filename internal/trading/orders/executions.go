@@ -122,8 +122,11 @@ func (t *Table) takeDuration(s *orderState, e *Event) {
 	isRestated := e.Kind == shapes.Memo && s.more != nil && s.more.expiry != 0 && !e.IsCopy()
 	switch {
 	case e.Expiry != 0:
-		t.rare(s).expiry, s.more.isExpiryUnsure = e.Expiry, false
-		s.more.expiresAt = e.ExpiresAt
+		// A fill changes no terms, and its longer totals may have left no room for the time.
+		if more := t.rare(s); e.ExpiresAt != 0 || e.Kind != shapes.Execute || e.Expiry != more.expiry {
+			more.expiresAt = e.ExpiresAt
+		}
+		s.more.expiry, s.more.isExpiryUnsure = e.Expiry, false
 	case s.more == nil:
 	case e.Kind == shapes.Replace, s.notes&markDayOnly != 0, isRestated && e.Duration == fixrecord.Lasting:
 		s.more.expiry, s.more.expiresAt, s.more.isExpiryUnsure = 0, 0, false
