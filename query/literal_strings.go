@@ -59,7 +59,7 @@ func hasString(f scopedField, text string) bool {
 	return ok
 }
 
-// codeHider is implemented by the Texts of package report. Their user sees the strings of a field, and not its codes.
+// codeHider is implemented by the Texts of package report. A field hides its codes if they could pass for its strings.
 type codeHider interface{ HidesCodes(field string) bool }
 
 // hidesCodes is false for a side or a kind whose strings have Ledger's own codes, which users know.

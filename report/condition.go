@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"strings"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/fills"
@@ -165,7 +166,7 @@ func (t joinedTexts) CodesOf(field string) (roles.Codes, bool) { return t.codes.
 
 // HidesCodes is as for the stream's own strings.
 func (t joinedTexts) HidesCodes(field string) bool {
-	return !t.codes.showsCodes && t.Dictionary != nil && t.Len(field) > 0
+	return !t.codes.showsCodes && t.Dictionary != nil && hasNumerals(t.Dictionary, field)
 }
 
 // Excuses is as for the stream's own strings.
@@ -259,7 +260,19 @@ func (l *lazyDictionary) Stored(field, text string) (uint64, bool) {
 
 // HidesCodes keeps package query from taking an unquoted number for the code of a string.
 func (l *lazyDictionary) HidesCodes(field string) bool {
-	return !l.showsCodes && l.peek() && l.d.Len(field) > 0
+	return !l.showsCodes && l.peek() && hasNumerals(l.d, field)
+}
+
+// hasNumerals reports whether some string of a field is a number, as the account "7" is. Only then can a number in a
+// filter be meant as a string.
+func hasNumerals(d *dictionary.Dictionary, field string) bool {
+	for code := range uint64(d.Len(field)) {
+		text, _ := d.Text(field, code+1)
+		if text != "" && strings.Trim(text, "0123456789.,+-") == "" && strings.ContainsAny(text, "0123456789") {
+			return true
+		}
+	}
+	return false
 }
 
 // Number implements query.Texts.

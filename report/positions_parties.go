@@ -166,7 +166,7 @@ func (t accountTexts) Has(string) bool {
 
 // HidesCodes keeps an unquoted number from selecting the account with that code.
 func (t accountTexts) HidesCodes(string) bool {
-	return t.names.Len(t.names.taker)+t.names.Len(t.names.maker) > 0
+	return hasNumerals(t.names.Dictionary, t.names.taker) || hasNumerals(t.names.Dictionary, t.names.maker)
 }
 
 // Excuses lets an account that has not traded yet select no position.

@@ -264,7 +264,7 @@ class ServerTest {
         assertThrows(IllegalArgumentException.class, () -> s.declare("sym", List.of("S0", "S".repeat(5000))));
         s.declare("sym", List.of("BOLT", "", "S0"));
         s.append(ticks(0, 1));
-        assertEquals(ticks(0, 1), read(s, Scan.all().where("sym == \"(code 2)\"")));
+        assertEquals(ticks(0, 1), read(s, Scan.all().where("sym == 2")));
     }
 
     @Test
