@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"bytes"
 	"encoding/json"
 	"path"
 	"regexp"
@@ -19,6 +20,13 @@ var marks = []mark{
 	{"kept.json", `"method": *"average"`, "kept average"},
 	{"kept.json", `"fees":`, "kept fees"},
 	{"kept.json", `"adopted": *true`, "kept opening"},
+	{"kept.json", `^\{\s*"version": 1,\s*"stream": "\w+",\s*"checkpoints": \[\]`, "begun state"},
+	{"kept.json", `"later": \[`, "kept ranges"},
+	{"kept.json", `"lost": \[`, "kept losses"},
+	{"kept.json", `"holes":`, "kept holes"},
+	{"kept.json", `"later":\[`, "kept later records"},
+	{"kept.json", `"restated":`, "kept statement"},
+	{"drops.json", `"kept": true`, "drops.json with kept"},
 	{"opening of orders", `"orders_version":2`, "kept orders 2"},
 	{"opening of orders", `"uses":"\w*n`, "kept use n"},
 	{"opening of orders", `"uses":"\w*x`, "kept use x"},
@@ -50,7 +58,7 @@ func markedParts(name string, content []byte) (parts []string) {
 	return parts
 }
 
-// keptParts names the parts of the saved files that a kept.json has in Base64.
+// keptParts names the parts of the saved files that version 1 of kept.json has in Base64.
 func keptParts(t *testing.T, name string, content []byte) (parts []string) {
 	t.Helper()
 	if path.Base(name) != "kept.json" {
@@ -62,7 +70,7 @@ func keptParts(t *testing.T, name string, content []byte) (parts []string) {
 			Opening []byte `json:"opening"`
 		} `json:"checkpoints"`
 	}
-	check(t, json.Unmarshal(content, &state))
+	check(t, json.NewDecoder(bytes.NewReader(content)).Decode(&state))
 	for _, c := range state.Checkpoints {
 		parts = append(parts, markedParts("opening of "+c.Query, c.Opening)...)
 	}

@@ -141,6 +141,8 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 			"drops.json with origin", "removal mark with an origin", "worth confirmed", "worth denied",
 			"remembered events", "remembered coin-fee", "remembered spare", "remembered fee", "remembered rebate",
 			"remembered unit"},
+		"73909152c": {"kept.json 2", "level 19", "begun state", "kept ranges", "kept losses", "kept holes",
+			"kept later records", "kept statement", "drops.json with kept"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {
@@ -212,8 +214,12 @@ func formats(t *testing.T, name string, b []byte) []string {
 		Version, Level int
 		CRC            string
 	}
-	check(t, json.NewDecoder(bytes.NewReader(b)).Decode(&head))
+	decoder := json.NewDecoder(bytes.NewReader(b))
+	check(t, decoder.Decode(&head))
 	format := fmt.Sprint(kind, " ", head.Version)
+	if kind == "kept.json" { // its sections have their own checksums
+		b = b[:decoder.InputOffset()+1]
+	}
 	covered := bytes.Replace(b, []byte(`"crc": "`+head.CRC), []byte(`"crc": "`), 1)
 	if head.CRC != "" && head.CRC != fmt.Sprintf("%08x", crc32.ChecksumIEEE(covered)) {
 		format += ", first checksum"

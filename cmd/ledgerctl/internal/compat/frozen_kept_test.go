@@ -86,48 +86,59 @@ func (p program) expectKeptStreams(root string) {
 	p.expectTable("book "+root+"/events", "bid_orders,bid_qty\n1,60\n")
 }
 
-func TestFrozenKeptState(t *testing.T) {
+// inEachVersion runs a test with a commit that writes version 1 of kept.json, and with one that writes version 2.
+func inEachVersion(t *testing.T, test func(t *testing.T, commit string)) {
 	longtest.SlowSequential(t)
-	p := unpack(t, "d7064b245-kept")
-	p.run("verify data")
-	p.expectKeptStreams("data")
-	p.run("verify data")
+	for _, commit := range []string{"d7064b245", "73909152c"} {
+		t.Run(commit, func(t *testing.T) { test(t, commit) })
+	}
+}
+
+func TestFrozenKeptState(t *testing.T) {
+	inEachVersion(t, func(t *testing.T, commit string) {
+		p := unpack(t, commit+"-kept")
+		p.run("verify data")
+		p.expectKeptStreams("data")
+		p.run("verify data")
+	})
 }
 
 func TestFrozenKeptStateInABackup(t *testing.T) {
-	longtest.SlowSequential(t)
-	p := unpack(t, "d7064b245-kept")
-	p.remove("data")
-	p.run("verify backup")
-	p.run("restore backup restored")
-	p.expectKeptStreams("restored")
-	p.run("verify restored")
+	inEachVersion(t, func(t *testing.T, commit string) {
+		p := unpack(t, commit+"-kept")
+		p.remove("data")
+		p.run("verify backup")
+		p.run("restore backup restored")
+		p.expectKeptStreams("restored")
+		p.run("verify restored")
+	})
 }
 
 // The first four records of each stream have expired in the bucket.
 func TestFrozenKeptStateInABucket(t *testing.T) {
-	longtest.SlowSequential(t)
-	for _, root := range []string{"data", "restored"} {
-		t.Run(root, func(t *testing.T) {
-			p := unpack(t, "d7064b245-kept_bucket")
-			if root == "restored" {
-				p.remove("data")
-				p.run("tier restore file://$PWD/bucket restored")
-			}
-			for _, dir := range []string{root + "/fills", root + "/reports"} {
-				p.run("tier set " + dir + " file://$PWD/bucket") // the stored URL is an absolute path
-				p.run("tier adopt --yes " + dir)
-			}
-			p.expectKeptPositions(root + "/fills")
-			p.expectKeptReports(root + "/reports")
+	inEachVersion(t, func(t *testing.T, commit string) {
+		for _, root := range []string{"data", "restored"} {
+			t.Run(root, func(t *testing.T) {
+				p := unpack(t, commit+"-kept_bucket")
+				if root == "restored" {
+					p.remove("data")
+					p.run("tier restore file://$PWD/bucket restored")
+				}
+				for _, dir := range []string{root + "/fills", root + "/reports"} {
+					p.run("tier set " + dir + " file://$PWD/bucket") // the stored URL is an absolute path
+					p.run("tier adopt --yes " + dir)
+				}
+				p.expectKeptPositions(root + "/fills")
+				p.expectKeptReports(root + "/reports")
 
-			p.run("tier upload " + root + "/fills")
-			p.run("tier expire " + root + "/fills --keep-days 1 --yes")
-			p.run("tier restore file://$PWD/bucket again --stream fills")
-			p.expectTable("positions again", "account,quantity,cost,realised\n1,30,360,510\n2,-10,-130,0\n")
-			p.run("verify again " + root)
-		})
-	}
+				p.run("tier upload " + root + "/fills")
+				p.run("tier expire " + root + "/fills --keep-days 1 --yes")
+				p.run("tier restore file://$PWD/bucket again --stream fills")
+				p.expectTable("positions again", "account,quantity,cost,realised\n1,30,360,510\n2,-10,-130,0\n")
+				p.run("verify again " + root)
+			})
+		}
+	})
 }
 
 func TestFrozenLevel18(t *testing.T) {
@@ -148,4 +159,31 @@ func TestFrozenLevel18(t *testing.T) {
 	p.expectTable("query --select sum(qty) "+root+"/plain", "sum(qty)\n10\n")
 	s.stop()
 	p.run("verify node")
+}
+
+func TestFrozenLevel19(t *testing.T) {
+	longtest.SlowSequential(t)
+	p := unpack(t, "73909152c-kept_cluster")
+	p.remove("node/late") // the Raft log alone must restore it
+	s := p.serve("node --node " + ports.Reserve(t))
+	p.expectKeptPositions("ledger://" + s.wire + "/late")
+	p.expectKeptPositions("ledger://" + s.wire + "/fills")
+	s.stop()
+	p.run("verify node")
+}
+
+func TestFrozenKeptRanges(t *testing.T) {
+	longtest.SlowSequential(t)
+	p := unpack(t, "73909152c-kept_ranges")
+	for range 2 {
+		p.expectTable("orders --open data/backfilled", "order,filled,open\nO3,0,5\nO1,40,60\nO2,0,30\n")
+		p.expectTable("positions data/stray", "quantity,cost,realised\n45,895,40\n")
+		p.expectFailure("positions data/lost", "[2, 4)")
+		p.expectTable("positions --partial data/lost", "quantity,cost\n51,510\n")
+		p.expectTable("positions data/restated", "account,quantity,cost,realised\n1,50,600,450\n2,-8,-100,0\n")
+		p.expectTable("positions data/lots", "quantity,cost\n2200,1211100\n")
+		for _, name := range []string{"backfilled", "stray", "lost", "restated", "lots", "begun"} {
+			p.dropAll("data/" + name)
+		}
+	}
 }

@@ -749,3 +749,7 @@ freeze d7064b245 origins
 freeze d7064b245 stray
 freeze d7064b245 worth
 freeze d7064b245 answers
+freeze 73909152c kept
+freeze 73909152c kept_bucket
+freeze 73909152c kept_cluster
+freeze 73909152c kept_ranges

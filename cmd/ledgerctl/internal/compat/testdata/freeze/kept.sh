@@ -2,7 +2,7 @@
 # Part of freeze.sh: the stores with a kept state. frozen_kept_test.go has the answers.
 
 rows() { # LOCATION HEADER ROW...; each row begins with its minute after 10:00 on 2026-10-12
-	{ echo "ts,$2" && printf '%s\n' "${@:3}" | sed -E 's/^[0-9]{2}/2026-10-12T10:&:00Z/'; } |
+	{ echo "ts,$2" && printf '%s\n' "${@:3}" | sed -E 's/^([0-9]{2}),/2026-10-12T10:\1:00Z,/'; } |
 		ctl append "$1" --defaults --batch 2
 }
 own_fills() { # LOCATION FLAG...
@@ -95,4 +95,40 @@ kept_cluster() { # "late", "timed" and "plain" follow the checkpoint in the Raft
 	ctl create $root/plain --field order:u64 --field qty:i64 --field status:char8 --holds table
 	rows $root/plain order,qty,status 00,1,5,new 01,1,5,filled
 	stop_node KILL
+}
+kept_ranges() { # the parts of version 2 that kept_streams lacks
+	local fills=(--capacity 2 --field account:u32 --field sym:u32 --field side:u8 --field px:i64:2 --field qty:i64
+		--values 'side:{0=buy,1=sell}')
+	ctl create data/begun "${fills[@]}" --keep-records 100
+
+	# The reports of 10:00 and 10:01 are stored last, and only they are dropped.
+	ctl create data/backfilled "${fills[@]}" --field order:char8 --field filled:i64 --field status:char16
+	rows data/backfilled order,account,sym,side,px,qty,filled,status 10,O3,1,7,buy,9,5,0,new \
+		11,O1,1,7,buy,10,100,40,partial 00,O1,1,7,buy,10,100,0,new 01,O2,1,7,sell,12,30,0,new
+	ctl seal data/backfilled
+	ctl retain data/backfilled --before 2026-10-12T10:05:00Z --yes
+
+	# The purchase with a wrong year counts last.
+	ctl create data/stray "${fills[@]}"
+	rows data/stray account,sym,side,px,qty 2062-10-12T10:00:00Z,1,7,buy,99,5 00,1,7,buy,10,60 01,1,7,sell,12,20
+	drop data/stray 2
+
+	ctl create data/lost "${fills[@]}" --durability os
+	rows data/lost account,sym,side,px,qty 00,1,7,buy,10,1 01,1,7,buy,10,2 02,1,7,buy,10,4 03,1,7,buy,10,8 \
+		04,1,7,buy,10,16 05,1,7,buy,10,32
+	ctl seal data/lost
+	echo garbage >data/lost/00000000000000000002.seg
+	ctl repair data/lost --apply
+	drop data/lost 6
+
+	own_fills data/restated
+	drop data/restated 4
+	printf '%s\n' account,symbol,quantity,cost 2,7,-8,-100 >"$work/statement.csv"
+	ctl positions data/restated --since 2026-10-13 --opening "$work/statement.csv" --keep
+
+	# The lots fill a whole block of their table.
+	ctl create data/lots "${fills[@]}" --capacity 2048
+	seq 1100 | awk 'BEGIN { print "ts,account,sym,side,px,qty" } { print 1790000000 + $1 "000000000,1,7,buy," $1 ",2" }' |
+		ctl append data/lots
+	drop data/lots 1100
 }
