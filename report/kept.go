@@ -373,7 +373,7 @@ func (x *execution) refuseKept(cause error) error {
 func (k keptUse) retry(first keptUse, attempt int, failure error) (next keptUse, ok bool) {
 	const racesMax = 2
 	gap, hasGap := errors.AsType[*stream.DroppedError](failure)
-	lacksRecords := k.isInUse && hasGap && !isLoss(*gap)
+	lacksRecords := k.isInUse && hasGap && isDeletion(*gap)
 	isOvertaken := errors.Is(failure, query.ErrOvertaken) || errors.Is(k.unfit, errAhead) || lacksRecords
 	isRefused := errors.Is(failure, ErrState) || errors.Is(failure, query.ErrCheckpoint)
 	mayHaveExpired := hasExpired(failure) || errors.Is(failure, stream.ErrTiered)

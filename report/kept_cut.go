@@ -132,10 +132,7 @@ func endOfRanges(all seqs.Ranges) stream.Seq {
 // olderSegments returns the sealed segments whose records are all before the cut, or have stray times.
 func (c *keptCut) olderSegments(ctx context.Context, snap *stream.Snapshot) (older seqs.Ranges, _ error) {
 	for part, err := range snap.Outline(0, snap.End()) {
-		if gap, isGap := errors.AsType[*stream.DroppedError](err); isGap {
-			if metafile.KindOf(gap.Reason) == metafile.DropBefore {
-				older = append(older, seqs.Range{From: uint64(gap.From), To: uint64(gap.To)})
-			}
+		if _, isGap := errors.AsType[*stream.DroppedError](err); isGap {
 			continue
 		}
 		if err != nil {
@@ -157,7 +154,7 @@ func (c *keptCut) olderSegments(ctx context.Context, snap *stream.Snapshot) (old
 	return seqs.Union(older), nil
 }
 
-// includeGaps adds the lost records among the included ones of a partition, and finds those that are gone after the
+// includeGaps adds the lost or unused records among the included ones, and finds those that are gone after the
 // drop.
 func (c *keptCut) includeGaps(view, partition int, snap *stream.Snapshot, base statefile.Part) {
 	included, had := c.included[view][partition], base.Included()
@@ -174,7 +171,7 @@ func (c *keptCut) includeGaps(view, partition int, snap *stream.Snapshot, base s
 	}
 	for _, gap := range snap.Dropped() {
 		from, to := uint64(gap.From), uint64(gap.To)
-		if isLoss(gap) && gap.From < end && !had.Covers(from, to) {
+		if !isDeletion(gap) && gap.From < end && !had.Covers(from, to) {
 			included, lost = included.Add(from, to), lost.Add(from, to)
 		}
 		if included.Covers(from, to) {

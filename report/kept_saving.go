@@ -73,8 +73,7 @@ func (discarding) Event(Event) error    { return nil }
 // checkSavedGaps refuses a checkpoint that lacks other records than lost ones, for which the query has accepted gaps.
 func (x *execution) checkSavedGaps() error {
 	for _, gap := range x.gaps {
-		isUnused := metafile.KindOf(gap.Reason) == metafile.DropBefore
-		if x.kept.saving != nil && !isUnused && !isLoss(gap.DroppedError) {
+		if x.kept.saving != nil && isDeletion(gap.DroppedError) {
 			return incomplete(&gap.DroppedError)
 		}
 	}
@@ -99,11 +98,13 @@ func (k *keptStreams) saveAt(ctx context.Context, sources []Source, base statefi
 	return saving.next, err
 }
 
-// hasLosses reports whether some records of the streams were lost, now or before a checkpoint.
+// hasLosses reports whether some records of the streams were lost, now or before a checkpoint. The numbers before
+// a stream's first record count too, because queries lack them likewise.
 func (k *keptStreams) hasLosses(base statefile.Checkpoint) bool {
+	isMissing := func(gap stream.DroppedError) bool { return !isDeletion(gap) }
 	for _, v := range k.views {
 		for _, snap := range v.Snapshots {
-			if slices.ContainsFunc(snap.Dropped(), isLoss) || len(partOf(base, snap).Lost) > 0 {
+			if slices.ContainsFunc(snap.Dropped(), isMissing) || len(partOf(base, snap).Lost) > 0 {
 				return true
 			}
 		}

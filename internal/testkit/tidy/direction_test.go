@@ -50,6 +50,7 @@ func TestQueryPointsDown(t *testing.T) {
 	}
 	// Only a replay of the orders finds the repeats and busts among a program's reports.
 	delete(upward, "amend_reports.go uses findReportEdits of orders_edits.go")
+	delete(upward, "amend_reports.go uses isSubstitute of orders_history.go")
 	delete(upward, "environment.go uses OrderHistory of orders_history.go")
 	for _, use := range slices.Sorted(maps.Keys(upward)) {
 		t.Errorf("%s: move the name down, or its user up", use)

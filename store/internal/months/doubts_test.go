@@ -212,3 +212,15 @@ func TestStatementBeforeABustDoubtsOnlyItsOwnRows(t *testing.T) {
 		"since": "2026-10-13"}))
 	s.expect(positions(nil), "alice,ACME,", "bob,ACME,50,500")
 }
+
+// Such a stream may continue another one, so its positions are as incomplete after a drop as before it.
+func TestStreamWithALaterFirstRecordDrops(t *testing.T) {
+	s := newSite(t, true)
+	must(store.Ensure[amendable](t.Context(), s.db, "fills", store.Config{Capacity: capacity, FirstSeq: 100}))
+	for _, want := range []string{"alice,ACME,5", "alice,ACME,10"} {
+		appendTo(s, "fills", []amendable{purchase(on(12), 1, "alice", 5)})
+		s.dropAll("fills")
+		s.expectError(positions(nil), stream.ErrDropped, "[0, 100)")
+		s.expect(positions(report.Args{"partial": "true"}), want)
+	}
+}

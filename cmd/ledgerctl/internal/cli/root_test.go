@@ -2,6 +2,7 @@ package cli
 
 import (
 	"io"
+	"regexp"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -56,9 +57,10 @@ func TestHelp(t *testing.T) {
 // TestExamples: what the help shows is accepted.
 func TestExamples(t *testing.T) {
 	longtest.SlowSequential(t)
-	shown := 0
+	shown, quoted := 0, regexp.MustCompile(`'[^'\n]*'`)
 	for _, v := range verbs() {
-		for _, line := range strings.FieldsFunc(strings.ReplaceAll(v.Example, "\\\n", " "),
+		example := quoted.ReplaceAllStringFunc(v.Example, strings.NewReplacer(" ", "", "&", "", "|", "").Replace)
+		for _, line := range strings.FieldsFunc(strings.ReplaceAll(example, "\\\n", " "),
 			func(r rune) bool { return strings.ContainsRune("\n|&;()", r) }) {
 			words := strings.Fields(line)
 			if len(words) == 0 || words[0] != "ledgerctl" {
