@@ -124,22 +124,25 @@ func TestPastedTagsStoreUnsetValues(t *testing.T) {
 	}
 }
 
-func TestTextWithTheRoleTimeMayBeUnset(t *testing.T) {
+func TestTextWithTheRoleTimeMustBeSet(t *testing.T) {
 	type fill struct{ Time, Sym string }
 	db, notes := notingStore(t)
 	fills, _ := paste[fill](t, db)
-	sent := []fill{{"20210531-09:16:39", "A"}, {"", "C"}}
+	for _, unset := range []string{"", "0"} {
+		wantText(t, failure(fills.Append(t.Context(), []fill{{unset, "C"}})), schema.ErrRange, "the time is not set")
+	}
+	sent := []fill{{"20210531-09:16:39", "A"}}
 	if got := roundTrip(t, fills, sent...); !slices.Equal(got, sent) {
 		t.Errorf("got %v, want %v", got, sent)
 	}
 	old := report.Args{"select": "count() as n", "where": "ts < '2021-05-31T09:16:40Z'"}
 	n := must(store.Query[struct{ N int }](t.Context(), fills.Stream(), "query", old))[0].N
-	if n != 1 || len(*notes) != 1 || !strings.Contains((*notes)[0], "append") {
+	if n != 1 || len(*notes) != 0 {
 		t.Errorf("%d records have the old time, with the warnings %q", n, *notes)
 	}
 }
 
-func TestAdviceOmitsWhatJSONOmitsAndThenTheLastFields(t *testing.T) {
+func TestAdviceOmitsWhatJSONOmitsAndThenTheLastIDs(t *testing.T) {
 	type order struct {
 		Chart                                 struct{ Open, Close float64 } `json:"-"`
 		AID, BID, CID, DID, EID, FID, GID     string
@@ -152,10 +155,10 @@ func TestAdviceOmitsWhatJSONOmitsAndThenTheLastFields(t *testing.T) {
 	orders, advice := paste[order](t, db)
 	omitted := regexp.MustCompile(`"([\w.]+)": "-", // omitted`).ReplaceAllString(advice, "<$1>")
 	names := regexp.MustCompile(`<.*>`).FindAllString(omitted, -1)
-	if want := []string{"<Chart.Open>", "<Chart.Close>", "<Last>"}; !slices.Equal(names, want) {
+	if want := []string{"<Chart.Open>", "<Chart.Close>", "<PeerID>"}; !slices.Equal(names, want) {
 		t.Errorf("the advice omits %v, want %v", names, want)
 	}
-	sent := order{TradeID: "T", PeerID: "P", Price: 2, Time: 1791817200123}
+	sent := order{TradeID: "T", Last: "L", Price: 2, Time: 1791817200123}
 	if got := roundTrip(t, orders, sent); got[0] != sent {
 		t.Errorf("got %+v, want %+v", got[0], sent)
 	}
@@ -283,10 +286,11 @@ func TestPastedTagsStoreHashesAndAverages(t *testing.T) {
 	type fill struct {
 		Time                            int64
 		OrderID, MakerAddress, AvgPrice string
+		Price                           float64 // otherwise the average may be the price, which must be a number
 	}
 	db, _ := notingStore(t)
 	fills, _ := paste[fill](t, db)
-	sent := fill{1791817200123, "0x" + strings.Repeat("ab", 32), "0x" + strings.Repeat("cd", 20), "1.333333333333333"}
+	sent := fill{1791817200123, "0x" + strings.Repeat("ab", 32), "0x" + strings.Repeat("cd", 20), "1.333333333333333", 2}
 	if got := roundTrip(t, fills, sent); got[0] != sent {
 		t.Errorf("got %+v, want %+v", got[0], sent)
 	}

@@ -84,7 +84,9 @@ func TestLive(t *testing.T) {
 		if open := must(live.OpenOrders(f.ctx, "alice")); len(open) > 0 {
 			t.Errorf("a filled order is open: %v", open)
 		}
-		wantError(t, failure(live.Position(f.ctx, "", "ACME")), stream.ErrOption)
+		if p := must(live.Position(f.ctx, "", "ACME")); p.Quantity.String() != "0" {
+			t.Errorf("every record has an account, and the empty account has %v", p.Quantity)
+		}
 		wantError(t, failure(live.Position(f.ctx, "alice", "")), stream.ErrOption)
 		wantError(t, failure(must(f.Live(f.ctx)).Position(f.ctx, "", "")), query.ErrInvalid)
 		wantError(t, failure(s.LiveWith(f.ctx, store.LiveOptions{Method: "lifo"})), query.ErrInvalid)

@@ -82,7 +82,7 @@ func TestAdviceListsEveryFieldOnce(t *testing.T) {
 		t.Errorf("%v in\n%s", err, call)
 	}
 	var paths []string
-	for _, m := range regexp.MustCompile(`"([\w.]+)": "`).FindAllStringSubmatch(call, -1) {
+	for _, m := range regexp.MustCompile(`\t"([\w.]+)": "`).FindAllStringSubmatch(call, -1) {
 		paths = append(paths, m[1])
 	}
 	const want = "order.ID order.Note Price fill.Note ID Time doneQty updated book RWMutex Raw price"
