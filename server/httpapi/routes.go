@@ -146,6 +146,7 @@ func recordRoutes() []route {
 		params: []param{
 			{"from", "integer", "begin at this sequence number; without it with the next record"},
 			{"latest", "integer", "at most this many matching records at a time, the newest, and a gap for the others"},
+			{"once", "boolean", "1: send at most one event of records, wait for none, and close with the event end"},
 			paramWhere, paramZone, paramColumns, paramRaw,
 		},
 		headers: []param{{"Last-Event-ID", "string",

@@ -33,6 +33,7 @@ type tail struct {
 	request store.ScanRequest
 	sink    *textSink
 	latest  uint64
+	once    bool // the answer ends when it has all records that are published
 
 	rows  bytes.Buffer // of the next event
 	count int
@@ -40,6 +41,9 @@ type tail struct {
 	lost  bool      // the client cannot be reached
 
 	warned time.Time // of the last stale event
+
+	hasSentRecords bool
+	hasEnded       bool // only with once
 }
 
 // tail answers with server-sent events: where it starts, records as they are
@@ -57,6 +61,9 @@ func (c *call) tail() error {
 	c.begin(typeEvents)
 	if err = t.run(ctx); ctx.Err() != nil {
 		err = nil
+	}
+	if rec, ok := c.w.(*recorder); ok {
+		rec.isPoll = t.once && c.who.session != nil && !t.hasSentRecords
 	}
 	if denied := c.who.check(c.route.role, c.name); denied != nil {
 		c.buf.Reset()
@@ -92,14 +99,17 @@ func (c *call) newTail() (t *tail, err error) {
 	if t.latest, _, err = c.uint("latest", tailRecords); err != nil {
 		return nil, err
 	}
+	if t.once, err = c.bool("once"); err != nil {
+		return nil, err
+	}
 	t.sink, err = c.newTextSink()
 	return t, err
 }
 
-// run sends events until it fails. A scan ends after tailRecords, which keeps an event within that limit, and the
-// next one continues at its cursor.
+// run sends events until it fails or ends. A scan ends after tailRecords, which keeps an event within that limit, and
+// the next one continues at its cursor.
 func (t *tail) run(ctx context.Context) (err error) {
-	for err == nil {
+	for err == nil && !t.hasEnded {
 		err = t.scan(ctx)
 	}
 	return err
@@ -129,6 +139,9 @@ func (t *tail) scan(ctx context.Context) error {
 			}
 		default:
 			err := t.checkpoint(step.Cursor)
+			if t.hasEnded {
+				return err
+			}
 			if err == nil && t.count > 0 {
 				t.beginEvent()
 				err = wait.Sleep(ctx, tailPeriod)
@@ -182,12 +195,18 @@ func (t *tail) checkpoint(cursor store.Cursor) error {
 		if err := t.sink.close(); err != nil {
 			return err
 		}
+		t.hasSentRecords = true
 		rows := bytes.ReplaceAll(t.rows.Bytes(), []byte("\n"), nil) // an event's data is one line
 		fmt.Fprintf(&t.buf, "event: records\nid: %s\ndata: {\"rows\":%s,\"next\":\"%d\"}\n\n", id, rows, next)
 	case time.Since(t.last) > tailHeartbeat:
 		t.buf.WriteString(":\n\n")
 	}
 	t.warnIfStale()
+	// One event of records is enough, or a fast writer would keep the answer open.
+	t.hasEnded = t.once && (t.hasSentRecords || cursor.Remaining() == 0)
+	if t.hasEnded {
+		fmt.Fprintf(&t.buf, "event: end\nid: %s\ndata: {\"next\":\"%d\"}\n\n", id, next)
+	}
 	t.request.Resume, t.request.From, t.request.Last = slices.Clone(cursor), nil, nil
 	if t.buf.Len() > 0 {
 		t.last = time.Now()

@@ -94,6 +94,27 @@ func TestTail(t *testing.T) {
 	owner.refused(http.StatusBadRequest, "invalid", http.MethodGet, path, "", "Last-Event-ID", "1")
 }
 
+// TestTailOnce: each answer ends, and the next one goes on after it, even if no record has matched.
+func TestTailOnce(t *testing.T) {
+	const path = "/api/v1/streams/trades/tail?once=1"
+	a := serveRoot(t, newRoot(t, 100), server.RegistryOptions{}, Options{Access: server.TokenAccess(token)})
+	next := a.events(path)
+	start, end := next(), next()
+	if start.name != "start" || end.name != "end" {
+		t.Fatalf("the first answer has %+v and %+v", start, end)
+	}
+	count := appendSome(t, a) - 100
+	next = a.events(path, "Last-Event-ID", end.id)
+	records, later := next(), next()
+	if got := len(records.seqs(t)); got != count || later.name != "end" {
+		t.Fatalf("%d records of %d, and then %+v", got, count, later)
+	}
+	want := "event: end\nid: " + later.id + "\n"
+	if got := a.get(path+"&where=seq%3C5", "Last-Event-ID", end.id); !strings.Contains(got, want) {
+		t.Errorf("without a match, the answer is %q, want %q", got, want)
+	}
+}
+
 // appendSome appends records and returns the stream's end.
 func appendSome(t *testing.T, a *api) int {
 	t.Helper()

@@ -1,6 +1,6 @@
 // The HTTP API: requests, the session's token, and the live tail.
 
-import { NoAnswer, pause, retrying } from './retry.js';
+import { NoAnswer, poll, retrying } from './retry.js';
 import { beginSession, forgetSession, sessionToken } from './session.js';
 import { clock, zone } from './time.js';
 import { withLabels } from './wording.js';
@@ -188,27 +188,29 @@ export async function verify(name, progress, signal) {
   throw new Error('The verification was cut off.');
 }
 
-const reopenAfter = 500; // ms
+const tailEvery = 500; // ms
 
-// tail calls on with each event of a live tail until the signal: open, start, records, gap, stale, error.
-// After a break it goes on after the last event that came, without a start; where the
-// stream is another one by then, it starts again.
-export async function tail(name, params, on, signal) {
+// tail calls on with each event of a live tail until the signal: start, records, gap, stale, end, error. It asks
+// again and again, because a browser has only six connections to a server for all its tabs. Each request goes on after
+// the last event that came, without a start; where the stream is another one by then, it starts again.
+export function tail(name, params, on, signal) {
   let last = '';
-  const open = () =>
-    request(`${streamPath(name, 'tail')}${query(params)}`, { signal, headers: last ? { 'Last-Event-ID': last } : {} });
+  const path = `${streamPath(name, 'tail')}${query({ ...params, once: 1 })}`;
+  const open = () => request(path, { signal, headers: last ? { 'Last-Event-ID': last } : {} });
   const when = (err) => ![400, 401, 403].includes(err.status); // a stream that is gone may be created again
   const onFailure = (err) => {
     if (err.status === 409) last = ''; // the stream was replaced, or has lost its end
     else if (err.status) on('error', { detail: err.message });
   };
-  for (;;) {
+  const read = async () => {
     const res = await retrying(open, signal, { when, onFailure });
-    on('open');
+    let hasEnded = false;
     for await (const e of events(res)) {
       if (e.id) last = e.id;
+      hasEnded = e.name === 'end';
       on(e.name, JSON.parse(e.data));
     }
-    await pause(reopenAfter, signal);
-  }
+    return hasEnded;
+  };
+  return poll(tailEvery, read, signal);
 }

@@ -4,10 +4,10 @@ import { address, place, takeToken } from './address.js';
 import { get, onSignedOut, signIn, streamPath } from './api.js';
 import { isID } from './codes.js';
 import { h, notice } from './dom.js';
-import { onWaiting, retrying } from './retry.js';
+import { onWaiting, refreshedAt, retrying } from './retry.js';
 import { codesOf, hasRole, holdsExecutions, holdsOf, roleOf } from './roles.js';
 import { endSession, sessionToken, shareSession } from './session.js';
-import { useZone, zone, zonePicker } from './time.js';
+import { clock, useZone, zone, zonePicker } from './time.js';
 // The screens are loaded at once, because a browser never tries again to load a module that a network cut has failed.
 import * as book from './book.js';
 import * as consumers from './consumers.js';
@@ -90,12 +90,37 @@ function leaveScreen() {
   return leave.signal;
 }
 
+const lateAfter = 8000; // ms
+
+// removeIfLate takes the previous screen away if the next one keeps the user waiting. Nothing refreshes it any more.
+function removeIfLate(signal) {
+  const previous = main.firstElementChild;
+  if (previous?.nextElementSibling?.id === 'cause') return; // which says why the page waits
+  const remove = () => {
+    if (previous?.isConnected && !signal.aborted) main.replaceChildren(notice('Waiting for the server…'));
+  };
+  setTimeout(remove, lateAfter);
+}
+
+// showAge says how old the figures are once their refresh is late. A request to a stopped server never fails, so no
+// error would tell that.
+function showAge() {
+  const at = refreshedAt();
+  const age = Date.now() - at;
+  if (age < lateAfter) return $('age').replaceChildren();
+  const text = `Last refreshed at ${clock(new Date(at).toISOString())}`;
+  // A screen reader would read each new number of seconds.
+  if ($('age').firstChild?.data !== text) $('age').replaceChildren(text, h('span', { 'aria-hidden': 'true' }));
+  $('age').lastChild.textContent = `, ${Math.round(age / 1000)} seconds ago`;
+}
+
 let isSigningIn = false; // with a token of the user's, which the session of another tab must not interrupt
 
 // show shows what the address names. A token signs in first.
 async function show(token = takeToken()) {
   const signal = leaveScreen();
   keepFocus(signal);
+  removeIfLate(signal);
   try {
     isSigningIn = Boolean(token);
     if (token) await signIn(token, signal).finally(() => (isSigningIn = false));
@@ -223,6 +248,7 @@ async function start() {
     showSignedOut();
   });
   shareSession({ began: () => isSigningIn || show(), ended: showSignedOut });
+  setInterval(showAge, 1000);
   addEventListener('hashchange', reload);
   matchMedia('(prefers-color-scheme: dark)').addEventListener('change', reload);
   await show();

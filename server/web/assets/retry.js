@@ -61,11 +61,25 @@ export async function retrying(action, signal, { when = isPassing, onFailure } =
   }
 }
 
-// poll calls f now and then every period until the signal, and not while nobody
-// looks at the page.
+const refreshTimes = new Set(); // for each poll, {at}: when its last successful call began, in ms
+
+// refreshedAt returns the time of the oldest figures that a poll keeps up to date, or Infinity.
+export const refreshedAt = () => Math.min(...[...refreshTimes].map(({ at }) => at));
+
+// poll calls f now and then every period until the signal, and not while nobody looks at the page. f returns false if
+// it has not brought its figures up to date.
 export async function poll(period, f, signal) {
-  while (!signal.aborted) {
-    if (!document.hidden) await f();
-    await pause(period, signal);
+  const refreshed = { at: Date.now() };
+  const forget = () => refreshTimes.delete(refreshed);
+  refreshTimes.add(refreshed);
+  signal.addEventListener('abort', forget);
+  try {
+    while (!signal.aborted) {
+      const began = Date.now();
+      if (!document.hidden && (await f()) !== false) refreshed.at = began;
+      await pause(period, signal);
+    }
+  } finally {
+    forget();
   }
 }

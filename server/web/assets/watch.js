@@ -24,19 +24,30 @@ export function watch(known, changed, warned, signal) {
     const note = `The figures are those of ${clock(checkedAt.toISOString())}, and cannot be refreshed: ${err.message}`;
     warned.set('refresh', { notes: [note] });
   };
+  let restUntil = 0;
+  const refresh = async (now) => {
+    const began = performance.now();
+    try {
+      await changed(now, known);
+    } finally {
+      const work = performance.now() - Math.max(began, lastRetry, lastWaitForUser);
+      restUntil = performance.now() + Math.min(work * restPerWork, longestRest);
+    }
+  };
   const check = async () => {
-    const [began, time] = [performance.now(), new Date()];
+    const time = new Date();
     try {
       const now = await Promise.all(known.map((facts) => get(streamPath(facts.stream), {}, signal, { onFailure })));
-      if (now.some((facts, at) => versionOf(facts) !== versionOf(known[at]))) await changed(now, known);
+      const hasChanged = now.some((facts, at) => versionOf(facts) !== versionOf(known[at]));
+      if (hasChanged && performance.now() < restUntil) return false;
+      if (hasChanged) await refresh(now);
       [known, checkedAt] = [now, time];
       warned.set('refresh', { notes: now.flatMap((facts) => facts.notes) });
+      return true;
     } catch (err) {
-      if (signal.aborted) return;
-      onFailure(err);
+      if (!signal.aborted) onFailure(err);
+      return false;
     }
-    const work = performance.now() - Math.max(began, lastRetry, lastWaitForUser);
-    await pause(Math.min(work * restPerWork, longestRest), signal);
   };
   return poll(checkEvery, check, signal);
 }
