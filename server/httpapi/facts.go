@@ -245,7 +245,10 @@ func (c *call) facts() error {
 			f.Writer.SyncTimes = syncCounts(h.SyncTimes())
 		}
 		i := h.Settings()
-		meanings := roles.Resolve(i.Versions(), i.Schema, nil, nil)
+		meanings, err := c.resolveMeanings(i.Versions(), i.Schema)
+		if err != nil {
+			return err
+		}
 		f.settings = &settings{
 			Layout: i.Layout.String(), Capacity: i.Capacity, Width: i.Schema.Width(),
 			SyncEvery: units.FormatDuration(i.SyncEvery),
@@ -271,6 +274,29 @@ func (c *call) facts() error {
 	}
 	whole.DroppedUntil = c.droppedUntil()
 	return c.json(whole)
+}
+
+// resolveMeanings returns the meanings of a stream under the parameters role and holds.
+func (c *call) resolveMeanings(h *schema.History, s *schema.Schema) (roles.Resolver, error) {
+	r := roles.Resolve(h, s, nil, nil)
+	r.HoldsFlag = c.params.Get("holds")
+	if !slices.Contains([]string{"", schema.HoldsFills, schema.HoldsOrders, schema.HoldsTable}, r.HoldsFlag) {
+		return r, badRequest("holds: %.40q is not fills, orders or table", r.HoldsFlag)
+	}
+	list := c.params.Get("role")
+	if list == "" {
+		return r, nil
+	}
+	var err error
+	if r.Stated, err = roles.Parse(list); err != nil {
+		return r, inParam("role", err)
+	}
+	for _, field := range slices.Sorted(maps.Values(r.Stated)) {
+		if _, exists := s.Member(field); field != "" && !exists {
+			return r, badRequest("role: the stream has no field %.70q", field)
+		}
+	}
+	return r, nil
 }
 
 // droppedUntil returns facts.DroppedUntil. A stream whose records cannot be read still has its other facts.

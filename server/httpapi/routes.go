@@ -159,6 +159,10 @@ func recordRoutes() []route {
 func stateRoutes() []route {
 	return ofStream(route{
 		path: "", summary: "What a stream is and holds",
+		params: []param{
+			{"role", "string", "ROLE=FIELD: describe the stream as a query with this parameter reads it"},
+			{"holds", "string", "fills, orders or table: likewise"},
+		},
 		produces: []string{typeJSON}, answer: "Stream", serve: (*call).facts,
 	}, route{
 		path: "/segments", summary: "Segments, oldest first, and which of them retention would drop now",

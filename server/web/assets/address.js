@@ -6,9 +6,19 @@ function withQuery(path, params) {
   return search ? `${path}?${search}` : path;
 }
 
+// These parameters hold what the user has said about a stream's fields. They apply to all screens of that stream.
+const answerNames = ['role', 'holds'];
+const ofPage = ['zone', ...answerNames];
+
+// answersFor returns what the address says about the fields of a stream.
+export function answersFor(stream) {
+  const { name, params } = place();
+  return name === stream ? params.only(...answerNames) : {};
+}
+
 // address returns the link to a screen of a stream.
 export const address = (name, screen = '', params = {}) =>
-  withQuery(`#/${encodeURIComponent(name)}${screen && `/${screen}`}`, params);
+  withQuery(`#/${encodeURIComponent(name)}${screen && `/${screen}`}`, { ...params, ...answersFor(name) });
 
 // Params are the state of one screen. A screen reads its controls' values from them, and writes each value back, also
 // one that it has chosen by itself or remembered. So a link shows the same in any browser.
@@ -30,9 +40,9 @@ class Params {
     return this.has(name) ? String(this.#values[name]) : null;
   }
 
-  // names lists the screen's own parameters. The zone belongs to the page.
+  // names lists the screen's own parameters.
   get names() {
-    return Object.keys(this.#values).filter((name) => name !== 'zone' && this.has(name));
+    return Object.keys(this.#values).filter((name) => !ofPage.includes(name) && this.has(name));
   }
 
   // only returns those of some parameters that have a value.
@@ -47,7 +57,7 @@ class Params {
 
   // push replaces all of the screen's parameters, with an entry in the history.
   push(values) {
-    this.#write({ ...values, ...this.only('zone') }, 'pushState');
+    this.#write({ ...values, ...this.only(...ofPage) }, 'pushState');
   }
 
   #write(values, method) {

@@ -1,5 +1,6 @@
 // The HTTP API: requests, the session's token, and the live tail.
 
+import { answersFor } from './address.js';
 import { NoAnswer, poll, retrying } from './retry.js';
 import { beginSession, forgetSession, sessionToken } from './session.js';
 import { clock, zone } from './time.js';
@@ -92,12 +93,17 @@ const breaksMax = 3;
 // In other answers, note may be a field of the user's.
 const hasOwnNotes = /^streams\/[^/]+\/(positions|orders|book|candles)(\/|$)/;
 
+// The routes whose answers depend on the roles of a stream's fields.
+const usesRoles = /^streams\/([^/]+)(?:$|\/(?:query|candles|positions|orders|book)(?:\/|$))/;
+
 // get returns an answer in JSON: get('streams/fills/candles', {every: '1m'}). While the server does not answer, it
 // tries again, and calls onFailure.
 export function get(path, params = {}, signal, { answerMiB = usualMiB, onFailure } = {}) {
   // A screen shows its node's age, gaps and empty cells.
   const shown = path.startsWith('streams/') ? { max_staleness: 'any' } : {};
   if (/^streams\/[^/]+\/(records|candles)$/.test(path)) shown.gaps = 'skip';
+  const [, stream] = path.match(usesRoles) ?? [];
+  if (stream) Object.assign(shown, answersFor(decodeURIComponent(stream)));
   const ask = (more) => request(`${path}${query({ ...shown, ...params, ...more })}`, { signal });
   let breaks = 0;
   const read = async () => {

@@ -4,13 +4,14 @@ import { address, place, takeToken } from './address.js';
 import { get, onSignedOut, signIn, streamPath } from './api.js';
 import { isID } from './codes.js';
 import { h, notice } from './dom.js';
-import { onWaiting, refreshedAt, retrying } from './retry.js';
+import { onWaiting, poll, refreshedAt, retrying } from './retry.js';
 import { codesOf, hasRole, holdsExecutions, holdsOf, roleOf } from './roles.js';
 import { endSession, sessionToken, shareSession } from './session.js';
 import { clock, useZone, zone, zonePicker } from './time.js';
 // The screens are loaded at once, because a browser never tries again to load a module that a network cut has failed.
 import * as book from './book.js';
 import * as consumers from './consumers.js';
+import * as fields from './fields.js';
 import * as order from './order.js';
 import * as orders from './orders.js';
 import * as positions from './positions.js';
@@ -20,10 +21,11 @@ import * as streams from './streams.js';
 import * as tape from './tape.js';
 import * as verify from './verify.js';
 
-// The figures of a screen with zoned depend on the time zone, so its address names even UTC.
+// The figures of a screen with zoned depend on the time zone, so its address names even UTC. asks are the roles that a
+// screen asks for if the server cannot decide them.
 const all = [
-  { path: '', name: 'Tape', show: tape.show, sets: true, zoned: true },
-  { path: 'book', name: 'Book', show: book.show, needs: ['order', 'side', 'kind', 'px', 'qty'] },
+  { path: '', name: 'Tape', show: tape.show, sets: true, zoned: true, asks: ['sym', 'kind'] },
+  { path: 'book', name: 'Book', show: book.show, needs: ['order', 'side', 'kind', 'px', 'qty'], asks: ['sym', 'tif'] },
   { path: 'storage', name: 'Storage', show: storage.show },
   { path: 'consumers', name: 'Consumers', show: consumers.show },
   { path: 'verify', name: 'Verify', show: verify.show },
@@ -36,8 +38,11 @@ const all = [
     zoned: true,
     needs: ['px', 'qty'],
     listed: hasPositions,
+    asks: ['account', 'sym', 'kind'],
+    awaitsAnswers: true, // with a filter, the server would count all accounts as one
   },
-  { path: 'orders', name: 'Orders', show: orders.show, sets: true, zoned: true, listed: listsOrders },
+  { path: 'orders', name: 'Orders', show: orders.show, sets: true, zoned: true, listed: listsOrders, asks: ['tif'] },
+  { path: 'fields', name: 'Fields', show: fields.show, sets: true },
   { path: 'order', show: order.show, listed: () => false }, // the search box leads there
 ];
 let screens = all; // those that the present stream has
@@ -87,6 +92,7 @@ function keepFocus(signal) {
 function leaveScreen() {
   leave.abort();
   leave = new AbortController();
+  $('question').replaceChildren();
   return leave.signal;
 }
 
@@ -150,12 +156,35 @@ async function showScreen(signal) {
   const facts = await get(streamPath(name), {}, signal, { onFailure });
   if (screen === 'open') return location.replace(address(name, opensOnOrders(facts) ? 'orders' : ''));
   const isUsable = (f) => !isID(f) || codesOf(facts, f.name);
-  const fields = new Set((facts.schema.fields ?? []).filter(isUsable).map((f) => roleOf(facts, f.name)));
-  screens = all.filter((s) => (s.sets || !facts.partitions) && (s.needs ?? []).every((f) => fields.has(f)));
+  const present = new Set((facts.schema.fields ?? []).filter(isUsable).map((f) => roleOf(facts, f.name)));
+  screens = all.filter((s) => (s.sets || !facts.partitions) && (s.needs ?? []).every((f) => present.has(f)));
   screens = screens.filter((s) => !s.listed || s.listed(facts));
   const link = (s) => h('a', { href: address(name, s.path), 'aria-current': s === chosen && 'page' }, s.name);
   $('path').replaceChildren(h('strong', {}, name), ...screens.map(link));
-  await chosen.show(main, { name, facts, params, signal, onFailure, reload });
+  const context = { name, facts, params, signal, onFailure, reload };
+  const question = fields.questionFor(context, chosen.asks ?? []);
+  $('question').replaceChildren(...(question ? [question] : []));
+  followDeclarations(facts, signal);
+  if (question && chosen.awaitsAnswers)
+    return main.replaceChildren(h('h1', {}, chosen.name), notice('Answer the question above to see the figures.'));
+  await chosen.show(main, context);
+}
+
+const declarationsEvery = 2000; // ms
+const declarationsOf = (facts) => JSON.stringify([facts.schema, facts.meanings?.revision]);
+let following = new AbortController();
+
+// followDeclarations shows the screen anew once its stream has other fields or meanings, which may also end a refusal.
+function followDeclarations(known, screenSignal) {
+  following.abort(); // a screen that is tried again keeps its signal
+  following = new AbortController();
+  const signal = AbortSignal.any([screenSignal, following.signal]);
+  const check = async () => {
+    const now = await get(streamPath(known.stream), {}, signal).catch(() => null); // the screen shows its own failures
+    if (now && declarationsOf(now) !== declarationsOf(known)) reload();
+    return Boolean(now);
+  };
+  poll(declarationsEvery, check, signal);
 }
 
 function cannotShow(err) {

@@ -6,6 +6,7 @@ import { h } from './dom.js';
 import { droppedInWords, lacking, mayBeDropped } from './missing.js';
 import { NoAnswer, retrying } from './retry.js';
 import { chartTick, chartTime, startOfDay } from './time.js';
+import { messageOf } from './wording.js';
 
 const candlesShown = 1440; // a day of minutes
 const candlesAround = 60; // on each side of a jump's time
@@ -166,7 +167,7 @@ export class Chart {
       this.setRows(candles.map((candle) => withoutDropped(candle, facts)));
     } catch (err) {
       signal.throwIfAborted();
-      return this.clear(err.message);
+      return this.clear(messageOf(err));
     }
     this.warnings.set('range', { notes: isCut ? [cutNote(since)] : [] });
     if (isFirst) this.fit();

@@ -3,7 +3,11 @@
 
 const labels = { instruments: 'Instruments', marks: 'Marks', since: 'Since', until: 'Until', where: 'Filter' };
 
+const toFields = '; say which field is which under “Fields”';
+
 const phrases = [
+  [/; if (so|not), .*Config\.Meanings/, toFields],
+  [/; (say which, as in|name the field with) (--)?role \w+=\w+/, toFields],
   [/orders --open lists/g, 'Orders lists'],
   [/name that too$/, 'choose it under “Fills in”'],
   [/so where can select/, 'so “Filter” can select'],
@@ -32,5 +36,5 @@ export const forQuery = (text) =>
     .replace(/\basof_partial\b/, '“Accept as-of gaps”')
     .replace(/\bamendments (apply|ignore)\b/, '$1 under “Busts and corrections”');
 
-// messageOf returns the text of an error. That of a refused request stays whole, because only its advice leads further.
-export const messageOf = (err, reword = forDesk) => (err.status === 400 ? err.message : reword(err.message));
+// messageOf returns the text of an error. A refused request keeps its advice, because only that leads further.
+export const messageOf = (err, reword = forDesk) => (err.status === 400 ? withLabels : reword)(err.message);
