@@ -93,6 +93,16 @@ type settings struct {
 	OrderFields map[string]string `json:"order_fields,omitempty"` // the party whose order each field names
 }
 
+// rolesOf returns the field of each role. It includes a symbol that is stored as text, by which queries keep prices
+// apart too.
+func rolesOf(r roles.Resolver) map[string]string {
+	all := r.All()
+	if fields := r.SymbolFields(); len(fields) == 1 {
+		all[roles.Symbol] = fields[0]
+	}
+	return all
+}
+
 func partiesOf(r roles.Resolver) map[string]string {
 	p := r.Parties()
 	fields := map[string]string{"taker": p.First, "maker": p.Second}
@@ -255,7 +265,7 @@ func (c *call) facts() error {
 			Retention: i.Retention, AppendTime: i.AppendTime, CreatedAt: i.CreatedAt.UTC(), Schema: i.Schema,
 			Versions:   versionsOf(i.History),
 			Compaction: i.Compaction,
-			Roles:      meanings.All(),
+			Roles:      rolesOf(meanings),
 			Parties:    partiesOf(meanings), OrderFields: orderFieldsOf(meanings),
 			Meanings: report.Internal(access.Key{}).Meanings(c.r.Context(), c.stream.Source(), meanings),
 		}

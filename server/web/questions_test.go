@@ -91,3 +91,24 @@ func TestFieldsNamesEveryRole(t *testing.T) {
 	b.press("Yes")
 	b.shows(holdings, "alice|ACME|7|bob|BOLT|-2")
 }
+
+func TestSymbolsThatAreText(t *testing.T) {
+	root := t.TempDir()
+	fields, err := schema.New(schema.Nanosecond, schema.Field{Name: "ticker", Kind: schema.Char8},
+		schema.Field{Name: "price", Kind: schema.I64}, schema.Field{Name: "size", Kind: schema.I64})
+	must(t, err)
+	s, err := stream.Create(filepath.Join(root, "trades"), stream.Options{Schema: fields, Capacity: capacity})
+	must(t, err, s.Close())
+	b := open(t, browser(t), serve(t, root), 1280)
+	b.post("trades", "ts,ticker,price,size\n2026-10-12T10:00:00Z,ACME,100,7\n2026-10-12T10:00:01Z,ACME,100,1\n"+
+		"2026-10-12T10:00:02Z,BOLT,300,2\n")
+	b.goTo("#/trades?every=1d", tapeReady)
+	b.shows("#symbol option", "ACME|BOLT|all")
+	b.shows(".legend", "These trades have several symbols. Choose one to see its candles.")
+	b.pick("symbol", "BOLT")
+	b.charts(flat("12 00:00", 300, 2, 300))
+	b.pick("symbol", "ACME")
+	b.charts(flat("12 00:00", 100, 8, 100))
+	b.goTo("#/trades/query?select=vwap(price,size)&every=1d", formReady)
+	b.shows(".u-label", "Time|ACME|BOLT")
+}

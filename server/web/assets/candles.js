@@ -162,7 +162,9 @@ export class Chart {
       const rows = lastDays ?? (await this.readAll(since, until, signal));
       if (query !== this.query) return; // another length was chosen meanwhile
       const candles = rows.filter((r) => r.ts && (r.close || r.note));
-      this.isMixed = new Set(candles.map((r) => r[this.query.by])).size > 1;
+      // The server also keeps apart symbols that the page does not know of, so several candles may have one time.
+      const countOf = (key) => new Set(candles.map((r) => r[key])).size;
+      this.isMixed = countOf(query.by) > 1 || countOf('ts') < candles.length;
       if (this.isMixed) return this.clear('These trades have several symbols. Choose one to see its candles.');
       this.setRows(candles.map((candle) => withoutDropped(candle, facts)));
     } catch (err) {
