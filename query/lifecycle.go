@@ -28,6 +28,8 @@ type LifecycleOptions struct {
 	// OnMissing is called for each range of either journal that was dropped. nil
 	// makes them an error, ErrIncomplete, unless they all precede the stored entry of the order.
 	OnMissing func(*stream.DroppedError)
+	// OnMissingFills, if not nil, gets the ranges of the journal of fills in place of OnMissing.
+	OnMissingFills func(*stream.DroppedError)
 	// Amendments configures busts and corrections. nil selects the defaults.
 	Amendments *AmendmentOptions
 	// The dictionaries of the two streams are needed if order ids, sides or kinds are strings. Each field
@@ -219,7 +221,11 @@ func mergeEvents(orders *Query, asked, done []Event) []Event {
 func events(ctx context.Context, q *Query, named Pred, o LifecycleOptions, fill bool) ([]Event, error) {
 	var out []Event
 	px, qty := defaultTo(o.Price, q.field(roles.Price)), defaultTo(o.Quantity, q.field(roles.Quantity))
-	history := q.oneBudget().Where(named).OnMissing(o.OnMissing).withHistory()
+	onMissing := o.OnMissing
+	if fill && o.OnMissingFills != nil {
+		onMissing = o.OnMissingFills
+	}
+	history := q.oneBudget().Where(named).OnMissing(onMissing).withHistory()
 	if err := q.refuseIDs(px, qty); err != nil {
 		return nil, err
 	}

@@ -178,6 +178,9 @@ func lifecycle(ctx context.Context, x *execution) error {
 		History: x.args.flag("history") || x.args.flag("state")}
 	if x.args.flag("partial") { // not x.missing: the two streams can have equal gaps
 		o.OnMissing = func(d *stream.DroppedError) { x.events = append(x.events, Event{Gap: &Gap{DroppedError: *d}}) }
+		o.OnMissingFills = func(d *stream.DroppedError) {
+			x.events = append(x.events, Event{Gap: &Gap{DroppedError: *d, OfFills: true}})
+		}
 	}
 	if x.holdsExecutions() {
 		return executionLifecycle(ctx, x, columns, o, amendments)

@@ -77,6 +77,8 @@ type Gap struct {
 	// Prefix means that the range precedes the oldest record and the request did not ask for it.
 	// That is the normal state of a stream with retention.
 	Prefix bool
+	// OfFills is set by the query lifecycle if the range is in the stream of the argument fills.
+	OfFills bool `json:",omitzero"`
 }
 
 // A Table is a Writer that keeps the result in memory.

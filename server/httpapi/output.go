@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/listing"
+	"example.com/ledger/report"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -31,7 +32,7 @@ type output struct {
 	format string
 	follow bool
 	strict bool // a gap is an error
-	gaps   []stream.DroppedError
+	gaps   []report.Gap
 	listed int // gaps that the header has
 
 	trailers bool   // may follow the body
@@ -66,7 +67,7 @@ func (o *output) gap(d *stream.DroppedError) error {
 	if o.refuses(d) {
 		return lacking(d)
 	}
-	o.listGap(*d)
+	o.listGap(report.Gap{DroppedError: *d})
 	return nil
 }
 
@@ -76,14 +77,14 @@ func (o *output) refuses(d *stream.DroppedError) bool {
 
 func lacking(d *stream.DroppedError) error { return fmt.Errorf("%w; --partial leaves them out", d) }
 
-func (o *output) listGap(d stream.DroppedError) {
+func (o *output) listGap(g report.Gap) {
 	if !o.follow || len(o.gaps) <= headerGapsMax {
-		o.gaps = append(o.gaps, d)
+		o.gaps = append(o.gaps, g)
 	}
 }
 
 // listGaps sets a header such as "0-800, 1024-2048". It ends in "..." if there are too many.
-func (o *output) listGaps(name string, gaps []stream.DroppedError) {
+func (o *output) listGaps(name string, gaps []report.Gap) {
 	var ranges []string
 	for _, g := range gaps[:min(len(gaps), headerGapsMax)] {
 		ranges = append(ranges, fmt.Sprintf("%d-%d", g.From, g.To))
@@ -153,7 +154,7 @@ func (o *output) finish(next string) error {
 
 // table responds with the rows that fill writes for each partition. A set gets a column for the
 // partition. gaps are listed with the rows.
-func (c *call) table(head []listing.Column, gaps []stream.DroppedError,
+func (c *call) table(head []listing.Column, gaps []report.Gap,
 	fill func(h *server.Handle, write func(*listing.Row) error) error) error {
 	out, err := c.newOutput()
 	if err != nil {
@@ -204,7 +205,7 @@ func (c *call) eachHandle(f func(index int, h *server.Handle) error) error {
 
 // knownGaps returns the dropped ranges within a cursor, or all of them for nil. It leaves out those whose records are
 // older than since, which may be nil.
-func (c *call) knownGaps(within store.Cursor, since *int64) (gaps []stream.DroppedError, err error) {
+func (c *call) knownGaps(within store.Cursor, since *int64) (gaps []report.Gap, err error) {
 	v, err := c.stream.Source().View(c.r.Context())
 	if err != nil {
 		return nil, err
@@ -219,7 +220,7 @@ func (c *call) knownGaps(within store.Cursor, since *int64) (gaps []stream.Dropp
 				d.From, d.To = max(d.From, within[i].Next.Seq), min(d.To, within[i].End)
 			}
 			if d.From < d.To {
-				gaps = append(gaps, *v.Locate(i, d))
+				gaps = append(gaps, report.Gap{DroppedError: *v.Locate(i, d)})
 			}
 		}
 	}

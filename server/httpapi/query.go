@@ -182,7 +182,7 @@ func (w *resultWriter) Event(e report.Event) error {
 	defer w.mu.Unlock()
 	switch {
 	case e.Gap != nil:
-		w.listGap(e.Gap.DroppedError)
+		w.listGap(*e.Gap)
 	case e.Kind == report.NoteIncomplete && !w.acceptsEmpty:
 		return &statusError{http.StatusUnprocessableEntity, "undecided",
 			fmt.Errorf("%s; --partial accepts the empty cells", e.Note)}

@@ -133,12 +133,12 @@ func (p *page) start(cursor store.Cursor) error {
 	}
 	named := len(cursor) == 1 && !p.request.Reverse && (p.request.From != nil || p.request.Resume != nil)
 	if named && len(gaps) > 0 && gaps[0].From == cursor[0].Next.Seq && p.params.Get("partial") == "" {
-		return &gaps[0]
+		return &gaps[0].DroppedError
 	}
 	fitsOnePart := p.request.Limit > 0 && p.request.Limit <= limitJSON // it may end before the gap
 	for i := range gaps {
-		if p.refuses(&gaps[i]) && !fitsOnePart {
-			return lacking(&gaps[i])
+		if p.refuses(&gaps[i].DroppedError) && !fitsOnePart {
+			return lacking(&gaps[i].DroppedError)
 		}
 	}
 	if p.request.Limit == 0 {

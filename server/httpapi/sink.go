@@ -15,9 +15,9 @@ import (
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/partition"
+	"example.com/ledger/report"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"
-	"example.com/ledger/stream"
 )
 
 // A sink writes records into an answer in one of the formats.
@@ -109,7 +109,7 @@ func (c *call) listing(format string, head []listing.Column) (listing.Writer, er
 }
 
 // endEnvelope ends an answer in JSON. next is "" if it has all that was asked for.
-func (c *call) endEnvelope(gaps []stream.DroppedError, next string) {
+func (c *call) endEnvelope(gaps []report.Gap, next string) {
 	c.buf.WriteString(`,"gaps":[`)
 	for i, g := range gaps {
 		if i > 0 {
@@ -125,9 +125,16 @@ func (c *call) endEnvelope(gaps []stream.DroppedError, next string) {
 	c.buf.WriteString(`"` + next + "\",\"complete\":false}\n")
 }
 
-func gapJSON(g stream.DroppedError) []byte {
+func gapJSON(g report.Gap) []byte {
 	reason := listing.AppendJSONString(nil, []byte(g.Reason))
-	return fmt.Appendf(nil, `{"from":"%d","to":"%d","reason":%s}`, g.From, g.To, reason)
+	b := fmt.Appendf(nil, `{"from":"%d","to":"%d","reason":%s`, g.From, g.To, reason)
+	if g.Prefix {
+		b = append(b, `,"prefix":true`...)
+	}
+	if g.OfFills {
+		b = append(b, `,"of_fills":true`...)
+	}
+	return append(b, '}')
 }
 
 // An arrowSink writes an Arrow IPC stream.

@@ -233,7 +233,7 @@ func (t *tail) warnIfStale() {
 
 // gap adds an event for records that the client doesn't get.
 func (t *tail) gap(g stream.DroppedError) {
-	fmt.Fprintf(&t.buf, "event: gap\ndata: %s\n\n", gapJSON(g))
+	fmt.Fprintf(&t.buf, "event: gap\ndata: %s\n\n", gapJSON(report.Gap{DroppedError: g}))
 }
 
 // tailsMax is how many live tails the server has at once, in either form.

@@ -5,6 +5,7 @@ package web
 import (
 	"encoding/binary"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"example.com/ledger/server"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
+	"example.com/ledger/stream"
 )
 
 // with calls do with a stream of the server. It also works while the site is away.
@@ -92,6 +94,11 @@ func shortened(t *testing.T, keepsOrders bool) *tab {
 	s := serve(t, root)
 	if keepsOrders {
 		s.keepOrders(t)
+	} else {
+		s.with(t, "orders", func(opened *store.Stream) error {
+			_, err := opened.Alter(t.Context(), stream.Change{NoState: true})
+			return err
+		})
 	}
 	s.seal(t, "orders", "trades")
 	appendTo(t, s, "orders", shapes.Order{TS: later, Order: 3, Sym: 1, Kind: shapes.Limit, Px: 9, Qty: 5})
@@ -142,12 +149,37 @@ func TestListsAndFilesSayWhatTheyLack(t *testing.T) {
 		{"orders/book", "Levels.csv", "The book lacks the orders of the missing records"},
 		{"trades/positions?account=7&fills=", "Fills.csv", dropped},
 		{"trades/order?id=3", "Records.csv", dropped},
-		{"trades/query?by=sym", "trades.csv", "The result does not count them"},
+		{"trades/query?by=sym&since=2026-10-12&partial=true", "trades.csv", "The result does not count them"},
 	} {
 		b.goTo("#/"+c.screen, "true")
 		b.mentions("main", c.sentence)
 		b.downloads(c.file, `"Incomplete: `+c.sentence)
 	}
+}
+
+func TestCompleteResultsHaveNoWarning(t *testing.T) {
+	const story = "Partly filled · ordered 5 · filled 3 · open 2 · average price 9"
+	b := shortened(t, false)
+	b.goTo("#/trades/query?select=sum(qty)&since=2026-10-13", "true")
+	b.shows(".rows td, .warn", "1")
+	if file := b.download("trades.csv"); strings.Contains(file, "Incomplete") {
+		t.Errorf("the file of a complete result is\n%s", file)
+	}
+	for _, name := range []string{"orders", ""} {
+		b.answers(name, "3", story)
+		b.shows(".warn", "")
+	}
+	b.goTo("#/orders/book?order=3", "true")
+	b.shows("[aria-live] :is(.warn, td[data-label=Event])", "limit")
+}
+
+// Order 1 was entered in the dropped records.
+func TestIncompleteStoryNamesItsStreams(t *testing.T) {
+	b := shortened(t, false)
+	appendTo(t, b.site, "orders", shapes.Order{TS: begin + int64(time.Hour), Order: 1, Sym: 1, Kind: shapes.Cancel})
+	b.goTo("#/orders/order?id=1", `document.querySelector('.answer')`)
+	b.wait(`[...document.querySelectorAll('.warn')].flatMap((e) => e.textContent.match(/^Records .* missing/) ?? [])
+		.join('|') === 'Records 0 to 2 of orders are missing|Records 0 to 0 of trades are missing'`)
 }
 
 func TestNotesNameNoFlags(t *testing.T) {

@@ -111,11 +111,21 @@ export function get(path, params = {}, signal, { answerMiB = usualMiB, onFailure
     const answer = await readJSON(res, answerMiB);
     signal?.throwIfAborted();
     if (answer && hasOwnNotes.test(path)) for (const row of answer.rows) row.note &&= withLabels(row.note);
+    if (answer?.gaps) answer.gaps = answer.gaps.filter((gap) => !gap.prefix); // the result does not lack those
     if (answer) return { ...answer, notes: [...notes(res), ...staleNotes(res)] };
     breaks++;
     throw breaks < breaksMax ? new NoAnswer() : new Error('The server broke off its answer. Its log has the cause.');
   };
   return retrying(read, signal, { onFailure });
+}
+
+// getWholeOrPart is get for a query that can accept missing records. It accepts them only once the server has refused
+// the whole result, because the server then lists every gap, even if the result does not depend on it.
+export function getWholeOrPart(path, params, signal) {
+  return get(path, params, signal).catch((err) => {
+    if (err.status !== 410) throw err;
+    return get(path, { ...params, partial: 1 }, signal);
+  });
 }
 
 const staleSeconds = 3; // as for the events of a tail

@@ -1,7 +1,7 @@
 // The order book at any number of the journal, and the life of an order.
 
 import { address } from './address.js';
-import { get, streamPath } from './api.js';
+import { get, getWholeOrPart, streamPath } from './api.js';
 import { named } from './codes.js';
 import { appendCommand, empty, group, h, noteColumns, notice, partNote, row, saveRows, table } from './dom.js';
 import { warnings, WarningList } from './form.js';
@@ -199,7 +199,7 @@ class Screen {
     this.params.update({ order });
     try {
       const path = streamPath(this.name, `orders/${encodeURIComponent(order)}`);
-      const response = lacking(await get(path, { partial: 1 }, signal), 'Events of this order may be among them.');
+      const response = lacking(await getWholeOrPart(path, {}, signal), 'Events of this order may be among them.');
       const notes = noteColumns(response.rows);
       const amounts = (e) => [e.px, e.qty].map((n) => amountCell(e.event, n ?? ''));
       const cells = (e) => [timeCell(e.ts), e.event, ...amounts(e), e.seq, ...notes.map(() => e.note)];

@@ -5,12 +5,16 @@ import { full, zone } from './time.js';
 
 const gapsShown = 5;
 
-// missingLines describes the gaps of a response. lacks, if it is set, says which rows may be missing.
+function gapInWords({ from, to, stream, reason }) {
+  const range = `${group(from)} to ${group(BigInt(to) - 1n)}`;
+  return `Records ${stream ? `${range} of ${stream}` : range} are missing: ${reason}`;
+}
+
+// missingLines describes the gaps of a response, each one once. lacks, if it is set, says which rows may be missing.
 export function missingLines({ gaps = [], lacks }) {
-  const lines = gaps
-    .slice(0, gapsShown)
-    .map((g) => `Records ${group(g.from)} to ${group(BigInt(g.to) - 1n)} are missing: ${g.reason}`);
-  if (gaps.length > gapsShown) lines.push(`${group(gaps.length)} ranges are missing in total.`);
+  const all = [...new Set(gaps.map(gapInWords))];
+  const lines = all.slice(0, gapsShown);
+  if (all.length > gapsShown) lines.push(`${group(all.length)} ranges are missing in total.`);
   return lacks ? [...lines, lacks] : lines;
 }
 

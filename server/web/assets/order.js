@@ -57,8 +57,9 @@ async function ordersOfClient({ name, facts, signal }, id) {
   return [...new Set(orders.toReversed())].slice(0, clientOrdersMax);
 }
 
-// stories returns the parts that tell the orders with an ID, and the IDs of those orders. names are the fields that can
-// hold the ID. In executions, the server finds an order by each of its IDs.
+// stories returns the parts that tell the orders with an ID, the IDs of those orders, and the streams that lack
+// none of their records. names are the fields that can hold the ID. In executions, the server finds an order by each of
+// its IDs.
 async function stories(stream, allStreams, id, names) {
   const canHold = (role) => names.includes(fieldFor(stream.facts, role));
   const seeksClient = canHold('client') && holdsOrders(stream) && !holdsExecutions(stream.facts);
@@ -74,7 +75,10 @@ async function stories(stream, allStreams, id, names) {
     told.add(order);
     for (const e of story.events) told.add(String(e.record.order));
   }
-  return { parts: parts.filter(Boolean), told };
+  const found = all.filter(Boolean);
+  const isWhole = found.every((story) => !story.gaps.length);
+  const whole = isWhole ? found.flatMap((story) => [stream.name, ...story.counted]) : [];
+  return { parts: parts.filter(Boolean), told, whole };
 }
 
 // keptStates returns the parts that tell the open orders with an ID whose first records are dropped.
@@ -114,12 +118,13 @@ function recordTable({ name, facts, signal }, selection, { rows, complete }, val
   return [part, table('Records', columns, lines, 'cards', save).box];
 }
 
-// search returns whether a stream has an ID, whether it has its story, and the parts to show for it.
+// search returns whether a stream has an ID, whether it has its story, and the parts to show for it. whole is that of
+// stories, and dropped are those of the parts that say what retention may have taken.
 async function search(stream, allStreams, id) {
   const { name, facts, signal } = stream;
   const names = await holders(stream, id);
   const kept = await keptStates(stream, allStreams, id, names);
-  const { parts: ofRecords, told } = await stories(stream, allStreams, id, names);
+  const { parts: ofRecords, told, whole } = await stories(stream, allStreams, id, names);
   const between = kept.length && ofRecords.length ? [h('h2', {}, 'What the remaining records show')] : [];
   const parts = [...kept, ...between, ...ofRecords];
   const isStory = parts.length > 0;
@@ -127,17 +132,18 @@ async function search(stream, allStreams, id) {
   const order = fieldFor(facts, 'order');
   const untold = names.filter((field) => valuesOf(field).length && !(told.has(id) && field === order));
   const isAllTold = isStory && holdsExecutions(stream.facts);
-  if (!untold.length || isAllTold) return { found: isStory, isStory, parts };
+  if (!untold.length || isAllTold) return { found: isStory, isStory, parts, whole };
 
   const where = untold.flatMap((field) => valuesOf(field).map((value) => `${field} == ${literal(value)}`)).join(' || ');
   const selection = { where, amendments: 'ignore' };
   const response = await get(streamPath(name, 'records'), selection, signal);
   if (!isStory) parts.push(...warnings(response));
   const hasMore = !isStory || !response.complete || response.rows.some((r) => !told.has(String(r[order])));
-  if (!response.rows.length || !hasMore) return { found: isStory, isStory, parts };
+  if (!response.rows.length || !hasMore) return { found: isStory, isStory, parts, whole };
   if (isStory) parts.push(h('h2', {}, `All records with this ID in ${untold.join(' or ')}`));
-  parts.push(...warnings(lackingDropped({ gaps: [], notes }, facts)));
-  return { found: true, isStory, parts: [...parts, ...recordTable(stream, selection, response, valuesOf)] };
+  const dropped = warnings(lackingDropped({ gaps: [] }, facts));
+  parts.push(...dropped, ...warnings({ notes }), ...recordTable(stream, selection, response, valuesOf));
+  return { found: true, isStory, parts, whole, dropped };
 }
 
 async function allNames(signal, onFailure) {
@@ -164,14 +170,17 @@ export async function describeAll(signal, onFailure) {
 // searchAll returns the parts for an ID in some streams, and a sentence if none has it. Stories come before plain
 // records. namesStreams says whether each part names its stream.
 async function searchAll(streams, allStreams, id, namesStreams) {
-  const [told, others] = [[], []];
+  const [told, others, wholeStreams] = [[], [], []];
+  const droppedLines = new Map();
   const dropped = streams.filter((s) => s.facts?.dropped_until).map((s) => `${droppedInWords(s.facts)}.`);
   let outcome = dropped.length ? `No remaining record has this ID. ${dropped.join(' ')}` : 'No record has this ID.';
   for (const stream of streams) {
     const link = h('a', { href: address(stream.name) }, stream.name);
     try {
       if (stream.error) throw stream.error;
-      const { found, isStory, parts } = await search(stream, allStreams, id);
+      const { found, isStory, parts, whole, dropped: lines } = await search(stream, allStreams, id);
+      wholeStreams.push(...whole);
+      droppedLines.set(stream.name, lines);
       if (isStory) told.push(h('section', {}, parts, namesStreams && h('p', { class: 'faint' }, 'Found in ', link)));
       else if (parts.length) others.push(h('section', {}, namesStreams && h('h2', {}, link), parts));
       if (found) outcome = '';
@@ -181,6 +190,7 @@ async function searchAll(streams, allStreams, id, namesStreams) {
       outcome &&= 'The search is incomplete.';
     }
   }
+  for (const line of wholeStreams.flatMap((name) => droppedLines.get(name) ?? [])) line.remove();
   return { parts: [...told, ...others], outcome };
 }
 

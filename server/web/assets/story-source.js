@@ -1,7 +1,7 @@
 // Reading an order's story. The server follows replacements and amendments. This file finds the stream that has the
 // fills, and joins each event with its record, which has the symbol, the side and the account.
 
-import { get, streamPath } from './api.js';
+import { get, getWholeOrPart, streamPath } from './api.js';
 import { isID, literal } from './codes.js';
 import { mayBeDropped } from './missing.js';
 import { orderFieldsOf } from './parties.js';
@@ -66,18 +66,19 @@ async function addRecords({ name, facts, signal }, events) {
 // is what its busts and corrections have left of it.
 async function read(orders, fills, id) {
   const path = streamPath(orders.name, `orders/${encodeURIComponent(id)}`);
-  const params = { partial: 1, exec: holdsExecutions(orders.facts) ? 1 : '' };
+  const params = { exec: holdsExecutions(orders.facts) ? 1 : '' };
   if (fills) Object.assign(params, joinedWith(orders.facts, fills));
-  const { rows: events, gaps, notes } = await get(path, { ...params, history: 1 }, orders.signal);
+  const { rows: events, gaps, notes } = await getWholeOrPart(path, { ...params, history: 1 }, orders.signal);
+  for (const gap of gaps) gap.stream = gap.of_fills ? fills.name : orders.name;
   const isOfFills = (e) => Boolean(fills) && (e.event === 'fill' || isAmendment(e));
   await addRecords(orders, events.filter((e) => !isOfFills(e)));
   if (fills) await addRecords(fills, events.filter(isOfFills));
 
-  const netEvents = events.some(isAmendment) ? (await get(path, params, orders.signal)).rows : events;
+  const netEvents = events.some(isAmendment) ? (await getWholeOrPart(path, params, orders.signal)).rows : events;
   const isAllBusted = netEvents.some(isAmendment); // the server then repeats the history
   const net = new Map(netEvents.filter((e) => isExecution(e) && !isAllBusted).map((e) => [placeOf(e), e]));
   for (const e of events.filter(isExecution)) e.net = net.get(placeOf(e));
-  return { events, gaps, notes, readStates: () => get(path, { ...params, state: 1 }, orders.signal) };
+  return { events, gaps, notes, readStates: () => getWholeOrPart(path, { ...params, state: 1 }, orders.signal) };
 }
 
 // hasOwnFills reports whether a story has a fill of one of the order's symbols. An unrelated stream can have the ID.
@@ -192,13 +193,6 @@ async function withNamesakes(orders, others, story) {
   return { ...story, uncounted, counted: isElsewhere ? [] : [orders.name] };
 }
 
-// withoutEarlierGaps leaves out the records that were dropped before an order was accepted, as retention does daily.
-function withoutEarlierGaps(story) {
-  const [first] = story.events;
-  if (first.event !== 'new' || 'partition' in first) return story;
-  return { ...story, gaps: story.gaps.filter((gap) => BigInt(gap.to) > BigInt(first.seq)) };
-}
-
 // successorOf returns the new ID that a venue has given an order in a replacement. Only executions are followed there.
 async function successorOf(orders, id) {
   if (holdsExecutions(orders.facts) || !has(orders, 'prior') || !has(orders, 'kind')) return undefined;
@@ -218,7 +212,7 @@ export async function readStory(orders, allStreams, id) {
   if (!alone.events.length || hasUnstatedStrings) return null;
   const isReports = holdsExecutions(orders.facts);
   let story = alone;
-  if (isReports) story = await withNamesakes(orders, allStreams, withoutEarlierGaps(alone));
+  if (isReports) story = await withNamesakes(orders, allStreams, alone);
   else if (!alone.events.some(isExecution)) story = await withFills(orders, allStreams, id, alone);
   const successor = await successorOf(orders, id);
   const { rows: states } = await story.readStates();
