@@ -141,7 +141,7 @@ func TestQueryWarnings(t *testing.T) {
 	must(t, err, s.Close())
 	b := open(t, browser(t), serve(t, root), 1280)
 	b.site.note.Store(`a "quoted" note, é 😀`)
-	b.goTo("#/fills/query?select=count()", formReady)
+	b.goTo("#/fills/query?select=count()&from=0&partial=true", formReady)
 	b.shows(".rows td", "8192")
 	b.mentions(".warn", "Records 0 to 4,095 are missing")
 	b.mentions(".warn + .warn", "lacks any row that only they would give")
