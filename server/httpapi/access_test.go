@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -54,6 +55,26 @@ func TestSession(t *testing.T) {
 	a.refused(http.StatusForbidden, "access", http.MethodPost, "/api/v1/session", "")
 	a.h.sessions.now = func() time.Time { return now.Add(sessionTime) }
 	a.refused(http.StatusUnauthorized, "unauthenticated", http.MethodGet, recordsPath, "")
+}
+
+// TestEndedSession: a sign-out ends one session, and outlasts a restart.
+func TestEndedSession(t *testing.T) {
+	const path = "/api/v1/session"
+	o := Options{Access: server.TokenAccess(token), SessionSecret: func() string { return "kept" },
+		EndedSessionsDir: filepath.Join(t.TempDir(), "ended")}
+	a := serveRoot(t, newRoot(t, 1), server.RegistryOptions{}, o)
+	a.refused(http.StatusBadRequest, "invalid", http.MethodDelete, path, "")
+	ended, other := sessionOf(a), sessionOf(a)
+	a.token = ended
+	if res := a.do(http.MethodDelete, path, ""); res.StatusCode != http.StatusOK {
+		t.Fatal(res.Status)
+	}
+	for _, a := range []*api{a, serveRoot(t, newRoot(t, 1), server.RegistryOptions{}, o)} {
+		a.token = ended
+		a.refused(http.StatusUnauthorized, "unauthenticated", http.MethodGet, recordsPath, "")
+		a.token = other
+		a.get(recordsPath)
+	}
 }
 
 func sessionOf(a *api) string {

@@ -23,7 +23,7 @@ func (c caller) may(role server.Role, stream string) bool {
 
 // check is may with the reason for a refusal.
 func (c caller) check(role server.Role, stream string) error {
-	if c.session != nil && c.session.isExpired() { // during a long answer, such as a tail
+	if c.session != nil && c.session.hasEnded() { // during a long answer, such as a tail
 		return errNoToken
 	}
 	if c.session != nil && role == server.RoleAppend {

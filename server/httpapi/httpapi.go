@@ -43,6 +43,9 @@ type Options struct {
 	// the secret as a token: with it, a session's token reveals its principal's. Without it, sessions end with the
 	// Handler.
 	SessionSecret func() string
+	// EndedSessionsDir is a directory in which the Handler notes each session that its user has ended. Set it together
+	// with SessionSecret, or such a session is valid again after a restart.
+	EndedSessionsDir string
 	// Hosts are the names (ports are ignored) by which clients may reach the server
 	// next to localhost and the loopback addresses. Requests for other hosts are
 	// refused, so that no web site can reach the server through a name of its own
@@ -100,7 +103,7 @@ func New(registry *server.Registry, o Options) *Handler {
 	}
 	h := &Handler{
 		registry: registry, o: o, log: o.Logger, mux: http.NewServeMux(), routes: routes(),
-		sessions: newSessions(o.SessionSecret, o.Now),
+		sessions: newSessions(o),
 		spoolMax: spoolMax, spoolTime: spoolTime, followIdle: followIdle,
 	}
 	h.ctx, h.close = context.WithCancel(context.Background())
@@ -159,7 +162,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // path it is 405.
 func (h *Handler) noRoute(w http.ResponseWriter, r *http.Request) {
 	var allowed []string
-	for _, method := range []string{http.MethodGet, http.MethodPost} {
+	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodDelete} {
 		probe := r.Clone(r.Context())
 		probe.Method = method
 		if _, pattern := h.mux.Handler(probe); pattern != "" {

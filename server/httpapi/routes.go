@@ -95,6 +95,9 @@ func serverRoutes() []route {
 		summary:  "Exchange a token for one that ends after 12 hours and can't append",
 		produces: []string{typeJSON}, answer: "Session", serve: (*call).beginSession,
 	}, {
+		method: http.MethodDelete, path: pathAPI + "/session", summary: "End the session whose token the request has",
+		produces: []string{typeJSON}, answer: "Any", serve: (*call).endSession,
+	}, {
 		method: http.MethodGet, path: pathAPI + "/streams", summary: "The streams that the caller may read",
 		produces: []string{typeJSON}, answer: "Streams", serve: (*call).streams,
 	}, {

@@ -9,6 +9,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"net/http"
 	"time"
 )
@@ -16,16 +17,17 @@ import (
 const sessionTime = 12 * time.Hour
 
 // sessions make the tokens that a browser keeps in place of the principal's own. Such a token is the principal's token
-// and the session's end, encrypted. So the server stores nothing, and a session outlives a restart but not its
-// credential.
+// and the session's end, encrypted. So the server stores only which sessions have ended early, and a session outlives a
+// restart but not its credential.
 type sessions struct {
 	now    func() time.Time
 	secret func() string // may be nil
 	own    string        // the secret, if there is no other
+	ended  endedSessions
 }
 
-func newSessions(secret func() string, now func() time.Time) *sessions {
-	return &sessions{now: now, secret: secret, own: rand.Text()}
+func newSessions(o Options) *sessions {
+	return &sessions{now: o.Now, secret: o.SessionSecret, own: rand.Text(), ended: endedSessions{dir: o.EndedSessionsDir}}
 }
 
 // cipher returns the cipher of the present secret.
@@ -56,12 +58,13 @@ func (s *sessions) begin(own string) (token string, expires time.Time) {
 
 // A session is what the token of a session holds.
 type session struct {
+	id      string // the hash of the decoded token, because several texts decode to the same bytes
 	own     string // the principal's token
 	expires time.Time
-	now     func() time.Time
+	of      *sessions
 }
 
-func (s *session) isExpired() bool { return !s.now().Before(s.expires) }
+func (s *session) hasEnded() bool { return !s.of.now().Before(s.expires) || s.of.ended.has(s.id) }
 
 // find returns nil if token is not that of a current session.
 func (s *sessions) find(token string) *session {
@@ -74,8 +77,13 @@ func (s *sessions) find(token string) *session {
 	if err != nil || len(plain) < timeBytes {
 		return nil
 	}
-	found := &session{string(plain[timeBytes:]), time.Unix(int64(binary.BigEndian.Uint64(plain)), 0), s.now}
-	if found.isExpired() {
+	found := &session{
+		id:      fmt.Sprintf("%x", sha256.Sum256(sealed)),
+		own:     string(plain[timeBytes:]),
+		expires: time.Unix(int64(binary.BigEndian.Uint64(plain)), 0),
+		of:      s,
+	}
+	if found.hasEnded() {
 		return nil
 	}
 	return found
@@ -91,4 +99,15 @@ func (c *call) beginSession() error {
 		Token   string    `json:"token"`
 		Expires time.Time `json:"expires"`
 	}{token, expires.UTC()})
+}
+
+// endSession ends the session whose token the request has.
+func (c *call) endSession() error {
+	if c.who.session == nil {
+		return badRequest("the request has no session token, so there is no session to end")
+	}
+	if err := c.h.sessions.ended.add(c.who.session, c.who.Name()); err != nil {
+		return err
+	}
+	return c.json(struct{}{})
 }

@@ -117,3 +117,23 @@ func TestTabWithAnEndedSignInTakesANewerOne(t *testing.T) {
 	second.eval(`sessionStorage.setItem('ledger.token', 'ended'); location.hash = '#/orders/book'`)
 	second.shows(bookBids, "10|9")
 }
+
+// Each tab has signed in by a link, and so has its own session.
+func TestSignOutEndsTheTokensOnTheServer(t *testing.T) {
+	first := market(t)
+	second := open(t, browser(t), first.site, 1280)
+	for _, b := range []*tab{first, second} {
+		b.eval(`const headers = { Authorization: 'Bearer ' + sessionStorage.getItem('ledger.token') };
+			setInterval(async () => (window.answer = (await fetch('api/v1/streams', { headers })).status), 100)`)
+		b.wait(`window.answer === 200`)
+	}
+	second.do(chromedp.Click("#sign-out"))
+	first.wait(`window.answer === 401`)
+	second.wait(`window.answer === 401`)
+
+	second.submit("token", token)
+	second.shows("h1", "Streams")
+	second.site.cut()
+	second.do(chromedp.Click("#sign-out"))
+	second.mentions("main [role=alert]", "the server may accept your sign-in")
+}

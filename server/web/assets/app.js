@@ -226,6 +226,14 @@ function showSignedOut() {
   askToken('You have signed out.');
 }
 
+async function signOut() {
+  const ending = endSession();
+  showSignedOut();
+  const { signal } = leave;
+  if ((await ending) || signal.aborted) return;
+  askToken('You have signed out in this browser, but the server may accept your sign-in for up to 12 more hours.');
+}
+
 onWaiting((err) => {
   const cause = err?.status ? 'The server is busy' : 'No connection';
   const text = err ? `${cause}: trying again` : '';
@@ -272,10 +280,7 @@ async function start() {
     place().params.update({ zone: chosen });
     show();
   });
-  $('sign-out').addEventListener('click', () => {
-    endSession();
-    showSignedOut();
-  });
+  $('sign-out').addEventListener('click', signOut);
   shareSession({ began: () => isSigningIn || show(), ended: showSignedOut });
   setInterval(showAge, 1000);
   addEventListener('hashchange', reload);

@@ -8,6 +8,8 @@ const refused = new Set(); // tokens that another tab may still offer
 // browser keeps the time of the last sign-out, and each tab the one that preceded its token.
 const signOutKey = `ledger.signOut ${location.pathname}`;
 
+const revokeWithin = 8000; // ms
+
 export const sessionToken = () => sessionStorage.getItem(tokenKey);
 
 function keep(token) {
@@ -18,6 +20,17 @@ function keep(token) {
 function forget() {
   sessionStorage.removeItem(tokenKey);
   sessionStorage.removeItem(signOutKey);
+}
+
+// revoke forgets this tab's token, and ends its session on the server. It reports whether the server has confirmed.
+async function revoke() {
+  const token = sessionToken();
+  forget();
+  if (!token) return true;
+  const headers = { Authorization: `Bearer ${token}` };
+  const options = { method: 'DELETE', headers, keepalive: true, signal: AbortSignal.timeout(revokeWithin) };
+  const res = await fetch('api/v1/session', options).catch(() => null);
+  return Boolean(res?.ok) || res?.status === 401; // another tab may have been first
 }
 
 function hasMissedSignOut() {
@@ -39,22 +52,22 @@ export function forgetSession(token) {
   tabs.postMessage({ isAsking: true });
 }
 
-// endSession signs all tabs out.
+// endSession signs all tabs out. Its result is that of revoke.
 export function endSession() {
-  forget();
   localStorage.setItem(signOutKey, Date.now());
   tabs.postMessage({ isEnded: true });
+  return revoke();
 }
 
 // shareSession answers the other tabs, and asks them for their token if this tab has none. It calls began when one of
 // them has given it a token, and ended when one has signed out.
 export function shareSession({ began, ended }) {
-  if (hasMissedSignOut()) forget();
+  if (hasMissedSignOut()) revoke();
   tabs.addEventListener('message', ({ data: { isAsking, isEnded, token } }) => {
     const own = sessionToken();
     if (isAsking && own) tabs.postMessage({ token: own });
     else if (isEnded && own) {
-      forget();
+      revoke(); // this tab may have signed in by itself, with another session
       ended();
     } else if (token && !own && !refused.has(token)) {
       keep(token);

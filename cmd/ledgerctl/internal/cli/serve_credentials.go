@@ -179,6 +179,16 @@ func keptToken(name string) (string, error) {
 	return token, errors.Join(err, os.Remove(draft))
 }
 
+// endedSessionsDir returns where this user's servers on this machine note each sign-out, or "".
+func (s *service) endedSessionsDir() string {
+	path, err := address.TokenPath("sessions")
+	if err != nil {
+		s.log.Info("a restart will undo the sign-outs of browsers", "err", err)
+		return ""
+	}
+	return path + ".ended"
+}
+
 // loadSessionSecret finds a secret that lasts as long as the credentials do, so that a restart signs no browser out.
 // The hashes in an access file cannot serve: whoever reads them must not be able to make a session.
 func (s *service) loadSessionSecret() {

@@ -154,7 +154,8 @@ const httpHeadMax = 3<<20 + 64<<10
 func (s *service) httpDoor(l net.Listener, w *server.Server) door {
 	s.loadSessionSecret()
 	o := httpapi.Options{Access: s.access, Hosts: s.f.hosts, Logger: s.log, Wire: w.ServeConn,
-		Certificates: s.certificates, SessionSecret: func() string { return *s.sessionSecret.Load() }}
+		Certificates: s.certificates, SessionSecret: func() string { return *s.sessionSecret.Load() },
+		EndedSessionsDir: s.endedSessionsDir()}
 	own := s.httpURL(l)
 	if own != nil {
 		o.Hosts = append(o.Hosts, own.Hostname())
