@@ -128,7 +128,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
 	began := h.o.Now()
-	rec := &recorder{ResponseWriter: w, status: http.StatusOK}
+	rec := &recorder{ResponseWriter: w, status: http.StatusOK, keepsFlags: r.Header.Get("Ledger-Wording") == "flags"}
 	defer func() {
 		if !isProbe(r) { // a follower's 503 is no refusal
 			h.traffic.add(rec.refusal)
@@ -253,6 +253,8 @@ type recorder struct {
 	principal string
 	refusal   string // the code of its problem, if any
 	isPoll    bool   // of the web view
+
+	keepsFlags bool // messages name parameters as ledgerctl does, so that the client can tell them from other words
 }
 
 // Unwrap is for http.ResponseController.

@@ -103,6 +103,9 @@ func writeProblem(w http.ResponseWriter, err error) {
 	p := toProblem(err)
 	if rec, ok := w.(*recorder); ok {
 		rec.refusal = p.Code
+		if rec.keepsFlags && p.Leader == "" {
+			p.Detail = wording.Plain(err)
+		}
 	}
 	var unknown *fateError
 	if errors.As(err, &unknown) {

@@ -198,7 +198,10 @@ func (w *resultWriter) Event(e report.Event) error {
 
 // note adds a warning to the headers. It is lost if those have been sent.
 func (c *call) note(text string) {
-	c.w.Header().Add("Ledger-Note", strconv.QuoteToASCII(withoutDashes(text)))
+	if rec, ok := c.w.(*recorder); !ok || !rec.keepsFlags {
+		text = withoutDashes(text)
+	}
+	c.w.Header().Add("Ledger-Note", strconv.QuoteToASCII(text))
 }
 
 // withoutDashes turns the flags that a message names into parameters.

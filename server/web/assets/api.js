@@ -15,7 +15,9 @@ export function onSignedOut(f) {
 
 export class ApiError extends Error {
   constructor(problem, status) {
-    super(problem.detail || problem.title || `HTTP ${status}`);
+    // The flag with which a message begins is the name of an input.
+    const detail = problem.detail?.replace(/^--([a-z-]+):/, (_, flag) => `${flag.replaceAll('-', '_')}:`);
+    super(detail || problem.title || `HTTP ${status}`);
     this.status = status;
     this.code = problem.code;
     this.problem = problem;
@@ -31,7 +33,8 @@ function refusalOf(token, session) {
 async function request(path, { token, headers, ...options }) {
   const session = sessionToken();
   const bearer = token ?? session;
-  const all = new Headers({ ...headers, ...(bearer && { Authorization: `Bearer ${bearer}` }) });
+  const all = new Headers({ ...headers, 'Ledger-Wording': 'flags' });
+  if (bearer) all.set('Authorization', `Bearer ${bearer}`);
   const res = await fetch(`api/v1/${path}`, { cache: 'no-store', ...options, headers: all }).catch(() => {
     options.signal?.throwIfAborted();
     throw new NoAnswer();

@@ -8,6 +8,7 @@ import { onWaiting, poll, refreshedAt, retrying } from './retry.js';
 import { codesOf, hasRole, holdsExecutions, holdsOf, roleOf } from './roles.js';
 import { endSession, sessionToken, shareSession } from './session.js';
 import { clock, useZone, zone, zonePicker } from './time.js';
+import { messageOf } from './wording.js';
 // The screens are loaded at once, because a browser never tries again to load a module that a network cut has failed.
 import * as book from './book.js';
 import * as consumers from './consumers.js';
@@ -189,8 +190,8 @@ function followDeclarations(known, screenSignal) {
 
 function cannotShow(err) {
   // A screen reader would read the same text again.
-  if (main.querySelector('#cause')?.textContent === err.message) return;
-  const cause = Object.assign(notice(err.message, true), { id: 'cause' });
+  if (main.querySelector('#cause')?.textContent === messageOf(err)) return;
+  const cause = Object.assign(notice(messageOf(err), true), { id: 'cause' });
   main.replaceChildren(h('h1', {}, 'This can’t be shown'), cause);
 }
 

@@ -1,6 +1,7 @@
 // Elements, and the few shapes that all screens share. Text is never parsed as HTML.
 
 import { csvLines, download, isLongInteger } from './csv.js';
+import { messageOf } from './wording.js';
 
 // h makes an element: h('td', {class: 'num'}, text, child, …).
 export function h(tag, props = {}, ...children) {
@@ -108,7 +109,7 @@ export function downloadButton(save, id) {
     try {
       await save({ say, cancelled: running.signal });
     } catch (err) {
-      const reason = err.name === 'AbortError' ? 'the download was cancelled' : err.message;
+      const reason = err.name === 'AbortError' ? 'the download was cancelled' : messageOf(err);
       say(h('p', { class: 'down' }, `Nothing was saved: ${reason}`));
     }
     running = undefined;

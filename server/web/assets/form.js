@@ -3,7 +3,7 @@
 import { h, notice } from './dom.js';
 import { missingLines } from './missing.js';
 import { fromUTC, toUTC } from './time.js';
-import { forDesk, messageOf } from './wording.js';
+import { forScreen, messageOf } from './wording.js';
 
 // input returns a text input with the value that the URL has for its name.
 export const input = (name, params, placeholder) =>
@@ -57,9 +57,9 @@ export function clearError(form) {
 }
 
 // explain returns a notice for an error, and marks the input and the position that the error names.
-export function explain(err, form, reword = forDesk) {
+export function explain(err, form) {
   const isExplained = err.status || err instanceof RangeError;
-  const message = messageOf(err, reword);
+  const message = messageOf(err);
   const box = notice(isExplained ? message : `Request failed: ${message}`, true);
   const [, name = err.input, column] = err.message.match(/^([a-z_]+): (?:column (\d+):)?/) ?? [];
   const control = name && form.elements.namedItem(name);
@@ -101,9 +101,9 @@ export async function runPeriodForm(form, output, { facts, params, signal, reloa
 
 const warning = (text) => h('p', { class: 'warn' }, text);
 
-// warnings returns notices for a response's missing records and notes. reword adapts each note to the screen.
-export const warnings = (response, reword = forDesk) =>
-  [...missingLines(response), ...(response.notes ?? []).map(reword)].map(warning);
+// warnings returns notices for a response's missing records and notes.
+export const warnings = (response) =>
+  [...missingLines(response), ...(response.notes ?? []).map((note) => forScreen(note))].map(warning);
 
 // A WarningList shows the warnings of a screen that makes several requests, each text once.
 export class WarningList {

@@ -21,7 +21,7 @@ import {
   readStory,
 } from './story-source.js';
 import { liveBox } from './watch.js';
-import { forDesk } from './wording.js';
+import { messageOf } from './wording.js';
 
 const clientOrdersMax = 3; // a sender may use its number for thousands of orders
 const clientRecordsMax = 100; // in which they are sought
@@ -186,7 +186,7 @@ async function searchAll(streams, allStreams, id, namesStreams) {
       if (found) outcome = '';
     } catch (err) {
       if (!err.status || stream.signal?.aborted) throw err;
-      others.push(h('h2', {}, link), notice(forDesk(err.message), true));
+      others.push(h('h2', {}, link), notice(messageOf(err), true));
       outcome &&= 'The search is incomplete.';
     }
   }

@@ -9,7 +9,6 @@ import { showResult } from './result.js';
 import { lastRetry } from './retry.js';
 import { zone } from './time.js';
 import { redraw, watch } from './watch.js';
-import { forQuery } from './wording.js';
 
 // Each input is a parameter, its label, an example and its size.
 const basic = [
@@ -95,7 +94,7 @@ async function showLive(output, { name, params, signal }, args, onAnswer) {
     const draw = () => {
       drawn?.abort();
       drawn = new AbortController();
-      box.replaceChildren(...warnings(response, forQuery));
+      box.replaceChildren(...warnings(response));
       const shown = { name, facts, args, params, signal: AbortSignal.any([signal, drawn.signal]) };
       return showResult(box, response.rows, missingLines(response), shown);
     };
@@ -141,7 +140,7 @@ export async function show(main, { name, facts, params, signal }) {
     } catch (err) {
       if (turn.aborted) return;
       reset('');
-      output.append(explain(withZoneAdvice(err), form, forQuery));
+      output.append(explain(withZoneAdvice(err), form));
     }
   };
   cancel.addEventListener('click', () => reset('Cancelled'));

@@ -8,7 +8,7 @@ import { warnings } from './form.js';
 import { droppedInWords, lacking, missingLines } from './missing.js';
 import { ordersOf } from './story-events.js';
 import { full } from './time.js';
-import { forDesk } from './wording.js';
+import { forScreen } from './wording.js';
 
 const idTitles = { order: 'Order', client: 'Client order', exec: 'ExecID', partition: 'Partition', seq: 'Record' };
 const partyTitles = { sym: 'Symbol', side: 'Side', account: 'Account' };
@@ -133,7 +133,7 @@ function eventTable({ events, filled, status }, story) {
     ...(filled === null ? [] : [{ name: 'Filled so far', num: true, cell: (e) => grouped(e.total) }]),
     ...parts.map((key) => ({ name: partyTitles[key], cell: (e) => e.party[key] })),
     ...ids.map((key) => ({ name: idTitles[key], mono: true, cell: (e) => e[key] })),
-    ...noteColumns(events).map((column) => ({ ...column, cell: (e) => e.note && forDesk(e.note) })),
+    ...noteColumns(events).map((column) => ({ ...column, cell: (e) => e.note && forScreen(e.note) })),
   ];
   const rows = events.map((e) => columns.map((column) => column.cell(e)));
   const save = () => saveRows('Order', columns, rows, missingLines(lacking(story, lacksEvents)));

@@ -7,6 +7,7 @@ import { badge, bytes, empty, group, h, notice, row, table, update } from './dom
 import { WarningList } from './form.js';
 import { poll } from './retry.js';
 import { full } from './time.js';
+import { messageOf } from './wording.js';
 
 const columns = [
   { name: 'Stream' },
@@ -68,7 +69,7 @@ export async function show(main, { signal, onFailure }) {
     await updateNodes();
     if (signal.aborted || list === false) return;
     list = false;
-    main.replaceChildren(h('h1', {}, 'Streams'), notice(err.message), nodes.box);
+    main.replaceChildren(h('h1', {}, 'Streams'), notice(messageOf(err)), nodes.box);
   };
   await poll(
     2000,

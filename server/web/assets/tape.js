@@ -11,6 +11,7 @@ import { fromUTC, full, newestDay, timeCell } from './time.js';
 import { Chart, toSeconds } from './candles.js';
 import { fieldFor, hasRole, holdsOf } from './roles.js';
 import { changesSince, watch } from './watch.js';
+import { messageOf } from './wording.js';
 
 const lines = 100; // of the tape
 const drawEvery = 250; // ms: nobody reads faster, and drawing takes processors from a writer
@@ -272,7 +273,7 @@ class Screen {
     const enqueue = (kind, data) => {
       queue = queue
         .then(() => handle(kind, data))
-        .catch((err) => signal.aborted || this.tape.gap({ reason: err.message }));
+        .catch((err) => signal.aborted || this.tape.gap({ reason: messageOf(err) }));
     };
     const arriving = tail(this.name, { latest: lines, where: this.where }, enqueue, signal);
     const onChange = (_, hasDropped) => hasDropped && end && enqueue('drop');

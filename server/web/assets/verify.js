@@ -4,6 +4,7 @@ import { get, streamPath, verify } from './api.js';
 import { badge, bytes, group, h, hasWriter, key, notice, strip, table } from './dom.js';
 import { ranges } from './storage.js';
 import { full } from './time.js';
+import { messageOf } from './wording.js';
 
 const columns = [
   { name: 'Kind' },
@@ -42,7 +43,7 @@ export async function show(main, { name, signal, onFailure }) {
       const found = await find();
       result.replaceChildren(...(found ? await lastResult(name, found, signal) : []));
     } catch (err) {
-      if (!signal.aborted) result.replaceChildren(notice(err.message, true));
+      if (!signal.aborted) result.replaceChildren(notice(messageOf(err), true));
     }
     run.disabled = false;
   };
