@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"example.com/ledger/internal/base/access"
@@ -62,6 +63,9 @@ type facts struct {
 
 	// The latest time of the oldest records that were dropped or have expired. The list of streams lacks it.
 	DroppedUntil *string `json:"dropped_until,omitempty"`
+
+	// The stream of fills that the kept state of a stream of requests names. The list of streams lacks it.
+	KeptFills string `json:"kept_fills,omitempty"`
 
 	// Only for a set, whose counts and sequence numbers are sums.
 	Key        string   `json:"key,omitempty"`
@@ -283,7 +287,40 @@ func (c *call) facts() error {
 		whole.DirectoryBytes = host.DirectoryBytes(partition.Path(c.h.registry.Root(), c.name))
 	}
 	whole.DroppedUntil = c.droppedUntil()
+	if whole.Meanings.Holds.Form == string(roles.Requests) {
+		whole.KeptFills = c.keptFills()
+	}
 	return c.json(whole)
+}
+
+// A stateSource has the kept state of each partition.
+type stateSource interface {
+	States(context.Context) ([]statefile.File, error)
+}
+
+// keptFills returns facts.KeptFills, or "" unless that is a stream of this server which the caller may read.
+func (c *call) keptFills() string {
+	source, ok := c.stream.Source().(stateSource)
+	if !ok {
+		return ""
+	}
+	states, err := source.States(c.r.Context())
+	for _, f := range states {
+		f.Close() // the partners are in its JSON
+	}
+	if err != nil || len(states) == 0 {
+		return "" // the queries that need the state report the error
+	}
+	for _, checkpoint := range states[0].Checkpoints {
+		if len(checkpoint.Streams) < 2 {
+			continue
+		}
+		name := states[0].Partners[checkpoint.Streams[1].ID]
+		if name != "" && !strings.Contains(name, "/") && c.who.may(server.RoleRead, name) {
+			return name
+		}
+	}
+	return ""
 }
 
 // resolveMeanings returns the meanings of a stream under the parameters role and holds.
@@ -333,9 +370,7 @@ func (c *call) droppedUntil() *string {
 
 // keptLatestBelow returns a time that no record of a partition below end exceeds, or 0 if its kept state has none.
 func keptLatestBelow(ctx context.Context, source report.Source, index int, end stream.Seq) int64 {
-	own, ok := source.(interface {
-		States(context.Context) ([]statefile.File, error)
-	})
+	own, ok := source.(stateSource)
 	if !ok {
 		return 0
 	}

@@ -124,7 +124,7 @@ func schemas() object {
 		"compaction": object{"type": "object"}, "key": text, "partitions": list(ref("Stream")),
 		"directory_bytes": null(whole), "index": object{"type": "object"}, "roles": object{"type": "object"},
 		"meanings": object{"type": "object"}, "problems": whole, "verified": yes, "dropped_until": text,
-		"parties": object{"type": "object"}, "order_fields": object{"type": "object"},
+		"parties": object{"type": "object"}, "order_fields": object{"type": "object"}, "kept_fills": text,
 		"schema_versions": list(of("version from_seq schema",
 			object{"version": whole, "from_seq": exact, "schema": object{"type": "object"}})),
 	}

@@ -47,8 +47,8 @@ func TestBlotterSortsFiltersAndRefreshes(t *testing.T) {
 	})
 	create(t, filepath.Join(root, "fills"), "fill", []shapes.Fill{})
 	b := open(t, browser(t), serve(t, root), 1280)
-	b.goTo("#/orders/orders?show=all", "true")
-	b.shows("td[data-label=Status]", "unknown|unknown|unknown") // no stream is joined unasked
+	b.goTo("#/orders/orders?show=all&fills=-", "true")
+	b.shows("td[data-label=Status]", "unknown|unknown|unknown")
 	b.choose("fills", "fills")
 	b.shows("td .badge.faint, td .badge.live", "cancelled|open|open")
 	b.shows(listed, "3|2|1")

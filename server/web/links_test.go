@@ -108,7 +108,7 @@ var tour = []struct {
 	{"orders/book", ".link", []step{
 		{"symbol", `sym == "BOLT"`}, {"before", "450"}, {"at", "300"}, {".link", ""},
 	}},
-	{"orders/orders", ".rows td", []step{
+	{"orders/orders?fills=-", ".rows td", []step{
 		{"fills", "trades"}, {"show", "all"}, {"status", "partial"}, {"sort-px", ""}, {"next", ""}, {"next", ""},
 		{"previous", ""}, {"where", "px > 101", "since", "2026-10-12 06:00", "until", "2026-10-13 09:00"},
 		{"td a", ""},
@@ -219,7 +219,7 @@ func TestLinksHoldRememberedChoices(t *testing.T) {
 	for _, c := range []struct{ screen, id, effect string }{
 		{"#/orders/orders", "fills", "partial"}, {"#/trades/positions", "marks_stream", "Unrealised"},
 	} {
-		remembers.goTo(c.screen, ready)
+		remembers.goTo(c.screen+"?"+c.id+"=-", ready)
 		remembers.choose(c.id, "trades")
 		remembers.mentions(".rows", c.effect)
 		remembers.goTo("#/", "true")
@@ -229,6 +229,9 @@ func TestLinksHoldRememberedChoices(t *testing.T) {
 		remembers.sameAs(other)
 
 		other.load(s.URL + "/" + c.screen)
+		if c.id == "fills" { // which has no default
+			other.do(chromedp.Click("main button:last-child"))
+		}
 		other.wait(ready)
 		remembers.load(other.link())
 		if shown := remembers.sameAs(other); strings.Contains(shown, c.id+"=trades") {

@@ -186,7 +186,7 @@ func TestChangesDuringANetworkCut(t *testing.T) {
 	b.goTo("#/fills/query", formReady)
 	during(func() { b.submit("every", "1h") }, ".rows")
 	b.shows(".u-value", "2026-10-12 21:00:00|3")
-	b.goTo("#/orders/orders", `document.querySelector('.rows')`)
+	b.goTo("#/orders/orders?fills=-", `document.querySelector('.rows')`)
 	during(func() { b.choose("fills", "fills") }, ".rows")
 	b.shows("td[data-label=Filled]", "1|1|0")
 	during(func() { b.goTo("#/orders/order?id=2", "true") }, ".answer")

@@ -101,7 +101,7 @@ func TestStoryWithABuyerAndASeller(t *testing.T) {
 		[]string{"px", "qty", "buyer", "seller", "buy_order_id", "sell_order_id"}, nil)
 	b := open(t, browser(t), serve(t, root), 1280)
 	b.post("trades", "ts,px,qty,buyer,seller,buy_order_id,sell_order_id\n2026-10-12T10:00:00Z,10,5,1,2,7,8\n")
-	b.goTo("#/orders/orders?show=all", `document.querySelector('.rows')`)
+	b.goTo("#/orders/orders?show=all&fills=-", `document.querySelector('.rows')`)
 	b.pick("fills", "trades")
 	b.shows("td[data-label=Status]", "partial|filled")
 	b.answers("orders", "8", "Partly filled · ordered 9 · filled 5 · open 4 · average price 10")

@@ -112,3 +112,20 @@ func TestSymbolsThatAreText(t *testing.T) {
 	b.goTo("#/trades/query?select=vwap(price,size)&every=1d", formReady)
 	b.shows(".u-label", "Time|ACME|BOLT")
 }
+
+func TestFirstVisitOfOrders(t *testing.T) {
+	const open = "td:is([data-label=Order], [data-label=Open])"
+	kept := shortened(t, true)
+	kept.goTo("#/orders/open", "true")
+	kept.shows(open, "3|2|1|3")
+	kept.shows("#fills :checked, .warn", "trades")
+
+	b := market(t)
+	b.goTo("#/orders/orders", "true")
+	b.shows("main strong, .rows", "Which stream has the fills of these orders?")
+	b.check("fills-question")
+	b.do(chromedp.Click("main button"))
+	b.shows("td[data-label=Filled]", "1|1|0")
+	b.goTo("#/orders/orders", "true")
+	b.shows("#fills :checked", "fills")
+}

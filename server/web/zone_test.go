@@ -95,10 +95,10 @@ func TestTypedTimesStayInTheirZone(t *testing.T) {
 	const typed = "2026-10-12 05:30:00"
 	b := open(t, browser(t), exchange(t), 1280)
 	for screen, id := range map[string]string{
-		"trades": "at", "trades/positions": "since", "orders/orders": "until", "trades/query": "since",
+		"trades?": "at", "trades/positions?": "since", "orders/orders?fills=-&": "until", "trades/query?": "since",
 	} {
 		input := `document.getElementById('` + id + `')`
-		b.goTo("#/"+screen+"?zone=America/New_York", input+" && "+isLoaded)
+		b.goTo("#/"+screen+"zone=America/New_York", input+" && "+isLoaded)
 		b.submit(id, typed)
 		b.wait(`decodeURIComponent(location.hash).includes('2026-10-12T09:30:00Z')`)
 		b.do(chromedp.Reload())

@@ -32,18 +32,28 @@ export function timeOf(name, text, near, timeZone) {
 
 export const none = '-'; // in place of a stream's name
 
-// streamChoice offers other streams for a parameter. It selects the one that the address names, or else the one that
-// the user has last chosen for this stream, which the address then names. A choice applies at once.
-export function streamChoice({ name, params }, id, names) {
-  const key = `ledger.${id}.${name}`;
-  const remembered = localStorage.getItem(key);
-  const wanted = params.get(id) || (names.includes(remembered) ? remembered : none);
+const choiceKey = (name, id) => `ledger.${id}.${name}`;
+
+export const rememberChoice = (name, id, stream) => localStorage.setItem(choiceKey(name, id), stream);
+
+// knownChoice returns the stream that the address names for a parameter, or else the one of some names that the user
+// has last chosen for this stream. Without either, it returns null.
+export function knownChoice({ name, params }, id, names) {
+  const remembered = localStorage.getItem(choiceKey(name, id));
+  return params.get(id) || ([none, ...names].includes(remembered) ? remembered : null);
+}
+
+// streamChoice offers other streams for a parameter. It selects the knownChoice, which the address then names. A choice
+// applies at once.
+export function streamChoice(context, id, names) {
+  const { name, params } = context;
+  const wanted = knownChoice(context, id, names) ?? none;
   params.update({ [id]: wanted });
   // A link may name a stream that is not offered, and the server then says why.
   const offered = [...new Set([none, ...names, wanted])];
   const option = (value) => h('option', { value, selected: value === wanted }, value === none ? 'none' : value);
   const onchange = ({ target }) => {
-    localStorage.setItem(key, target.value);
+    rememberChoice(name, id, target.value);
     target.form.requestSubmit();
   };
   return h('select', { id, name: id, onchange }, offered.map(option));

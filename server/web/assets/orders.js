@@ -4,12 +4,23 @@ import { address } from './address.js';
 import { get, streamPath } from './api.js';
 import { named } from './codes.js';
 import { aligned, amount, averages, written } from './decimal.js';
-import { badge, group, h, notice, saveRows } from './dom.js';
-import { WarningList, chosenStream, field, input, runPeriodForm, streamChoice, timeInput } from './form.js';
+import { badge, button, group, h, notice, saveRows } from './dom.js';
+import {
+  WarningList,
+  chosenStream,
+  field,
+  input,
+  knownChoice,
+  none,
+  rememberChoice,
+  runPeriodForm,
+  streamChoice,
+  timeInput,
+} from './form.js';
 import { lacking, missingLines } from './missing.js';
 import { describeAll } from './order.js';
 import { pagedTable } from './paged.js';
-import { hasRole, holdsExecutions } from './roles.js';
+import { formOf, hasRole, holdsExecutions } from './roles.js';
 import { offerSorting, sorted } from './sorting.js';
 import { fillFieldsOf, joinedWith } from './story-source.js';
 import { stamp } from './time.js';
@@ -147,9 +158,25 @@ async function fillStreams({ name, facts, signal, onFailure }) {
   return (await describeAll(signal, onFailure)).filter(mayFit);
 }
 
+// fillsQuestion asks which of some streams has the fills. Requests alone do not tell which orders are still open.
+function fillsQuestion({ name, params, reload }, names) {
+  const choice = (text, fills) =>
+    button(null, text, () => {
+      rememberChoice(name, 'fills', fills);
+      params.update({ fills });
+      reload();
+    });
+  const question = h('strong', {}, 'Which stream has the fills of these orders?');
+  return h('div', { class: 'tools' }, question, names.map((n) => choice(n, n)), choice('None of them', none));
+}
+
 export async function show(main, context) {
-  const { params } = context;
+  const { facts, params } = context;
   const candidates = await fillStreams(context);
+  const names = candidates.map((s) => s.name);
+  if (facts.kept_fills && !params.has('fills')) params.update({ fills: facts.kept_fills });
+  if (formOf(facts) === 'requests' && names.length && !knownChoice(context, 'fills', names))
+    return main.replaceChildren(h('h1', {}, 'Orders'), fillsQuestion(context, names));
   if (!params.has('show')) params.update({ show: params.has('status') ? 'all' : 'open' });
   if (!params.has('sort')) params.update({ sort: newestFirst });
   const offersFills = candidates.length > 0 || Boolean(chosenStream(params.get('fills')));
@@ -161,7 +188,7 @@ export async function show(main, context) {
     field('Since ', timeInput('since', params, 'e.g. 2026-10-12')),
     field('Until ', timeInput('until', params, 'e.g. 16:00')),
     field('Show ', h('select', { id: 'show', name: 'show', onchange: () => form.requestSubmit() }, shown)),
-    offersFills && field('Fills in ', streamChoice(context, 'fills', candidates.map((s) => s.name))),
+    offersFills && field('Fills in ', streamChoice(context, 'fills', names)),
     h('button', { id: 'apply' }, 'Apply'),
   );
   const output = h('div', { id: 'result', class: 'tall' }, h('p', { class: 'faint', role: 'status' }, 'Loading…'));
