@@ -20,6 +20,7 @@ import (
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/runtime"
+	"github.com/chromedp/cdproto/security"
 	"github.com/chromedp/chromedp"
 
 	"example.com/ledger/internal/base/raftfiles"
@@ -213,6 +214,12 @@ func open(t *testing.T, browser context.Context, s *site, width int, options ...
 	script := page.AddScriptToEvaluateOnNewDocumentParams{Source: watch}
 	if _, err := chromedp.Call(ctx, page.AddScriptToEvaluateOnNewDocument, script); err != nil {
 		t.Fatal(err)
+	}
+	if s.TLS != nil { // no browser knows the certificate of package httptest
+		trust := security.SetIgnoreCertificateErrorsParams{Ignore: true}
+		if _, err := chromedp.Call(ctx, security.SetIgnoreCertificateErrors, trust); err != nil {
+			t.Fatal(err)
+		}
 	}
 	b.do(chromedp.EmulateViewport(int64(width), 800), chromedp.Navigate(s.URL+"/#token="+token))
 	b.wait(`sessionStorage.getItem('ledger.token') && !location.hash.includes('token')`)

@@ -66,6 +66,7 @@ func TestExpiredSignIn(t *testing.T) {
 	for screen, ready := range map[string]string{
 		"#/": "tbody a", "#/fills": ".tape td", "#/fills/storage": ".facts", "#/fills/consumers": ".empty pre",
 		"#/orders/orders?fills=fills": ".rows td", "#/orders/book": ".link", "#/orders/order?id=2": ".answer",
+		"#/fills/query?select=count()": ".rows td", "#/fills/fields": "#role-price",
 	} {
 		isReady := `document.querySelector('` + ready + `')`
 		b.goTo(screen, isReady)
