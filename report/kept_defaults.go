@@ -114,7 +114,7 @@ func (d firstDrop) queries(ctx context.Context) ([]keptDefault, error) {
 		keepsOrders, err = d.ExistsAnywhere(ctx, d.entersOrder())
 	}
 	if keepsOrders {
-		all = append(all, keptDefault{Request: Request{Name: ordersQuery.Name, Args: Args{}}})
+		all = append(all, keptDefault{Name: ordersQuery.Name, Args: Args{}})
 	}
 	return all, err
 }

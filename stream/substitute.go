@@ -37,7 +37,7 @@ func (snap *Snapshot) Substitute(from, end Seq, s *schema.Schema, rows []byte) e
 	for i := range count {
 		schema.PutSeq(stored[int(i)*snap.v.stored.Width():], first+i)
 	}
-	added := &substitute{memtable: memtable{first: first, rows: stored}, from: uint64(from), end: uint64(end)}
+	added := &substitute{first: first, rows: stored, from: uint64(from), end: uint64(end)}
 	snap.substitutes = &substitutes{list: append(slices.Clip(earlier), added), storedFirst: snap.storedFirst()}
 	switch {
 	case added.from > snap.first:
