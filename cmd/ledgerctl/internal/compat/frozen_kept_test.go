@@ -178,12 +178,21 @@ func TestFrozenKeptRanges(t *testing.T) {
 	for range 2 {
 		p.expectTable("orders --open data/backfilled", "order,filled,open\nO3,0,5\nO1,40,60\nO2,0,30\n")
 		p.expectTable("positions data/stray", "quantity,cost,realised\n45,895,40\n")
-		p.expectFailure("positions data/lost", "[2, 4)")
-		p.expectTable("positions --partial data/lost", "quantity,cost\n51,510\n")
+		p.expectTable("positions data/lost", "quantity,cost\n63,630\n")
 		p.expectTable("positions data/restated", "account,quantity,cost,realised\n1,50,600,450\n2,-8,-100,0\n")
 		p.expectTable("positions data/lots", "quantity,cost\n2200,1211100\n")
 		for _, name := range []string{"backfilled", "stray", "lost", "restated", "lots", "begun"} {
 			p.dropAll("data/" + name)
 		}
+	}
+}
+
+func TestFrozenKeptLosses(t *testing.T) {
+	longtest.SlowSequential(t)
+	p := unpack(t, "73909152c-kept_losses")
+	for range 2 {
+		p.expectFailure("positions data", "[2, 4)")
+		p.expectTable("positions --partial data", "quantity,cost\n18,180\n")
+		p.dropAll("data")
 	}
 }

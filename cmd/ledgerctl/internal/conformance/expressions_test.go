@@ -7,14 +7,15 @@ import (
 
 const (
 	spreadSelect = "sum(px-fee),median(qty),twap(order)"
-	spreadArgs   = "by=sym&where=order>side&having=sym!='S2'&select=" + spreadSelect
+	spreadArgs   = "role=kind=&by=sym&where=order>side&having=sym!='S2'&select=" + spreadSelect
 	asOfArgs     = "asof=q=s&on=sym&asof_offset=-1ms&tolerance=8s&select=sum(q.qty),last(q.sym)&by=sym"
 	asOfFlags    = " --on sym --asof-offset -1ms --tolerance 8s --select sum(q.qty),last(q.sym) --by sym"
 )
 
 var expressions = []operation{
 	{name: "expressions", group: queryGroup,
-		cli:  command("query $S $FRESH --by sym --where order>side --having sym!='S2' --select " + spreadSelect),
+		cli: command("query $S $FRESH --role kind= --by sym --where order>side --having sym!='S2' --select " +
+			spreadSelect),
 		http: get("/query?" + spreadArgs), api: ask("query", spreadArgs),
 		python: askPython("query", spreadArgs),
 		check:  computed(spreads)},

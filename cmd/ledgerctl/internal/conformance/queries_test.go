@@ -5,10 +5,11 @@ import (
 	"strconv"
 )
 
+// The model adds up all records, whatever their kinds are.
 const (
-	totalsCommand = "query $S $FRESH --select count(),sum(qty),vwap(px,qty) --by sym"
+	totalsCommand = "query $S $FRESH --select count(),sum(qty),vwap(px,qty) --by sym --role kind="
 	totalsRoute   = "/query?" + totalsArgs
-	totalsArgs    = "select=count(),sum(qty),vwap(px,qty)&by=sym"
+	totalsArgs    = "select=count(),sum(qty),vwap(px,qty)&by=sym&role=kind="
 )
 
 var queries = slices.Concat([]operation{
@@ -36,7 +37,7 @@ var queries = slices.Concat([]operation{
 	{name: "query-jsonl", group: queryGroup, http: get(totalsRoute + "&format=jsonl"),
 		check: unlessGapped("status 410", computed(totals))},
 	{name: "refused-gap", group: queryGroup, http: get(totalsRoute + "&format=json&since=2000-01-01"),
-		api:   ask("query", "select=count(),sum(qty),vwap(px,qty)&by=sym&since=2000-01-01&partial=0"),
+		api:   ask("query", totalsArgs+"&since=2000-01-01&partial=0"),
 		check: unlessGapped("are gone", computed(totals))},
 	{name: "query-csv-skip", group: queryGroup, http: get(totalsRoute + "&format=csv&gaps=skip"),
 		check: computed(totals)},

@@ -753,3 +753,4 @@ freeze 73909152c kept
 freeze 73909152c kept_bucket
 freeze 73909152c kept_cluster
 freeze 73909152c kept_ranges
+freeze 73909152c kept_losses

@@ -113,6 +113,7 @@ kept_ranges() { # the parts of version 2 that kept_streams lacks
 	rows data/stray account,sym,side,px,qty 2062-10-12T10:00:00Z,1,7,buy,99,5 00,1,7,buy,10,60 01,1,7,sell,12,20
 	drop data/stray 2
 
+	# The repair takes the corrupt segment from a journal, so nothing is lost: see kept_losses.
 	ctl create data/lost "${fills[@]}" --durability os
 	rows data/lost account,sym,side,px,qty 00,1,7,buy,10,1 01,1,7,buy,10,2 02,1,7,buy,10,4 03,1,7,buy,10,8 \
 		04,1,7,buy,10,16 05,1,7,buy,10,32
@@ -131,4 +132,14 @@ kept_ranges() { # the parts of version 2 that kept_streams lacks
 	seq 1100 | awk 'BEGIN { print "ts,account,sym,side,px,qty" } { print 1790000000 + $1 "000000000,1,7,buy," $1 ",2" }' |
 		ctl append data/lots
 	drop data/lots 1100
+}
+kept_losses() { # the journals no longer have the corrupt segment, so its two purchases are lost
+	ctl create data --capacity 2 --field account:u32 --field sym:u32 --field side:u8 --field px:i64:2 --field qty:i64 \
+		--values 'side:{0=buy,1=sell}'
+	for minute in {10..29}; do
+		rows data account,sym,side,px,qty "$minute,1,7,buy,10,1"
+	done
+	echo garbage >data/00000000000000000002.seg
+	ctl repair data --apply || [ $? = 5 ]
+	drop data 6
 }
