@@ -26,6 +26,7 @@ var samples = map[string]string{
 	"gaps": "skip", "empty_cells": "1", "price": "px", "quantity": "qty",
 	"empty": "carry", "select": "count()", "top": "1", "latest": "5",
 	"tz": "Europe/Berlin", "follow": "0", "commit": "1", "reset": "0", "hold": "5", "remove": "0", "moves": "0",
+	"once":      "1",
 	"delimiter": ",", "ignore_venue": "0", "role": "price=px", "holds": "fills",
 	"levels": "5", "partial": "1", "fills": "trades",
 	"max_staleness": "1h", "quotes": "1", "records": "requests", "order": "time", "offset": "1h", "workers": "1",
@@ -180,6 +181,9 @@ func (a *api) operation(doc object, method, path string, op object) {
 // answer checks the type of an answer, and its schema if it is JSON.
 func (a *api) answer(doc, op object, method, path, body string, header ...string) {
 	a.t.Helper()
+	if method == http.MethodDelete && strings.HasPrefix(path, "/api/v1/session") { // each request ends its own session
+		header = append([]string{"Authorization", "Bearer " + sessionOf(a)}, header...)
+	}
 	res := a.do(method, path, body, header...)
 	kind, _, _ := mime.ParseMediaType(res.Header.Get("Content-Type"))
 	content, ok := op["responses"].(object)["200"].(object)["content"].(object)[kind].(object)

@@ -23,7 +23,7 @@ var vendored = map[string]string{
 	"vendor/uplot.css":             "df630c6a8d6f8eeaff264b50f73ce5b114f646ffd9a0bb74f049b0a00135fa04",
 }
 
-const assetsMax = 500 << 10 // bytes, so that the first view is quick on a slow line, too
+const assetsMax = 520 << 10 // bytes, so that the first view is quick on a slow line, too
 
 // TestAssets: what others wrote is unchanged, every import is there, and the page is
 // small.

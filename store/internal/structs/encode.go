@@ -206,9 +206,6 @@ func (c *column) putID(stored []byte, text string) error {
 
 // putWord stores the stream's code for a word, such as "buy", in a side or kind field.
 func (c *Codec) putWord(column *column, stored []byte, word string) error {
-	if err := column.checkWordIsKept(word); err != nil {
-		return err
-	}
 	value, err := roles.StoredInteger(c.stream.Versions(), c.schema, column.Name, word)
 	if err != nil {
 		return err

@@ -128,20 +128,6 @@ func (c *column) checkSpelling(code int64, text string) error {
 		"in place of scale=0", schema.ErrRange, text, code, c.typ)
 }
 
-// checkWordIsKept refuses a word that says more than its number, as SHORT does, unless it reads back as itself.
-func (c *column) checkWordIsKept(text string) error {
-	if !roles.IsQualified(text) {
-		return nil
-	}
-	for _, spelling := range c.spellings {
-		if spelling == text {
-			return nil
-		}
-	}
-	return fmt.Errorf("%w: %q would be stored as the number of its side, and read back as another word; tag the field "+
-		"with dict in place of scale=0%s", schema.ErrRange, text, inNewStream)
-}
-
 // useOwnCodes changes the keys of c.spellings from Ledger's standard codes to the stream's own codes, if they differ.
 func (c *column) useOwnCodes(r roles.Resolver) {
 	codes, _ := r.CodesOf(c.Name)
