@@ -82,7 +82,7 @@ func refusesID(reason string) func(*cell, result) {
 var idQueries = withIDs(
 	asked("ids-by", "query", "by=client_order_id&select=count(),distinct(uid),first(uid),last(uid)",
 		computed(clientTotals)),
-	asked("ids-by-uuid", "query", "by=uid&select=sum(qty),distinct(client_order_id)", computed(uidTotals)),
+	asked("ids-by-uuid", "query", "role=kind=&by=uid&select=sum(qty),distinct(client_order_id)", computed(uidTotals)),
 	asked("ids-latest", "latest", "by=client_order_id&partial=1",
 		latestOf(func(r record) int { return slices.Index(clientIDs, r.ids.client) }, 0)),
 	asked("ids-asof", "query", "asof=q=s&on=client_order_id&asof_offset=-1ms&asof_partial=1&by=client_order_id"+

@@ -114,6 +114,7 @@ func (c *cell) seed() {
 	}
 	c.model = model{next: make([]int, n), active: make([]int, n), hasIDs: c.hasIDs}
 	c.must("create $S --durability os --sync-every 1h --layout packed " + c.firstFlags())
+	c.must("alter $S --no-state") // these are requests without fills, whose drops would wait
 	for i := range 4 {
 		rs := c.model.upcoming(phase)
 		if i == 2 {
