@@ -165,7 +165,7 @@ func listOrders(list *OrderList) (rows []string) {
 
 // The memory is too small for all orders.
 func TestOpenOrdersAreThoseOfTheWholeList(t *testing.T) {
-	const orders, memory = 12_000, 2 << 20
+	const orders, memory = 12_000, 2300 << 10
 	generators := []func(*rand.Rand, int) (own, fills *tableOf){randomStates, randomBook, randomReports}
 	for seed := range longtest.Pick(6, 9, 300) {
 		own, fills := generators[seed%3](rand.New(rand.NewPCG(uint64(seed), 7)), orders)

@@ -77,7 +77,7 @@ func lose(t *testing.T, dir string) {
 
 // beyondLimit is a true condition that is too long for a server, so the client downloads the records.
 // A plain bound on seq would be a range, which includes the dropped records.
-var beyondLimit = "--where=side + 0 >= 0" + strings.Repeat(" ", 5000)
+var beyondLimit = "--where=seq % 2 >= 0" + strings.Repeat(" ", 5000)
 
 // TestServeCopies: queries on a server, and on downloaded records, give the directory's results and
 // errors, and leave nothing behind.

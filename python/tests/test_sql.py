@@ -302,6 +302,7 @@ print(len(unfinished[0].fetchone()[0]), next(unfinished[1]).num_columns)"""
         s, _ = self.filled()
         pinned = s.dataset().snapshot()
         self.ctl("seal", self.url(s.name))
+        self.ctl("alter", self.url(s.name), "--no-state")
         self.ctl("retain", self.url(s.name), "--before-seq=1024", "--yes")
         with database() as db, self.assertRaisesRegex(duckdb.Error, r"records \[0, \d+\) are missing"):
             db.register("t", pinned).sql("select count(*) from t").fetchall()
