@@ -103,10 +103,11 @@ func (m *month) loseNewestSegment() {
 // compareAlsoUntil compares each question for the present, and for a time whose records are all stored.
 func (m *month) compareAlsoUntil(when string, until time.Time, d disorder) {
 	for _, q := range m.market.questions() {
+		if q.stream == "requests" && d.backfills { // requests are replayed as they are stored, so they must be in order
+			continue
+		}
 		for _, end := range []string{"", until.Format(time.RFC3339)} {
-			// Requests are replayed as they are stored, so no time divides them if they are out of order.
-			isUndivided := (q.stream == "requests" && d.backfills) || (q.args["records"] == "requests" && d.strayTimes)
-			if end != "" && isUndivided {
+			if end != "" && q.args["records"] == "requests" && d.strayTimes { // a replayed book includes a stray time
 				continue
 			}
 			args := report.Args{"until": end, "partial": fmt.Sprint(d.gaps)}
