@@ -72,14 +72,11 @@ func (r *orderRun) addContinued(ctx context.Context, parts []savedPart, strays [
 	}
 	c := continuation{included: includedBy(parts), uses: uses, doubted: map[orders.Place]bool{}}
 	c.sides = []partRanges{c.included}
-	if strays != nil {
-		side := make(partRanges, len(r.q.snapshots()))
-		for _, at := range strays {
-			side[at.Stream] = side[at.Stream].Add(at.Seq, at.Seq+1)
-		}
-		c.sides = append(c.sides, side)
+	ids, err := all.idsAt(ctx, strays)
+	if err != nil {
+		return err
 	}
-	var ids []string
+	c.strayIDs = slices.Clone(ids)
 	if cut := r.o.Cut; cut != nil {
 		if cut.leaving != nil && !slices.EqualFunc(cut.leaving, c.included, slices.Equal) {
 			c.sides = append(c.sides, cut.leaving)
@@ -99,12 +96,29 @@ func (r *orderRun) addContinued(ctx context.Context, parts []savedPart, strays [
 	return all.examine(ctx, slices.Compact(ids), c.add)
 }
 
+// idsAt returns the sorted keys of the OrderIDs that some records share with others, and perhaps further ones.
+func (r *orderRun) idsAt(ctx context.Context, records []orders.Origin) ([]string, error) {
+	if records == nil {
+		return nil, nil
+	}
+	side := make(partRanges, len(r.q.snapshots()))
+	for _, at := range records {
+		side[at.Stream] = side[at.Stream].Add(at.Seq, at.Seq+1)
+	}
+	ids, err := r.idsOnBothSides(ctx, side)
+	slices.Sort(ids)
+	return ids, err
+}
+
 // A continuation chooses among the orders of a replay.
 type continuation struct {
 	included partRanges
 	sides    []partRanges          // an order is saved if one of these has some of its records, but not all
 	doubted  map[orders.Place]bool // the first records of further orders to save
 	uses     map[orders.Origin]recordUse
+
+	// A record with a stray time may pass for another order with the same ID, so all orders with these IDs are saved.
+	strayIDs []string // sorted
 }
 
 func (c *continuation) isSaved(places []orders.Origin) bool {
@@ -119,7 +133,12 @@ func (c *continuation) isSaved(places []orders.Origin) bool {
 // add is an examiner.
 func (c *continuation) add(f *orderRun, _ map[string]bool) error {
 	for order := range f.table.AllRecords {
-		if !c.isSaved(order.Places) || !slices.ContainsFunc(order.Places, c.included.has) {
+		hasStrayID := false
+		if order.ID != 0 && c.strayIDs != nil {
+			_, hasStrayID = slices.BinarySearch(c.strayIDs, f.names[orders.OrderIDs].KeyOf(order.ID))
+		}
+		isWanted := hasStrayID || c.isSaved(order.Places)
+		if !isWanted || !slices.ContainsFunc(order.Places, c.included.has) {
 			continue
 		}
 		use := ofContinued

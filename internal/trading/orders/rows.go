@@ -90,6 +90,7 @@ func (t *Table) All(yield func(*Row) bool) {
 type OrderRecords struct {
 	Places       []Origin // also those of its busts and corrections
 	Row          *Row     // only from OpenRecords
+	ID           ID       // only from AllRecords
 	Source       int64
 	HasStart     bool
 	HasGap       bool
@@ -119,7 +120,10 @@ func (t *Table) OpenRecords(yield func(OrderRecords) bool) {
 // AllRecords yields the records of each order, if the table has kept them. The orders need not be settled.
 func (t *Table) AllRecords(yield func(OrderRecords) bool) {
 	for s := range t.all {
-		if s.more != nil && !yield(OrderRecords{Places: s.more.records, Source: s.source, HasGap: s.notes&noteGap != 0}) {
+		if s.more == nil {
+			continue
+		}
+		if !yield(OrderRecords{Places: s.more.records, ID: s.order, Source: s.source, HasGap: s.notes&noteGap != 0}) {
 			return
 		}
 	}
