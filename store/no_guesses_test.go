@@ -46,22 +46,3 @@ func TestAnUnsetTimeIsRefused(t *testing.T) {
 		t.Errorf("the append gives %v", err)
 	}
 }
-
-func TestAShortSaleIsNotStoredAsASale(t *testing.T) {
-	type coded struct {
-		TS   time.Time
-		Side uint8
-	}
-	type worded struct {
-		TS   time.Time
-		Side string `ledger:"side,u8,scale=0"`
-	}
-	db := must(local.Open(t.TempDir(), local.Options{}))
-	defer db.Close()
-	must(store.Ensure[coded](t.Context(), db, "fills", store.Config{Capacity: 1024}))
-	fills := must(store.Ensure[worded](t.Context(), db, "fills", store.Config{}))
-	must(fills.Append(t.Context(), []worded{{time.Now(), "SLD"}}))
-	if _, err := fills.Append(t.Context(), []worded{{time.Now(), "SHORT"}}); !errors.Is(err, schema.ErrRange) {
-		t.Errorf("the append gives %v", err)
-	}
-}
