@@ -302,7 +302,7 @@ type walk struct {
 
 // each goes through the windows that have records for which the condition
 // holds: take gets the positions in the window (nil for all) and their number,
-// and may fault; then give reports whether to go on. Gaps are passed to missing.
+// and may fault; then give reports whether to continue. Gaps are passed to missing.
 func (c *cursor) each(w *walk, take func(sel []uint32, n int), give func() bool) error {
 	asked := 0 // the last part that was
 	slow := 0  // as in an execution

@@ -94,7 +94,7 @@ func TestTail(t *testing.T) {
 	owner.refused(http.StatusBadRequest, "invalid", http.MethodGet, path, "", "Last-Event-ID", "1")
 }
 
-// TestTailOnce: each answer ends, and the next one goes on after it, even if no record has matched.
+// TestTailOnce: each answer ends, and the next one continues after it, even if no record has matched.
 func TestTailOnce(t *testing.T) {
 	const path = "/api/v1/streams/trades/tail?once=1"
 	a := serveRoot(t, newRoot(t, 100), server.RegistryOptions{}, Options{Access: server.TokenAccess(token)})

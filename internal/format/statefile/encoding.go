@@ -153,7 +153,7 @@ func (stored storedFile) file(path, id string, source io.ReaderAt, offset int64)
 
 // missing returns the state of a directory without a file.
 func missing(fsys disk.FS, dir string, id [16]byte) (File, error) {
-	drops, _ := streamdir.ReadDrops(fsys, dir, id) // whoever reads the records reports the error
+	drops, _ := streamdir.ReadDrops(fsys, dir, id) // a read of the records reports the error
 	if IsLost(fsys, dir, drops) {
 		return File{}, Lost(dir)
 	}
