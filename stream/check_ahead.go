@@ -8,10 +8,19 @@ import (
 )
 
 const (
-	checkWindow     = 3       // files, which must stay in the last-level cache until the loop reads them
 	checkFilesMin   = 8       // a shorter loop starts no goroutine
 	checkRecordsMin = 1 << 13 // of a file that is worth a task
 )
+
+// checkWindow returns the number of files to check ahead. Their columns must stay in the last-level cache until the
+// loop reads them.
+func checkWindow(columns int) int {
+	const fewColumns, ofFew, ofMany = 3, 8, 3
+	if columns <= fewColumns {
+		return ofFew
+	}
+	return ofMany
+}
 
 // A checker maps the local files that a loop is about to read, and verifies their checksums, on a spare processor. It
 // learns the columns from the first file in which the loop has to verify some itself, so a loop over files that were
@@ -63,7 +72,8 @@ func (c *checker) after(p Part) {
 	c.held = snap.v
 	files := snap.v.files[c.first:c.end]
 	ctx := parallel.Sparing(orBackground(snap.remote.ctx))
-	c.tasks = parallel.StartAhead(ctx, 2, len(files), checkWindow, func(_, i int) { checkFields(files[i].File, fields) })
+	check := func(_, i int) { checkFields(files[i].File, fields) }
+	c.tasks = parallel.StartAhead(ctx, 2, len(files), checkWindow(len(fields)), check)
 }
 
 // stop returns when no task runs any more.

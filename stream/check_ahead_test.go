@@ -60,7 +60,7 @@ func TestRangeChecksAheadOnlyWhatItReads(t *testing.T) {
 	if isCheckingAhead(s) {
 		t.Error("the helper outlives the loop")
 	}
-	if checked := snap.v.files[last+checkWindow].Touched(); len(checked) > 0 {
+	if checked := snap.v.files[last+checkWindow(1)].Touched(); len(checked) > 0 {
 		t.Errorf("a file beyond the window has the checked fields %v", checked)
 	}
 }

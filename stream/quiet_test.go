@@ -76,6 +76,25 @@ func TestQuietStreamGrowsAheadOfAppends(t *testing.T) {
 	}
 }
 
+func TestReopenedWriterPreparesItsJournalAtTheFirstAppend(t *testing.T) {
+	for _, mode := range modes {
+		d, s := onSim(t, mode, quietCapacityMin)
+		put(t, s, quietCapacityMin/4)
+		closeStream(t, s)
+
+		s = must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))
+		wantFootprint(t, s, 2, quietCapacityMin)
+		put(t, s, 1)
+		wantFootprint(t, s, 2, 2*quietCapacityMin)
+		put(t, s, quietCapacityMin/4)
+		closeStream(t, s)
+
+		s = must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{})) // the segment is half full
+		wantFootprint(t, s, 2, 2*quietCapacityMin)
+		closeStream(t, s)
+	}
+}
+
 func TestImpatientWriterIsNeverQuiet(t *testing.T) {
 	o := Options{Schema: stampSchema, Capacity: quietCapacityMin, WriteStallTimeout: -1}
 	s := must[*Stream](t)(CreateOn(sim.New().FS(), "/s", o))

@@ -128,12 +128,23 @@ func (j *Journal) Ready() {
 // the stores of its life don't fault, one page at a time, on the append path: a
 // page that was written back since its last store is write-protected. Nobody may use
 // the journal meanwhile.
-func (j *Journal) Touch() {
+func (j *Journal) Touch() { j.touch(0, len(j.bytes)) }
+
+// TouchNext is Touch for the pages that the next size bytes of frames will use.
+func (j *Journal) TouchNext(size int) {
+	from := int(j.pos) / touchStride * touchStride
+	j.touch(from, min(from+size, len(j.bytes)))
+}
+
+// touchStride is the size of the smallest page.
+const touchStride = 4096
+
+func (j *Journal) touch(from, to int) {
 	if j.mode == Pwrite {
 		return
 	}
 	_ = disk.Guard(func() error { // Start will report a fault
-		for i := 0; i < len(j.bytes); i += 4096 {
+		for i := from; i < to; i += touchStride {
 			p := (*atomic.Uint32)(unsafe.Pointer(&j.bytes[i]))
 			p.Or(0)
 			parallel.GiveWayAlways()
