@@ -26,6 +26,7 @@ func (r *run) compareEmbedded() error {
 	systems := []embeddedSystem{
 		followed(ledgerStore, r.programs.worker, "store", "store"),
 		followed(ledgerStream, r.programs.worker, "stream", "stream"),
+		{name: ledgerPacked, writer: g.Start(r.programs.worker, "packed", "packed")},
 		{name: byHand, writer: g.Start(r.programs.worker, "hand", "hand")},
 	}
 	systems[0].keeper = g.Start(r.programs.worker, "keeping", "store")

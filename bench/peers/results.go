@@ -18,6 +18,7 @@ const (
 	ledger        = "Ledger"
 	ledgerStore   = "Ledger store"
 	ledgerStream  = "Ledger stream"
+	ledgerPacked  = "Ledger stream, packed"
 	ledgerKeeping = "Ledger store, keeping batches"
 	byHand        = "By hand on stream"
 	chronicle     = "Chronicle Queue"

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/ledger/schema"
+	"example.com/ledger/segment"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"
 	"example.com/ledger/stream"
@@ -13,6 +14,7 @@ import (
 
 // A rowJournal uses package stream, with structs whose memory is the record.
 type rowJournal struct {
+	layout segment.Layout
 	stream *stream.Stream
 	typed  stream.Typed[row]
 	rows   [batchMax]row
@@ -27,7 +29,7 @@ func (j *rowJournal) create(dir string, d stream.Durability) error {
 	if err != nil {
 		return err
 	}
-	j.stream, err = stream.Create(dir, stream.Options{Schema: s, Durability: d})
+	j.stream, err = stream.Create(dir, stream.Options{Schema: s, Durability: d, Layout: j.layout})
 	if err != nil {
 		return err
 	}

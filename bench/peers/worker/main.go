@@ -1,7 +1,7 @@
 // Command worker is Ledger's side of bench/peers. It takes the commands that the package comment of the driver lists.
 //
-//	worker stream|store|keeping|hand DIR   an embedded journal
-//	worker client URL                      a producer for a server or cluster
+//	worker stream|packed|store|keeping|hand DIR   an embedded journal
+//	worker client URL                             a producer for a server or cluster
 package main
 
 import (
@@ -12,6 +12,8 @@ import (
 	"runtime/pprof"
 	"strconv"
 	"strings"
+
+	"example.com/ledger/segment"
 )
 
 // A worker carries out one command, and returns its figures.
@@ -21,7 +23,7 @@ type worker interface {
 
 func main() {
 	if len(os.Args) != 3 {
-		log.Fatal("usage: worker stream|store|keeping|hand DIR, or worker client URL")
+		log.Fatal("usage: worker stream|packed|store|keeping|hand DIR, or worker client URL")
 	}
 	if err := run(os.Args[1], os.Args[2]); err != nil {
 		log.Fatal(err)
@@ -43,6 +45,8 @@ func run(kind, place string) error {
 	switch kind {
 	case "stream":
 		return serve(&embedded{dir: place, journal: new(rowJournal)})
+	case "packed":
+		return serve(&embedded{dir: place, journal: &rowJournal{layout: segment.Packed}})
 	case "store":
 		return serve(&embedded{dir: place, journal: new(structJournal)})
 	case "keeping":
