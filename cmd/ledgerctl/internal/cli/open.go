@@ -67,8 +67,16 @@ func (a *app) open(ctx context.Context, location string, o store.OpenOptions) (*
 	return db.Open(ctx, name, o)
 }
 
-// withStream calls f with the stream at a location.
+// withStream calls f with the stream at a location. f reads each segment once, so few need to stay mapped.
 func (a *app) withStream(ctx context.Context, location string, f func(*store.Stream) error) error {
+	return a.withMapped(ctx, location, 2, f)
+}
+
+// queryMaps is the number of segments that a query keeps mapped, because it may read them in several passes.
+const queryMaps = 1024
+
+// withMapped is withStream with the number of segments that stay mapped.
+func (a *app) withMapped(ctx context.Context, location string, maps int, f func(*store.Stream) error) error {
 	s, err := a.open(ctx, location, store.OpenOptions{})
 	if err == nil {
 		s, err = a.inVersion(s)
@@ -79,10 +87,9 @@ func (a *app) withStream(ctx context.Context, location string, f func(*store.Str
 	if a.shared {
 		return f(s)
 	}
-	// A command reads each segment once, so few need to stay mapped. Buckets and sets read ahead.
-	maps := 64
-	if info, err := stream.ReadInfo(location); err == nil && info.Tier == "" {
-		maps = 2
+	if info, err := stream.ReadInfo(location); err != nil || info.Tier != "" {
+		const readAhead = 64 // by buckets and sets
+		maps = max(maps, readAhead)
 	}
 	defer segment.LimitMaps(segment.LimitMaps(maps))
 	return cmp.Or(f(s), s.Close())

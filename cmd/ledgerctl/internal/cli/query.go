@@ -202,7 +202,7 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 			}
 		}
 	}
-	return q.explain(names, q.withStream(ctx, args[0], func(s *store.Stream) error {
+	return q.explain(names, q.withMapped(ctx, args[0], queryMaps, func(s *store.Stream) error {
 		q.queried, q.joined = s, o.Streams["asof"]
 		var undecided error // which leaves a whole listing, also in a file
 		err := q.toOutput(func(to *app) error {

@@ -60,7 +60,7 @@ func (a *app) retain(ctx context.Context, dir string, f *retainFlags) (err error
 	}
 	var confirmed []retention.Policy // for each partition
 	if a.inTerminal && !f.yes && !f.dryRun {
-		err := a.withStream(ctx, dir, func(s *store.Stream) (err error) {
+		err := a.withMapped(ctx, dir, queryMaps, func(s *store.Stream) (err error) {
 			confirmed, err = a.confirmRetain(ctx, s, dir, f)
 			return asUsage(err)
 		})
