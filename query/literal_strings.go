@@ -78,7 +78,7 @@ func (c *comparand) numberAsString(f scopedField, t syntax.Token) (literal, erro
 	if err := c.checkUnordered(t.Pos); err != nil {
 		return literal{}, err
 	}
-	if hasString(f, t.Text) {
+	if hasString(f, t.Text) && !f.wasCode(t.Text) {
 		return c.stringLiteral(f, t)
 	}
 	if err := c.checkNotString(f, t); err != nil {
@@ -90,6 +90,23 @@ func (c *comparand) numberAsString(f scopedField, t syntax.Token) (literal, erro
 	}
 	return literal{}, syntax.BadAt(t.Pos, "%s holds strings, and %s is none of them: write a string in quotes, "+
 		"or %q for the string with that code", c.name, t.Text, codetext.Code(t.Text))
+}
+
+// wasCode reports whether an unquoted number selected records by their code before the field began to hide its codes.
+// A filter from that time may have been saved, and must not select other records now. Strings get their codes in
+// ascending order, so that is true of each code below that of the first string that is a number.
+func (f scopedField) wasCode(digits string) bool {
+	number, err := strconv.ParseUint(digits, 10, 64)
+	d, isListed := f.texts.(Dictionary)
+	if err != nil || !isListed {
+		return false
+	}
+	for code := range number {
+		if text, ok := d.Text(f.name, code+1); !ok || codetext.IsNumeral(text) {
+			return false
+		}
+	}
+	return true
 }
 
 // checkCalculated refuses a comparison that calculates with the codes of a field, or puts them in order.

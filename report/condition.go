@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"math"
 	"strconv"
-	"strings"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/engine/codetext"
 	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
@@ -267,8 +267,7 @@ func (l *lazyDictionary) HidesCodes(field string) bool {
 // filter be meant as a string.
 func hasNumerals(d *dictionary.Dictionary, field string) bool {
 	for code := range uint64(d.Len(field)) {
-		text, _ := d.Text(field, code+1)
-		if text != "" && strings.Trim(text, "0123456789.,+-") == "" && strings.ContainsAny(text, "0123456789") {
+		if text, _ := d.Text(field, code+1); codetext.IsNumeral(text) {
 			return true
 		}
 	}

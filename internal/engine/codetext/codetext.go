@@ -75,3 +75,8 @@ func cut(text, prefix string) (string, bool) {
 	}
 	return strings.CutSuffix(inner, ")")
 }
+
+// IsNumeral reports whether a string looks like a number, as the account "7" does.
+func IsNumeral(text string) bool {
+	return strings.Trim(text, "0123456789.,+-") == "" && strings.ContainsAny(text, "0123456789")
+}
