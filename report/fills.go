@@ -65,13 +65,13 @@ func (x *execution) ask(ctx context.Context, needed ...string) error {
 
 // checkSums asks of aggregates what takeTrades asks of candles. Call it after selection.
 func (x *execution) checkSums(ctx context.Context, sum *fills.Summing) error {
+	if err := sum.CheckOneSide(ctx, slices.Concat(x.by, sum.Outline.Fields, x.args.fieldNames("on"))); err != nil {
+		return err
+	}
 	used := slices.Concat(x.by, sum.Outline.Fields, x.where.pred.Pinned())
 	var needed []string
 	if sum.NeedsFills() {
 		needed = append(needed, roles.Kind)
-		if err := sum.CheckOneSide(ctx, slices.Concat(x.by, sum.Outline.Fields, x.args.fieldNames("on"))); err != nil {
-			return err
-		}
 	}
 	if sum.NeedsSymbol() && x.own.Ask([]string{roles.Symbol}, used) != nil {
 		for _, field := range x.own.Spare() { // a field with one value in each row mixes no symbols

@@ -174,24 +174,26 @@ func (s *Stream) CheckMatchedSides(ctx context.Context, other *Stream, ours, the
 	return nil
 }
 
-// CheckOneSide refuses a result by side that has both kinds of trade in a venue's events. An execution has the side of
-// the resting order, and a print has that of the taker. used are the fields by which the request tells records apart,
-// beside its filter.
+// CheckOneSide refuses a result by side that has prints and other records of a venue's events. A print has the side of
+// the taker, and any other record has that of the resting order. used are the fields by which the request tells records
+// apart, beside its filter.
 func (n *Net) CheckOneSide(ctx context.Context, used []string) error {
 	side, kind := n.Field(roles.Side), n.Field(roles.Kind)
 	usesSide := slices.Contains(used, side) || n.choice.names(side)
-	if n.Form != roles.Events || !n.Has(roles.Order) || !n.Has(roles.Side) || !usesSide || slices.Contains(used, kind) {
+	isOfVenue := !n.IsTable && n.Form == roles.Events && n.Has(roles.Order) && n.Has(roles.Side)
+	if !isOfVenue || !usesSide || slices.Contains(used, kind) {
 		return nil
 	}
 	_, selected, _ := n.choice.bound.Split(side)
-	hasSide := HasCode(n.Resolver, roles.Side, shapes.Buy, shapes.Sell)
-	for _, trade := range []shapes.Kind{shapes.Print, shapes.Execute} {
-		found, err := n.Exists(ctx, query.And(selected, HasCode(n.Resolver, roles.Kind, trade), hasSide))
+	selected = n.Only(query.And(selected, HasCode(n.Resolver, roles.Side, shapes.Buy, shapes.Sell)))
+	isPrint := HasCode(n.Resolver, roles.Kind, shapes.Print)
+	for _, ofKind := range []query.Pred{isPrint, query.Not(isPrint)} {
+		found, err := n.Exists(ctx, query.And(selected, ofKind))
 		if !found {
 			return err
 		}
 	}
-	return refuse("%s is the resting order's in a record of the kind execute, and the taker's in a print, so one row "+
+	return refuse("%s is the taker's in a record of the kind print, and the resting order's in the others, so one row "+
 		"would add up buyers and sellers; ledgerctl levels --sides has the takers' volumes; otherwise add %s to --by, "+
 		"or select one kind", side, kind)
 }

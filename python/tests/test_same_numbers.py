@@ -48,8 +48,14 @@ class SameNumbers(ServerTest):
             "1,execute,sell,1,100",
             "0,print,buy,1,40",
         )
-        with self.assertRaisesRegex(lc.LedgerError, "resting order"):
-            self.rows(f"select side, sum(qty) from net_fills.{s.name} group by side")
+        for statement in (
+            f"select side, sum(qty) from net_fills.{s.name} group by side",
+            f"select side, count(*) from net_fills.{s.name} group by side",
+            f"select side, avg(px) from {s.name} group by side",
+            f"select count(*) from {s.name} where side = 'buy'",
+        ):
+            with self.subTest(statement), self.assertRaisesRegex(lc.LedgerError, "resting order"):
+                self.rows(statement)
         self.assertEqual(self.rows(f"select sum(qty) from net_fills.{s.name}"), [(140,)])
         by_kind = self.rows(f"select kind, side, sum(qty) from net_fills.{s.name} group by all order by all")
         self.assertEqual(by_kind, [("execute", "sell", 100), ("print", "buy", 40)])

@@ -29,6 +29,7 @@ from ._wire import Code
 _NET_FILLS = "net_fills"
 _QUERIES = ("orders", "positions")  # like _NET_FILLS, schemas that have a table for each stream
 _SUMS = ("sum", "fsum", "sumkahan", "kahan_sum", "weighted_avg", "wavg")
+_AGGREGATES = (*_SUMS, "count", "count_star", "count_if", "countif", "avg", "mean", "median", "min", "max")
 _SETTINGS = (
     # DuckDB takes a dataset for one row, and would join by comparing every pair of records.
     "asof_loop_join_threshold = 0",
@@ -57,9 +58,11 @@ def execute(
         try:
             relation = db.sql(statement, params=_bindable(params))
             names = distinct_names(relation.columns)  # materialize would also rename those that differ only in case
-            if any(str(node.get("function_name")).lower() in _SUMS for node in nodes):
-                relation = relation.materialize()  # so that a wrong sum is refused before its first row
-                tables.check_fills(has_sums=True)
+            functions = {str(node.get("function_name")).lower() for node in nodes}
+            if functions.intersection(_AGGREGATES):
+                relation = relation.materialize()  # so that a wrong number is refused before its first row
+                tables.check_fills(has_sums=bool(functions.intersection(_SUMS)))
+                tables.check_sides()
                 yield names, relation
             else:
                 yield names, relation
@@ -203,6 +206,12 @@ class _Tables:
                 sums.check_stored()
             if adds_quantities:
                 sums.check_once()
+
+    def check_sides(self) -> None:
+        """Refuses a statement whose aggregates have mixed two meanings of a side."""
+        for source, scans in self._scanned.items():
+            stream, snapshot = self._pinned[source.name]
+            Sums(stream, snapshot.end, source.fields_read, scans).check_one_side(only_fills=source in self._net)
 
     def check_side_words(self, failure: str) -> None:
         """Explains why DuckDB could not compare a side with a word: unstated sides stay numbers."""

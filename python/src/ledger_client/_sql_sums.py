@@ -33,14 +33,22 @@ class Sums:
             self._check_events()
 
     def _check_events(self) -> None:
-        """Lets the query sum(qty) refuse kinds that it does not know, and sides that have two meanings."""
+        """Lets the query sum(qty) refuse kinds that it does not know."""
         holds, field_of = self._meanings.holds, self._meanings.field_of
         lacks_kind = "kind" in holds.undecided and not self._fields_read.intersection(holds.spare)
         if self._tells_events or (holds.form != "events" and not lacks_kind):
             return
-        by = {"by": field_of("side")} if field_of("side") in self._fields_read else {}
         for where in self._conditions():
-            self._rows(where, select=f"sum({field_of('qty')})", partial="true", **by)
+            self._rows(where, select=f"sum({field_of('qty')})", partial="true")
+
+    def check_one_side(self, only_fills: bool) -> None:
+        """Lets a query by side refuse a venue's events whose sides have two meanings."""
+        holds, side = self._meanings.holds, self._meanings.field_of("side")
+        if self._tells_events or holds.form != "events" or side not in self._fields_read:
+            return
+        fills = f"({holds.fills})" if only_fills and holds.fills else ""
+        for where in self._conditions():
+            self._rows(" && ".join(filter(None, [where, fills])), select="count()", by=side, partial="true")
 
     def check_once(self) -> None:
         """Refuses a sum that takes the reports to both parties of a trade, because nothing tells them apart."""
