@@ -183,12 +183,15 @@ func (r Resolver) SymbolFields() (fields []string) {
 // eventNames are usual for a field that tells an order's events apart, and too vague for a role.
 var eventNames = []string{"state", "event", "eventtype", "exectype", "executiontype"}
 
+// NamesEvents reports whether a field has a name that is usual for the kind or the status of an order's event.
+func NamesEvents(field string) bool { return slices.Contains(eventNames, Fold(field)) }
+
 // statusFields returns the field with the role Status, and those that are named like one.
 func (r Resolver) statusFields() []string {
 	fields := r.fieldsOf(Status)
 	for i := 0; i < r.Schema.NumFields(); i += r.Schema.MemberOf(i).Words {
 		name := r.Schema.MemberOf(i).Name
-		if slices.Contains(eventNames, Fold(name)) && !slices.Contains(fields, name) && name != r.Field(Kind) {
+		if NamesEvents(name) && !slices.Contains(fields, name) && name != r.Field(Kind) {
 			fields = append(fields, name)
 		}
 	}

@@ -33,12 +33,16 @@ func paste[T any](t *testing.T, db *store.Store) (store.Typed[T], string) {
 	if err == nil {
 		t.Skip("an earlier run in this process has registered the type")
 	}
+	must(0, store.Register[T](advisedTags(err.Error())))
+	return must(store.Ensure[T](t.Context(), db, "s", store.Config{Capacity: 16})), err.Error()
+}
+
+func advisedTags(advice string) map[string]string {
 	tags := map[string]string{}
-	for _, m := range regexp.MustCompile(`"([\w.]+)": "([^"]*)",`).FindAllStringSubmatch(err.Error(), -1) {
+	for _, m := range regexp.MustCompile(`"([\w.]+)": "([^"]*)",`).FindAllStringSubmatch(advice, -1) {
 		tags[m[1]] = m[2]
 	}
-	must(0, store.Register[T](tags))
-	return must(store.Ensure[T](t.Context(), db, "s", store.Config{Capacity: 16})), err.Error()
+	return tags
 }
 
 func roundTrip[T any](t *testing.T, typed store.Typed[T], values ...T) (read []T) {
@@ -286,11 +290,10 @@ func TestPastedTagsStoreHashesAndAverages(t *testing.T) {
 	type fill struct {
 		Time                            int64
 		OrderID, MakerAddress, AvgPrice string
-		Price                           float64 // otherwise the average may be the price, which must be a number
 	}
 	db, _ := notingStore(t)
 	fills, _ := paste[fill](t, db)
-	sent := fill{1791817200123, "0x" + strings.Repeat("ab", 32), "0x" + strings.Repeat("cd", 20), "1.333333333333333", 2}
+	sent := fill{1791817200123, "0x" + strings.Repeat("ab", 32), "0x" + strings.Repeat("cd", 20), "1.333333333333333"}
 	if got := roundTrip(t, fills, sent); got[0] != sent {
 		t.Errorf("got %+v, want %+v", got[0], sent)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/report"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -100,4 +101,59 @@ func TestWordOfAStructGetsTheStreamsCode(t *testing.T) {
 			t.Errorf("the position is %s", got)
 		}
 	})
+}
+
+// A dealerSide has two constants for a sale.
+type dealerSide uint8
+
+var dealerWords = []string{"BOT", "SHORT", "SLD"}
+
+const bought, soldShort, sold dealerSide = 0, 1, 2
+
+func (s dealerSide) MarshalText() ([]byte, error) { return []byte(dealerWords[s]), nil }
+
+func (s *dealerSide) UnmarshalText(text []byte) error {
+	at := slices.Index(dealerWords, string(text))
+	if at < 0 {
+		return fmt.Errorf("%q is no side", text)
+	}
+	*s = dealerSide(at)
+	return nil
+}
+
+func TestWordThatWouldReadBackAsAnotherIsRefused(t *testing.T) {
+	type dealt struct {
+		TS    int64
+		Price int64 `ledger:"price,scale=2"`
+		Qty   int32
+		Side  dealerSide `ledger:"side,u8,scale=0"`
+	}
+	for _, meanings := range []*schema.Meanings{sides("0", "1"), sides("1", "2")} {
+		db, notes := notingStore(t)
+		s := createAndOpen(t, db, "s", store.Config{Schema: sidedSchema, Capacity: 16, Meanings: meanings})
+		fills := must(store.BindByName[dealt](s))
+		_, err := fills.Append(t.Context(), []dealt{{1, 1000, 5, soldShort}})
+		wantText(t, err, schema.ErrRange, `read back as "SLD"`)
+		sent := []dealt{{1, 1000, 100, bought}, {2, 1000, 30, sold}}
+		if got := roundTrip(t, fills, sent...); !slices.Equal(got, sent) || len(*notes) > 0 {
+			t.Errorf("%v reads back as %v, with the warnings %q", sent, got, *notes)
+		}
+	}
+}
+
+func TestTagWithSeveralWordsForASideKeepsEach(t *testing.T) {
+	type dealt struct {
+		TS      int64
+		Px, Qty int64
+		Side    dealerSide `ledger:"side,dict,buy=BOT,sell=SLD|SHORT"`
+	}
+	db, notes := notingStore(t)
+	fills := must(store.Ensure[dealt](t.Context(), db, "s", store.Config{Capacity: 16}))
+	sent := []dealt{{1, 10, 100, bought}, {2, 10, 20, sold}, {3, 10, 10, soldShort}}
+	if got := roundTrip(t, fills, sent...); !slices.Equal(got, sent) || len(*notes) > 0 {
+		t.Errorf("%v reads back as %v, with the warnings %q", sent, got, *notes)
+	}
+	if got := must(fills.Stream().Query(t.Context(), "positions", nil)).Rows[0][1]; got != "70" {
+		t.Errorf("the position is %s", got)
+	}
 }

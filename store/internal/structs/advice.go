@@ -312,6 +312,7 @@ func leaveOutExcess(all []suggestion) {
 		func(x suggestion) bool { return x.isTime() && x.Name != "seq" },
 		func(x suggestion) bool { return !x.mayHaveRole() && x.isID() },
 		func(x suggestion) bool { return !x.mayHaveRole() && x.Name != "seq" },
+		func(x suggestion) bool { return isFurtherAmount(all, x) },
 		func(x suggestion) bool { return x.usedRole() == "" && x.Name != "seq" },
 		func(x suggestion) bool { return x.Name != "seq" },
 	} {

@@ -40,6 +40,8 @@ var vagueNames = []struct {
 	{roles.Leaves, roles.Status, []string{"qty_remaining"}},
 }
 
+var feeWords = []string{"fee", "fees", "commission", "rebate"}
+
 // sideFlags are the names of a bool that tells the side.
 var sideFlags = []string{"buy", "is_buy", "is_buyer", "buys", "bid", "is_bid", "sell", "is_sell", "is_ask",
 	"taker_buys", "taker_is_buyer", "is_taker_buy", "buyer_is_taker", "buyer_is_maker", "is_buyer_maker"}
@@ -159,13 +161,16 @@ func (x *suggestion) usualScale() (scale int, isLimited bool) {
 	case hasWord(x.Name, "price", "px"), isFloat(x.bare().typ) && hasWord(last, "stop", "limit"):
 		// Only order prices have few decimals. An average, mark or index price is not a multiple of the tick size.
 		return 10, isAny(roles.Price) && hasWord(x.Name, "limit", "stop", "trigger")
-	case hasWord(last, "fee", "fees", "commission", "rebate", "rate"): // these are small and have many decimals
+	case hasWord(last, feeWords...), last == "rate": // these are small and have many decimals
 		return 12, false
 	case isAny(roles.Quantity, roles.OrderQuantity, roles.Filled, roles.Leaves):
 		return 9, !hasWord(x.Name, "quote")
 	}
 	return otherScale, false
 }
+
+// keepsDigits begins the remark on a number that stays text.
+const keepsDigits = "text keeps all digits"
 
 // textOptions suggests how to store a text field, and returns the tag options. A number with few decimals, such as a
 // limit price, becomes a scaled integer. Other numbers stay text in the record, because a fee or a cost may not fit a
@@ -193,7 +198,7 @@ func (x *suggestion) textOptions() string {
 	case isID && !repeats:
 		return ",char64"
 	case isAmount, notNumber == nil:
-		x.remark = fmt.Sprintf("text keeps all digits; for sums, replace char40 by scale=%d,null=min", scale)
+		x.remark = fmt.Sprintf("%s; for sums, replace char40 by scale=%d,null=min", keepsDigits, scale)
 		return ",char40"
 	}
 	return ",dict"

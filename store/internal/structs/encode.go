@@ -215,6 +215,11 @@ func (c *Codec) putWord(column *column, stored []byte, word string) error {
 		return fmt.Errorf("%w: the stream has its own code for %q, which %v does not read back", schema.ErrRange, word,
 			column.typ)
 	}
+	if value != word && column.spellings != nil {
+		if err := column.checkSpelling(code, word); err != nil {
+			return err
+		}
+	}
 	return column.putDecimal(stored, value)
 }
 

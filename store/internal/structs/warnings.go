@@ -24,9 +24,9 @@ func (s *Struct) Warnings(version *schema.Schema) (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("%s is stored as a whole number, but its type prints 1 as %s, so "+
 				"queries give it 10^%d times too large; use a new stream, or tag it with scale=0 if that is intended",
 				c.label, nameOf(c.typ, 1), scale))
-		case c.losesWords():
-			warnings = append(warnings, fmt.Sprintf("%s stores only a number for its words, so they may read back "+
-				"otherwise; tag it with dict in a new stream", c.label))
+		case c.losesWords() && !c.texts.methods: // with text methods, checkSpelling refuses each word that would change
+			warnings = append(warnings, fmt.Sprintf("%s reads back as the stream's number, such as 1 for sell; to keep "+
+				"the words, tag it with dict in a new stream", c.label))
 		}
 	}
 	return warnings

@@ -101,6 +101,9 @@ func (c *column) spellingsOf() map[int64]string {
 			candidates = append(candidates, name, strings.ToUpper(name), strings.ToUpper(name[:1])+name[1:])
 		}
 	}
+	// A word that says more than its code, such as SHORT, stands for the code only if the type has no plain word.
+	plain := slices.DeleteFunc(slices.Clone(candidates), roles.IsQualified)
+	candidates = append(plain, candidates...)
 	spellings := map[int64]string{}
 	for _, text := range slices.Backward(candidates) { // backwards, so that the first candidate wins
 		code, err := values.ParseExactField(text, c.Field)
@@ -112,12 +115,21 @@ func (c *column) spellingsOf() map[int64]string {
 }
 
 // checkSpelling checks a word, such as "buy", that is stored as a numeric code. It refuses the word if the field's type
-// could not read that code back. Text that is already a number is always accepted.
+// would read that code back as another value, or not at all. Text that is already a number is always accepted.
 func (c *column) checkSpelling(code int64, text string) error {
-	if _, known := c.spellings[code]; known {
+	spelling, isKnown := c.spellings[code]
+	if isKnown && spelling == text {
 		return nil
 	}
 	if _, isWord := shapes.ParseCode(c.Name, text); !isWord {
+		return nil
+	}
+	// Each constant of an enumeration is a value of its own. Other types may spell one value in several ways.
+	if isKnown && (integerKind(c.typ) != 0 || roles.IsQualified(text)) {
+		return fmt.Errorf("%w: %q would be stored as the number %d, and read back as %q; tag the field with dict in "+
+			"place of scale=0%s", schema.ErrRange, text, code, spelling, inNewStream)
+	}
+	if isKnown {
 		return nil
 	}
 	again, _ := c.texts.readBack(strconv.FormatInt(code, 10))
