@@ -89,7 +89,7 @@ OPEN_REPORTS = """
 SELECT order_id, max(cum_qty) FROM program_reports WHERE {} GROUP BY 1 HAVING max(status) < 2 ORDER BY min(seq)"""
 LOGGED = f"(FROM drop_copy WHERE kind = {EXECUTE})"
 OPEN_EXECUTIONS = f"""
-SELECT "order", sum(if(kind = {NEW}, 0, qty)) filled FROM drop_copy WHERE {{}}
+SELECT "order", sum(if(kind = {EXECUTE}, qty, 0)) filled FROM drop_copy WHERE {{}}
 GROUP BY 1 HAVING filled < max(if(kind = {NEW}, qty, 0)) ORDER BY min(seq)"""
 
 # The name of each journal, its streams, and its questions, which read the first stream.
