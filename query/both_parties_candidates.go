@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/base/kernel/prefetch"
+	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/shapes"
 )
@@ -177,5 +178,12 @@ func (m sideMarks) add(hashes []uint64, sides []int64, meets func(i int)) {
 		if m[at]&bothSides == bothSides {
 			meets(i)
 		}
+	}
+}
+
+// mixColumn adds a word to each hash.
+func mixColumn(hashes []uint64, column []int64) {
+	for i, word := range column[:len(hashes)] {
+		hashes[i] = keytable.Hash(hashes[i] ^ uint64(word))
 	}
 }

@@ -18,6 +18,7 @@ type history struct {
 	nullable   string // a field in which the value 1 matters
 	fillFields []string
 	amendments *AmendmentOptions
+	words      Dictionary
 }
 
 func (x *tableOf) history(nullable string) history {

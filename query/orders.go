@@ -150,14 +150,6 @@ func (r *orderRun) learnNaming(ctx context.Context, fills *Query) error {
 	return nil
 }
 
-// prepare does all that precedes a replay of all records.
-func (r *orderRun) prepare(ctx context.Context, fills *Query) error {
-	if err := r.bind(ctx, fills); err != nil {
-		return err
-	}
-	return r.findSuspects(ctx)
-}
-
 // bind does all that precedes any replay.
 func (r *orderRun) bind(ctx context.Context, fills *Query) error {
 	if err := r.openSources(ctx, fills); err != nil {
@@ -174,15 +166,23 @@ func (r *orderRun) listAtOnce(ctx context.Context) (*OrderList, error) {
 	if f := r.replayLeads(ctx); f != nil {
 		return f.list(), nil
 	}
-	if err := r.findSuspects(ctx); err != nil {
-		return nil, err
-	}
-	f, err := r.replayAll(ctx)
+	f, err := r.replayKeptOrAll(ctx)
 	if err != nil {
 		return nil, err
 	}
 	r.beginOpenMarks(ctx, f)
 	return f.list(), nil
+}
+
+// replayKeptOrAll returns a finished run of all records, or of all that a list of open orders needs.
+func (r *orderRun) replayKeptOrAll(ctx context.Context) (*orderRun, error) {
+	if f := r.replayKept(ctx); f != nil {
+		return f, nil
+	}
+	if err := r.findSuspects(ctx); err != nil {
+		return nil, err
+	}
+	return r.replayAll(ctx)
 }
 
 // replayAll returns a finished run of all records.
@@ -260,7 +260,7 @@ type orderRun struct {
 	isUnordered  bool // a pass has failed with ErrUnordered, so later passes sort the records by time
 
 	isPrefiltered  bool          // the scan leaves out the records that the filter rules out by their symbol
-	among          picks         // the records that a check examines
+	among          picks         // the records that a check examines, or that a pass has kept
 	opening        *orderOpening // may be nil
 	areGapsEarlier bool          // no missing record concerns the orders of OrderOptions.Events
 

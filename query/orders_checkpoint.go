@@ -280,16 +280,13 @@ func (r *orderRun) usesAtEnd(ctx context.Context, fills *Query, s *savedOrders,
 	if r.IsReports { // only the bust of an execution reopens an order
 		all.isDoubted = o.Withholds
 	}
-	if err := all.prepare(ctx, fills); err != nil {
+	if err := all.bind(ctx, fills); err != nil {
 		return nil, err
 	}
 	if err := all.keepUnsettled(ctx, later); err != nil {
 		return nil, err
 	}
-	f, err := all.findOpen(ctx)
-	if err == nil {
-		err = f.finish(ctx)
-	}
+	f, err := all.replayKeptOrAll(ctx)
 	if err != nil {
 		return nil, err
 	}

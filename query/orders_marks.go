@@ -71,7 +71,7 @@ func (r *orderRun) openSearch(ctx context.Context, whole *orderRun) (s markSearc
 	}
 	s.find = func(among picks, kept []mark) ([]mark, error) {
 		if among == nil {
-			return r.markOpen(ctx, s.links, whole, nil, nil)
+			return r.markOpen(ctx, s.links, whole, whole.among, nil)
 		}
 		all := *r
 		all.tests, all.matches, all.alternatives, all.isDoubted = nil, nil, nil, nil

@@ -128,7 +128,7 @@ func TestManyOpenOrdersTakeOnePass(t *testing.T) {
 		}
 		v := own.snapshot(t)
 		r := newOrderRun(From(v).MaxMemory(memory).oneBudget(), &OrderOptions{Open: true})
-		orPanic(0, r.prepare(t.Context(), nil))
+		orPanic(0, r.bind(t.Context(), nil))
 		found := orPanic(r.findOpen(t.Context()))
 		if isOnePass := found.table.Names()[0].Len() == orders; isOnePass != c.isOnePass {
 			t.Errorf("with one order in %d open, the result has all orders: %v", c.oneOpenIn, isOnePass)

@@ -85,6 +85,7 @@ type totalsScreen struct {
 	source       *orderSource
 	order, prior nameColumn
 	totals       *keytable.Table // by the hash of an ID and its scope
+	owners       []uint64        // of states: a hash of the account, the symbol and the side in each row of the batch
 
 	// These have an element for each row of the batch that is in the shard.
 	hashes []uint64
@@ -165,11 +166,11 @@ func (x *totalsScreen) take(rows *Rows, visit func(id []uint64) error) error {
 func (x *totalsScreen) findTotals(rows *Rows, numbers *[orderNumbers][]int64) error {
 	hashes := sized(&x.hashes, rows.n)
 	clear(hashes)
-	for _, column := range x.source.run.names[orders.OrderIDs].Scope {
-		mixColumn(hashes, numbers[column])
-	}
-	for word := range x.order.words {
-		mixColumn(hashes, rows.vals[x.order.at+word])
+	addColumnHashes(hashes, numbers, x.source.run.names[orders.OrderIDs].Scope...)
+	x.order.addHashes(hashes, rows)
+	if !x.source.run.IsReports {
+		clear(sized(&x.owners, rows.n))
+		addColumnHashes(x.owners[:rows.n], numbers, ofAccount, ofSymbol, ofSide)
 	}
 	x.places = x.places[:0]
 	for i, hash := range hashes {
@@ -186,17 +187,13 @@ func (x *totalsScreen) findTotals(rows *Rows, numbers *[orderNumbers][]int64) er
 	return err
 }
 
-// mixColumn adds a word to each hash.
-func mixColumn(hashes []uint64, column []int64) {
-	for i, word := range column[:len(hashes)] {
-		hashes[i] = keytable.Hash(hashes[i] ^ uint64(word))
-	}
-}
-
 // followPlain adds the rows of the shard from the kth on, for as long as their stored values show that their orders
 // stay regular, whatever their other fields are. It returns the place of the first row that is left to follow.
 func (x *totalsScreen) followPlain(k int, rows *Rows, v *[orderNumbers][]int64) int {
 	states := x.source.states
+	if states == nil && x.source.run.IsReports {
+		return x.followPlainReports(k, rows, v)
+	}
 	if states == nil || states.filled.at == 0 || states.lastQty.at == 0 {
 		return k
 	}
@@ -206,7 +203,7 @@ func (x *totalsScreen) followPlain(k int, rows *Rows, v *[orderNumbers][]int64) 
 	values, stride := x.totals.Rows(), x.totals.Stride()
 	for ; k < len(x.places); k++ {
 		i, order := x.places[k], (*[screenedWords]uint64)(values[int(x.ids[k])*stride+1:])
-		total, owner := uint64(totals[i]*states.filled.factor), ownerOf(v, i)<<screenedFlags
+		total, owner := uint64(totals[i]*states.filled.factor), x.ownerOf(i)<<screenedFlags
 		areAmounts := uint64(totals[i]|fills[i]) <= most && totals[i] != null
 		isNext := total == order[screenedTotal]+uint64(fills[i]*states.lastQty.factor)
 		isOfOwner := order[screenedOwner] == 0 || order[screenedOwner] == owner
@@ -218,11 +215,30 @@ func (x *totalsScreen) followPlain(k int, rows *Rows, v *[orderNumbers][]int64) 
 	return k
 }
 
-// ownerOf returns a hash of the account, the symbol and the side in a row. It is never 0.
-func ownerOf(v *[orderNumbers][]int64, i int) uint64 {
-	return keytable.Hash(fold(fold(keytable.Hash(uint64(v[ofAccount][i])), uint64(v[ofSymbol][i])),
-		uint64(v[ofSide][i]))) | 1
+// followPlainReports is followPlain for execution reports. It takes those whose CumQty is the sum of their fills.
+func (x *totalsScreen) followPlainReports(k int, rows *Rows, v *[orderNumbers][]int64) int {
+	s := x.source
+	ref, quantities := s.usualRefs(rows), scalerOf(s.qtyFactor)
+	values, stride := x.totals.Rows(), x.totals.Stride()
+	for ; k < len(x.places); k++ {
+		i, order := x.places[k], (*[screenedWords]uint64)(values[int(x.ids[k])*stride+1:])
+		cumQty, isUsual := fixrecord.UsualCumQty(uint64(ref[0][i]), uint64(ref[1][i]), s.run.qtyScale)
+		qty, total, owner := quantities.scale(v[ofQuantity][i]), order[screenedTotal], uint64(v[ofDay][i])<<screenedFlags
+		if v[ofKind][i] == int64(shapes.Execute) {
+			total += uint64(qty)
+		}
+		isOfDay := order[screenedOwner] == owner || order[screenedOwner]|order[screenedTotal] == 0
+		hasFlags := v[ofFlags][i]&(amendmentBits|fixrecord.Filled) != 0
+		if !isUsual || qty < 0 || uint64(cumQty) != total || !isOfDay || hasFlags {
+			break
+		}
+		order[screenedTotal], order[screenedOwner] = total, owner
+	}
+	return k
 }
+
+// ownerOf returns a hash of the account, the symbol and the side in a row. It is never 0.
+func (x *totalsScreen) ownerOf(i int) uint64 { return x.owners[i] | 1 }
 
 // follow adds row i to its order, and reports whether the order is still regular. e is scratch space.
 func (x *totalsScreen) follow(order screenedOrder, e *orders.Event, rows *Rows, v *[orderNumbers][]int64,
@@ -246,7 +262,7 @@ func (x *totalsScreen) follow(order screenedOrder, e *orders.Event, rows *Rows, 
 	if s.run.IsReports {
 		return order.followExecution(e, uint64(v[ofDay][i])), nil
 	}
-	return !x.prior.isSet(rows, i) && order.followState(e, ownerOf(v, i)), nil
+	return !x.prior.isSet(rows, i) && order.followState(e, x.ownerOf(i)), nil
 }
 
 // followState adds a state with its fill. owner is a hash of the account, the symbol and the side.

@@ -341,3 +341,14 @@ func (s *orderSource) readRef(ref *[idSizeMax]byte, rows *Rows, i int) {
 		binary.LittleEndian.PutUint64(ref[wordSize*w:], uint64(column[i]))
 	}
 }
+
+// usualRefs returns the first words of the field "ref", as many as fixrecord.UsualTotals reads.
+func (s *orderSource) usualRefs(rows *Rows) (ref [fixrecord.UsualWords][]int64) {
+	for word := range ref {
+		ref[word] = noValues[:]
+		if word < s.ref.words {
+			ref[word] = rows.Bits(s.ref.at + word)
+		}
+	}
+	return ref
+}

@@ -147,6 +147,50 @@ func (t *Totals) Read(ref []byte, scale uint8) {
 	}
 }
 
+// UsualWords is the number of the words of a ref that UsualTotals reads.
+const UsualWords = 4
+
+// A usual ref is empty, or has whole amounts below a million and no OrderQty.
+const (
+	usualDigitsMax, usualScaleMax = 6, 12
+
+	unprovenWord  = 0x203a7974516d7543 // Unproven
+	leavesWord    = 0x3d31353120       // leavesTag
+	quantityStart = 0x3320             // the first two bytes of quantityTag
+)
+
+// UsualTotals returns the CumQty and the LeavesQty in the first words of a usual ref, much faster than Read. For any
+// other ref, ok is false.
+func UsualTotals(tag, a, b, c uint64, scale uint8) (cumQty, leaves int64, hasLeaves, ok bool) {
+	const leavesBits = 8 * len(leavesTag)
+	cumQty, n := leadingDigits(a)
+	if tag != unprovenWord || n == 0 || n > usualDigitsMax || scale > usualScaleMax {
+		return 0, 0, false, tag == 0
+	}
+	unit, shift := units[scale], uint(8*n)
+	a, b = a>>shift|b<<(64-shift), b>>shift|c<<(64-shift)
+	if a&(1<<leavesBits-1) != leavesWord {
+		return cumQty * unit, 0, false, byte(a) == 0
+	}
+	text := a>>leavesBits | b<<(64-leavesBits)
+	leaves, n = leadingDigits(text)
+	next := uint16(text >> uint(8*n))
+	isWhole := byte(next) == 0 || (byte(next) == ' ' && next != quantityStart)
+	return cumQty * unit, leaves * unit, true, n > 0 && n <= usualDigitsMax && isWhole
+}
+
+// UsualCumQty is UsualTotals for the CumQty alone, whatever follows it.
+func UsualCumQty(tag, a uint64, scale uint8) (cumQty int64, ok bool) {
+	cumQty, n := leadingDigits(a)
+	if tag != unprovenWord || n == 0 || n > usualDigitsMax || scale > usualScaleMax {
+		return 0, tag == 0
+	}
+	return cumQty * units[scale], byte(a>>uint(8*n))|' ' == ' '
+}
+
+// units has the steps of a quantity in one unit, by its scale.
+var units = [...]int64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12}
+
 // hasTag reports whether a text begins with a tag, and continues after it.
 func hasTag(text []byte, tag string) bool {
 	return len(text) > len(tag) && string(text[:len(tag)]) == tag

@@ -2,6 +2,7 @@ package fixrecord
 
 import (
 	"cmp"
+	"encoding/binary"
 	"math"
 	"math/rand/v2"
 	"testing"
@@ -25,6 +26,18 @@ func TestTotalsAreReadAsTheyWereKept(t *testing.T) {
 		ref := append(want.Append(nil, uint8(scale)), make([]byte, r.IntN(12))...)
 		if got := KeptTotals(ref, uint8(scale)); got != want || KeptCumQty(ref, uint8(scale)) != want.CumQty {
 			t.Fatalf("%q with %d decimals gives %+v, want %+v", ref, scale, got, want)
+		}
+		ref = append(ref, make([]byte, 8*UsualWords)...)
+		word := func(i int) uint64 { return binary.LittleEndian.Uint64(ref[8*i:]) }
+		cumQty, leaves, hasLeaves, ok := UsualTotals(word(0), word(1), word(2), word(3), uint8(scale))
+		unit := int64(math.Pow10(scale))
+		isUsual := want.CumQty%unit == 0 && want.Leaves%unit == 0 && max(want.CumQty, want.Leaves)/unit < 1e6 &&
+			want.Quantity == 0
+		if ok != isUsual || (ok && (cumQty != want.CumQty || leaves != want.Leaves || !hasLeaves)) {
+			t.Fatalf("%q with %d decimals has the usual totals %d, %d, %v, %v", ref, scale, cumQty, leaves, hasLeaves, ok)
+		}
+		if cumQty, ok := UsualCumQty(word(0), word(1), uint8(scale)); (isUsual && !ok) || (ok && cumQty != want.CumQty) {
+			t.Fatalf("%q with %d decimals has the usual CumQty %d, %v", ref, scale, cumQty, ok)
 		}
 	}
 	if got := KeptCumQty([]byte("14=2.5 115=XNYS"), 2); got != 250 {

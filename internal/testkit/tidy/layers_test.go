@@ -39,7 +39,7 @@ var singleUser = map[string]string{
 	"internal/format/table":   "it is a stored format, like its neighbors",
 	"internal/trading/book":   "below query, nothing would keep the rules from importing stream",
 	"internal/trading/lots":   "likewise",
-	"internal/trading/orders": "likewise",
+	"internal/trading/plain":  "likewise",
 }
 
 // within reports whether a package is dir or below it.

@@ -7,8 +7,8 @@ package orders
 // If many orders are open, that search takes longer than a replay of all, and saves little memory. So a first pass may
 // put off its first eviction. If none happens, there is no second pass.
 
-// manyOpenShare is the inverse of the share of open orders that puts off the first eviction.
-const manyOpenShare = 16
+// ManyOpenShare is the inverse of the share of open orders that puts off the first eviction.
+const ManyOpenShare = 16
 
 // A forgetting is the state of a pass that evicts orders from memory.
 type forgetting struct {
@@ -98,7 +98,7 @@ func (t *Table) hasManyOpen() bool {
 		if s.notes&markIdle != 0 && !t.isClosed(s) {
 			open++
 		}
-		if open > t.count/manyOpenShare {
+		if open > t.count/ManyOpenShare {
 			return true
 		}
 	}
