@@ -84,7 +84,8 @@ func (n *Node) newEngine() (*engine, error) {
 	}
 	e := &engine{n: n, log: log, toWrite: make(chan struct{}, 1), toApply: make(chan struct{}, 1), looks: make(chan look),
 		toCompact: make(chan struct{}, 1),
-		store:     replica.New(n.fsys, n.root, stream.OpenOptions{Logger: n.o.Logger, OnEvent: n.o.OnEvent})}
+		store: replica.New(n.fsys, n.root,
+			stream.OpenOptions{Logger: n.o.Logger, OnEvent: n.o.OnEvent, Carrier: n.kept.carrier})}
 	e.ctx, e.stop = context.WithCancel(n.ctx)
 	e.keepers = keepers{e: e, owner: &n.evidence, altering: make(turnLock, 1), enabled: make(chan struct{}, 1)}
 	if err := e.open(s); err != nil {

@@ -41,7 +41,8 @@ func (s *pairSearch) markedCandidates(ctx context.Context, trade linkField) pick
 		ofFill = append(ofFill, s.q.columnsOf(s.q.role(role))...)
 	}
 	search := markSearch{links: links{[]linkedStream{newLinkedStream(s.q, trade)}, s.q.budget},
-		rules: fmt.Sprint("pairs", s.side.Values)}
+		rules: "pairs", survivesDrops: true} // a drop only ends pairs
+	search.state = func() (string, error) { return fmt.Sprint(s.side.Values), nil }
 	others := slices.DeleteFunc(p.where.columns(nil), func(id int) bool { return slices.Contains(ofFill, id) })
 	search.mayBegin = s.q.selectsAllBy(p.where.on(others))
 	search.find = func(among picks, kept []mark) ([]mark, error) {

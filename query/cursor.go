@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/base/kernel"
+	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/internal/format/index"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -21,6 +22,7 @@ import (
 // that reads records of a snapshot does it through a cursor.
 type cursor struct {
 	ctx   context.Context
+	pace  *parallel.Pace // of ctx; may be nil
 	where *tree
 	b     *block
 	zone  []zone   // of each column of the part, when first asked for
@@ -61,7 +63,7 @@ func (c *cursor) init() {
 
 // reset gets the cursor ready for a condition on records of schema s.
 func (c *cursor) reset(ctx context.Context, s *schema.Schema, where *tree) {
-	c.ctx, c.where = ctx, where
+	c.ctx, c.pace, c.where = ctx, parallel.PaceOf(ctx), where
 	c.sparse, c.selectedFew, c.listsUnsifted = false, false, false
 	if c.b == nil || c.b.s != s {
 		c.b = newBlock(s)

@@ -27,6 +27,8 @@ type Environment struct {
 	OnUnselected func(Amendment)
 	// History, if not nil, has the dropped records of the orders that an Opening has left open.
 	History *OrderHistory
+	// Head, if not nil, lets Positions continue from the positions that an earlier query has left.
+	Head *Head
 	// OnOutdated, if not nil, takes the place of ErrOpeningLate and ErrOpeningAmended. The position of such a record is
 	// then wrong. Several workers may call it at once.
 	OnOutdated func(Outdated)
@@ -35,7 +37,8 @@ type Environment struct {
 
 	pins    []stream.Seq // see Query.Pin
 	reports *reportEdits // see Query.NetReports
-	marks   markUse
+
+	isUnmarked bool // the query neither uses nor leaves marks
 }
 
 // Environment returns the query's own, which the caller may change until the query runs.

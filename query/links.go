@@ -32,6 +32,8 @@ type linkField struct {
 	words      int  // that any record uses
 	space      int  // equal values of the fields of one space are one ID
 	linksEmpty bool // 0 is an ID like any other
+
+	base *carriedPart // for seq: other streams name a saved record by the number that it had; may be nil
 }
 
 var seqMember = schema.Member{Name: "seq", Kind: schema.U64}
@@ -210,7 +212,7 @@ func (w *linkWalk) addIDs(f linkField, rows *Rows, at int) error {
 			if word < f.words {
 				value = rows.vals[at+word][i]
 			}
-			keys[word] = append(keys[word], uint64(value))
+			keys[word] = append(keys[word], f.base.original(uint64(value)))
 		}
 	}
 	if len(keys[0]) == 0 {
@@ -252,7 +254,13 @@ func hasFreshID(fields []linkField, fresh [][][]uint64) Pred {
 
 func (f linkField) hasOneOf(ids [][]uint64) Pred {
 	if !f.Kind.IsID() {
-		return inStored(f.Name, f.Kind.Signed(), slices.Concat(ids...))
+		var values []uint64
+		for _, id := range ids {
+			if value, ok := f.base.present(id[0]); ok {
+				values = append(values, value)
+			}
+		}
+		return inStored(f.Name, f.Kind.Signed(), values)
 	}
 	for i, id := range ids {
 		ids[i] = append(slices.Clip(id), make([]uint64, wordCount(f.Kind)-len(id))...)

@@ -1,7 +1,6 @@
 package query
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -19,10 +18,11 @@ import (
 // again.
 //
 // These marks are bound to the content of their prefix and to the rules of the search. Nothing invalidates them: after
-// a restore, a repair or a drop, they no longer match. docs/adr/0096-searches-leave-marks.md has the reasons.
+// a restore or a repair, they no longer match. After a drop, the saved records of the base take the place of the dropped
+// ones, and are searched like new records. docs/adr/0096-searches-leave-marks.md has the reasons.
 
 // markedLeast is the number of records from which a search takes longer than keeping its marks.
-const markedLeast = 1 << 16
+const markedLeast = memo.RecordsLeast
 
 // A mark is a record that a search has found. Only its place has a meaning outside the search.
 type mark struct {
@@ -48,8 +48,15 @@ type markSearch struct {
 	links
 	// rules has all that find depends on, besides the records, the schemas and the meanings.
 	rules string
-	// state, which may be nil, returns further rules. They change often or take time, so the key lacks them.
+	// state, which may be nil, returns further rules. They may change, so the key lacks them.
 	state func() (string, error)
+	// words are the checksums of further rules, of which there may be more later. A new word, such as a new status,
+	// changes the meaning of no earlier record.
+	words []uint32
+	// bases has what stands for the dropped records of each snapshot. It may be shorter, and have nil.
+	bases []*carriedPart
+	// survivesDrops means that the marks of the remaining records stay right after a drop.
+	survivesDrops bool
 	// find searches some records, among which are all that are linked to any of them. It returns their marks together
 	// with kept, which has the marks of the other records and all those of a leaf.
 	find func(among picks, kept []mark) ([]mark, error)
@@ -57,98 +64,199 @@ type markSearch struct {
 	changed func(old *savedMarks) ([]recordPlace, error)
 	// mayBegin means that the query would search all records anyway.
 	mayBegin bool
+	// isRecent means that find concerns only the records since the last drop, and follows the links by itself.
+	isRecent bool
 }
 
 var errUnmarked = errors.New("query: marks do not apply")
 
-// markUse says where the marks of a query are. The zero value is for the memo of the process.
-type markUse struct {
-	memo    *memo.Memo
-	isOff   bool
-	isEager bool // small streams are marked too
-}
-
-func (q *Query) mayHaveMarks() bool {
-	return !q.env.marks.isOff && (q.storedRecords() >= markedLeast || q.env.marks.isEager)
+func (q *Query) mayHaveMarks(ctx context.Context) bool {
+	use := memo.From(ctx)
+	isCompacted := slices.ContainsFunc(q.snapshots(), func(v *stream.Snapshot) bool { return v.Horizon() > 0 })
+	return !q.env.isUnmarked && !use.IsOff && !isCompacted && (use.IsEager || q.storedRecords() >= markedLeast)
 }
 
 // marks returns the result of a search of all records, by place. If ok is false, the caller searches by itself, and
 // then meets any error again.
 func (q *Query) marks(ctx context.Context, s markSearch) (_ []mark, ok bool) {
-	snapshots := s.snapshots()
-	isCompacted := slices.ContainsFunc(snapshots, func(v *stream.Snapshot) bool { return v.Horizon() > 0 })
-	if isCompacted || !q.mayHaveMarks() {
+	isCompacted := slices.ContainsFunc(s.snapshots(), func(v *stream.Snapshot) bool { return v.Horizon() > 0 })
+	if isCompacted || !q.mayHaveMarks(ctx) {
 		return nil, false
 	}
-	kept := cmp.Or(q.env.marks.memo, &memo.Process)
-	key, err := s.key()
-	old := decodeMarks(kept.Load(key), len(snapshots))
-	if err != nil || (old == nil && !s.mayBegin) || old.isStillCrowded(snapshots) {
+	name, err := s.name()
+	if err != nil {
 		return nil, false
 	}
-	now, isOldValid, err := s.describe(old)
+	use, found := memo.From(ctx), markFinder{markSearch: s}
+	use.Find(name, found.accept)
+	old := found.old
+	if found.isCrowded || (old == nil && !s.mayBegin) {
+		return nil, false
+	}
+	now, err := found.describe()
+	if err != nil {
+		return nil, false
+	}
+	isCurrent := old != nil && old.isOfSameRecords(now)
 	switch {
-	case err != nil:
-		return nil, false
-	case isOldValid && slices.Equal(old.prefixes, now.prefixes) && s.changed == nil:
+	case isCurrent && s.changed == nil:
 		return old.marks, true
-	case isOldValid:
-		now.marks, err = s.continueFrom(ctx, old)
+	case old != nil:
+		now.marks, err = s.continueFrom(ctx, old, now)
 	default:
 		err = errUnmarked
 	}
 	if err != nil && s.mayBegin && ctx.Err() == nil {
+		if !s.isRecent {
+			use.Searches.Add(1)
+		}
 		now.marks, err = s.find(nil, nil)
-		now.isCrowded = errors.Is(err, errTooManyLinked)
+		now.isCrowded, isCurrent = errors.Is(err, errTooManyLinked), false
 	}
 	if err != nil && !now.isCrowded {
 		return nil, false
 	}
 	now.isCrowded = now.isCrowded || len(now.marks) > s.few()
 	slices.SortStableFunc(now.marks, func(a, b mark) int { return comparePlaces(a.at, b.at) })
-	if !isOldValid || !slices.Equal(old.prefixes, now.prefixes) {
-		kept.Save(key, now.encode())
+	if !isCurrent {
+		use.Save(name, s.streams[0].q.progress(), now.encode())
 	}
 	return now.marks, err == nil
 }
 
-// describe returns marks of no record yet, and reports whether those of old, which may be nil, can be continued.
-func (s markSearch) describe(old *savedMarks) (now *savedMarks, isOldValid bool, err error) {
-	now, isOldValid, err = describePrefixes(s.snapshots(), old)
-	if err != nil || s.state == nil {
-		return now, isOldValid, err
+// progress tells newer marks of a stream from older ones.
+func (q *Query) progress() (records uint64) {
+	for _, v := range q.snapshots() {
+		records += uint64(v.End())
+	}
+	return records
+}
+
+// A markFinder chooses among the saved marks of a search.
+type markFinder struct {
+	markSearch
+	now       *savedMarks // nil until it is needed
+	old       *savedMarks // that can be continued; may be nil
+	isCrowded bool
+}
+
+// describe returns marks of no record yet, for all records of the search.
+func (f *markFinder) describe() (_ *savedMarks, err error) {
+	if f.now == nil {
+		if f.now, err = f.describeSealed(); err != nil {
+			return nil, err
+		}
+	}
+	for i, v := range f.snapshots() {
+		var earlier markedPrefix
+		if f.old != nil {
+			earlier = f.old.prefixes[i]
+		}
+		if err := f.now.prefixes[i].complete(v, earlier); err != nil {
+			return nil, err
+		}
+	}
+	return f.now, nil
+}
+
+// describeSealed returns marks of no record yet, for the sealed segments of the search.
+func (s markSearch) describeSealed() (*savedMarks, error) {
+	now := &savedMarks{words: slices.Sorted(slices.Values(s.words))}
+	for i, v := range s.snapshots() {
+		p, err := sealedPrefix(v, s.baseOf(i))
+		if err != nil {
+			return nil, err
+		}
+		now.prefixes = append(now.prefixes, p)
+	}
+	if s.state == nil {
+		return now, nil
 	}
 	state, err := s.state()
 	now.state = sha256.Sum256([]byte(state))
-	return now, isOldValid && old.state == now.state, err
+	return now, err
 }
 
-// key names the streams, what their records mean, and the search.
-func (s markSearch) key() (memo.Key, error) {
+func (s markSearch) baseOf(snapshot int) *carriedPart {
+	if snapshot >= len(s.bases) {
+		return nil
+	}
+	return s.bases[snapshot]
+}
+
+// accept takes saved marks if they can be continued, or if they show that the search finds too many records.
+func (f *markFinder) accept(saved []byte) bool {
+	old := decodeMarks(saved, len(f.snapshots()))
+	if old == nil || old.isCrowded {
+		f.isCrowded = old.isStillCrowded(f.snapshots())
+		return f.isCrowded
+	}
+	if f.now == nil {
+		now, err := f.describeSealed()
+		if err != nil {
+			return false
+		}
+		f.now = now
+	}
+	if old.state != f.now.state || !containsAll(f.now.words, old.words) {
+		return false
+	}
+	for i, v := range f.snapshots() {
+		had, has := old.prefixes[i], f.now.prefixes[i]
+		if !had.beginsIn(v, has) || (has.hasOtherBase(had) && !f.survivesDrops) {
+			return false
+		}
+	}
+	f.old = old
+	return true
+}
+
+// containsAll reports whether a sorted list has each of some words.
+func containsAll(sorted, words []uint32) bool {
+	return !slices.ContainsFunc(words, func(word uint32) bool {
+		_, has := slices.BinarySearch(sorted, word)
+		return !has
+	})
+}
+
+// name names the streams, what their records mean, and the search.
+func (s markSearch) name() (memo.Name, error) {
 	text := []byte(s.rules)
 	for _, linked := range s.streams {
 		q := linked.q
 		meanings, err := json.Marshal([]any{q.v.Versions(), q.v.Versions().Meanings(), q.env.Roles, q.env.Holds})
 		if err != nil {
-			return memo.Key{}, err
+			return memo.Name{}, err
 		}
 		text = fmt.Appendln(text, q.s, string(meanings), linked.fields)
 		for _, v := range q.snapshots() {
 			text = fmt.Appendln(text, v.Position(0).Stream)
 		}
 	}
-	return sha256.Sum256(text), nil
+	return memo.Name{Key: sha256.Sum256(text), Home: streamAPI.Snapshots().Dir(s.streams[0].q.v)}, nil
 }
 
-// continueFrom searches the records that are new, or are linked to a new one.
-func (s markSearch) continueFrom(ctx context.Context, old *savedMarks) ([]mark, error) {
+// continueFrom searches the records that are new or that a new base concerns, and those that are linked to them.
+func (s markSearch) continueFrom(ctx context.Context, old, now *savedMarks) ([]mark, error) {
 	seeds := picksFrom(old.ends())
+	for i, has := range now.prefixes {
+		if !has.hasOtherBase(old.prefixes[i]) {
+			continue
+		}
+		if len(placesOf(old.marks, markUnordered)) > 0 { // the cause may have been dropped
+			return nil, errUnmarked
+		}
+		seeds[i] = seeds[i].or(s.baseOf(i).concerned()).or(old.forgetDropped(i, has))
+	}
 	if s.changed != nil {
 		changed, err := s.changed(old)
 		if err != nil {
 			return nil, err
 		}
 		seeds = seeds.or(picksOf(len(seeds), changed))
+	}
+	if s.isRecent {
+		return s.find(seeds, old.marks)
 	}
 	touched, err := s.to(ctx, seeds, s.few())
 	if err != nil {

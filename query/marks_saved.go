@@ -3,29 +3,18 @@ package query
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"errors"
-	"fmt"
 	"slices"
-
-	"github.com/klauspost/crc32"
 
 	"example.com/ledger/stream"
 )
 
-// savedMarks are the marks of a prefix of each snapshot. Only the build that has encoded them reads them, so their
-// encoding is no format.
+// savedMarks are the marks of a prefix of each snapshot. A change to their encoding needs a new memo.RulesVersion.
 type savedMarks struct {
 	prefixes  []markedPrefix
 	state     [sha256.Size]byte // a hash of markSearch.state
+	words     []uint32          // of markSearch.words, ascending
 	marks     []mark            // by place
 	isCrowded bool              // the search finds too many records for marks to save time
-}
-
-// A markedPrefix names the records before End by their content.
-type markedPrefix struct {
-	Sealed, End stream.Seq
-	Segments    [sha256.Size]byte // a hash of the gaps and the segments before Sealed, whose headers have checksums
-	Rows        uint32            // the checksum of the records from there on
 }
 
 func (m *savedMarks) ends() (ends []stream.Seq) {
@@ -49,92 +38,33 @@ func (m *savedMarks) isStillCrowded(snapshots []*stream.Snapshot) bool {
 	return true
 }
 
-// describePrefixes describes all records of some snapshots, and reports whether those begin with the prefixes of old,
-// which may be nil.
-func describePrefixes(snapshots []*stream.Snapshot, old *savedMarks) (now *savedMarks, isOldValid bool, _ error) {
-	now, isOldValid = &savedMarks{}, old != nil && !old.isCrowded
-	for i, v := range snapshots {
-		p, err := describeSegments(v, v.End())
-		if err != nil {
-			return nil, false, err
-		}
-		if isOldValid {
-			had := old.prefixes[i]
-			isOldValid = had.beginsIn(v)
-			if isOldValid && had.Sealed == p.Sealed {
-				p = had // so only the newer rows are read
-			}
-		}
-		if err := p.addRows(v, v.End()); err != nil {
-			return nil, false, err
-		}
-		now.prefixes = append(now.prefixes, p)
-	}
-	return now, isOldValid, nil
+func (m *savedMarks) isOfSameRecords(other *savedMarks) bool {
+	return slices.EqualFunc(m.prefixes, other.prefixes, func(a, b markedPrefix) bool { return a.markedEnds == b.markedEnds })
 }
 
-func (p markedPrefix) beginsIn(v *stream.Snapshot) bool {
-	if p.End > v.End() {
-		return false
-	}
-	now, err := describeSegments(v, p.Sealed)
-	return err == nil && now.addRows(v, p.End) == nil && now == p
+// forgetDropped removes the marks of the records that one snapshot no longer stores. It returns the records that must
+// be searched again: the substitutes, and those whose marks name a dropped record.
+func (m *savedMarks) forgetDropped(snapshot int, now markedPrefix) set {
+	gone := now.hidden
+	isGone := func(at recordPlace) bool { return at.stream == snapshot && gone.has(uint64(at.seq)) }
+	var orphans []recordPlace
+	m.marks = slices.DeleteFunc(m.marks, func(x mark) bool {
+		if x.kind == markBust && x.at.stream == snapshot && isGone(x.other) {
+			orphans = append(orphans, recordPlace{0, x.at.seq})
+		}
+		return isGone(x.at)
+	})
+	return gone.or(picksOf(1, orphans)[0])
 }
 
-// describeSegments returns the longest prefix of sealed segments that ends at or before a record.
-func describeSegments(v *stream.Snapshot, end stream.Seq) (markedPrefix, error) {
-	p := markedPrefix{Sealed: v.Oldest()}
-	text := fmt.Appendln(nil, v.Oldest(), v.Dropped())
-	for part, err := range v.Outline(v.Oldest(), end) {
-		if gap, isGap := errors.AsType[*stream.DroppedError](err); isGap {
-			p.Sealed = min(gap.To, end)
-			continue
-		}
-		if err != nil {
-			return p, err
-		}
-		h, isSealed := part.Header()
-		if streamAPI.Snapshots().IsSubstitute(part) {
-			saved := markedPrefix{End: part.First}
-			if err := saved.addRows(v, part.End); err != nil {
-				return p, err
-			}
-			h.CRC = saved.Rows
-		} else if !isSealed {
-			break
-		}
-		p.Sealed = part.End
-		for _, word := range [...]uint64{uint64(part.First), uint64(part.End), h.Count, uint64(h.Tag), uint64(h.CRC)} {
-			text = binary.LittleEndian.AppendUint64(text, word)
-		}
-	}
-	p.Segments, p.End = sha256.Sum256(text), p.Sealed
-	return p, nil
-}
-
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
-// addRows extends the prefix by the records up to end.
-func (p *markedPrefix) addRows(v *stream.Snapshot, end stream.Seq) error {
-	const rowsAtOnce = 128 // so many stay in the processor's cache
-	var rows []byte
-	for b, err := range v.Range(p.End, end) {
-		for from := 0; err == nil && from < b.Len(); from += rowsAtOnce {
-			rows, err = b.Segment().Rows(rows[:0], from, min(from+rowsAtOnce, b.Len()))
-			p.Rows = crc32.Update(p.Rows, castagnoli, rows)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	p.End = end
-	return nil
-}
-
-// encode writes the prefixes, the state, a byte that is 1 if the search is crowded, and then the marks as varints.
+// encode writes the prefixes, the words, the state, a byte that is 1 if the search is crowded, and then the marks as
+// varints.
 func (m *savedMarks) encode() []byte {
-	b, _ := binary.Append(nil, binary.LittleEndian, m.prefixes) // the type has a fixed size
-	b = append(b, m.state[:]...)
+	var b []byte
+	for _, p := range m.prefixes {
+		b = p.append(b)
+	}
+	b = append(appendList(b, m.words), m.state[:]...)
 	if m.isCrowded {
 		return append(b, 1)
 	}
@@ -154,12 +84,16 @@ func (m *savedMarks) encode() []byte {
 // decodeMarks returns nil unless b has the marks of n snapshots.
 func decodeMarks(b []byte, n int) *savedMarks {
 	m := &savedMarks{prefixes: make([]markedPrefix, n)}
-	size, err := binary.Decode(b, binary.LittleEndian, m.prefixes)
-	size += copy(m.state[:], b[size:])
-	if err != nil || size == len(b) {
+	d := &decoder{rest: b}
+	for i := range m.prefixes {
+		m.prefixes[i].decode(d)
+	}
+	m.words = decodeList[uint32](d)
+	d.value(&m.state)
+	if d.value(&m.isCrowded); d.hasFailed {
 		return nil
 	}
-	m.isCrowded, b = b[size] == 1, b[size+1:]
+	b = d.rest
 	isValid := true
 	next := func() int64 {
 		value, size := binary.Varint(b)
@@ -184,4 +118,33 @@ func decodeMarks(b []byte, n int) *savedMarks {
 		return nil
 	}
 	return m
+}
+
+// appendList appends the length and the elements of a list, whose type has a fixed size.
+func appendList[T any](b []byte, list []T) []byte {
+	b, _ = binary.Append(binary.LittleEndian.AppendUint32(b, uint32(len(list))), binary.LittleEndian, list)
+	return b
+}
+
+// A decoder reads values of fixed sizes.
+type decoder struct {
+	rest      []byte
+	hasFailed bool
+}
+
+func (d *decoder) value(into any) {
+	size, err := binary.Decode(d.rest, binary.LittleEndian, into)
+	d.rest, d.hasFailed = d.rest[size:], d.hasFailed || err != nil
+}
+
+// decodeList reads the result of appendList.
+func decodeList[T any](d *decoder) []T {
+	var count uint32
+	d.value(&count)
+	if d.hasFailed = d.hasFailed || uint64(count)*uint64(binary.Size(new(T))) > uint64(len(d.rest)); d.hasFailed {
+		return nil
+	}
+	list := make([]T, count)
+	d.value(list)
+	return list
 }

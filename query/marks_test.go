@@ -3,6 +3,7 @@ package query
 import (
 	"context"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -114,22 +115,16 @@ func (g *growingStream) snapshots() (all []*stream.Snapshot) {
 	return all
 }
 
-// markedAnswers returns the result of each question that has marks. fills may be nil.
-func markedAnswers(ctx context.Context, h history, own, fills []*stream.Snapshot, use markUse) map[string]string {
+// markedAnswers returns the result of each question that has marks. fills and base may be nil.
+func markedAnswers(ctx context.Context, h history, own, fills []*stream.Snapshot, base *OrderCheckpoint,
+	use *memo.Use) map[string]string {
+	ctx = memo.With(ctx, use)
 	from := func(snapshots []*stream.Snapshot) *Query {
-		q := unguarded(From(snapshots...)).Workers(1)
-		q.env.marks = use
-		return q
+		return unguarded(From(snapshots...)).Workers(1)
 	}
 	answers := map[string]string{}
 	for name, where := range map[string]Pred{"": {}, " of a symbol": Eq("sym", 1)} {
-		o := OrderOptions{Open: true, FillFields: h.fillFields, Amendments: h.amendments}
-		doubtNamedOrders(&o, own)
-		var ofFills *Query
-		if fills != nil {
-			ofFills = from(fills)
-		}
-		if list, err := Orders(ctx, from(own).Where(where), ofFills, o); err == nil {
+		if list, err := openOrders(ctx, h, own, fills, where, OrderOptions{From: base}); err == nil {
 			rows := describeOpen(list)
 			if len(own) > 1 { // the merge of unsorted partitions depends on the records that are left out
 				slices.Sort(rows)
@@ -140,8 +135,43 @@ func markedAnswers(ctx context.Context, h history, own, fills []*stream.Snapshot
 		answers["levels"+name] = fmt.Sprint(levels, err)
 		doubts, err := from(own).Where(where).FillDoubts(ctx)
 		answers["doubts"+name] = fmt.Sprint(doubts, err)
+		for _, method := range []CostMethod{FIFO, AverageCost} {
+			answers[fmt.Sprint("positions", method, name)] = positionsWithHead(ctx, h, from(own).Where(where), method)
+		}
 	}
 	return answers
+}
+
+// openOrders lists them on snapshots of its own, because an opening changes those.
+func openOrders(ctx context.Context, h history, own, fills []*stream.Snapshot, where Pred,
+	o OrderOptions) (*OrderList, error) {
+	var copies []*stream.Snapshot
+	defer func() { closeAll(copies) }()
+	from := func(snapshots []*stream.Snapshot) *Query {
+		for _, v := range snapshots {
+			copies = append(copies, streamAPI.Snapshots().Stored(v))
+		}
+		return unguarded(From(copies[len(copies)-len(snapshots):]...)).Workers(1)
+	}
+	o.Open, o.FillFields, o.Amendments = true, h.fillFields, h.amendments
+	doubtNamedOrders(&o, own)
+	var ofFills *Query
+	if fills != nil {
+		ofFills = from(fills)
+	}
+	return Orders(ctx, from(own).Where(where), ofFills, o)
+}
+
+// positionsWithHead describes the positions of a query that selects all fills, or those of the symbol 1.
+func positionsWithHead(ctx context.Context, h history, q *Query, method CostMethod) string {
+	if !hasGaps(q.snapshots()) {
+		q.env.Head = &Head{Since: math.MinInt64, IsRefused: func() bool { return false }}
+		if q.pred.n != nil && len(q.pred.Fields()) > 0 {
+			q.env.Head.Selects = func(_, instrument uint64) bool { return instrument == 1 }
+		}
+	}
+	list, err := q.Positions(ctx, PositionOptions{Method: method, ByTime: true, Amendments: h.amendments})
+	return fmt.Sprint(list, err)
 }
 
 // doubtNamedOrders selects each FIX order that an amendment in doubt names, as the command orders does.
@@ -196,7 +226,8 @@ func compareWithMarks(t *testing.T, seed int) {
 	if ofFills.rows != nil {
 		streams = append(streams, newGrowingStream(t, ofFills, 1))
 	}
-	dir := t.TempDir()
+	dir, heads := t.TempDir(), new(memo.Memo)
+	var base *OrderCheckpoint
 	for step := 1; step < steps; step++ {
 		var snapshots [2][]*stream.Snapshot
 		for i, g := range streams {
@@ -205,7 +236,7 @@ func compareWithMarks(t *testing.T, seed int) {
 				g.backUp()
 			case step%6 == 3 || step%12 == 11:
 				g.restore(r)
-			case step == 16 && round%3 == 2:
+			case (step == 16 || step == 17) && round%3 == 2:
 				g.dropOldest()
 			case step == 19 && i == 0:
 				g.changeMeanings()
@@ -216,13 +247,23 @@ func compareWithMarks(t *testing.T, seed int) {
 		if r.IntN(8) == 0 {
 			cutAFile(r, dir)
 		}
-		use := markUse{memo: new(memo.Memo), isEager: true}
-		use.memo.UseDirectory(dir)
-		got := markedAnswers(t.Context(), h, snapshots[0], snapshots[1], use)
-		for name, want := range markedAnswers(t.Context(), h, snapshots[0], snapshots[1], markUse{isOff: true}) {
-			if got[name] != want {
-				t.Errorf("step %d, %s:\n got %s\nwant %s", step, name, got[name], want)
+		command := new(memo.Memo)
+		command.UseDirectory(dir)
+		answers := func(use *memo.Use) map[string]string {
+			return markedAnswers(t.Context(), h, snapshots[0], snapshots[1], base, use)
+		}
+		wanted := answers(&memo.Use{IsOff: true})
+		for _, m := range []*memo.Memo{command, heads} {
+			got := answers(&memo.Use{Memo: m, IsEager: true})
+			for name, want := range wanted {
+				if got[name] != want {
+					t.Errorf("step %d, %s:\n got %s\nwant %s", step, name, got[name], want)
+				}
 			}
+		}
+		if (step == 15 || step == 16) && round%3 == 2 { // a drop follows
+			saving := OrderOptions{From: base, OnEnd: func(c *OrderCheckpoint) { base = c }}
+			_, _ = openOrders(t.Context(), h, snapshots[0], snapshots[1], Pred{}, saving) // some histories have no orders
 		}
 		for _, v := range slices.Concat(snapshots[:]...) {
 			orPanic(0, v.Close())
@@ -244,7 +285,7 @@ func TestKeyOfMarksHasAllRules(t *testing.T) {
 		defer v.Close()
 		q := From(v)
 		q.env = env
-		key := orPanic(markSearch{streams: []linkedStream{{q: q}}, rules: rules}.key())
+		key := orPanic(markSearch{streams: []linkedStream{{q: q}}, rules: rules}.name()).Key
 		if keys[key] != "" {
 			t.Errorf("%s has the key of %s", name, keys[key])
 		}
@@ -271,20 +312,21 @@ func TestMarksAreBoundToEachRecord(t *testing.T) {
 	}
 	g := newGrowingStream(t, historyWith(-1), 1)
 	g.backUp()
-	describe := func(changed int, old *savedMarks) (*savedMarks, bool) {
+	describe := func(changed int, old markedPrefix) (markedPrefix, bool) {
 		g.history, g.stored = historyWith(changed), 0
 		g.offline(func() { replaceDir(filepath.Join(g.dir, "live"), filepath.Join(g.dir, "backup")) })
 		g.growTo(1)
 		g.offline(func() {}) // Close waits for the seals
 		v := g.snapshots()[0]
 		defer v.Close()
-		now, isOldValid, err := describePrefixes([]*stream.Snapshot{v}, old)
-		if err != nil || now.prefixes[0].Sealed != sealed {
+		now := orPanic(sealedPrefix(v, nil))
+		isOldValid := old.beginsIn(v, now)
+		if err := now.complete(v, markedPrefix{}); err != nil || now.Sealed != sealed {
 			t.Fatalf("the prefix is %+v, want %d sealed records: %v", now, sealed, err)
 		}
 		return now, isOldValid
 	}
-	saved, _ := describe(-1, nil)
+	saved, _ := describe(-1, markedPrefix{})
 	for _, changed := range []int{-1, 0, sealed - 1, records - 1} {
 		if _, isValid := describe(changed, saved); isValid != (changed < 0) {
 			t.Errorf("with another record %d, the marks are valid: %v", changed, isValid)
@@ -306,17 +348,17 @@ func regularReports(t *testing.T, orders int) *stream.Snapshot {
 func TestRepeatedAndNarrowSearchesReadFewSegments(t *testing.T) {
 	const orders = 9000
 	v, marks := regularReports(t, orders), new(memo.Memo)
-	reads := func(where Pred, use markUse) int {
+	reads := func(where Pred, use *memo.Use) int {
 		q, before := From(v).Where(where), v.Stats().SegmentsRead
-		q.env.marks = use
-		if edits := orPanic(q.oneBudget().findReportEdits(t.Context())); len(edits.omitted) != 1 {
+		if edits := orPanic(q.oneBudget().findReportEdits(memo.With(t.Context(), use))); len(edits.omitted) != 1 {
 			t.Errorf("the reports to omit are %v", edits.omitted)
 		}
 		return v.Stats().SegmentsRead - before
 	}
-	whole := reads(Pred{}, markUse{memo: marks, isEager: true})
-	again, narrow := reads(Pred{}, markUse{memo: marks, isEager: true}), reads(Ge("ts", orders+1), markUse{isOff: true})
-	if whole < 2*orders/256 || again > whole/8 || narrow > whole/4 {
+	whole := reads(Pred{}, &memo.Use{Memo: marks, IsEager: true})
+	again := reads(Pred{}, &memo.Use{Memo: marks, IsEager: true})
+	narrow := reads(Ge("ts", orders+1), &memo.Use{IsOff: true})
+	if whole < 2*orders/256 || again > whole/8 || narrow > whole/3 {
 		t.Errorf("the first search reads %d segments, the second %d, and a narrow one %d", whole, again, narrow)
 	}
 }

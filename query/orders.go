@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/trading/orders"
@@ -125,6 +126,9 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 	}
 	if err := r.endCheckpoints(ctx, fills, ends); err != nil {
 		return nil, err
+	}
+	if o.Cut.isKept() {
+		return &OrderList{All: slices.Values([]*Order(nil))}, nil
 	}
 	list, err := r.listAtOnce(ctx)
 	if errors.Is(err, ErrMemory) && o.InParts && o.Events == nil {

@@ -58,7 +58,7 @@ func (q *Query) NetReports(ctx context.Context) (func(*Query), error) {
 func (q *Query) forTotals() *Query {
 	all := From(q.snapshots()...).Workers(q.workers).Within(q.budget)
 	all.env = Environment{Names: q.env.Names, Roles: q.env.Roles, Holds: q.env.Holds, Others: q.env.Others,
-		History: q.env.History, marks: q.env.marks}
+		History: q.env.History, isUnmarked: q.env.isUnmarked}
 	if !all.holdsExecutions() && !all.resolver().HoldsStates() { // the totals are enough, whatever the statuses mean
 		all.env.Roles = roles.Stated{}
 		maps.Copy(all.env.Roles, q.env.Roles)
@@ -127,7 +127,7 @@ func (q *Query) FillDoubts(ctx context.Context) (doubts []FillDoubt, err error) 
 // markedSuspects returns the executions that are linked to the suspects, or nil if there are no marks of those.
 func (r *orderRun) markedSuspects(ctx context.Context, where *tree) picks {
 	s, ok := r.markSearch("suspects")
-	if !ok || !r.q.mayHaveMarks() || s.tailOf(ctx, where).isSmall {
+	if !ok || !r.q.mayHaveMarks(ctx) || s.tailOf(ctx, where).isSmall {
 		return nil
 	}
 	since, _ := where.times()

@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"example.com/ledger/internal/format/journal"
@@ -45,22 +46,23 @@ func (r *orderRun) others(s partRanges) (others partRanges) {
 	return others
 }
 
-// eachIDIn is eachID for a set of records.
-func (r *orderRun) eachIDIn(ctx context.Context, s partRanges, visit func(*hashedRecord) error) error {
+func (s partRanges) picks() picks {
+	all := make(picks, len(s))
 	for i, ranges := range s {
 		for _, part := range ranges {
-			if err := r.eachID(ctx, i, stream.Seq(part.From), stream.Seq(part.To), visit); err != nil {
-				return err
-			}
+			all[i] = append(all[i], span{part.From, part.To - 1})
 		}
 	}
-	return nil
+	return all
 }
 
+// laterIDs has the hashes of the OrderIDs that occur both in a set of records, and in a sure record outside it.
+type laterIDs map[uint64]bool
+
 // addContinued adds the included records of the orders that a checkpoint or its drop divides, of the doubted ones, and
-// of those with stray times.
+// of those with stray times. It returns the IDs that continue after the checkpoint.
 func (r *orderRun) addContinued(ctx context.Context, parts []savedPart, strays []orders.Origin,
-	uses map[orders.Origin]recordUse) error {
+	uses map[orders.Origin]recordUse) (later laterIDs, _ error) {
 	q := *r.q
 	q.pred, q.budget = Pred{}, r.q.budget.Step()
 	defer q.budget.Reset()
@@ -68,13 +70,13 @@ func (r *orderRun) addContinued(ctx context.Context, parts []savedPart, strays [
 		OnMissing: func(*stream.DroppedError) {}, Amendments: &AmendmentOptions{Mode: IgnoreAmendments}})
 	all.KeepsRecords, all.opening, all.HasOpening, all.areGapsEarlier = true, r.opening, r.HasOpening, true
 	if err := all.openSources(ctx, nil); err != nil {
-		return err
+		return nil, err
 	}
 	c := continuation{included: includedBy(parts), uses: uses, doubted: map[orders.Place]bool{}}
 	c.sides = []partRanges{c.included}
 	ids, err := all.idsAt(ctx, strays)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	c.strayIDs = slices.Clone(ids)
 	if cut := r.o.Cut; cut != nil {
@@ -86,14 +88,17 @@ func (r *orderRun) addContinued(ctx context.Context, parts []savedPart, strays [
 		}
 	}
 	for _, side := range c.sides {
-		divided, err := all.idsOnBothSides(ctx, side)
+		divided, ofSide, err := all.idsOnBothSides(ctx, side)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		ids = append(ids, divided...)
+		if later == nil { // the first side is that of the checkpoint
+			later = ofSide
+		}
 	}
 	slices.Sort(ids)
-	return all.examine(ctx, slices.Compact(ids), c.add)
+	return later, all.examine(ctx, slices.Compact(ids), c.add)
 }
 
 // idsAt returns the sorted keys of the OrderIDs that some records share with others, and perhaps further ones.
@@ -105,7 +110,7 @@ func (r *orderRun) idsAt(ctx context.Context, records []orders.Origin) ([]string
 	for _, at := range records {
 		side[at.Stream] = side[at.Stream].Add(at.Seq, at.Seq+1)
 	}
-	ids, err := r.idsOnBothSides(ctx, side)
+	ids, _, err := r.idsOnBothSides(ctx, side)
 	slices.Sort(ids)
 	return ids, err
 }
@@ -156,70 +161,57 @@ func (c *continuation) add(f *orderRun, _ map[string]bool) error {
 	return nil
 }
 
+// soughtAtOnce limits the IDs of one search for the later records. The index rules out most segments for so many.
+const soughtAtOnce = 1 << 17
+
 // idsOnBothSides returns the keys of the OrderIDs that occur both inside and outside a set of records, and some others.
-func (r *orderRun) idsOnBothSides(ctx context.Context, inside partRanges) ([]string, error) {
-	var later hashFilter
-	outside := r.others(inside)
-	for _, ranges := range outside {
-		for _, part := range ranges {
-			later.count += int64(part.To - part.From)
-		}
+func (r *orderRun) idsOnBothSides(ctx context.Context, inside partRanges) (keys []string, _ laterIDs, _ error) {
+	later, outside := laterIDs{}, r.others(inside).picks()
+	if outside.isEmpty() {
+		return nil, later, nil
 	}
-	if later.count == 0 {
-		return nil, nil
-	}
-	if err := later.reserve(r.mem); err != nil {
-		return nil, err
-	}
-	err := r.eachIDIn(ctx, outside, func(record *hashedRecord) error {
-		later.add(record.hash)
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	// A replacement may change the OrderID. Without holes, an order that continues so is open at the cut, and is saved.
-	listsAll := inside.hasHoles() && r.q.hasRole(roles.Prior)
-	var keys []string
 	isListed, id := map[uint64]bool{}, make([]uint64, r.names[orders.OrderIDs].Words)
-	err = r.eachIDIn(ctx, inside, func(record *hashedRecord) error {
-		mayContinue := listsAll || later.mayHave(record.hash)
-		if !mayContinue || isListed[record.hash] {
+	list := func(record *hashedRecord) error {
+		if isListed[record.hash] {
 			return nil
 		}
 		copy(id, record.words)
 		keys, isListed[record.hash] = append(keys, orders.Key(id)), true
 		return r.mem.Reserve(soughtBytes / 2)
-	})
-	return keys, err
-}
-
-// A hashFilter is a Bloom filter of the hashes of at most count IDs.
-type hashFilter struct {
-	count int64
-	bits  []uint64
-}
-
-// reserve takes two bytes for each ID, or a quarter of the budget.
-func (f *hashFilter) reserve(mem *Budget) error {
-	words := min(f.count/4, mem.Limit()/4/wordSize) + 1
-	if err := mem.Reserve(words * wordSize); err != nil {
-		return err
 	}
-	f.bits = make([]uint64, words)
-	return nil
-}
-
-func (f *hashFilter) bitsOf(hash uint64) (word *uint64, mask uint64) {
-	return &f.bits[hash>>18%uint64(len(f.bits))], 1<<(hash%64) | 1<<(hash>>6%64) | 1<<(hash>>12%64)
-}
-
-func (f *hashFilter) add(hash uint64) {
-	word, mask := f.bitsOf(hash)
-	*word |= mask
-}
-
-func (f *hashFilter) mayHave(hash uint64) bool {
-	word, mask := f.bitsOf(hash)
-	return *word&mask == mask
+	sought := map[uint64][]uint64{}
+	search := func() error {
+		if len(sought) == 0 {
+			return nil
+		}
+		defer clear(sought)
+		named := r.orderIDField().hasOneOf(slices.Collect(maps.Values(sought)))
+		return r.eachID(ctx, outside, named, func(record *hashedRecord) error {
+			if !r.opening.isUnsure(record.Place) {
+				later[record.hash] = true
+			}
+			return list(record)
+		})
+	}
+	// A replacement may change the OrderID. Without holes, an order that continues so is open at the cut, and is saved.
+	listsAll := inside.hasHoles() && r.q.hasRole(roles.Prior)
+	most := int(max(1, min(r.mem.Limit()/4/soughtBytes, soughtAtOnce)))
+	err := r.eachID(ctx, inside.picks(), Pred{}, func(record *hashedRecord) error {
+		if sought[record.hash] == nil {
+			sought[record.hash] = slices.Clone(record.words)
+		}
+		if listsAll {
+			if err := list(record); err != nil {
+				return err
+			}
+		}
+		if len(sought) < most {
+			return nil
+		}
+		return search()
+	})
+	if err == nil {
+		err = search()
+	}
+	return keys, later, err
 }

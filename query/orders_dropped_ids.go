@@ -74,9 +74,27 @@ type hashedRecord struct {
 	mayEnter bool // it may be the first record of an order
 }
 
-// eachID visits those records of a partition that have an OrderID. The argument of visit is valid during the call.
-func (r *orderRun) eachID(ctx context.Context, partition int, from, to stream.Seq,
-	visit func(*hashedRecord) error) error {
+// eachID visits those of some records that have an OrderID, and for which where holds. The argument of visit is valid
+// during the call.
+func (r *orderRun) eachID(ctx context.Context, records picks, where Pred, visit func(*hashedRecord) error) error {
+	for partition, seqs := range records {
+		if len(seqs) == 0 {
+			continue
+		}
+		if err := r.eachIDOf(ctx, partition, And(hasSeqIn(seqs), where), visit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// orderIDField returns the field of the OrderIDs.
+func (r *orderRun) orderIDField() linkField {
+	order := r.q.role(roles.Order)
+	return linkField{Member: order, words: order.Words}
+}
+
+func (r *orderRun) eachIDOf(ctx context.Context, partition int, where Pred, visit func(*hashedRecord) error) error {
 	id, err := lookupAny(r.q.s, r.q.field(roles.Order), 0)
 	if err != nil {
 		return err
@@ -98,7 +116,7 @@ func (r *orderRun) eachID(ctx context.Context, partition int, from, to stream.Se
 		fields = append(fields, word.name)
 	}
 	record := hashedRecord{words: make([]uint64, len(fields)-3)}
-	return r.stored(r.q.snapshots()[partition], from, to).eachRows(ctx, fields, func(rows *Rows) error {
+	return r.stored(r.q.snapshots()[partition], 0, math.MaxUint64).Where(where).eachRows(ctx, fields, func(rows *Rows) error {
 		for i := range rows.Len() {
 			for word := range record.words {
 				record.words[word] = uint64(rows.vals[3+word][i])
@@ -121,60 +139,11 @@ func (r *orderRun) eachID(ctx context.Context, partition int, from, to stream.Se
 
 func (r *orderRun) hourOf(ts int64) int64 { return ts / r.PerSecond / secondsInHour }
 
-// findUnsure returns the records after the opening that may belong to an order whose records were dropped. goneUntil
-// is the latest time of those.
-func (r *orderRun) findUnsure(ctx context.Context, ids *savedIDs, goneUntil int64) (map[orders.Place]bool, error) {
-	const hoursPerDay, placeBytes = 24, 48
-	unsure := map[orders.Place]bool{}
-	for i, seqs := range ids.Unsure {
-		for _, seq := range seqs {
-			unsure[orders.Place{Stream: i, Seq: uint64(seq)}] = true
-		}
-	}
-	hours := slices.DeleteFunc(slices.Clone(ids.Hours), func(h savedHour) bool { return h.Hour > r.hourOf(goneUntil) })
-	isSure, err := r.savedHashes(ctx)
-	for i := 0; err == nil && i < len(r.q.snapshots()); i++ {
-		err = r.eachID(ctx, i, openingEnds(ids.Seen).end(i), math.MaxUint64, func(record *hashedRecord) error {
-			last := len(hours) - 1
-			for last >= 0 && !hours[last].has(record.hash) {
-				last--
-			}
-			isForgotten := record.ts < ids.Since && record.ts <= goneUntil
-			if (last < 0 && !isForgotten) || isSure[record.hash] {
-				return nil
-			}
-			now := r.hourOf(record.ts)
-			if last >= 0 && record.mayEnter && now/hoursPerDay > hours[last].Hour/hoursPerDay && now > hours[last].Hour+1 {
-				isSure[record.hash] = true
-			} else {
-				unsure[record.Place] = true
-			}
-			return r.mem.Reserve(placeBytes)
-		})
-	}
-	return unsure, err
-}
-
-// savedHashes returns those of the orders whose records the opening has.
-func (r *orderRun) savedHashes(ctx context.Context) (map[uint64]bool, error) {
-	hashes := map[uint64]bool{}
-	var included partRanges
-	for _, p := range r.opening.orders {
-		included = append(included, p.includes)
-	}
-	return hashes, r.eachIDIn(ctx, included, func(record *hashedRecord) error {
-		if _, use := r.opening.sideOf(orders.Origin{Place: record.Place}); hasWholeOrder(use) {
-			hashes[record.hash] = true
-		}
-		return nil
-	})
-}
-
 func hasWholeOrder(use recordUse) bool { return use > asContext && use != ofUnsure }
 
-// saveIDs returns the IDs of a checkpoint. isCompared means that uses has the orders that continue after it.
+// saveIDs returns the IDs of a checkpoint. later is the result of addContinued, or nil if that was not called.
 func (r *orderRun) saveIDs(ctx context.Context, parts []savedPart, uses map[orders.Origin]recordUse,
-	isCompared bool) (*savedIDs, error) {
+	later laterIDs) (*savedIDs, error) {
 	mem := r.q.budget.Step()
 	defer mem.Reset()
 	earlier := cmp.Or(cmp.Or(r.o.From, new(OrderCheckpoint)).saved.IDs, &savedIDs{Since: math.MinInt64})
@@ -203,15 +172,17 @@ func (r *orderRun) saveIDs(ctx context.Context, parts []savedPart, uses map[orde
 		}
 	}
 	if err == nil {
-		err = r.eachIDIn(ctx, includedBy(parts), func(record *hashedRecord) error {
+		err = r.eachID(ctx, includedBy(parts).picks(), Pred{}, func(record *hashedRecord) error {
 			if record.ts < ids.Since || hasWholeOrder(uses[orders.Origin{Place: record.Place}]) {
 				return nil
 			}
 			return add(record.hash, r.hourOf(record.ts))
 		})
 	}
-	if err == nil && isCompared {
-		err = r.passSeen(ctx, ids, r.others(includedBy(parts)), firstHour)
+	if err == nil && later != nil {
+		others := r.others(includedBy(parts))
+		r.passSeen(ids, others)
+		err = r.forgetSure(ctx, firstHour, later, earlier, others)
 	}
 	ids.Hours = hoursOf(firstHour, lastHour)
 	ids.forgetOldest(secondsInHour * r.PerSecond)
@@ -250,21 +221,34 @@ func (ids *savedIDs) forgetOldest(hour int64) {
 }
 
 // passSeen moves ids.Seen from the checkpoint to the end. It keeps the unsure ones of the records that the checkpoint
-// does not include, and removes the IDs that a sure one has from hashed: their orders are saved, or are new.
-func (r *orderRun) passSeen(ctx context.Context, ids *savedIDs, others partRanges, hashed map[uint64]int64) error {
-	unsure := cmp.Or(r.opening, new(orderOpening)).unsure
+// does not include.
+func (r *orderRun) passSeen(ids *savedIDs, others partRanges) {
 	for i, v := range r.q.snapshots() {
 		ids.Seen[i] = r.endOf(v)
 	}
+	unsure := r.opening.unsurePlaces()
 	if len(unsure) > 0 {
 		ids.Unsure = make([][]stream.Seq, len(others))
-	} else if len(hashed) == 0 {
+	}
+	for _, at := range slices.SortedFunc(slices.Values(unsure), comparePlaces) {
+		if others.has(orders.Origin{Place: placeOf(at)}) {
+			ids.Unsure[at.stream] = append(ids.Unsure[at.stream], at.seq)
+		}
+	}
+}
+
+// forgetSure removes the IDs from hashed that a sure record outside the checkpoint has: their orders are saved, or are
+// new. The earlier hashes have been compared with all but the newest of those records.
+func (r *orderRun) forgetSure(ctx context.Context, hashed map[uint64]int64, later laterIDs, earlier *savedIDs,
+	others partRanges) error {
+	for hash := range later {
+		delete(hashed, hash)
+	}
+	if len(earlier.Hours) == 0 {
 		return nil
 	}
-	return r.eachIDIn(ctx, others, func(record *hashedRecord) error {
-		if unsure[record.Place] {
-			ids.Unsure[record.Stream] = append(ids.Unsure[record.Stream], stream.Seq(record.Seq))
-		} else {
+	return r.eachID(ctx, others.picks().and(r.unseen(earlier)), Pred{}, func(record *hashedRecord) error {
+		if !r.opening.isUnsure(record.Place) {
 			delete(hashed, record.hash)
 		}
 		return nil

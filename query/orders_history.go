@@ -32,7 +32,7 @@ func (q *Query) History(ctx context.Context, from *OrderCheckpoint, cut *OrderCu
 		o.Cut, o.OnEnd = new(*cut), func(c *OrderCheckpoint) { h.saved = c }
 	}
 	h.run = newOrderRun(q.oneBudget().forTotals().on(stored), o)
-	h.run.areGapsEarlier = true
+	h.run.areGapsEarlier, h.run.q.env.isUnmarked = true, q.env.isUnmarked
 	var err error
 	if h.ends, err = h.run.beginCheckpoints(ctx, nil); err != nil {
 		h.Close()
@@ -82,7 +82,7 @@ func (h *OrderHistory) continued(q *Query) *Query {
 		}
 	}
 	continued := q.on(snapshots)
-	continued.env.marks = q.env.marks // they name the saved records too
+	continued.env.isUnmarked = q.env.isUnmarked // they name the saved records too
 	return continued
 }
 

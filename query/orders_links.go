@@ -19,11 +19,12 @@ const seqSpace = 2
 // are not stored as equal values.
 func (r *orderRun) links() (_ links, ok bool) {
 	own := newLinkedStream(r.q)
-	ok = r.opening == nil
+	ok = true
 	for i, n := range r.own.names {
 		isUnread := n.table == orders.ClientIDs && !r.IsReports && !r.HoldsStates
 		if n.words > 0 && !isUnread {
-			own.fields = append(own.fields, linkField{n.Member, n.words, n.table, i == 0 && !n.Kind.IsID()})
+			field := linkField{Member: n.Member, words: n.words, space: n.table, linksEmpty: i == 0 && !n.Kind.IsID()}
+			own.fields = append(own.fields, field)
 			ok = ok && !r.own.recodes(n.Name, r.names[n.table].Field.Name)
 		}
 	}
@@ -42,7 +43,7 @@ func (r *orderRun) links() (_ links, ok bool) {
 		fills.fields = append(fills.fields, field)
 	}
 	if r.BySeq {
-		own.fields = append(own.fields, linkField{seqMember, 1, seqSpace, true})
+		own.fields = append(own.fields, linkField{seqMember, 1, seqSpace, true, r.opening.part(orders.Origin{})})
 	}
 	l := links{[]linkedStream{own, fills}, r.q.budget}
 	// Unless both streams are sorted, the place of a fill among the requests depends on all records before it.
@@ -52,7 +53,7 @@ func (r *orderRun) links() (_ links, ok bool) {
 	})
 }
 
-// hasAllRecords reports whether no record of the run's streams was dropped or compacted.
+// hasAllRecords reports whether no record of the run's streams was dropped or compacted, unless the opening stands for it.
 func (r *orderRun) hasAllRecords() bool {
 	lacksSome := func(v *stream.Snapshot) bool { return len(v.Dropped()) > 0 || v.Horizon() > 0 }
 	return !slices.ContainsFunc(r.q.snapshots(), lacksSome) &&

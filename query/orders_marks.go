@@ -1,8 +1,10 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"slices"
 
@@ -20,46 +22,78 @@ func (r *orderRun) markSearch(name string) (s markSearch, ok bool) {
 	s.links, ok = r.links()
 	rules := r.Rules
 	rules.Days, rules.Suspects = nil, nil
-	s.rules = fmt.Sprintln(name, rules, r.scope, r.q.nulls, r.own.wordRules())
+	rules.HasOpening, rules.IsOpeningWhole = false, false // an opening only hides closed orders
+	s.rules = fmt.Sprintln(name, r.scope, r.q.nulls, r.own.amends, r.fills != nil && r.fills.amends)
+	state := fmt.Sprintln(rules, r.own.wordRules())
+	s.words = r.own.statusWords()
 	if r.fills != nil {
-		s.rules += fmt.Sprintln(r.fills.wordRules(), r.fills.symbolRules())
+		state, s.words = state+r.fills.wordRules(), append(s.words, r.fills.symbolWords()...)
 	}
+	s.state = func() (string, error) { return state, nil }
+	s.bases = r.bases()
+	// Other openings may leave a record of a dropped order behind, which then looks like an order of its own.
+	hasWholeOrders := r.IsOpeningWhole || (r.fills == nil && r.keepsStored())
+	s.survivesDrops = hasWholeOrders && r.hasAllRecords()
 	endsEarly := r.o.Until != nil || r.q.env.pins != nil || (r.o.To != nil && *r.o.To < r.q.v.End())
 	return s, ok && !endsEarly
 }
 
-// wordRules describes what the stored sides, kinds and statuses mean, which a dictionary may change.
-func (s *orderSource) wordRules() string {
-	text := fmt.Sprint(s.amends, s.side.Values, s.kind.Values, s.tif.Values, s.orderType.Values)
-	if s.states != nil {
-		text += fmt.Sprint(s.states.status.Values)
+// bases returns what stands for the dropped records of each snapshot, in the order of the run's links.
+func (r *orderRun) bases() (all []*carriedPart) {
+	for i, v := range r.q.snapshots() {
+		all = append(all, cmp.Or(r.opening.part(orders.Origin{Stream: i}), r.q.env.History.part(v)))
 	}
-	return text
+	for i := 0; r.fills != nil && i < len(r.fills.q.snapshots()); i++ {
+		all = append(all, r.opening.part(orders.Origin{Stream: i, IsFill: true}))
+	}
+	return all
 }
 
-// symbolRules describes how the keys of the fills translate to those of the orders.
-func (s *orderSource) symbolRules() (translated [][]uint64) {
-	for _, column := range s.run.names[orders.OrderIDs].Scope {
-		from, to := s.members[column].Name, s.run.own.members[column]
-		if from != "" && s.texts[column] == nil && hasStrings(s.strings, from) {
-			codes := make([]int64, 1+s.strings.Len(from))
-			fillSeqs(codes, 0, nil)
-			rows := &Rows{vals: slices.Repeat([][]int64{codes}, len(s.fields)), n: len(codes)}
-			translated = append(translated, s.recoded(rows, s.places[column], to))
+// wordRules describes what the stored sides, kinds and terms mean, which a dictionary may change.
+func (s *orderSource) wordRules() string {
+	return fmt.Sprint(s.side.Values, s.kind.Values, s.tif.Values, s.orderType.Values)
+}
+
+// statusWords describes what each stored status means.
+func (s *orderSource) statusWords() (words []uint32) {
+	if s.states != nil {
+		for _, value := range s.states.status.Values {
+			words = append(words, crc32.ChecksumIEEE(fmt.Append(nil, value)))
 		}
 	}
-	return translated
+	return words
+}
+
+// symbolWords describes how each key of the fills translates to one of the orders.
+func (s *orderSource) symbolWords() (words []uint32) {
+	for _, column := range s.run.names[orders.OrderIDs].Scope {
+		from, to := s.members[column].Name, s.run.own.members[column]
+		if from == "" || s.texts[column] != nil || !hasStrings(s.strings, from) {
+			continue
+		}
+		codes := make([]int64, 1+s.strings.Len(from))
+		fillSeqs(codes, 0, nil)
+		rows := &Rows{vals: slices.Repeat([][]int64{codes}, len(s.fields)), n: len(codes)}
+		for code, translated := range s.recoded(rows, s.places[column], to) {
+			words = append(words, uint32(hashOfID([]uint64{uint64(column), uint64(code), translated})))
+		}
+	}
+	return words
 }
 
 // openSearch returns the search for open orders. whole, which may be nil, is a finished replay of all records.
 func (r *orderRun) openSearch(ctx context.Context, whole *orderRun) (s markSearch, ok bool) {
 	mayDoubtAny := r.isDoubted != nil && !r.q.env.ChecksFills // a named query doubts only what an amendment names
-	if !r.o.Open || r.o.Events != nil || mayDoubtAny || !r.hasAllRecords() || !r.q.mayHaveMarks() {
+	if !r.o.Open || r.o.Events != nil || mayDoubtAny || !r.hasAllRecords() || !r.q.mayHaveMarks(ctx) {
 		return s, false
 	}
 	s, ok = r.markSearch("open")
-	if r.IsReports {
-		s.state = func() (string, error) { return r.sessionRules(ctx) }
+	if common := s.state; r.IsReports {
+		s.state = func() (string, error) {
+			state, _ := common() // it cannot fail
+			sessions, err := r.sessionRules(ctx)
+			return state + sessions, err
+		}
 	}
 	s.mayBegin = whole != nil
 	s.changed = func(old *savedMarks) ([]recordPlace, error) {
@@ -67,7 +101,9 @@ func (r *orderRun) openSearch(ctx context.Context, whole *orderRun) (s markSearc
 			return nil, errUnmarked
 		}
 		known := picksOf(len(old.prefixes), placesOf(old.marks, markAmended))
-		return slices.DeleteFunc(r.amendedPlaces(), known.has), nil
+		changed := slices.DeleteFunc(r.amendedPlaces(), known.has)
+		found := picksOf(len(old.prefixes), placesOf(old.marks, markFound))
+		return append(changed, slices.DeleteFunc(r.opening.unsurePlaces(), found.has)...), nil
 	}
 	s.find = func(among picks, kept []mark) ([]mark, error) {
 		if among == nil {

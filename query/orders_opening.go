@@ -24,10 +24,13 @@ type carriedPart struct {
 	*savedPart
 	includes journal.Ranges
 	runs     []carriedRun
+	// seen is the first record that may belong to a dropped order, although the checkpoint does not know that.
+	seen stream.Seq
 }
 
 // A carriedRun has the substitutes for one range of records.
 type carriedRun struct {
+	from       stream.Seq // of the range
 	first, end stream.Seq
 	index      int // of the first one in savedPart.Seqs
 }
@@ -38,6 +41,34 @@ func (p *carriedPart) original(seq uint64) uint64 {
 		return uint64(p.Seqs[run.index+int(stream.Seq(seq)-run.first)])
 	}
 	return seq
+}
+
+// present returns the number that a record has in the snapshot. ok is false if the record is hidden. p may be nil.
+func (p *carriedPart) present(original uint64) (_ uint64, ok bool) {
+	if p == nil {
+		return original, true
+	}
+	for _, run := range p.runs {
+		if run.from <= stream.Seq(original) && stream.Seq(original) < run.end {
+			i, isSaved := slices.BinarySearch(p.Seqs, stream.Seq(original))
+			return uint64(run.first) + uint64(i-run.index), isSaved
+		}
+	}
+	return original, true
+}
+
+// concerned returns the records whose meaning may depend on the checkpoint, besides those that are linked to them. p
+// may be nil.
+func (p *carriedPart) concerned() set {
+	if p == nil {
+		return nil
+	}
+	saved := make([]recordPlace, len(p.Seqs))
+	for i, original := range p.Seqs {
+		seq, _ := p.present(uint64(original))
+		saved[i].seq = stream.Seq(seq)
+	}
+	return picksOf(1, saved)[0].or(set{{uint64(p.seen), math.MaxUint64}})
 }
 
 // runOf returns the run of a record that is a substitute. p may be nil.
@@ -100,8 +131,7 @@ func (r *orderRun) checkOpening(ctx context.Context, fills *Query, now savedOrde
 // checkUntil refuses an opening that includes records from OrderOptions.Until on. An older file has only the time of
 // its last record, so the records are asked too.
 func (r *orderRun) checkUntil(ctx context.Context, fills *Query) error {
-	isOnlySaving := r.o.Cut != nil && r.o.Cut.included != nil
-	if r.o.Until == nil || isOnlySaving {
+	if r.o.Until == nil || r.o.Cut.isKept() {
 		return nil
 	}
 	had := &r.o.From.saved
@@ -158,6 +188,13 @@ func (r *orderRun) resume(ctx context.Context, fills *Query) (err error) {
 	r.opening, r.HasOpening = new(orderOpening), true
 	r.IsOpeningWhole = !r.keepsStored() && !had.Partial && !had.LacksStarts
 	r.opening.orders, err = substitute(r.q, had.Orders, r.keepsStored())
+	for i := 0; r.keepsStored() && i < len(r.opening.orders); i++ {
+		p := &r.opening.orders[i]
+		p.seen = p.End
+		if had.IDs != nil {
+			p.seen = openingEnds(had.IDs.Seen).end(i)
+		}
+	}
 	if err == nil && fills != nil {
 		r.opening.fills, err = substitute(fills, had.Fills, r.keepsStored())
 	}
@@ -170,7 +207,7 @@ func (r *orderRun) resume(ctx context.Context, fills *Query) (err error) {
 // substitute puts the saved records into the snapshots of q. With keepsStored, they only fill the gaps.
 func substitute(q *Query, saved []savedPart, keepsStored bool) (parts []carriedPart, _ error) {
 	for i := range saved {
-		p, v := carriedPart{savedPart: &saved[i], includes: saved[i].included()}, q.snapshots()[i]
+		p, v := carriedPart{savedPart: &saved[i], includes: saved[i].included(), seen: math.MaxUint64}, q.snapshots()[i]
 		replaced := p.includes
 		if keepsStored {
 			replaced = goneWithin(v, p.includes)
@@ -183,7 +220,7 @@ func substitute(q *Query, saved []savedPart, keepsStored bool) (parts []carriedP
 			if err := v.Substitute(from, end, s, p.Rows[first*s.Width():last*s.Width()]); err != nil {
 				return nil, fmt.Errorf("%w: %w", ErrIncomplete, err)
 			}
-			p.runs = append(p.runs, carriedRun{first: end - stream.Seq(last-first), end: end, index: first})
+			p.runs = append(p.runs, carriedRun{from: from, first: end - stream.Seq(last-first), end: end, index: first})
 		}
 		parts = append(parts, p)
 	}

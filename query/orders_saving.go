@@ -25,6 +25,9 @@ type OrderCut struct {
 	doubted           []FillDoubt
 }
 
+// isKept reports whether retention saves the checkpoint, which then needs no list of orders. c may be nil.
+func (c *OrderCut) isKept() bool { return c != nil && c.included != nil }
+
 // KeptCut returns the cut of a checkpoint that retention saves. A checkpoint of one stream of reports or states
 // includes only some ranges of each partition, and never hides another stored record. Any other checkpoint ends at
 // cut, which must follow those ranges. leaving has the records that are gone after the drop.
@@ -136,7 +139,7 @@ func (q *Query) prefix(ends []stream.Seq) *Query {
 // on returns a copy of q that reads other snapshots of the same partitions. It leaves no marks of them.
 func (q *Query) on(snapshots []*stream.Snapshot) *Query {
 	other := *q
-	other.v, other.env.marks.isOff = snapshots[0], true
+	other.v, other.env.isUnmarked = snapshots[0], true
 	if q.several != nil {
 		other.several = snapshots
 	}
@@ -159,8 +162,9 @@ func (r *orderRun) endCheckpoints(ctx context.Context, fills *Query, s savedOrde
 		return err
 	}
 	uses, err := before.usesAtEnd(ctx, fillsBefore, &s, later, nil)
+	var continued laterIDs
 	if err == nil && r.keepsStored() && fills == nil {
-		err = r.addContinued(ctx, s.Orders, strays, uses)
+		continued, err = r.addContinued(ctx, s.Orders, strays, uses)
 	} else if err == nil && strays != nil {
 		err = before.addOpenBeforeStrays(ctx, fillsBefore, s, later, strays, uses)
 	}
@@ -170,7 +174,7 @@ func (r *orderRun) endCheckpoints(ctx context.Context, fills *Query, s savedOrde
 		})
 	}
 	if err == nil && r.keepsStored() {
-		s.IDs, err = r.saveIDs(ctx, s.Orders, uses, fills == nil)
+		s.IDs, err = r.saveIDs(ctx, s.Orders, uses, continued)
 	}
 	if err == nil {
 		err = r.copyRecords(fills, &s, uses)

@@ -55,6 +55,15 @@ func (p picks) or(other picks) picks {
 	return both
 }
 
+// and returns the records that are in both. p must not be nil.
+func (p picks) and(other picks) picks {
+	both := slices.Clone(p)
+	for i := range other {
+		both[i] = p[i].and(other[i])
+	}
+	return both
+}
+
 // places lists the records. Their number must be finite.
 func (p picks) places() (places []recordPlace) {
 	for i, spans := range p {

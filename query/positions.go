@@ -143,13 +143,8 @@ func (q *Query) allPositions(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if err != nil {
 		return nil, err
 	}
-	a, err := p.newAccounts()
-	if err != nil {
-		return nil, err
-	}
 	history := p.q.withHistory()
-	fields := append(slices.Clip(p.fields), a.side.Field.Name) // p has only the words of a char field
-	amended, err := history.amended(ctx, o.Amendments, fields, o.Opening.ends())
+	amended, err := history.amended(ctx, o.Amendments, p.wholeFields(), o.Opening.ends())
 	if err != nil {
 		return nil, err
 	}
@@ -157,8 +152,22 @@ func (q *Query) allPositions(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if p.memoFees, err = p.findMemoFees(ctx, history); err != nil {
 		return nil, err
 	}
-	if a.fees != nil {
-		a.fees.memos = p.memoFees
+	if head := p.openHead(ctx); head != nil {
+		return head.positions(ctx)
+	}
+	return p.book(ctx)
+}
+
+// wholeFields returns p.fields with the side, of which that has only the words if it is a char field.
+func (p *positionRun) wholeFields() []string {
+	return append(slices.Clip(p.fields), p.empty.side.Field.Name)
+}
+
+// book adds the amended fills to the opening.
+func (p *positionRun) book(ctx context.Context) (iter.Seq[Position], error) {
+	a, err := p.newAccounts()
+	if err != nil {
+		return nil, err
 	}
 	if err := p.selectParties(ctx, a); err != nil {
 		return nil, err
@@ -217,6 +226,8 @@ type positionRun struct {
 	fee    feeSum // the last of the fields
 
 	memoFees []memoFees
+	// continuesHead means that the opening is a head, and that no fill is stored newest first.
+	continuesHead bool
 }
 
 func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {

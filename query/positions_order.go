@@ -94,16 +94,11 @@ type reordering struct {
 
 // inTimeOrder returns a, which was booked by sequence number, or else accounts that are booked by time.
 func (p *positionRun) inTimeOrder(ctx context.Context, a *accounts, times selectedTimes) (*accounts, error) {
-	mode := cmp.Or(p.o.Amendments, p.q.pending, new(AmendmentOptions)).Mode
-	amends := mode != IgnoreAmendments && (p.q.holdsExecutions() || p.q.applies(mode))
-	r := &reordering{positionRun: p, times: times, line: p.q.newTimeline(amends), keys: keytable.New(3, nil, a.mem),
+	r := &reordering{positionRun: p, times: times, line: p.newTimeline(), keys: keytable.New(3, nil, a.mem),
 		newest: math.MinInt64}
 	r.tolerance = uint64(max(p.o.Tolerance, 0) / (time.Second / time.Duration(p.q.s.Unit().PerSecond())))
-	if a.instrument >= 0 {
-		r.line.symbol = p.fields[a.instrument]
-	}
 	directionMatters := times.unsorted || times.tied || p.o.Opening != nil
-	if directionMatters && !times.isEmpty() {
+	if directionMatters && !times.isEmpty() && !p.continuesHead {
 		if err := r.line.judge(ctx, times.earliest, times.latest, p.q.env.FileEnds); err != nil {
 			return nil, err
 		}
@@ -120,6 +115,22 @@ func (p *positionRun) inTimeOrder(ctx context.Context, a *accounts, times select
 	}
 	return a, err
 }
+
+func (p *positionRun) amendmentMode() AmendmentMode {
+	return cmp.Or(p.o.Amendments, p.q.pending, new(AmendmentOptions)).Mode
+}
+
+func (p *positionRun) newTimeline() *timeline {
+	mode := p.amendmentMode()
+	line := p.q.newTimeline(mode != IgnoreAmendments && (p.q.holdsExecutions() || p.q.applies(mode)))
+	if p.empty.instrument >= 0 {
+		line.symbol = p.fields[p.empty.instrument]
+	}
+	return line
+}
+
+// ranksTies reports whether a new fill counts before an equally old fill of the opening, if its partition comes first.
+func (p *positionRun) ranksTies() bool { return p.continuesHead && len(p.q.snapshots()) > 1 }
 
 func (r *reordering) describe() FillOrder {
 	order := FillOrder{Latest: r.times.latest, Reordered: r.unsorted}
@@ -146,7 +157,7 @@ func (r *reordering) readOpening(ctx context.Context, a *accounts) (overlaps boo
 		return false, nil
 	}
 	later := Gt("ts", earliest)
-	if r.line.anyFalling() { // the opening may end among equal times that count in reverse
+	if r.line.anyFalling() || r.ranksTies() { // the opening may end among equal times that count in reverse
 		later = Ge("ts", earliest)
 	} else if o.Latest == earliest && o.Latest != 0 {
 		return false, nil
@@ -255,7 +266,7 @@ func (r *reordering) check(seq stream.Seq, l timedLeg) error {
 	r.delay = max(r.delay, uint64(r.newest-l.ts))
 	h.tolerated = h.tolerated || l.ts != stored
 	precedesOwn := own.inOpening && l.compare(own.opened) < 0
-	precedesOthers := h.hasOpened && l.ts < h.lastOpened
+	precedesOthers := h.hasOpened && (l.ts < h.lastOpened || (l.ts == h.lastOpened && r.ranksTies()))
 	if precedesOwn || precedesOthers {
 		late := Outdated{Stream: int(l.snapshot), Seq: seq, IsLate: true, Account: uint64(l.account),
 			Instrument: uint64(l.instrument)}

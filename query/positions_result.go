@@ -39,6 +39,26 @@ func (a *accounts) keepSecondCurrencies() {
 	})
 }
 
+// withSecondCurrencies sets Position.SecondCurrency in a list that does not come from accounts.
+func (p *positionRun) withSecondCurrencies(list iter.Seq[Position]) iter.Seq[Position] {
+	a := p.empty
+	if a.names == nil {
+		return list
+	}
+	a.secondCurrency = map[uint64]bool{}
+	for code := range uint64(a.names.Len(a.symbolField)) {
+		a.secondCurrency[code+1] = true
+	}
+	a.keepSecondCurrencies()
+	return func(yield func(Position) bool) {
+		for position := range list {
+			if position.SecondCurrency = a.secondCurrency[position.Instrument]; !yield(position) {
+				return
+			}
+		}
+	}
+}
+
 func (a *accounts) positions(withLots bool) (iter.Seq[Position], error) {
 	ids, err := a.finish(withLots)
 	if err != nil {

@@ -96,75 +96,109 @@ func (keptAPI) PackPositions(list iter.Seq[Position]) (totals, lots []byte) {
 // packedPositions has the blocks of the positions that a query needs.
 type packedPositions struct {
 	selected     []packedPosition
-	totals, lots map[int]table.Block // by their place in the table
+	totals, lots map[int]table.Block // by their place in the table; lots is nil if the query needs none
 }
 
 type packedPosition struct {
-	account, instrument uint64
-	row, firstLot       int
+	account, instrument      uint64
+	row, firstLot, endOfLots int
+}
+
+// positionTables are the open tables of some positions.
+type positionTables struct {
+	totals, lots *table.Table
+}
+
+func openPositionTables(totals, lots *io.SectionReader) (t *positionTables, err error) {
+	t = new(positionTables)
+	if t.totals, err = table.Open(totals, totalsColumns); err != nil {
+		return nil, err
+	}
+	t.lots, err = table.Open(lots, lotColumns)
+	return t, err
 }
 
 // OpenPositions gives an opening some of the positions from PackPositions. choose gets the key of each position, may
 // change it, and reports whether the query needs the position. The error may be stream.ErrCorrupt.
 func (keptAPI) OpenPositions(o *Opening, totals, lots *io.SectionReader, mem *Budget,
 	choose func(account, instrument *uint64) bool) error {
-	ofTotals, err := table.Open(totals, totalsColumns)
+	t, err := openPositionTables(totals, lots)
 	if err != nil {
 		return err
 	}
-	ofLots, err := table.Open(lots, lotColumns)
+	all, err := t.choose(mem, choose)
 	if err != nil {
 		return err
 	}
-	all := &packedPositions{totals: map[int]table.Block{}, lots: map[int]table.Block{}}
+	o.more = all.each
+	return all.readLots(t.lots, mem)
+}
+
+// choose reads the totals of some positions: see OpenPositions.
+func (t *positionTables) choose(mem *Budget, choose func(account, instrument *uint64) bool) (*packedPositions, error) {
+	all := &packedPositions{totals: map[int]table.Block{}}
 	var keys [][]int64
 	nextLot := 0
-	for index := range ofTotals.Blocks() {
-		block, err := ofTotals.Block(index)
+	for index := range t.totals.Blocks() {
+		block, err := t.totals.Block(index)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		keys = block.Decode(keys, totalsTrades)
+		had := len(all.selected)
 		for i, count := range keys[totalsLots] {
-			if count < 0 || count > int64(ofLots.Rows()-nextLot) {
-				return fmt.Errorf("%w: the kept positions lack some of their lots", disk.ErrCorrupt)
+			if count < 0 || count > int64(t.lots.Rows()-nextLot) {
+				return nil, fmt.Errorf("%w: the kept positions lack some of their lots", disk.ErrCorrupt)
 			}
 			p := packedPosition{uint64(keys[totalsAccount][i]), uint64(keys[totalsInstrument][i]),
-				index*table.BlockRows + i, nextLot}
-			nextLot += int(count)
+				index*table.BlockRows + i, nextLot, nextLot + int(count)}
+			nextLot = p.endOfLots
 			if !choose(&p.account, &p.instrument) {
 				continue
 			}
-			if err := all.add(p, nextLot, ofTotals, ofLots, mem); err != nil {
+			if err := budget.Append(mem, &all.selected, p); err != nil {
+				return nil, err
+			}
+		}
+		if len(all.selected) > had {
+			all.totals[index] = block
+			if err := mem.Reserve(int64(block.Size())); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return all, nil
+}
+
+// only returns those of the positions for which isWanted holds, without their lots.
+func (all *packedPositions) only(isWanted func(holdingKey) bool) *packedPositions {
+	some := &packedPositions{totals: all.totals}
+	for _, p := range all.selected {
+		if isWanted(holdingKey{p.account, p.instrument}) {
+			some.selected = append(some.selected, p)
+		}
+	}
+	return some
+}
+
+// readLots adds the blocks with the lots of the positions.
+func (all *packedPositions) readLots(lots *table.Table, mem *Budget) (err error) {
+	all.lots = map[int]table.Block{}
+	for _, p := range all.selected {
+		for row := p.firstLot; row < p.endOfLots; row += table.BlockRows - row%table.BlockRows {
+			index := row / table.BlockRows
+			if _, isRead := all.lots[index]; isRead {
+				continue
+			}
+			if all.lots[index], err = lots.Block(index); err != nil {
+				return err
+			}
+			if err := mem.Reserve(int64(all.lots[index].Size())); err != nil {
 				return err
 			}
 		}
 	}
-	o.more = all.each
 	return nil
-}
-
-// add reads the blocks of a position, whose lots end at a row.
-func (all *packedPositions) add(p packedPosition, endOfLots int, totals, lots *table.Table, mem *Budget) error {
-	load := func(from *table.Table, into map[int]table.Block, row int) (err error) {
-		index := row / table.BlockRows
-		if _, isLoaded := into[index]; isLoaded {
-			return nil
-		}
-		if into[index], err = from.Block(index); err != nil {
-			return err
-		}
-		return mem.Reserve(int64(into[index].Size()))
-	}
-	for row := p.firstLot; row < endOfLots; row += table.BlockRows - row%table.BlockRows {
-		if err := load(lots, all.lots, row); err != nil {
-			return err
-		}
-	}
-	if err := load(totals, all.totals, p.row); err != nil {
-		return err
-	}
-	return budget.Append(mem, &all.selected, p)
 }
 
 // A blockReader decodes the block of a row when it is first needed. The rows ascend.
@@ -194,7 +228,7 @@ func (all *packedPositions) each(yield func(Position) bool) {
 			*amount = amountAt(columns[totalsAmounts+i*valueColumns:], row)
 		}
 		count, detail := int(columns[totalsLots][row]), columns[totalsFees][row]
-		if count > 0 {
+		if count > 0 && all.lots != nil {
 			p.Lots = make([]Lot, count)
 		}
 		for i := range p.Lots {

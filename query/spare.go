@@ -23,8 +23,9 @@ func (q *Query) workersNow() int {
 	return parallel.Processors()
 }
 
-// proceed is called before each window. It gives way to appends, and returns the error of the context.
+// proceed is called before each window. It gives way to appends, keeps the pace, and returns the error of the context.
 func (c *cursor) proceed() error {
 	parallel.GiveWay()
+	c.pace.Keep(c.ctx)
 	return c.ctx.Err()
 }

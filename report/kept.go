@@ -62,6 +62,8 @@ type keptStreams struct {
 	views  []*View
 	states [][]statefile.File // by view and partition
 
+	shared *sharedOrders // for saveAt; may be nil
+
 	asksBucket bool // which records have expired; otherwise the bucket's catalogue tells that
 }
 

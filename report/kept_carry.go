@@ -34,6 +34,8 @@ type carrying struct {
 	cut  keptCut
 	open func(ctx context.Context, path string) (Source, error)
 	next statefile.File
+
+	shared sharedOrders
 }
 
 // Carry returns the state of one partition of a source, with checkpoints that include the records that are due. open
@@ -156,6 +158,7 @@ func (c *carrying) advance(ctx context.Context, wanted statefile.Checkpoint) err
 			return nil
 		}
 	}
+	k.shared = &c.shared
 	first := k.wanted(wanted.Query, nil)
 	first.Args = wanted.Args
 	next, _, err := k.newest(first)

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/statefile"
@@ -20,6 +19,8 @@ type keptSaving struct {
 	next     statefile.Checkpoint
 	cut      *keptCut      // nil if the checkpoint includes all records
 	restated *restatedRows // replace those of the positions; may be nil
+
+	shared *sharedOrders // may be nil
 
 	describes *View // the query's own view, once next has its streams
 }
@@ -86,13 +87,11 @@ func (k *keptStreams) saveAt(ctx context.Context, sources []Source, base statefi
 	cut.until = max(cut.until, base.Until)
 	args := Args{"until": absolute(cut.until, k.views[0].Snapshots[0].Schema().Unit())}
 	maps.Copy(args, withFieldNames(base.Args, k.histories(), presentName))
-	if fees := args["fees"]; fees != "" && !strings.HasPrefix(fees, "-") {
-		args["fees"] = "+" + fees // so the query does not ask what negative fees mean
-	}
+	confirmFees(args)
 	if k.hasLosses(base) {
 		args["partial"] = "true"
 	}
-	saving := &keptSaving{next: base, cut: &cut, restated: restated}
+	saving := &keptSaving{next: base, cut: &cut, restated: restated, shared: k.shared}
 	use := keptUse{isOff: true, isCarrying: true, asksBucket: true, isInUse: base.HasOpening(), base: base, saving: saving}
 	_, err := runKept(ctx, sources, Request{base.Query, args}, Options{}, use)
 	return saving.next, err

@@ -69,7 +69,7 @@ func (vs *LiveViews) Answer(ctx context.Context, source Source, l Lookup, o Opti
 	for i, v := range r.views {
 		key.streams[i] = v.ID
 	}
-	v := vs.view(key, o)
+	v := vs.view(key, source, o)
 	if v == nil || !v.lock(ctx) {
 		return Table{}, false
 	}
@@ -78,7 +78,7 @@ func (vs *LiveViews) Answer(ctx context.Context, source Source, l Lookup, o Opti
 }
 
 // view returns the view with a key, which may be new. It returns nil if there is no room.
-func (vs *LiveViews) view(key viewKey, o Options) *liveView {
+func (vs *LiveViews) view(key viewKey, source Source, o Options) *liveView {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
 	if at := slices.IndexFunc(vs.views, func(v *liveView) bool { return v.key == key }); at >= 0 {
@@ -97,8 +97,14 @@ func (vs *LiveViews) view(key viewKey, o Options) *liveView {
 	}
 	v := &liveView{key: key, turn: make(chan struct{}, 1), memory: vs.memory.Step(), isEager: vs.IsEager}
 	vs.views = append(vs.views, v)
+	if upkept, ok := source.(upkeptSource); ok {
+		upkept.NoteLiveView()
+	}
 	return v
 }
+
+// An upkeptSource is a Source whose writer can keep the marks up to date, from which the next view starts.
+type upkeptSource interface{ NoteLiveView() }
 
 // run writes the result of a request that a view can answer. isAnswered is false if it has written nothing.
 func (vs *LiveViews) run(ctx context.Context, source Source, r Request, w Writer,

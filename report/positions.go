@@ -58,6 +58,9 @@ type positionsRun struct {
 	savedOrders *query.OrderCheckpoint // may be nil
 	restated    map[positionKey]int64  // see restatedKey
 	isSelected  func(positionKey) bool // nil unless the opening is a checkpoint
+	openKept    func()                 // reads the positions of a checkpoint and sets openedKeys, or else keptFailure; may be nil
+	keptFailure error
+	origin      uint32 // see positionsBasis.Origin
 
 	// whole has the positions with all their totals, and list with those of the period.
 	whole, list   iter.Seq[query.Position]
@@ -101,7 +104,8 @@ func findPositions(ctx context.Context, x *execution, needsLots bool) (*position
 	if err := r.prepare(ctx); err != nil {
 		return nil, err
 	}
-	return r, r.explainOpening(r.compute(ctx))
+	err := r.compute(ctx)
+	return r, r.explainOpening(cmp.Or(r.keptFailure, err))
 }
 
 // prepare binds the arguments, reads the opening, and chooses the fills.
@@ -273,6 +277,8 @@ func (r *positionsRun) inOneRun(ctx context.Context, q *query.Query) (whole, lis
 	} else if r.saved != nil {
 		r.useSaved(ctx, q)
 	}
+	q = new(*q)
+	q.Environment().Head = r.headOfAllRecords()
 	if whole, err = q.PositionsSeq(ctx, r.options); err != nil {
 		return nil, nil, err
 	}

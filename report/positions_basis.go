@@ -32,6 +32,8 @@ type positionsBasis struct {
 	Days     *keptDays      `json:"days,omitempty"`
 	Later    []laterRecords `json:"later,omitempty"`
 	Restated []restatedKey  `json:"restated,omitempty"`
+	// Origin changes with each opening that a user has given the state, and is 0 without one. No drop changes it.
+	Origin uint32 `json:"origin,omitempty"`
 }
 
 // A savedLineage is text, because programs that edit JSON round large numbers.

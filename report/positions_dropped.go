@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"sync"
 
@@ -47,6 +48,14 @@ func (r *positionsRun) ordersToSave(ctx context.Context) (*query.OrderCheckpoint
 	if err != nil {
 		return nil, err
 	}
+	shared := new(sharedOrders)
+	if r.kept.saving != nil && r.kept.saving.shared != nil {
+		shared = r.kept.saving.shared
+	}
+	inputs := []any{r.view.ends(), cut, r.savedOrders, r.doubtedOrders}
+	if reflect.DeepEqual(inputs, shared.inputs) {
+		return shared.saved, nil
+	}
 	memory := r.memory.Step()
 	defer memory.Reset()
 	history, err := r.from(r.view).Within(memory).History(ctx, r.savedOrders, cut)
@@ -54,7 +63,17 @@ func (r *positionsRun) ordersToSave(ctx context.Context) (*query.OrderCheckpoint
 		return nil, err
 	}
 	defer history.Close()
-	return history.Save(ctx, r.doubtedOrders)
+	saved, err := history.Save(ctx, r.doubtedOrders)
+	if err == nil {
+		*shared = sharedOrders{inputs, saved}
+	}
+	return saved, err
+}
+
+// sharedOrders are the last result of ordersToSave. Positions by another method or with other fees have the same.
+type sharedOrders struct {
+	inputs []any
+	saved  *query.OrderCheckpoint
 }
 
 func (r *positionsRun) cutOfOrders(ctx context.Context) (*query.OrderCut, error) {
@@ -120,6 +139,9 @@ func (r *positionsRun) amendedKeys(o query.Outdated) []positionKey {
 	if o.Fill != nil && o.Bust {
 		keys, _ := r.keysOf(o.Fill)
 		return keys
+	}
+	if r.openKept != nil {
+		r.openKept()
 	}
 	var named []positionKey
 	var namesAll bool

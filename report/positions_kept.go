@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"hash/crc32"
 	"iter"
 	"maps"
 	"math"
 	"slices"
+	"sync"
 
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -53,7 +55,8 @@ func (r *positionsRun) keptSelection() (func(positionKey) bool, error) {
 	}, nil
 }
 
-// selectKept gives the opening those positions of the checkpoint that the filter selects.
+// selectKept gives the opening those positions of the checkpoint that the filter selects. They are read when they are
+// first needed, because a head usually stands for them.
 func (r *positionsRun) selectKept() (err error) {
 	if r.isSelected, err = r.keptSelection(); err != nil {
 		return err
@@ -61,6 +64,9 @@ func (r *positionsRun) selectKept() (err error) {
 	isExcluded := func(p query.Position) bool { return !r.isSelected(r.names.present(keyOf(p))) }
 	r.saved.Positions = slices.DeleteFunc(r.saved.Positions, isExcluded) // version 1 of the state has them in the JSON
 	basis := r.saved.Basis
+	if r.origin = basis.Origin; r.origin == 0 && r.kept.base.IsAdopted { // it is older than that member
+		r.origin = 1
+	}
 	for i := range basis.Chain {
 		basis.Chain[i].Positions = slices.DeleteFunc(basis.Chain[i].Positions, isExcluded)
 	}
@@ -71,13 +77,22 @@ func (r *positionsRun) selectKept() (err error) {
 	if err != nil {
 		return err
 	}
-	open := tablesOf(r.kept.base)
-	return queries.Kept().OpenPositions(&r.saved.Opening, open(totalsTable), open(lotsTable), r.memory,
-		func(account, instrument *uint64) bool {
-			key := r.names.present(recoded(positionKey{*account, *instrument}))
-			*account, *instrument, r.openedKeys = key.account, key.instrument, append(r.openedKeys, key)
-			return r.isSelected(key)
-		})
+	var packed query.Opening
+	r.openKept = sync.OnceFunc(func() {
+		open := tablesOf(r.kept.base)
+		r.keptFailure = queries.Kept().OpenPositions(&packed, open(totalsTable), open(lotsTable), r.memory,
+			func(account, instrument *uint64) bool {
+				key := r.names.present(recoded(positionKey{*account, *instrument}))
+				*account, *instrument, r.openedKeys = key.account, key.instrument, append(r.openedKeys, key)
+				return r.isSelected(key)
+			})
+	})
+	r.saved.Opening = *queries.Kept().OpeningOf(r.saved.Opening, func(yield func(query.Position) bool) {
+		if r.openKept(); r.keptFailure == nil {
+			packed.All(yield)
+		}
+	})
+	return nil
 }
 
 // isKept reports whether the checkpoint that the query continues stands for the records of a gap.
@@ -162,7 +177,7 @@ func (r *positionsRun) rollBase(ctx context.Context) (start []query.Position, en
 			return nil, nil, err
 		}
 	}
-	how := pass{notes: true, isLazy: true, needsLots: r.options.Lots}
+	how := pass{notes: true, isLazy: true, needsLots: r.options.Lots, head: r.head(*o.Until)}
 	end, err := r.advanceAll(ctx, o.mark, r.saved.All, r.before(r.end), how)
 	if err != nil {
 		return nil, nil, err
@@ -206,6 +221,10 @@ func (r *positionsRun) saveKept(ctx context.Context, list iter.Seq[query.Positio
 		return err
 	}
 	tables[totalsTable], tables[lotsTable] = queries.Kept().PackPositions(list)
+	if basis.Origin = r.origin; r.args.has("opening") || r.kept.saving.restated != nil {
+		sum := crc32.Update(r.origin, crc32.IEEETable, slices.Concat(tables[totalsTable], tables[lotsTable]))
+		basis.Origin = max(sum, 1)
+	}
 	text, err := encodePositions(r.execution, *state, slices.Values([]query.Position(nil)))
 	r.kept.saving.take(text, tables)
 	return err

@@ -109,6 +109,7 @@ type pass struct {
 	// isLazy means that the positions are created while they are read. They then have their lots only with needsLots.
 	isLazy, needsLots bool
 	memory            *query.Budget // replaces that of the query, unless it is nil
+	head              *query.Head   // for the fills after the cut; may be nil
 }
 
 // book adds the fills of q to an opening.
@@ -166,6 +167,7 @@ func (r *positionsRun) advanceAll(ctx context.Context, m mark, list iter.Seq[que
 		}
 		return r.goneUntil(partition, gap) < *cmp.Or(m.Until, new(r.midnight(m.cut, 1)))
 	})
+	q.Environment().Head = how.head
 	from := query.Opening{Seqs: make([]stream.Seq, len(r.view.Snapshots))}
 	if list, err = r.book(ctx, q, queries.Kept().OpeningOf(from, list), how); err != nil {
 		return nil, err

@@ -197,6 +197,9 @@ func (internalAPI) Snapshots() snapshotAPI { return snapshotAPI{} }
 
 type snapshotAPI struct{}
 
+// Dir returns the directory of a snapshot's stream.
+func (snapshotAPI) Dir(snap *Snapshot) string { return snap.gone.dir }
+
 // IsListed reports whether the snapshot of a part still lists its records. If reading such a part finds a gap, the
 // records were dropped after the snapshot was taken, and an earlier read of the snapshot may have had them.
 func (snapshotAPI) IsListed(p Part) bool {

@@ -171,7 +171,7 @@ func removeFolders(fsys disk.FS, dir string) (gone int, err error) {
 		return 0, err
 	}
 	folders := []string{metafile.Quarantine, metafile.Consumers, metafile.Tier, metafile.Evidence, catalogue.Folder,
-		index.Folder}
+		index.Folder, metafile.Cache}
 	for _, folder := range folders {
 		was, err := removeFolder(fsys, filepath.Join(dir, folder))
 		if err != nil {

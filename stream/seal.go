@@ -74,6 +74,7 @@ func (s *Stream) sealSegments() {
 			continue
 		}
 		s.indexer.noteChange()
+		s.state.noteSeal()
 		s.applyPolicyLocked(false)
 		if s.counts.seals%catalogueEvery == 0 {
 			s.cataloguer.wake()

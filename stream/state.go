@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/memo"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/format/statefile"
@@ -41,9 +42,9 @@ type Carrier interface {
 	Carry(ctx context.Context, info Info, due []Range) ([]byte, error)
 	// CheckChange refuses settings with which the checkpoints could no longer be continued.
 	CheckChange(old, next Info) error
-	// Attach makes an open writer known until detach is called. The checkpoints of another stream may have seen its
-	// records, and need them synced.
-	Attach(*Stream) (detach func())
+	// Attach makes an open writer known until Close calls detach. The checkpoints of another stream may have seen its
+	// records, and need them synced. The writer calls sealed after each seal, which must not wait.
+	Attach(*Stream) (sealed, detach func())
 }
 
 var errNoCarrier = fmt.Errorf("%w: the stream keeps positions or orders, which only a writer of package store, a "+
@@ -52,7 +53,8 @@ var errNoCarrier = fmt.Errorf("%w: the stream keeps positions or orders, which o
 // A stateKeeper guards kept.json.
 type stateKeeper struct {
 	carrier Carrier // may be nil
-	detach  func()  // nil without a carrier
+
+	sealed, detach func() // see Carrier.Attach
 
 	mu      sync.Mutex                     // held from reading the file to writing it; taken before obsoleteFiles.using
 	known   atomic.Pointer[knownState]     // nil until the file has been read
@@ -66,10 +68,21 @@ func knownOf(f statefile.File) *knownState {
 	return &knownState{hasCheckpoints: len(f.Checkpoints) > 0, isOff: f.IsOff, awaitsFirstDrop: f.AwaitsFirstDrop()}
 }
 
-// start and stop tell the carrier while the writer is open.
+// start tells the carrier that the writer is open.
 func (k *stateKeeper) start(s *Stream) {
-	if k.carrier != nil {
-		k.detach = k.carrier.Attach(s)
+	if k.carrier == nil {
+		return
+	}
+	sealed, detach := k.carrier.Attach(s)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	k.sealed, k.detach = sealed, detach
+}
+
+// noteSeal is called under the stream's mutex.
+func (k *stateKeeper) noteSeal() {
+	if k.sealed != nil {
+		k.sealed()
 	}
 }
 
@@ -234,7 +247,7 @@ func (k *stateKeeper) carryTo(s *Stream, due []Range) error {
 }
 
 // replace writes the content that next returns, while no drop is under way. A change by a user has a reason, for the
-// audit log. The caller holds mu.
+// audit log, and also erases the cache, whose positions followed the old content. The caller holds mu.
 func (k *stateKeeper) replace(s *Stream, reason string, next func() ([]byte, error)) error {
 	if err := s.Sync(); err != nil {
 		return err
@@ -267,6 +280,9 @@ func (k *stateKeeper) replace(s *Stream, reason string, next func() ([]byte, err
 	known.hasCheckpoints = known.hasCheckpoints || err != nil // then either file may be there
 	k.known.Store(known)
 	done(err)
+	if err == nil && reason != "" {
+		err = memo.Erase(s.fsys, s.dir)
+	}
 	if err != nil {
 		return err
 	}
@@ -336,9 +352,14 @@ func (s *Stream) alterState(old Info, c Change) error {
 		return err
 	case c.NoState:
 		return s.state.erase(s)
-	case mayMatter && s.state.carrier != nil:
-		return s.state.carrier.CheckChange(old, next)
+	case !mayMatter:
+		return nil
+	case s.state.carrier != nil && !s.replica:
+		if err := s.state.carrier.CheckChange(old, next); err != nil {
+			return err
+		}
 	}
+	_ = memo.Erase(s.fsys, s.dir) // no query will find that cache again, and the next drop begins another
 	return nil
 }
 

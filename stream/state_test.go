@@ -27,7 +27,7 @@ type countingCarrier struct {
 func (*countingCarrier) Begins(Info) bool            { return true }
 func (*countingCarrier) CheckChange(_, _ Info) error { return nil }
 
-func (*countingCarrier) Attach(*Stream) func() { return func() {} }
+func (*countingCarrier) Attach(*Stream) (_, _ func()) { return nil, nil }
 
 func (c *countingCarrier) Carry(_ context.Context, info Info, due []Range) ([]byte, error) {
 	if c.failure != nil {

@@ -133,7 +133,7 @@ func removalAdvice(outer string) string {
 
 // ownFolders are those that the removal of a stream empties.
 var ownFolders = []string{metafile.Quarantine, metafile.Consumers, metafile.Tier, metafile.Evidence,
-	metafile.Catalogue, metafile.Index}
+	metafile.Catalogue, metafile.Index, metafile.Cache}
 
 // CheckRemovalKeepsStreams refuses to remove the stream in dir if another stream has the name of one of its folders.
 // The error matches streamdir.ErrOption.

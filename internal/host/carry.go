@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -124,6 +123,10 @@ func (c *carrying) open(ctx context.Context, path string) (Source, error) {
 	return c.opened[len(c.opened)-1], nil
 }
 
+func (c *carrying) openSource(ctx context.Context, path string) (report.Source, error) {
+	return c.open(ctx, path)
+}
+
 // Carry implements stream.Carrier.
 func (carrier Carrier) Carry(ctx context.Context, info stream.Info, due []stream.Range) ([]byte, error) {
 	c, err := carrier.begin(ctx, info)
@@ -131,12 +134,11 @@ func (carrier Carrier) Carry(ctx context.Context, info stream.Info, due []stream
 		return nil, err
 	}
 	defer c.dirs.Close()
-	open := func(ctx context.Context, path string) (report.Source, error) { return c.open(ctx, path) }
 	var ranges journal.Ranges
 	for _, r := range due {
 		ranges = ranges.Add(uint64(r.From), uint64(r.To))
 	}
-	f, err := report.Internal(access.Key{}).Kept().Carry(ctx, c.own, info.ID, ranges, open)
+	f, err := report.Internal(access.Key{}).Kept().Carry(ctx, c.own, info.ID, ranges, c.openSource)
 	if err != nil || (f.Version == 0 && len(f.Checkpoints) == 0) {
 		return nil, err
 	}
@@ -144,6 +146,9 @@ func (carrier Carrier) Carry(ctx context.Context, info stream.Info, due []stream
 		if err := s.SyncSeen(ctx, f); err != nil {
 			return nil, err
 		}
+	}
+	if !f.IsOff {
+		c.refreshAtDrop(ctx, info)
 	}
 	return f.Encode()
 }
@@ -169,24 +174,25 @@ func (s Source) SyncSeen(ctx context.Context, f statefile.File) error {
 	return nil
 }
 
-// ownWriters has as its keys the open writers of this process that have a Carrier. They may have no control socket.
+// ownWriters has the upkeep of each open writer of this process that has a Carrier. They may have no control socket.
 var ownWriters sync.Map
 
 // Attach implements stream.Carrier.
-func (Carrier) Attach(w *stream.Stream) (detach func()) {
-	ownWriters.Store(w, nil)
-	return func() { ownWriters.Delete(w) }
+func (carrier Carrier) Attach(w *stream.Stream) (sealed, detach func()) {
+	u := carrier.newUpkeep(w)
+	ownWriters.Store(w, u)
+	return u.noteSeal, func() {
+		ownWriters.Delete(w)
+		u.close()
+	}
 }
 
-// ownWriter returns this process's writer of a stream, or nil. A copy has the same ID, in another directory.
-func ownWriter(of stream.Info) *stream.Stream {
-	wanted, _ := os.Stat(of.Dir) // nothing is the same file as nil
-	for key := range ownWriters.Range {
-		w := key.(*stream.Stream)
-		if info := w.Info(); info.ID == of.ID {
-			if dir, _ := os.Stat(info.Dir); os.SameFile(dir, wanted) {
-				return w
-			}
+// ownUpkeep returns that of this process's writer of a stream, or nil. A copy has the same ID, in another directory.
+func ownUpkeep(of stream.Info) *upkeep {
+	for _, value := range ownWriters.Range {
+		u := value.(*upkeep)
+		if info := u.w.Info(); info.ID == of.ID && disk.IsSameDir(info.Dir, of.Dir) {
+			return u
 		}
 	}
 	return nil
@@ -194,8 +200,8 @@ func ownWriter(of stream.Info) *stream.Stream {
 
 // syncWriter syncs a stream through this process's writer, another process's, or one that it opens for the call.
 func syncWriter(ctx context.Context, info stream.Info) error {
-	if w := ownWriter(info); w != nil {
-		if err := w.WithContext(ctx).Sync(); !errors.Is(err, stream.ErrClosed) {
+	if u := ownUpkeep(info); u != nil {
+		if err := u.w.WithContext(ctx).Sync(); !errors.Is(err, stream.ErrClosed) {
 			return err
 		}
 	}

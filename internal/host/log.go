@@ -163,7 +163,7 @@ func (l log) Verify(ctx context.Context, progress func(done, total int64)) (*ver
 		}); ok {
 			ctx = served.Background(ctx)
 		}
-		r, err := VerifyDir(ctx, dir, progress)
+		r, err := Carrier{Remote: l.d.tiering.Remote}.VerifyDir(ctx, dir, progress)
 		if err == nil {
 			r.Dir = p.Name()
 		}

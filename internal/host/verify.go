@@ -19,8 +19,10 @@ import (
 )
 
 // VerifyDir is verify.StreamOn, and also compares the records of a sound stream with its dictionary, because an older
-// copy of that file is valid by itself. Other codes without a string get only a note: raw rows may hold any code.
-func VerifyDir(ctx context.Context, dir string, progress func(done, total int64)) (*verify.Report, error) {
+// copy of that file is valid by itself. Other codes without a string get only a note: raw rows may hold any code. It
+// compares the stream's cache with the records too.
+func (carrier Carrier) VerifyDir(ctx context.Context, dir string,
+	progress func(done, total int64)) (*verify.Report, error) {
 	r, err := verify.StreamProgress(ctx, dir, progress)
 	if err != nil || !r.OK {
 		return r, err
@@ -46,7 +48,7 @@ func VerifyDir(ctx context.Context, dir string, progress func(done, total int64)
 			Offset: -1, Detail: lack + ", so it is an older copy; ledgerctl repair --from a newer backup restores " +
 				"the strings, and ledgerctl repair --apply without a backup gives them up"})
 	}
-	return r, nil
+	return r, carrier.verifyCache(ctx, dir, r)
 }
 
 func unnamedCodes(ctx context.Context, dir string) (map[string]codes.Lack, error) {

@@ -5,6 +5,7 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/format/metafile"
+	"example.com/ledger/internal/base/memo"
 )
 
 // WriteKept makes a stream's kept.json the one that the log has.
@@ -13,7 +14,11 @@ func (s *Store) WriteKept(want *state.Stream) error {
 	if content == nil {
 		return nil
 	}
-	return s.writeSidecar(want, state.Sidecar{Name: metafile.StateFile, Content: content})
+	err := s.writeSidecar(want, state.Sidecar{Name: metafile.StateFile, Content: content})
+	if err == nil && !want.Carried.Reach.HasCheckpoints { // a user has erased the positions, which the cache has too
+		err = memo.Erase(s.fsys, s.Dir(want.Name))
+	}
+	return err
 }
 
 // WriteAllKept is WriteKept for each stream.

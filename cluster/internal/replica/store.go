@@ -65,13 +65,13 @@ type Store struct {
 	scratch, converted []byte
 }
 
-// New returns a Store without streams. Of o, Logger, OnEvent and OnSync are used.
+// New returns a Store without streams. Of o, Logger, OnEvent, OnSync and Carrier are used.
 func New(fsys disk.FS, root string, o stream.OpenOptions) *Store {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	return &Store{fsys: fsys, root: root, streams: make(map[uint32]handles),
-		o: stream.OpenOptions{Logger: o.Logger, OnEvent: o.OnEvent, OnSync: o.OnSync}}
+		o: stream.OpenOptions{Logger: o.Logger, OnEvent: o.OnEvent, OnSync: o.OnSync, Carrier: o.Carrier}}
 }
 
 // Dir returns the directory of a stream.

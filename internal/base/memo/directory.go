@@ -1,17 +1,12 @@
 package memo
 
 import (
-	"bytes"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-	"sync"
 )
 
 const (
@@ -20,8 +15,7 @@ const (
 	fileBytes = 128 << 10
 )
 
-// A directory has a file for each key, with a checksum and the string. Errors are ignored, and nothing is synced,
-// because a file that is lost or corrupt only costs time.
+// A directory is a user's own. It has a file for each key.
 type directory struct {
 	path     string // "" if there is none
 	bytesMax int64
@@ -36,64 +30,34 @@ func UserDirectory() string {
 	return filepath.Join(cache, fmt.Sprint("ledger-marks-", os.Geteuid())) // sudo may keep another user's home
 }
 
-// programID tells builds apart, because another build may have other rules. It is nil if the program cannot be read.
-var programID = sync.OnceValue(func() []byte {
-	const headBytes = 32 << 10 // the linker puts the build's ID there
-	path, _ := os.Executable()
-	f, err := os.Open(path)
-	if err != nil {
-		return nil
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return nil
-	}
-	id := sha256.New()
-	if _, err := io.CopyN(id, f, headBytes); err != nil {
-		return nil
-	}
-	return fmt.Append(id.Sum(nil), info.Size(), info.ModTime().UnixNano())
-})
-
-// checksum also binds a string to its key and to the program.
-func checksum(key Key, value []byte) []byte {
-	sum := sha256.New()
-	for _, part := range [][]byte{programID(), key[:], value} {
-		sum.Write(part)
-	}
-	return sum.Sum(nil)
-}
-
 // isPrivate closes the directory to other users. That fails if it is missing, or belongs to another user.
 func (d directory) isPrivate() bool {
-	return d.path != "" && programID() != nil && os.Chmod(d.path, 0o700) == nil
+	return d.path != "" && os.Chmod(d.path, 0o700) == nil
 }
 
-func (d directory) fileOf(key Key) string { return filepath.Join(d.path, hex.EncodeToString(key[:])) }
-
-func (d directory) load(key Key) []byte {
+// fileOf returns "" unless the directory can be trusted.
+func (d directory) fileOf(key Key) string {
 	if !d.isPrivate() {
-		return nil
+		return ""
 	}
-	content, _ := os.ReadFile(d.fileOf(key))
-	if len(content) < sha256.Size || !bytes.Equal(content[:sha256.Size], checksum(key, content[sha256.Size:])) {
-		return nil
-	}
-	return content[sha256.Size:]
+	return filepath.Join(d.path, key.fileName())
 }
 
-func (d directory) save(key Key, value []byte) {
-	if d.path == "" || os.MkdirAll(d.path, 0o700) != nil || !d.isPrivate() {
+func (d directory) save(e entry) {
+	if d.path == "" || os.MkdirAll(d.path, 0o700) != nil {
+		return
+	}
+	path := d.fileOf(e.name.Key)
+	if path == "" {
 		return
 	}
 	f, err := os.CreateTemp(d.path, "new")
 	if err != nil {
 		return
 	}
-	_, err = f.Write(append(checksum(key, value), value...))
-	_ = os.Remove(d.fileOf(key)) // ext4 would write the new file to the disk before it replaces another
-	if errors.Join(err, f.Close()) != nil || os.Rename(f.Name(), d.fileOf(key)) != nil {
+	_, err = f.Write(e.encode())
+	_ = os.Remove(path) // ext4 would write the new file to the disk before it replaces another
+	if errors.Join(err, f.Close()) != nil || os.Rename(f.Name(), path) != nil {
 		_ = os.Remove(f.Name())
 	}
 	d.prune()

@@ -1,43 +1,61 @@
 package memo
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"testing"
+
+	"example.com/ledger/internal/base/disk"
 )
 
+// offered returns all strings of a name, in the order in which Find offers them.
+func offered(u *Use, name Name) (all []string) {
+	u.Find(name, func(value []byte) bool {
+		all = append(all, string(value))
+		return false
+	})
+	return all
+}
+
+func newUse(t *testing.T, dir string) *Use {
+	u := &Use{Memo: new(Memo)}
+	u.Memo.UseDirectory(dir)
+	return From(With(t.Context(), u))
+}
+
 func TestMemoryForgetsWhatWasUsedLeastRecently(t *testing.T) {
-	var m Memo
-	large := make([]byte, memoryBytesMax/4)
+	u, large := newUse(t, ""), make([]byte, memoryBytesMax/4)
+	has := func(n byte) bool { return u.Find(Name{Key: Key{n}}, func([]byte) bool { return true }) }
 	for n := range byte(4) {
-		m.Load(Key{0})
-		m.Save(Key{n}, large)
+		has(0)
+		u.Save(Name{Key: Key{n}}, 1, large)
 	}
 	for n, isKept := range []bool{true, false, true, true} {
-		if got := m.Load(Key{byte(n)}) != nil; got != isKept {
+		if got := has(byte(n)); got != isKept {
 			t.Errorf("key %d is kept: %v", n, got)
 		}
 	}
 }
 
 func TestEveryCutOrChangedFileIsIgnored(t *testing.T) {
-	d, value := directory{filepath.Join(t.TempDir(), "marks"), directoryBytesMax}, []byte("some marks")
-	d.save(Key{1}, value)
-	whole, err := os.ReadFile(d.fileOf(Key{1}))
-	if got := d.load(Key{1}); err != nil || !bytes.Equal(got, value) {
+	dir := t.TempDir()
+	newUse(t, dir).Save(Name{Key: Key{1}}, 7, []byte("some marks"))
+	whole, err := os.ReadFile(filepath.Join(dir, Key{1}.fileName()))
+	if got := offered(newUse(t, dir), Name{Key: Key{1}}); err != nil || !slices.Equal(got, []string{"some marks"}) {
 		t.Fatalf("got %q, %v", got, err)
 	}
 	ignores := func(key Key, content []byte) {
 		t.Helper()
-		if err := os.WriteFile(d.fileOf(key), content, 0o600); err != nil || d.load(key) != nil {
+		err := os.WriteFile(filepath.Join(dir, key.fileName()), content, 0o600)
+		if err != nil || offered(newUse(t, dir), Name{Key: key}) != nil {
 			t.Errorf("%x is loaded, %v", content, err)
 		}
 	}
 	ignores(Key{2}, whole)
 	for at := range whole {
-		changed := bytes.Clone(whole)
+		changed := slices.Clone(whole)
 		changed[at]++
 		ignores(Key{1}, whole[:at])
 		ignores(Key{1}, changed)
@@ -50,7 +68,7 @@ func TestDirectoryIsPrivateAndBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	for n := range byte(9) {
-		d.save(Key{n}, []byte{n})
+		d.save(entry{name: Name{Key: Key{n}}, value: []byte{n}})
 	}
 	entries, err := os.ReadDir(d.path)
 	if err != nil || len(entries) != 3 {
@@ -60,5 +78,42 @@ func TestDirectoryIsPrivateAndBounded(t *testing.T) {
 		if info, err := os.Stat(path); err != nil || (runtime.GOOS != "windows" && info.Mode()&0o077 != 0) {
 			t.Errorf("%s: %v, %v", path, info, err)
 		}
+	}
+}
+
+func TestPrivateStringsAreStoredOnlyInTheirStream(t *testing.T) {
+	dir, name := t.TempDir(), Name{Key: Key{1}, Home: t.TempDir(), IsPrivate: true}
+	writer := newUse(t, dir)
+	for progress, value := range []string{"oldest", "older", "newest"} {
+		writer.Save(name, uint64(progress), []byte(value))
+		if err := writer.Store(name.Home); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
+		t.Errorf("the user's directory has %v, %v", files, err)
+	}
+	if got := offered(newUse(t, dir), name); !slices.Equal(got, []string{"newest", "older"}) {
+		t.Errorf("a reader finds %q", got)
+	}
+	if err := Erase(disk.OS(), name.Home); err != nil || offered(newUse(t, dir), name) != nil {
+		t.Errorf("Erase has left a string: %v", err)
+	}
+}
+
+func TestUpkeepRemovesWhatNoQueryWants(t *testing.T) {
+	home := t.TempDir()
+	for n := range byte(2) {
+		u := newUse(t, "")
+		u.Save(Name{Key: Key{1 + n}, Home: home}, 5, []byte{n})
+		if err := u.Store(home); err != nil {
+			t.Fatal(err)
+		}
+		if err := u.Complete(home, 5+uint64(n)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := newUse(t, "").Unwanted(home); !slices.Equal(got, []string{Key{2}.fileName()}) || Progress(home) != 6 {
+		t.Errorf("the folder has %v, and the progress %d", got, Progress(home))
 	}
 }

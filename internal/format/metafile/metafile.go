@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/base/disk"
+	"example.com/ledger/internal/base/memo"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 )
@@ -270,10 +271,11 @@ func DecodeStream(path string, b []byte) (Stream, error) {
 const (
 	Catalogue = "catalogue"
 	Index     = "index"
+	Cache     = memo.Folder
 )
 
 // StreamFolders has the names of a stream's own subdirectories.
-var StreamFolders = []string{Quarantine, Consumers, Tier, Evidence, Catalogue, Index}
+var StreamFolders = []string{Quarantine, Consumers, Tier, Evidence, Catalogue, Index, Cache}
 
 // StreamFolder reports whether a stream gives the name to one of its own subdirectories.
 func StreamFolder(name string) bool { return slices.Contains(StreamFolders, name) }

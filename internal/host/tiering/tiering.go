@@ -15,7 +15,7 @@ import (
 type Buckets struct{}
 
 // Carrier returns the stream.Carrier that also reads the records in buckets.
-func Carrier() stream.Carrier { return host.Carrier{Remote: Buckets{}.Remote} }
+func Carrier() host.Carrier { return host.Carrier{Remote: Buckets{}.Remote} }
 
 // Serve implements host.Tiering.
 func (Buckets) Serve(log *slog.Logger) func(*stream.Stream, stream.Tier) (stream.Tier, error) {

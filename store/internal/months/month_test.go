@@ -34,6 +34,7 @@ type month struct {
 	market        market
 	whole, pruned *site
 	place         place // of pruned
+	readers       markedReaders
 	// isOrdinary means that no report comes after retention has dropped the records that it concerns.
 	isOrdinary              bool
 	dropped, cells, emptied int
@@ -72,7 +73,7 @@ func runMonths(t *testing.T, seeds, days int, begin func(*month, store.Config) p
 				t.Parallel()
 				rng := seeded(seed)
 				m := &month{t: t, rng: rng, market: newMarket(rng), whole: newSite(t, false), pruned: newSite(t, true),
-					isOrdinary: seed%2 == 0}
+					isOrdinary: seed%2 == 0, readers: markedReaders{rng: seeded(seed)}}
 				c := store.Config{Capacity: capacity, Durability: stream.Os, Partitions: seed / 2 % 2 * 3}
 				m.market.create(m.whole, c)
 				m.place = begin(m, c)
@@ -128,6 +129,12 @@ func (m *month) compare(when string) {
 		want, got := m.whole.ask(q), m.pruned.ask(q)
 		m.answered += m.pruned.compareLive(when, q, got) * min(m.dropped, 1)
 		m.compareTables(when, q, want, got)
+		if !connect.IsRemote(m.pruned.dir) {
+			m.readers.compare(m.pruned, when, q)
+		}
+	}
+	if !connect.IsRemote(m.pruned.dir) && m.readers.rng.IntN(16) == 0 {
+		m.pruned.cutPower(m.readers.rng)
 	}
 }
 

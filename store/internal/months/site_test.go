@@ -85,7 +85,7 @@ func appendTo[T any](s *site, name string, records []T) {
 
 // retain returns how many segments it has dropped.
 func (s *site) retain(name string, p retention.Policy) (segments int) {
-	dropped, err := s.stream(name).Retain(s.t.Context(), p, false)
+	dropped, err := s.stream(name).Retain(eagerly(s.t.Context(), nil), p, false)
 	s.check(err)
 	for _, ofPartition := range dropped {
 		segments += len(ofPartition)

@@ -41,7 +41,7 @@ type door struct {
 
 // serve runs the server until ctx ends, then shuts it down in order.
 func (a *app) serve(ctx context.Context, root string, f *serveFlags) error {
-	memo.Process.UseDirectory("") // a server lives long enough to keep its marks in memory
+	memo.Process.ExpectRepeats()
 	s, err := a.newService(root, f)
 	if err != nil {
 		return err

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/evidence"
-	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/host/tiering"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
@@ -183,7 +183,7 @@ func (a *app) verifyAll(ctx context.Context, location string) (list []verified) 
 		dirs, err = tierDirs(partitionDir(location))
 	}
 	for _, dir := range dirs {
-		r, err := host.VerifyDir(ctx, dir, bar.set)
+		r, err := tiering.Carrier().VerifyDir(ctx, dir, bar.set)
 		list = append(list, newVerified(dir, r, err))
 	}
 	if err == nil && len(dirs) > 1 {
