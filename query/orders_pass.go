@@ -8,6 +8,7 @@ import (
 	"sort"
 
 	"example.com/ledger/internal/base/budget"
+	"example.com/ledger/internal/base/memo"
 	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/internal/trading/plain"
 	"example.com/ledger/stream"
@@ -25,7 +26,7 @@ var errNotPlain = errors.New("query: too few orders are plain")
 // replayKept returns a finished run that has all orders that may be open. It returns nil if that takes a replay of all
 // records, which then also meets any error again.
 func (r *orderRun) replayKept(ctx context.Context) *orderRun {
-	if (r.q.storedRecords() < markedLeast && !r.q.env.marks.isEager) || !r.mayPass() {
+	if (r.q.storedRecords() < markedLeast && !memo.From(ctx).IsEager) || !r.mayPass() {
 		return nil
 	}
 	kept, isUnordered, err := r.findKept(ctx, lingeringOrders)
@@ -51,9 +52,7 @@ func (r *orderRun) mayPass() bool {
 	if !r.o.Open || r.o.Events != nil || mayDoubtAny || hasMixedForms {
 		return false
 	}
-	whole := *r
-	whole.opening = nil // the pass keeps all saved records
-	l, ok := whole.links()
+	l, ok := r.links()
 	return ok && !slices.ContainsFunc(l.snapshots(), func(v *stream.Snapshot) bool {
 		if r.q.several == nil {
 			return v.Horizon() > 0
