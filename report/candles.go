@@ -229,6 +229,7 @@ func candles(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
+	c.dateGaps(ctx)
 	p, err := x.begin(c.columns, c.keys)
 	if err != nil {
 		return err

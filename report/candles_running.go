@@ -6,7 +6,10 @@ import (
 	"iter"
 	"math"
 	"math/big"
+	"slices"
+	"time"
 
+	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -60,6 +63,42 @@ func (c *candleRun) omitCutTotals(ctx context.Context, q *query.Query) {
 	}
 	if next, ok := cut.omit(ctx, c.execution, q); ok {
 		c.period.since = &next
+	}
+}
+
+// dateGaps says in each gap that the request has accepted which candles and totals are whole. Only the query can know
+// that, because a trading day may begin at any time. Call it before the events are written.
+func (c *candleRun) dateGaps(ctx context.Context) {
+	var accepted []*Gap
+	for _, e := range c.events {
+		if e.Gap != nil && !e.Gap.Prefix {
+			accepted = append(accepted, e.Gap)
+		}
+	}
+	if accepted == nil {
+		return
+	}
+	hasExpired := slices.ContainsFunc(accepted, func(g *Gap) bool {
+		return metafile.KindOf(g.Reason) == metafile.DropExpired
+	})
+	dropped := int64(math.MinInt64)
+	for _, snap := range c.view.Snapshots {
+		dropped = max(dropped, snap.RetainedAfter())
+		if hasExpired { // the stream's own list of drops does not show what has expired in the bucket
+			dropped = max(dropped, snap.GoneUntil(0))
+		}
+	}
+	if dropped == math.MinInt64 {
+		return
+	}
+	unit := c.schema.Unit()
+	_, end, _ := c.args.interval().Bounds(dropped, unit) // the query has checked the interval
+	var totalsFrom time.Time
+	if c.args.flag("running") {
+		totalsFrom = instant(c.endOfCutDay(ctx, dropped)+1, unit).UTC()
+	}
+	for _, g := range accepted {
+		g.WholeFrom, g.TotalsFrom = instant(end+1, unit).UTC(), totalsFrom
 	}
 }
 

@@ -2,6 +2,7 @@ package report
 
 import (
 	"slices"
+	"time"
 
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/stream"
@@ -79,6 +80,9 @@ type Gap struct {
 	Prefix bool
 	// OfFills is set by the query lifecycle if the range is in the stream of the argument fills.
 	OfFills bool `json:",omitzero"`
+	// WholeFrom is set by the query candles if retention has dropped records. A candle that starts earlier may lack some
+	// of those records. TotalsFrom is the same for the running totals, if the request has them.
+	WholeFrom, TotalsFrom time.Time `json:",omitzero"`
 }
 
 // A Table is a Writer that keeps the result in memory.

@@ -109,7 +109,8 @@ func schemas() object {
 	null := func(o object) object { return object{"oneOf": []any{o, object{"type": "null"}}} }
 	of := closedObject
 	list := func(o object) object { return object{"type": "array", "items": o} }
-	gap := of("from to reason", object{"from": exact, "to": exact, "reason": text, "prefix": yes, "of_fills": yes})
+	gap := of("from to reason", object{"from": exact, "to": exact, "reason": text, "prefix": yes, "of_fills": yes,
+		"whole_from": text, "totals_from": text})
 	writer := object{"poisoned": yes}
 	for name := range strings.FieldsSeq("appends appended syncs waits seals seal_errors sealing snapshots") {
 		writer[name] = whole

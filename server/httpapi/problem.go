@@ -99,13 +99,19 @@ func (h *Handler) withoutRoot(err error) error {
 	return &pathError{err, strings.TrimRight(h.registry.Root(), `/\`) + "/"}
 }
 
-func writeProblem(w http.ResponseWriter, err error) {
+// problemFor is toProblem in the wording that the client of a response has asked for.
+func problemFor(w http.ResponseWriter, err error) problem {
 	p := toProblem(err)
+	if rec, ok := w.(*recorder); ok && rec.keepsFlags && p.Leader == "" {
+		p.Detail = wording.Plain(err)
+	}
+	return p
+}
+
+func writeProblem(w http.ResponseWriter, err error) {
+	p := problemFor(w, err)
 	if rec, ok := w.(*recorder); ok {
 		rec.refusal = p.Code
-		if rec.keepsFlags && p.Leader == "" {
-			p.Detail = wording.Plain(err)
-		}
 	}
 	var unknown *fateError
 	if errors.As(err, &unknown) {

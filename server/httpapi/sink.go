@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 
@@ -133,6 +134,12 @@ func gapJSON(g report.Gap) []byte {
 	}
 	if g.OfFills {
 		b = append(b, `,"of_fills":true`...)
+	}
+	if !g.WholeFrom.IsZero() {
+		b = fmt.Appendf(b, `,"whole_from":%q`, g.WholeFrom.Format(time.RFC3339Nano))
+	}
+	if !g.TotalsFrom.IsZero() {
+		b = fmt.Appendf(b, `,"totals_from":%q`, g.TotalsFrom.Format(time.RFC3339Nano))
 	}
 	return append(b, '}')
 }

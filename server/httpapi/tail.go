@@ -73,7 +73,7 @@ func (c *call) tail() error {
 		return err
 	}
 	// The client can't get a status any more: it gets the reason as an event.
-	return c.event("error", toProblem(c.h.withoutRoot(err)))
+	return c.event("error", problemFor(c.w, c.h.withoutRoot(err)))
 }
 
 // newTail reads the parameters of a tail, and where it begins: after the event

@@ -195,5 +195,5 @@ func TestQueryOfManyRows(t *testing.T) {
 	b.goTo("#/fills/query?select=count()&by=seq", formReady)
 	b.shows("#position", "Rows 1–200 of 170,000")
 	b.submit("select", "count() as "+strings.Repeat("n", 400))
-	b.shows(".notice", "The result is larger than 64 MiB: ask for fewer rows, or use ledgerctl.")
+	b.shows(".notice", "The result is larger than 64 MiB: ask for fewer rows.")
 }

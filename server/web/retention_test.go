@@ -3,7 +3,11 @@
 package web
 
 import (
+	"bytes"
 	"encoding/binary"
+	"maps"
+	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -129,20 +133,39 @@ func TestKeptStateOnEveryScreen(t *testing.T) {
 	b.shows(".party", "buy ACME for account 7")
 	b.check("kept-order")
 	b.search("2000")
-	b.mentions("#found", "No remaining record has this ID. Retention has dropped records of orders up to 2026-10-12")
+	b.mentions("#found", "No remaining record has this ID. Records 0 to 2 of orders are missing")
 }
 
 func TestCandleThatRetentionHasCut(t *testing.T) {
 	b := shortened(t, false)
 	b.goTo(`#/trades?symbol=sym == "ACME"&every=1h`, tapeReady)
-	b.charts("2026-10-12 09:00 Incomplete: Retention has dropped records of trades up to "+
-		"2026-10-12 09:30:00.000000001 UTC",
+	b.charts("2026-10-12 09:00 Incomplete: retention has dropped some trades",
 		"2026-10-12 10:00 O 9 H 9 L 9 C 9 Vol 1 Day’s VWAP –", flat("13 09:00", 9, 1, 9))
 	b.check("cut-candle")
 }
 
+// The page believes the answer to each request, even if the stream's statistics suggest that all records are dropped.
+func TestOnlyTheServerCallsAResultIncomplete(t *testing.T) {
+	b := shortened(t, true)
+	const member = `"dropped_until":"`
+	b.site.intercept.Store(new(func(w http.ResponseWriter, r *http.Request, view http.Handler) {
+		r.Header.Del("Accept-Encoding")
+		answer := httptest.NewRecorder()
+		view.ServeHTTP(answer, r)
+		maps.Copy(w.Header(), answer.Header())
+		w.WriteHeader(answer.Code)
+		_, _ = w.Write(bytes.ReplaceAll(answer.Body.Bytes(), []byte(member+"2026"), []byte(member+"2036")))
+	}))
+	b.goTo(`#/trades?symbol=sym == "ACME"&every=1d`, tapeReady)
+	b.charts("2026-10-12 00:00 Incomplete: retention has dropped some trades", flat("13 00:00", 9, 1, 9))
+	b.answers("orders", "3", "Partly filled · ordered 5 · filled 3 · open 2 · average price 9")
+	b.shows(".warn", "")
+	b.goTo("#/trades/positions?account=7&fills=&since=2026-10-13", "true")
+	b.shows(".rows td[data-label=Price], .warn", "9")
+}
+
 func TestListsAndFilesSayWhatTheyLack(t *testing.T) {
-	const dropped = "Retention has dropped records of trades up to 2026-10-12 09:30"
+	const dropped = "The list does not have the missing records"
 	b := shortened(t, false)
 	for _, c := range []struct{ screen, file, sentence string }{
 		{"orders/orders?fills=trades", "Orders.csv", "The list may lack any order that was entered in the missing"},

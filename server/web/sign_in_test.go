@@ -60,7 +60,7 @@ func TestRestartKeepsTheWatch(t *testing.T) {
 	b.shows("#state", "")
 }
 
-// Each screen says why it asks for the token, and continues afterwards.
+// Each screen says why it asks for the token, and continues afterwards. TestTradingScreensOverTLS has Positions.
 func TestExpiredSignIn(t *testing.T) {
 	b := market(t)
 	for screen, ready := range map[string]string{

@@ -10,7 +10,6 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"example.com/ledger/dictionary"
 	"example.com/ledger/retention"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -20,33 +19,41 @@ import (
 // tiered serves a fill on each of three days, of which the first two are only in a bucket.
 func tiered(t *testing.T) (s *site, bucket string) {
 	t.Helper()
-	root, bucket := t.TempDir(), filepath.Join(t.TempDir(), "bucket")
-	must(t, os.Mkdir(bucket, 0o750))
+	root := t.TempDir()
 	dir := filepath.Join(root, "fills")
-	create(t, dir, "fill", []shapes.Fill{})
+	create(t, dir, "fill", []shapes.Fill{}, "ACME")
+	var days []shapes.Fill
+	for day := range int32(3) {
+		days = append(days, shapes.Fill{TS: begin + int64(day)*int64(24*time.Hour), Sym: 1, Px: 10 + day, Qty: 1})
+	}
+	bucket = moveToBucket(t, dir, 2, days...)
+	return serve(t, root), bucket
+}
+
+// moveToBucket appends each record to an empty stream as a segment, and uploads the segments to a new bucket. The
+// records before a sequence number are then only in that bucket.
+func moveToBucket[T any](t *testing.T, dir string, before uint64, records ...T) (bucket string) {
+	t.Helper()
+	bucket = filepath.Join(t.TempDir(), "bucket")
+	must(t, os.Mkdir(bucket, 0o750))
 	w, err := stream.Open(dir, stream.OpenOptions{Tier: tier.Attend(tier.Options{})})
-	must(t, err)
-	d, err := dictionary.Of(w)
-	must(t, err)
-	_, err = d.Learn(dir, "sym", "ACME")
 	must(t, err)
 	settings := tier.Settings{URL: "file://" + filepath.ToSlash(bucket)}
 	_, err = w.Alter(stream.Change{Durability: new(stream.Commit), Tier: new(settings.String())})
 	must(t, err)
-	typed, err := stream.Bind[shapes.Fill](w)
+	typed, err := stream.Bind[T](w)
 	must(t, err)
-	for day := range int32(3) {
-		ts := begin + int64(day)*int64(24*time.Hour)
-		_, _, err = typed.Append([]shapes.Fill{{TS: ts, Sym: 1, Px: 10 + day, Qty: 1}})
+	for _, record := range records {
+		_, _, err = typed.Append([]T{record})
 		must(t, err, w.Seal())
 	}
 	uploader, _, err := tier.OpenStream(dir, tier.Options{})
 	must(t, err)
 	_, err = uploader.Upload(t.Context())
 	must(t, err)
-	_, err = w.Retain(retention.Policy{BeforeSeq: 2}, false)
+	_, err = w.Retain(retention.Policy{BeforeSeq: before}, false)
 	must(t, err, w.Close())
-	return serve(t, root), bucket
+	return bucket
 }
 
 func TestTieredStream(t *testing.T) {
@@ -85,8 +92,10 @@ func TestScreensAfterAnExpiry(t *testing.T) {
 	_, err = archive.Expire(t.Context(), tier.ExpireOptions{Before: begin + 1})
 	must(t, err)
 	b.shows(tapePrices, "12|11")
+	// The server knows only that the expired record is no newer than the next one.
+	b.charts("2026-10-13 00:00 Incomplete: retention has dropped some trades", flat("14 00:00", 12, 1, 12))
 	b.goTo("#/fills/order?id=77", "true")
-	b.mentions("#found", "Retention has dropped records of fills up to 2026-10-1")
+	b.mentions("#found", "No remaining record has this ID. Records 0 to 0 of fills are missing")
 }
 
 // Without its bucket, a stream shows no figure that lacks the bucket's records.

@@ -4,7 +4,7 @@ import { answersFor } from './address.js';
 import { NoAnswer, poll, retrying } from './retry.js';
 import { beginSession, forgetSession, sessionToken } from './session.js';
 import { clock, zone } from './time.js';
-import { withLabels } from './wording.js';
+import { forCell } from './wording.js';
 
 let signedOut = () => {};
 
@@ -87,7 +87,7 @@ async function readJSON(res, answerMiB) {
     text += decoder.decode(part.value, { stream: true });
   }
   await reader.cancel();
-  throw new RangeError(`The result is larger than ${answerMiB} MiB: ask for fewer rows, or use ledgerctl.`);
+  throw new RangeError(`The result is larger than ${answerMiB} MiB: ask for fewer rows.`);
 }
 
 // The server also breaks an answer off if a query fails late, which no further try would change.
@@ -113,7 +113,7 @@ export function get(path, params = {}, signal, { answerMiB = usualMiB, onFailure
     const res = await ask().catch((err) => (err.code === 'undecided' ? ask({ empty_cells: 1 }) : Promise.reject(err)));
     const answer = await readJSON(res, answerMiB);
     signal?.throwIfAborted();
-    if (answer && hasOwnNotes.test(path)) for (const row of answer.rows) row.note &&= withLabels(row.note);
+    if (answer && hasOwnNotes.test(path)) for (const row of answer.rows) row.note &&= forCell(row.note);
     if (answer?.gaps) answer.gaps = answer.gaps.filter((gap) => !gap.prefix); // the result does not lack those
     if (answer) return { ...answer, notes: [...notes(res), ...staleNotes(res)] };
     breaks++;
@@ -209,9 +209,10 @@ export async function verify(name, progress, signal) {
 
 const tailEvery = 500; // ms
 
-// tail calls on with each event of a live tail until the signal: start, records, gap, stale, end, error. It asks
-// again and again, because a browser has only six connections to a server for all its tabs. Each request goes on after
-// the last event that came, without a start; where the stream is another one by then, it starts again.
+// tail calls on with each event of a live tail until the signal: start, records, gap, stale, end, and error with
+// an ApiError. It asks again and again, because a browser has only six connections to a server for all its tabs. Each
+// request goes on after the last event that came, without a start; where the stream is another one by then, it starts
+// again.
 export function tail(name, params, on, signal) {
   let last = '';
   const path = `${streamPath(name, 'tail')}${query({ ...params, once: 1 })}`;
@@ -219,7 +220,7 @@ export function tail(name, params, on, signal) {
   const when = (err) => ![400, 401, 403].includes(err.status); // a stream that is gone may be created again
   const onFailure = (err) => {
     if (err.status === 409) last = ''; // the stream was replaced, or has lost its end
-    else if (err.status) on('error', { detail: err.message });
+    else if (err.status) on('error', err);
   };
   const read = async () => {
     const res = await retrying(open, signal, { when, onFailure });
@@ -227,7 +228,8 @@ export function tail(name, params, on, signal) {
     for await (const e of events(res)) {
       if (e.id) last = e.id;
       hasEnded = e.name === 'end';
-      on(e.name, JSON.parse(e.data));
+      const data = JSON.parse(e.data);
+      on(e.name, e.name === 'error' ? new ApiError(data, data.status) : data);
     }
     return hasEnded;
   };

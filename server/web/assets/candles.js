@@ -3,7 +3,7 @@
 import { get, streamPath } from './api.js';
 import { amount, decimalsOf, rounded, written } from './decimal.js';
 import { h } from './dom.js';
-import { droppedInWords, lacking, mayBeDropped } from './missing.js';
+import { lacking } from './missing.js';
 import { NoAnswer, retrying } from './retry.js';
 import { chartTick, chartTime, startOfDay } from './time.js';
 import { messageOf } from './wording.js';
@@ -50,12 +50,14 @@ function rangeOf({ every, around, since: earliest }, facts) {
   };
 }
 
-// withoutDropped empties what lacks records that retention has dropped: a candle, or its day's average so far.
-function withoutDropped(candle, facts) {
-  const start = Date.parse(candle.ts);
-  if (mayBeDropped(facts, start)) return { ...candle, close: null, note: droppedInWords(facts) };
-  const isDayCut = Boolean(facts.dropped_until) && mayBeDropped(facts, startOfDay(start));
-  return isDayCut ? { ...candle, running_vwap: null } : candle;
+// withoutDropped returns the candles of a response. It empties what the server says to lack records that retention has
+// dropped: a candle, or its day's average so far.
+function withoutDropped({ rows, gaps }) {
+  const isBefore = (candle, member) => gaps.some((gap) => Date.parse(candle.ts) < Date.parse(gap[member]));
+  return rows.map((candle) => {
+    if (isBefore(candle, 'whole_from')) return { ...candle, close: null, note: 'retention has dropped some trades' };
+    return isBefore(candle, 'totals_from') ? { ...candle, running_vwap: null } : candle;
+  });
 }
 
 export class Chart {
@@ -166,7 +168,7 @@ export class Chart {
       const countOf = (key) => new Set(candles.map((r) => r[key])).size;
       this.isMixed = countOf(query.by) > 1 || countOf('ts') < candles.length;
       if (this.isMixed) return this.clear('These trades have several symbols. Choose one to see its candles.');
-      this.setRows(candles.map((candle) => withoutDropped(candle, facts)));
+      this.setRows(candles);
     } catch (err) {
       signal.throwIfAborted();
       return this.clear(messageOf(err));
@@ -189,7 +191,7 @@ export class Chart {
     this.warnings.set('candles', response);
     this.warnings.set('new candles', {});
     this.hasDoubts = response.rows.some((r) => r.note);
-    return response.rows;
+    return withoutDropped(response);
   }
 
   // readLastDays reads only the days that have changed, because the earlier ones may be in an archive. It returns null
@@ -202,7 +204,7 @@ export class Chart {
     if (response.rows.some((r) => r.note)) return null;
     this.warnings.set('new candles', response);
     const isKept = (r) => since <= Date.parse(r.ts) && Date.parse(r.ts) < midnight;
-    return [...[...this.rows.values()].filter(isKept), ...response.rows];
+    return [...[...this.rows.values()].filter(isKept), ...withoutDropped(response)];
   }
 
   setRows(rows) {

@@ -1,7 +1,6 @@
 // What a list lacks. A screen and its download say that in the same sentences.
 
 import { group } from './dom.js';
-import { full, zone } from './time.js';
 
 const gapsShown = 5;
 
@@ -21,14 +20,8 @@ export function missingLines({ gaps = [], lacks }) {
 // lacking returns a response that says which rows may be missing, if it has gaps.
 export const lacking = (response, lacks) => (response.gaps.length ? { ...response, lacks } : response);
 
-// mayBeDropped reports whether retention may have dropped records of a time in ms.
-export const mayBeDropped = (facts, time) => time <= Date.parse(facts.dropped_until);
+// A request without a start is about the records that retention has left, so its answer has no gap for the others. With
+// this start, the server says whether a list lacks any record of the stream's whole life.
+export const earliestTime = '1678-01-01T00:00:00Z';
 
-export const droppedInWords = (facts) =>
-  `Retention has dropped records of ${facts.stream} up to ${full(facts.dropped_until)} ${zone}`;
-
-// lackingDropped is lacking for a list of records. Without a start, such a list has no gap for the oldest records.
-export function lackingDropped(response, facts, since) {
-  const isCut = Boolean(facts.dropped_until) && (!since || response.gaps.length > 0);
-  return isCut ? { ...response, lacks: `${droppedInWords(facts)}, so they are not listed.` } : response;
-}
+export const lackingRecords = (response) => lacking(response, 'The list does not have the missing records.');

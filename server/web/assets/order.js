@@ -5,7 +5,7 @@ import { accepts, get, streamPath } from './api.js';
 import { isID, literal, numberedIDs } from './codes.js';
 import { button, copyLink, group, h, notice, partNote, table } from './dom.js';
 import { chosenStream, warnings } from './form.js';
-import { droppedInWords, lackingDropped } from './missing.js';
+import { earliestTime, lackingRecords, missingLines } from './missing.js';
 import { rolesOf, seenBy } from './parties.js';
 import { saveRecords } from './record-file.js';
 import { recordCell, recordColumns } from './records.js';
@@ -85,8 +85,9 @@ async function stories(stream, allStreams, id, names) {
 async function keptStates(stream, allStreams, id, names) {
   const fields = ['order', 'client'].map((role) => fieldFor(stream.facts, role)).filter((f) => names.includes(f));
   if (!fields.length || !holdsOrders(stream)) return [];
-  const states = await readKept(stream, allStreams, fields.map((field) => `${field} == ${literal(id)}`).join(' || '));
-  return states.slice(-clientOrdersMax - 1).flatMap((state) => tellKept(stream.facts, state));
+  const where = fields.map((field) => `${field} == ${literal(id)}`).join(' || ');
+  const states = await readKept(stream, allStreams, where, clientOrdersMax + 1);
+  return states.flatMap(tellKept);
 }
 
 // soughtValues returns a function that gives the values to look for in a field, and notes about them. A fill may name
@@ -119,7 +120,7 @@ function recordTable({ name, facts, signal }, selection, { rows, complete }, val
 }
 
 // search returns whether a stream has an ID, whether it has its story, and the parts to show for it. whole is that of
-// stories, and dropped are those of the parts that say what retention may have taken.
+// stories. gaps are the records that could not be searched, and dropped are those of the parts that name the gaps.
 async function search(stream, allStreams, id) {
   const { name, facts, signal } = stream;
   const names = await holders(stream, id);
@@ -136,12 +137,13 @@ async function search(stream, allStreams, id) {
 
   const where = untold.flatMap((field) => valuesOf(field).map((value) => `${field} == ${literal(value)}`)).join(' || ');
   const selection = { where, amendments: 'ignore' };
-  const response = await get(streamPath(name, 'records'), selection, signal);
-  if (!isStory) parts.push(...warnings(response));
+  const response = await get(streamPath(name, 'records'), { ...selection, since: earliestTime }, signal);
+  const gaps = response.gaps.map((gap) => ({ ...gap, stream: name }));
+  if (!isStory) parts.push(...warnings({ notes: response.notes }));
   const hasMore = !isStory || !response.complete || response.rows.some((r) => !told.has(String(r[order])));
-  if (!response.rows.length || !hasMore) return { found: isStory, isStory, parts, whole };
+  if (!response.rows.length || !hasMore) return { found: isStory, isStory, parts, whole, gaps };
   if (isStory) parts.push(h('h2', {}, `All records with this ID in ${untold.join(' or ')}`));
-  const dropped = warnings(lackingDropped({ gaps: [] }, facts));
+  const dropped = warnings(lackingRecords({ gaps }));
   parts.push(...dropped, ...warnings({ notes }), ...recordTable(stream, selection, response, valuesOf));
   return { found: true, isStory, parts, whole, dropped };
 }
@@ -167,31 +169,38 @@ export async function describeAll(signal, onFailure) {
   return Promise.all((await allNames(signal, onFailure)).map(describe));
 }
 
+function notFound(hasFailed, gaps) {
+  if (hasFailed) return 'The search is incomplete.';
+  if (!gaps.length) return 'No record has this ID.';
+  return ['No remaining record has this ID', ...missingLines({ gaps })].join('. ');
+}
+
 // searchAll returns the parts for an ID in some streams, and a sentence if none has it. Stories come before plain
 // records. namesStreams says whether each part names its stream.
 async function searchAll(streams, allStreams, id, namesStreams) {
   const [told, others, wholeStreams] = [[], [], []];
   const droppedLines = new Map();
-  const dropped = streams.filter((s) => s.facts?.dropped_until).map((s) => `${droppedInWords(s.facts)}.`);
-  let outcome = dropped.length ? `No remaining record has this ID. ${dropped.join(' ')}` : 'No record has this ID.';
+  const unsearched = [];
+  let [isFound, hasFailed] = [false, false];
   for (const stream of streams) {
     const link = h('a', { href: address(stream.name) }, stream.name);
     try {
       if (stream.error) throw stream.error;
-      const { found, isStory, parts, whole, dropped: lines } = await search(stream, allStreams, id);
+      const { found, isStory, parts, whole, gaps = [], dropped: lines } = await search(stream, allStreams, id);
       wholeStreams.push(...whole);
+      unsearched.push(...gaps);
       droppedLines.set(stream.name, lines);
       if (isStory) told.push(h('section', {}, parts, namesStreams && h('p', { class: 'faint' }, 'Found in ', link)));
       else if (parts.length) others.push(h('section', {}, namesStreams && h('h2', {}, link), parts));
-      if (found) outcome = '';
+      isFound ||= found;
     } catch (err) {
       if (!err.status || stream.signal?.aborted) throw err;
       others.push(h('h2', {}, link), notice(messageOf(err), true));
-      outcome &&= 'The search is incomplete.';
+      hasFailed = true;
     }
   }
   for (const line of wholeStreams.flatMap((name) => droppedLines.get(name) ?? [])) line.remove();
-  return { parts: [...told, ...others], outcome };
+  return { parts: [...told, ...others], outcome: isFound ? '' : notFound(hasFailed, unsearched) };
 }
 
 // show searches one stream, or all of them if it has no name. The parameter fills names the only stream whose fills

@@ -5,7 +5,7 @@ import { accepts, get, streamPath } from './api.js';
 import { aligned, amount, averages, quotient, sum, written } from './decimal.js';
 import { group, h, noteColumns, notice, partNote, saveRows, table } from './dom.js';
 import { chosenStream, field, input, none, runPeriodForm, streamChoice, timeInput, warnings } from './form.js';
-import { lackingDropped } from './missing.js';
+import { earliestTime, lackingRecords } from './missing.js';
 import { describeAll } from './order.js';
 import { pagedTable } from './paged.js';
 import { accountFieldsOf, forRecords, ofPositions, seenBy } from './parties.js';
@@ -144,7 +144,8 @@ async function fills({ name, facts, params, signal }, args) {
   const { fields } = facts.schema;
   const amended = holdsExecutions(facts) || ['trade', 'flags'].every((key) => fields.some((f) => f.name === key));
   const selection = { where, since: args.since, until: args.until, amendments: amended ? 'apply' : '' };
-  const response = await get(streamPath(name, 'records'), { ...selection, limit: fillsMax }, signal);
+  const firstPage = { ...selection, since: args.since || earliestTime, limit: fillsMax };
+  const response = await get(streamPath(name, 'records'), firstPage, signal);
   const { rows } = response;
   const all = fillColumns(facts, rows, params.get('account'));
   const cell = (r, column) => recordCell(name, r, column);
@@ -153,7 +154,7 @@ async function fills({ name, facts, params, signal }, args) {
   const back = h('a', { href: address(name, 'positions', { ...args, ...params.only('sort') }) }, 'All positions');
   return [
     h('p', {}, back, ' · ', h('span', { class: 'mono' }, where)),
-    ...warnings(lackingDropped(response, facts, args.since)),
+    ...warnings(lackingRecords(response)),
     response.complete ? '' : partNote(`the first ${group(fillsMax)} fills`),
     rows.length
       ? pagedTable({ label: 'Fills', columns: all, rows, cells, save, params, boxKind: 'cards' })

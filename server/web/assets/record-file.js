@@ -4,7 +4,7 @@ import { get, streamPath } from './api.js';
 import { csvLines } from './csv.js';
 import { group, saveFile, savedRow } from './dom.js';
 import { warnings } from './form.js';
-import { lackingDropped, missingLines } from './missing.js';
+import { earliestTime, lackingRecords, missingLines } from './missing.js';
 import { full } from './time.js';
 
 const pageRecords = 5000; // so that a page of wide records fits an answer
@@ -19,7 +19,7 @@ export async function saveRecords({ name, signal, selection, label, columns, cel
   const parts = [];
   const gaps = new Map();
   const notes = new Set();
-  let params = { ...selection, limit: pageRecords };
+  let params = { ...selection, since: selection.since || earliestTime, limit: pageRecords };
   let count = 0;
   for (;;) {
     const page = await get(streamPath(name, 'records'), params, stop);
@@ -31,8 +31,7 @@ export async function saveRecords({ name, signal, selection, label, columns, cel
     say(`${group(count)} records so far…`);
     params = { ...params, to: undefined, next: page.next }; // the cursor has the end
   }
-  const facts = await get(streamPath(name), {}, stop);
-  const whole = lackingDropped({ gaps: [...gaps.values()], notes: [...notes] }, facts, selection.since);
+  const whole = lackingRecords({ gaps: [...gaps.values()], notes: [...notes] });
   saveFile(label, columns, ordered(parts), missingLines(whole));
   const period = selection.since ? ` since ${full(selection.since)}` : '';
   say(`Records saved${period}: ${group(count)}`, ...warnings(whole));

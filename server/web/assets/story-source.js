@@ -3,7 +3,6 @@
 
 import { get, getWholeOrPart, streamPath } from './api.js';
 import { isID, literal } from './codes.js';
-import { mayBeDropped } from './missing.js';
 import { orderFieldsOf } from './parties.js';
 import { byRole, codesOf, fieldFor, holdsExecutions, holdsOf, roleOf } from './roles.js';
 
@@ -128,21 +127,37 @@ export async function namesInFills(fills, others, id) {
   return [...names];
 }
 
-// readKept returns the open orders that match a condition and began in dropped records, from the state that their
-// stream keeps. That state belongs to one stream of fills or to none, and the server refuses any other.
-export async function readKept(orders, allStreams, where) {
-  const { name, facts, signal } = orders;
-  if (!facts.dropped_until) return [];
+// lacksEntry reports whether the record with which an open order began is missing.
+async function lacksEntry({ name, facts, signal }, state) {
+  const where = `${fieldFor(facts, 'order')} == ${literal(state.order)}`;
+  const params = { where, since: state.entry_ts, limit: 1, amendments: 'ignore' };
+  const { rows, gaps } = await get(streamPath(name, 'records'), params, signal);
+  return gaps.length > 0 && rows[0]?.ts !== state.entry_ts;
+}
+
+// readOpen returns the open orders that match a condition. After a drop they come from the state that their stream
+// keeps. That state belongs to one stream of fills or to none, and the server refuses any other.
+async function readOpen({ name, facts, signal }, allStreams, where) {
   const others = allStreams.filter((s) => s.name !== name && fillFieldsOf(s).length);
   for (const joined of [...others.map((fills) => joinedWith(facts, fills)), {}]) {
     try {
-      const { rows } = await get(streamPath(name, 'orders'), { ...joined, open: 1, where }, signal);
-      return rows.filter((r) => mayBeDropped(facts, Date.parse(r.entry_ts)));
+      return (await get(streamPath(name, 'orders'), { ...joined, open: 1, where }, signal)).rows;
     } catch (err) {
       if (!err.status || err.status >= 500 || signal.aborted) throw err;
     }
   }
   return [];
+}
+
+// readKept returns the newest open orders that match a condition and began in missing records, at most count of them.
+export async function readKept(orders, allStreams, where, count) {
+  if (!orders.facts.dropped_until) return []; // no state is in use, so the query would only cost time
+  const kept = [];
+  for (const state of (await readOpen(orders, allStreams, where)).toReversed()) {
+    if (await lacksEntry(orders, state)) kept.unshift(state);
+    if (kept.length === count) break;
+  }
+  return kept;
 }
 
 // withFills looks for the fills in the other streams. Two of them often have the same fills, so only one counts.

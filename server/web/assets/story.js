@@ -5,7 +5,7 @@ import { isUnstated, named } from './codes.js';
 import { aligned, amount, grouped } from './decimal.js';
 import { exact, h, noteColumns, saveRows, shownAs, table } from './dom.js';
 import { warnings } from './form.js';
-import { droppedInWords, lacking, missingLines } from './missing.js';
+import { lacking, missingLines } from './missing.js';
 import { ordersOf } from './story-events.js';
 import { full } from './time.js';
 import { forScreen } from './wording.js';
@@ -160,13 +160,13 @@ export function tell(name, story, id) {
 }
 
 // tellKept returns the parts that show a row of readKept. Such an order has its figures, but not its first events.
-export function tellKept(facts, state) {
+export function tellKept(state) {
   const [ordered, filled, open, price] = [state.qty, state.filled, state.open, state.avg_px].map(amount);
   const notes = state.note?.split('; ') ?? [];
   const party = { side: named('side', state.side), sym: state.sym, account: state.account };
   const order = { status: state.status, ordered, filled, open, price, notes, party, legs: [] };
   const terms = state.px ? ` at the price ${number(state.px)}` : '';
-  const source = `Order ${state.order} was entered at ${full(state.entry_ts)}${terms}. ${droppedInWords(facts)}.`;
+  const source = `Order ${state.order} was entered at ${full(state.entry_ts)}${terms}, and that record is missing.`;
   return [
     ...answer(order, { gaps: [], notes: [] }, 0),
     ...doubts(order),

@@ -7,7 +7,7 @@ import { badge, bytes, empty, group, h, notice, row, table, update } from './dom
 import { WarningList } from './form.js';
 import { poll } from './retry.js';
 import { full } from './time.js';
-import { messageOf } from './wording.js';
+import { forScreen, messageOf } from './wording.js';
 
 const columns = [
   { name: 'Stream' },
@@ -44,7 +44,7 @@ export async function show(main, { signal, onFailure }) {
   };
   const line = (s) =>
     s.error && !s.id
-      ? [h('a', { href: address(s.stream) }, s.stream), state(s), h('span', { class: 'down' }, s.error)]
+      ? [h('a', { href: address(s.stream) }, s.stream), state(s), h('span', { class: 'down' }, forScreen(s.error))]
       : [
           h('a', { href: address(s.stream, 'open') }, s.stream),
           state(s),

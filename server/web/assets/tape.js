@@ -262,7 +262,7 @@ class Screen {
         this.replace(rows);
       } else if (kind === 'gap') this.tape.gap(data);
       else if (kind === 'stale') this.warnings.set('stale', { notes: [staleNote()] });
-      else if (kind === 'error') this.warnings.set('tail', { notes: [`No new records arrive: ${data.detail}`] });
+      else if (kind === 'error') this.warnings.set('tail', { notes: [`No new records arrive: ${messageOf(data)}`] });
       else if (kind === 'end') this.warnings.set('tail', {});
       else if (kind === 'records' && data.rows.length) {
         this.arrived();

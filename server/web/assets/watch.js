@@ -7,6 +7,7 @@ import { WarningList } from './form.js';
 import { lastRetry, pause, poll } from './retry.js';
 import { fieldFor, hasRole, holdsOf } from './roles.js';
 import { clock } from './time.js';
+import { messageOf } from './wording.js';
 
 const checkEvery = 1000; // ms
 const restPerWork = 4; // so that a large result does not keep the server and the tab busy
@@ -21,8 +22,8 @@ const versionOf = (facts) => [facts.id, facts.records, facts.first_seq, facts.ne
 export function watch(known, changed, warned, signal) {
   let checkedAt = new Date();
   const onFailure = (err) => {
-    const note = `The figures are those of ${clock(checkedAt.toISOString())}, and cannot be refreshed: ${err.message}`;
-    warned.set('refresh', { notes: [note] });
+    const time = clock(checkedAt.toISOString());
+    warned.set('refresh', { notes: [`The figures are those of ${time}, and cannot be refreshed: ${messageOf(err)}`] });
   };
   let restUntil = 0;
   const refresh = async (now) => {
