@@ -128,6 +128,10 @@ var tour = []struct {
 		{"select", "max(q.px)", "asof", "q=orders", "on", "sym", "tolerance", "1h", "asof_offset", "5s",
 			"asof_where", "qty > 0", "asof_partial", "true"},
 	}},
+	{"orders/fields", "#role-price", []step{
+		{"role-price", "px"}, {"role-quantity", "qty"}, {"role-side", "side"}, {"role-symbol", "sym"},
+		{"role-account", "no field"}, {"role-order", "order"}, {"role-kind", "kind"}, {"role-tif", "no field"},
+	}},
 	{"trades/storage", ".facts", []step{{"zone", "Europe/Berlin"}}},
 	{"trades/consumers", ".empty", []step{{"zone", "UTC"}}},
 	{"trades/verify", "#verify", []step{{"verify", ""}}},
