@@ -1,5 +1,5 @@
-// The server's messages in the words of the screens. The server names flags and commands, which a screen has under other
-// names or not at all.
+// The server's messages in the words of the screens. The server names flags and commands, which a screen has under
+// other names or not at all.
 
 const toFields = '; say which field is which under “Fields”';
 
