@@ -450,7 +450,7 @@ mutants-java: ## plant faults in the Java client, and see each found by the conf
 
 ##@ Benchmarks
 .PHONY: bench bench-full bench-record bench-queries bench-sql bench-day bench-stalls bench-clients bench-libledger bench-kafka
-.PHONY: bench-release bench-everyday
+.PHONY: bench-release bench-everyday bench-drops
 
 bench: ## Ledger, its peers and the machine's limits, a few minutes
 	cd bench && CGO_ENABLED=0 $(GO) run .
@@ -468,6 +468,9 @@ bench-queries: ## the same queries on Ledger, DuckDB and Polars; needs Linux and
 
 bench-everyday: build ## a trader's 23 questions on growing journals against DuckDB; needs what bench-queries does
 	$(PYTHON) -B bench/queries/everyday.py $(ARGS)
+
+bench-drops: build ## a drop, and the queries after it, on ten million reports; needs what bench-queries does
+	$(PYTHON) -B bench/queries/drops.py $(ARGS)
 
 bench-release: ## the queries and appends against RELEASE, marked if a tenth slower; needs git and PYTHON
 	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl ./cmd/ledgerctl/internal/querydriver

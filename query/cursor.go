@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/base/disk"
 	"example.com/ledger/internal/base/kernel"
+	"example.com/ledger/internal/base/memo"
 	"example.com/ledger/internal/base/parallel"
 	"example.com/ledger/internal/format/index"
 	"example.com/ledger/schema"
@@ -23,6 +24,7 @@ import (
 type cursor struct {
 	ctx   context.Context
 	pace  *parallel.Pace // of ctx; may be nil
+	use   *memo.Use      // of ctx
 	where *tree
 	b     *block
 	zone  []zone   // of each column of the part, when first asked for
@@ -63,7 +65,7 @@ func (c *cursor) init() {
 
 // reset gets the cursor ready for a condition on records of schema s.
 func (c *cursor) reset(ctx context.Context, s *schema.Schema, where *tree) {
-	c.ctx, c.pace, c.where = ctx, parallel.PaceOf(ctx), where
+	c.ctx, c.pace, c.use, c.where = ctx, parallel.PaceOf(ctx), memo.From(ctx), where
 	c.sparse, c.selectedFew, c.listsUnsifted = false, false, false
 	if c.b == nil || c.b.s != s {
 		c.b = newBlock(s)
@@ -76,7 +78,7 @@ func (c *cursor) reset(ctx context.Context, s *schema.Schema, where *tree) {
 // clear forgets the query; the memory stays for the next one.
 func (c *cursor) clear() {
 	c.b.close()
-	c.ctx, c.where, c.part, c.left = nil, nil, nil, nil
+	c.ctx, c.use, c.where, c.part, c.left = nil, nil, nil, nil, nil
 	c.g, c.found = segment.Segment{}, Selection{}
 }
 
@@ -134,6 +136,7 @@ func (c *cursor) acquire(cols []int) (err error) {
 	if c.g, err = c.part.Acquire(); err != nil {
 		return within(err, uint64(c.part.First), uint64(c.part.End))
 	}
+	c.use.NoteScan(c.part.Len())
 	c.b.part = c.part
 	c.cols = append(c.cols[:0], cols...)
 	return nil

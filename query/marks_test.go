@@ -3,6 +3,7 @@ package query
 import (
 	"context"
 	"fmt"
+	"hash/crc32"
 	"math"
 	"math/rand/v2"
 	"os"
@@ -374,6 +375,59 @@ func FuzzDecodeMarks(f *testing.F) {
 		m := decodeMarks(b, 2)
 		if m != nil && !m.isCrowded && !slices.Equal(decodeMarks(m.encode(), 2).marks, m.marks) {
 			t.Errorf("%v changes", m)
+		}
+	})
+}
+
+// The files of marks outlive a build. If this test fails, the rules or an encoding have changed: raise
+// memo.RulesVersion, and then take the new sum.
+func TestKnownMarks(t *testing.T) {
+	const version, want = 1, 0x13923461
+	var sum uint32
+	for _, generate := range markedHistories {
+		h, ofFills := generate(rand.New(rand.NewPCG(1, 196)))
+		var snapshots [2][]*stream.Snapshot
+		for i, h := range []history{h, ofFills} {
+			if h.rows != nil {
+				g := newGrowingStream(t, h, 1)
+				g.growTo(1)
+				snapshots[i] = g.snapshots()
+				defer closeAll(snapshots[i])
+			}
+		}
+		use, home := &memo.Use{Memo: new(memo.Memo), IsEager: true}, streamAPI.Snapshots().Dir(snapshots[0][0])
+		markedAnswers(t.Context(), h, snapshots[0], snapshots[1], nil, use)
+		orPanic(0, use.Store(home))
+		for _, file := range orPanic(filepath.Glob(filepath.Join(home, memo.Folder, "*"))) {
+			const fileHead = 16
+			sum += checksumOfFindings(orPanic(os.ReadFile(file))[fileHead:], len(slices.Concat(snapshots[:]...)))
+		}
+	}
+	if memo.RulesVersion != version || sum != want {
+		t.Errorf("version %d of the rules has the sum %#x", memo.RulesVersion, sum)
+	}
+}
+
+// checksumOfFindings leaves the prefixes out, because they depend on the random ID of a stream.
+func checksumOfFindings(saved []byte, snapshots int) uint32 {
+	for _, n := range []int{snapshots, 1} {
+		if m := decodeMarks(saved, n); m != nil && m.prefixes[n-1].End > 0 && slices.Equal(m.encode(), saved) {
+			clear(m.prefixes)
+			return crc32.ChecksumIEEE(m.encode())
+		}
+	}
+	head := decodeHead(saved, 1)
+	clear(head.prefixes)
+	return crc32.ChecksumIEEE(head.encode())
+}
+
+func FuzzDecodeHead(f *testing.F) {
+	saved := savedHead{prefixes: []markedPrefix{{End: 9}}, edits: []headEdit{{Seq: 3}}}
+	saved.totals, saved.lots = keptAPI{}.PackPositions(slices.Values([]Position{{Account: 1, Lots: []Lot{{}}}}))
+	f.Add(saved.encode())
+	f.Fuzz(func(t *testing.T, b []byte) {
+		if head := decodeHead(b, 1); head != nil && !slices.Equal(head.encode(), b) {
+			t.Errorf("%x changes", b)
 		}
 	})
 }

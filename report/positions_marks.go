@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/fills"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -40,11 +41,17 @@ func (s *savedPositions) allEnds() []stream.Seq { return slices.Concat(ends(&s.O
 
 // firstFills returns mark.Next.
 func (r *positionsRun) firstFills(ctx context.Context, c cut) ([]stream.Seq, error) {
-	start, err := r.findStart(ctx, query.And(r.isFill(), r.after(c)))
-	for i, end := range ends(&r.state.Opening) {
-		start.seqs[i] = min(start.seqs[i], end)
+	next := slices.Clone(ends(&r.state.Opening))
+	for i, snap := range r.view.Snapshots {
+		first, err := fills.First(ctx, *query.From(snap).Seqs(r.bounds()), query.And(r.isFill(), r.after(c)), "ts")
+		if err != nil {
+			return nil, err
+		}
+		if first.IsFound {
+			next[i] = min(next[i], first.Seq)
+		}
 	}
-	return start.seqs, err
+	return next, nil
 }
 
 // findLastDay gives a mark without a day that of its last fill. It then still stands for the same fills.

@@ -7,7 +7,7 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from statistics import geometric_mean
 from urllib.parse import urlencode
@@ -23,7 +23,9 @@ from day import Table
 
 APPENDED = 250  # records before each run
 RUNS = 4
+SEGMENT = 1 << 16
 MEAN_MAX, ROW_MAX = 0.6, 2
+DROPPED_MEAN_MAX = (0.7, 0.5)  # for commands, and for a server
 
 
 @dataclass(frozen=True)
@@ -33,32 +35,45 @@ class Question:
     compared: str  # Ledger's columns that the SQL computes
     sql: str
     flags: dict[str, str] = field(default_factory=dict)
+    after_drop: str = ""  # the SQL if it differs then; {cut} is the time of the first retained record
 
 
 def of_fills(fills: str, legs: str, keys: str, px: str = "px", qty: str = "qty") -> list[Question]:
     """Describe the questions about fills. legs has a row for each party, and keys are those of a position."""
     one = f"{keys.split(',')[0]} = 21"
-    net = f"SELECT {keys}, sum(if(side = 0, {qty}, -{qty})) FROM {legs} WHERE {{}} GROUP BY ALL ORDER BY ALL"
+    net = f"SELECT {keys}, sum(if(side = 0, {qty}, -{qty})) quantity FROM {legs} WHERE {{}} GROUP BY ALL ORDER BY ALL"
+    vwap = f"SELECT sym, sum({qty}), sum({px}::HUGEINT * {qty}) / sum({qty}) FROM {fills} {{}} GROUP BY 1 ORDER BY 1"
+    candles = (
+        f"SELECT sym, arg_min({px}, ts), max({px}), min({px}), arg_max({px}, ts), sum({qty}) FROM {fills} {{}}"
+        f" GROUP BY ts // {5 * MINUTE}, sym ORDER BY ts // {5 * MINUTE}, sym"
+    )
+    # Only the tables of reports keep older rows, for their open orders.
+    retained = "ts >= {cut}" if legs.startswith("(FROM") else "true"
+
+    def positions(name: str, where: str, flags: dict[str, str]) -> Question:
+        both = f"({net.format(f'{where} AND {retained}')}) UNION ALL FROM carried WHERE {where}"
+        carried = f"SELECT {keys}, sum(quantity) FROM ({both}) GROUP BY ALL ORDER BY ALL"
+        return Question(name, "positions", f"{keys},quantity", net.format(where), flags, carried)
+
     return [
         Question(
             "vwap",
             "query",
             "sym,volume,vwap",
-            f"SELECT sym, sum({qty}), sum({px}::HUGEINT * {qty}) / sum({qty}) FROM {fills} GROUP BY 1 ORDER BY 1",
+            vwap.format(""),
             {"select": f"sum({qty}) as volume, vwap({px}, {qty}) as vwap", "by": "sym"},
+            vwap.format(f"WHERE {retained}"),
         ),
         Question(
             "candles",
             "candles",
             "sym,open,high,low,close,volume",
-            f"SELECT sym, arg_min({px}, ts), max({px}), min({px}), arg_max({px}, ts), sum({qty}) FROM {fills}"
-            f" GROUP BY ts // {5 * MINUTE}, sym ORDER BY ts // {5 * MINUTE}, sym",
+            candles.format(""),
             {"every": "5m", "by": "sym"},
+            candles.format(f"WHERE ts // {5 * MINUTE} > {{cut}} // {5 * MINUTE}"),  # the cut divides one candle
         ),
-        Question("positions", "positions", f"{keys},quantity", net.format("true")),
-        Question(
-            "one's positions", "positions", f"{keys},quantity", net.format(one), {"where": one.replace("=", "==")}
-        ),
+        positions("positions", "true", {}),
+        positions("one's positions", one, {"where": one.replace("=", "==")}),
     ]
 
 
@@ -92,6 +107,13 @@ OPEN_EXECUTIONS = f"""
 SELECT "order", sum(if(kind = {EXECUTE}, qty, 0)) filled FROM drop_copy WHERE {{}}
 GROUP BY 1 HAVING filled < max(if(kind = {NEW}, qty, 0)) ORDER BY min(seq)"""
 
+# Of the rows before a drop, DuckDB keeps those for which these conditions hold among such rows: the open orders.
+STILL_OPEN = {
+    "orders": f"seq IN (SELECT seq FROM {RESTING.format('true')})",
+    "program_reports": f"order_id IN (SELECT order_id FROM ({OPEN_REPORTS.format('true')}))",
+    "drop_copy": f'"order" IN (SELECT "order" FROM ({OPEN_EXECUTIONS.format("true")}))',
+}
+
 # The name of each journal, its streams, and its questions, which read the first stream.
 JOURNALS: list[tuple[str, dict[str, Callable[[int], Table]], list[Question]]] = [
     ("exchange", {"trades": tables.exchange_trades}, of_fills("trades", LEGS, "account,sym")),
@@ -124,6 +146,7 @@ class Journal:
         self.o, self.home = o, home
         self.tables = {name: make(o.records + 10_000) for name, make in streams.items()}
         self.first, *_ = self.tables
+        self.peer_tables = list(self.tables)
         self.stored = 0
         for name, table in self.tables.items():
             generate.create_stream(o.ledgerctl, "columns", name, self.records(table), home / "ledger" / name)
@@ -151,12 +174,34 @@ class Journal:
             is_usual = ~table.get("odd", np.zeros(len(table["ts"]), bool))
             generate.store_duckdb(name, tables.select(self.records(table), is_usual), self.home / "duckdb" / name)
 
+    def drop(self, positions: str | None) -> int:
+        """Drop the oldest quarter in both engines, and return the time of the cut. DuckDB carries some positions."""
+        cut = int(self.times()[self.stored // 4 // SEGMENT * SEGMENT])
+        first, *others = streams = [str(self.home / "ledger" / name) for name in self.tables]
+        steps = [["orders", first, *others, "--open", "--keep"], ["book", first, "--keep"]] if others else []
+        for step in steps + [["retain", stream, f"--before={cut}ns", "--yes"] for stream in streams]:
+            measure.process([self.o.ledgerctl, *step, "-q"], self.home / "command.csv")
+        with duckdb.connect() as db:
+            for name in self.tables:
+                db.execute(f"ATTACH {measure.literal(self.home / 'duckdb' / name)} AS {name}_file")
+                db.execute(f"CREATE TABLE {name} AS FROM {name}_file.{name} WHERE ts < {cut}")
+            if positions:
+                db.execute(f"ATTACH {measure.literal(self.home / 'duckdb' / 'carried')} AS carried_file")
+                db.execute(f"CREATE TABLE carried_file.carried AS {positions}")
+                self.peer_tables.append("carried")
+            for name in self.tables:
+                ended = f"SELECT seq FROM {name} WHERE NOT {STILL_OPEN.get(name, 'false')}"
+                db.execute(f"DELETE FROM {name}_file.{name} WHERE seq IN ({ended}); CHECKPOINT {name}_file")
+        return cut
+
     def write_expected(self, sql: str, out: Path) -> None:
         """Writes DuckDB's answer for the records that Ledger has so far."""
         with duckdb.connect() as db:
             for name in self.tables:
                 db.execute(f"ATTACH {measure.literal(self.home / 'duckdb' / name)} AS {name}_file (READ_ONLY)")
                 db.execute(f"CREATE VIEW {name} AS FROM {name}_file.{name} WHERE ts < {self.times()[self.stored]}")
+            if "carried" in self.peer_tables:
+                db.execute(measure.attach(self.home / "duckdb", "carried"))
             db.execute(f"COPY ({sql}) TO {measure.literal(out)}")
 
 
@@ -182,7 +227,7 @@ def compare_times(journal: Journal, server: measure.Server, name: str, question:
     """Print a row, and return Ledger's time over DuckDB's for a command and for a server."""
     first, command, served = ask(journal, server, question)
     peer = (
-        Query(name, "", (), question.sql, tuple(journal.tables)),
+        Query(name, "", (), question.sql, tuple(journal.peer_tables)),
         journal.home / "duckdb",
         journal.home / "peer.csv",
     )
@@ -197,6 +242,7 @@ def options() -> argparse.Namespace:
     add = parser.add_argument
     add("--only", type=re.compile, default=".", help="regular expression that selects rows by name")
     add("--records", type=int, default=4_000_000, help="records per journal")
+    add("--dropped", action="store_true", help="ask after retention has dropped the oldest quarter")
     add("--ledgerctl", type=os.path.abspath, default="bin/ledgerctl", help="the binary to measure")
     add("--duckdb", default=measure.duckdb_client(), help="DuckDB's client")
     return parser.parse_args()
@@ -213,14 +259,18 @@ def main() -> int:
         with tempfile.TemporaryDirectory(prefix="ledger-everyday-") as scratch:
             journal = Journal(o, Path(scratch), streams)
             journal.store_duckdb()
+            if o.dropped:
+                cut = journal.drop(next((q.sql for q in questions if q.name == "positions"), None))
+                wanted = {name: replace(q, sql=q.after_drop.format(cut=cut) or q.sql) for name, q in wanted.items()}
             with measure.serving(o.ledgerctl, journal.home / "ledger") as server:
                 ratios += [compare_times(journal, server, name, question) for name, question in wanted.items()]
     if not ratios:
         sys.exit("--only matches no row")
-    for mode, found in zip(("commands", "a server"), zip(*ratios, strict=True), strict=True):
+    targets = DROPPED_MEAN_MAX if o.dropped else (MEAN_MAX, MEAN_MAX)
+    for mode, most, found in zip(("commands", "a server"), targets, zip(*ratios, strict=True), strict=True):
         mean, worst = geometric_mean(found), max(found)
-        state = "met" if mean <= MEAN_MAX and worst <= ROW_MAX else "MISSED"
-        print(f"{state:8}{mode}: mean {mean:.2f} of at most {MEAN_MAX}, worst {worst:.2f} of at most {ROW_MAX}")
+        state = "met" if mean <= most and worst <= ROW_MAX else "MISSED"
+        print(f"{state:8}{mode}: mean {mean:.2f} of at most {most}, worst {worst:.2f} of at most {ROW_MAX}")
     return 0
 
 

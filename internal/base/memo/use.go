@@ -22,6 +22,8 @@ type Use struct {
 
 	// Searches counts the times that a query has found no string, or could not continue one, and has read all records.
 	Searches atomic.Int64
+	// Scanned counts the records of the segments that the queries have read, unless the context has no Use.
+	Scanned atomic.Int64
 
 	mu     sync.Mutex
 	wanted map[Key]entry // nil for usual
@@ -98,6 +100,13 @@ func (u *Use) Save(name Name, progress uint64, value []byte) {
 // IsWorthSaving reports whether a string that takes time to make is likely to be wanted again. Call it before Find.
 func (u *Use) IsWorthSaving(name Name) bool {
 	return u.memo().expects(name) || u.IsUpkeep || u.IsEager
+}
+
+// NoteScan adds to u.Scanned.
+func (u *Use) NoteScan(records int) {
+	if u != &usual { // whose counter all workers of the process would contend for
+		u.Scanned.Add(int64(records))
+	}
 }
 
 // note records that a query has wanted a string, and keeps the string for Store.
