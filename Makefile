@@ -104,10 +104,13 @@ REMOVE_OTHER_JARS = for file in java/*/target/ledger-*; do \
 PLATFORMS = darwin/arm64 windows/amd64 linux/386
 
 ##@ Every day
-.PHONY: build install demo check test test-all vet lint lint-others fix clean
+.PHONY: build exchange install demo check test test-all vet lint lint-others fix clean
 
 build: ## bin/ledgerctl
 	$(BUILD) -o bin/ ./cmd/ledgerctl
+
+exchange: ## bin/exchange, which generates the sample data of the guides
+	$(BUILD) -o bin/ ./examples/exchange
 
 install: install-ledgerctl ## ledgerctl and, on Linux, the C library, below PREFIX=/usr/local, or DESTDIR and PREFIX
 	@if [ "$$($(GO) env GOOS)" != linux ]; then \

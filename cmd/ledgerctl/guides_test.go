@@ -33,7 +33,7 @@ var ownTests = map[string]string{
 
 // installing matches the commands that build and install, which .ci/run, .ci/dist-test and TestInstall in python run.
 // ledger-iceberg is a module of its own, with its own TestGuide.
-var installing = regexp.MustCompile(`^(make |go build -o bin/ |export .*PATH=|pip install |ledger-iceberg )`)
+var installing = regexp.MustCompile(`^(make |export .*PATH=|pip install |ledger-iceberg )`)
 
 // tidyOffline stands for go mod tidy, which would download the test dependencies of other modules.
 const tidyOffline = `sed -n '/^require/,$p' "$CLONE/go.mod" >> go.mod; cp "$CLONE/go.sum" .; ` +
