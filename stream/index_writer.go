@@ -145,7 +145,8 @@ func (x *indexer) extend(from, mergeMax uint64, pause func() error) error {
 	}
 	defer b.Cache.Expire()
 	// This snapshot supplies only segment headers. It holds no reference, so it does not delay the deletion of files.
-	outline := &Snapshot{v: s.versions.present.Load(), s: info.Schema, end: s.published.Load(), gone: &s.gone}
+	outline := &Snapshot{v: s.versions.present.Load(), s: info.Schema, end: s.published.Load(), gone: &s.gone,
+		counted: new(scanCounters)}
 	b.Source = indexSource{outline}
 	if err := b.Begin(outline.goneForGood(), false); err != nil || lowDisk {
 		return err

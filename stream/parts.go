@@ -56,7 +56,7 @@ func (f *partFilter) pass(snap *Snapshot, segments int) {
 		*f.Passed += segments
 	}
 	if !f.Uncounted {
-		snap.stats.skipped.Add(int64(segments))
+		snap.counted.skipped.Add(int64(segments))
 	}
 }
 

@@ -34,6 +34,7 @@ type Snapshot struct {
 	first   uint64
 	end     uint64
 	stats   scanCounters
+	counted *scanCounters // stats, or those of the snapshot that this one is a prefix of
 	closed  atomic.Bool
 	lease   lease.Lease // ends at Close
 
@@ -129,6 +130,7 @@ var snapshotsTaken atomic.Uint64
 
 func newSnapshot(v *version, sch *schema.Schema, end uint64, gone *gapLookup, o ReadOptions) *Snapshot {
 	n := &Snapshot{v: v, serial: snapshotsTaken.Add(1), s: sch, first: v.first(end), end: end, gone: gone}
+	n.counted = &n.stats
 	if o.Recheck {
 		n.base, n.v = v, v.unchecked()
 	}
@@ -359,14 +361,14 @@ func (p Part) Release() {
 // Skip counts the part as ruled out, for Stats.
 func (p Part) Skip() {
 	if !p.isFurther {
-		p.n.stats.skipped.Add(1)
+		p.n.counted.skipped.Add(1)
 	}
 }
 
 // Count counts the part as read, for Stats.
 func (p Part) Count() {
 	if !p.isFurther {
-		p.n.stats.read.Add(1)
+		p.n.counted.read.Add(1)
 	}
 }
 

@@ -151,7 +151,7 @@ func (snapshotAPI) Prefix(snap *Snapshot, end Seq) *Snapshot {
 	v.refs.Add(1)
 	p := newSnapshot(v, snap.s, min(uint64(end), snap.end), snap.gone, ReadOptions{Recheck: snap.base != nil})
 	p.assumed, p.named, p.substitutes = snap.assumed, snap.named, snap.substitutes
-	p.first = min(snap.first, p.end)
+	p.first, p.counted = min(snap.first, p.end), snap.counted
 	p.remote.source, p.remote.ctx, p.remote.shown = snap.remote.source, snap.remote.ctx, snap.remote.shown
 	p.versions.Store(snap.versions.Load())
 	return p
