@@ -8,10 +8,8 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/schema"
-	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
@@ -30,18 +28,24 @@ const namesPerTable = 64
 
 // LiveOrders continues a list of all open orders with new records. It is part of the live view of package report.
 // Programs use store.Live.
+//
+// Its methods take the snapshots by stream and partition, first those of the orders. They must have all records that
+// the view has taken, and no substitutes. After an error, the view is no longer usable.
 type LiveOrders struct {
+	mem     *Budget
+	watcher OrderWatcher // nil if the orders are followed only for the positions
+	streams []*liveSource
 	rules   *orderRun // without a table
 	run     *orderRun // of the last replay
-	streams []*liveSource
+	base    liveBase
 	groups  orderGroups
-	clears  []byte // the records that have emptied a book
-	watcher OrderWatcher
-	dropped idFilter // has the hashes of savedIDs
+	stored  storedIDs
+	days    liveDays
+	clears  []linkedRecord // the records that have emptied a book
 
 	// Scratch space.
 	events, fills []orders.Event
-	records       []byte
+	records       []linkedRecord
 	keys          []orderKey
 	order         Order
 }
@@ -49,250 +53,289 @@ type LiveOrders struct {
 // A liveSource reads one of the streams.
 type liveSource struct {
 	*orderSource
-	rows        recordRows
-	first, next stream.Seq // of the records that a recall reads
-	rebinds     *Filter    // holds for a record with which Orders would bind other rules
-	clock       streamClock
-	text        []byte // scratch space
+	all        *Query // its snapshots are closed: see liveHistory
+	partitions []livePartition
+	rows       recordRows
+	rebinds    *Filter // holds for a record with which Orders would bind other rules
+	isEvent    Pred    // holds for the records that later ones wait for: see orders_live_times.go
+	eventTest  *Filter
+	executions *executionRoles // nil for other streams
+	text       []byte          // scratch space
+
+	amendments      amendmentWatch
+	hasNewAmendment bool // the rules must be bound again
 }
 
-// endOfSaved returns the number below which the first snapshot has had an opening's records, or 0.
-func (s *liveSource) endOfSaved() stream.Seq {
-	if p := s.run.opening.part(orders.Origin{IsFill: s.orderSource == s.run.fills}); p != nil && len(p.runs) > 0 {
-		return p.runs[len(p.runs)-1].end
-	}
-	return 0
+// A livePartition says how far the view has come in one partition.
+type livePartition struct {
+	next   stream.Seq // the first record that it has not taken
+	bound  stream.Seq // the rules know the records before this one
+	latest int64      // the latest time of an event
 }
 
-// An OrderWatcher gets each change. An order is known by its first record, which also sorts the list.
+// An OrderWatcher gets each change. An order is known by its place.
 type OrderWatcher interface {
 	// Opened gets an order that may be open. It is valid only during the call.
-	Opened(first stream.Seq, o *Order)
+	Opened(OrderPlace, *Order)
 	// Withdrawn takes back a call of Opened, because the order has changed.
-	Withdrawn(first stream.Seq)
+	Withdrawn(OrderPlace)
 }
 
-// A ReportEffect is what a new report means for the positions, besides its own fill.
-type ReportEffect uint8
+// A FillWatcher learns what new reports mean for the positions, besides their own fills.
+type FillWatcher interface {
+	// Repeated gets a new report whose fill does not count.
+	Repeated(partition int, seq stream.Seq)
+	// Linked gets each record of an order with a new report, if the order has a bust or a doubt, which isRevised says.
+	// It also gets those of an order with several positions, because the report may end a doubt about any of them.
+	Linked(record []byte, isRevised bool)
+}
 
-// The effects.
-const (
-	ReportCounts     ReportEffect = iota // its fill, if any, counts as it is stored
-	ReportRepeats                        // its fill does not count
-	ReportRevises                        // the position with its account and symbol has a bust or a doubt
-	ReportRevisesAny                     // likewise, but its order has records of several positions
-)
-
-// Live continues a list of all open orders, while the list's snapshots are open. The watcher gets the
-// list's orders first.
+// Live continues a list of all open orders, while the list's snapshots are open. The watcher gets the list's orders
+// first. It is nil for a caller that needs only a FillWatcher.
 //
 // Plumbing: exported only for package report, which notices changes of the meanings, the words and the retention.
 func (list *OrderList) Live(ctx context.Context, mem *Budget, w OrderWatcher) (*LiveOrders, error) {
-	l := &LiveOrders{watcher: w, groups: orderGroups{mem: mem, byID: map[orderKey]*orderGroup{}}}
-	if err := l.bind(ctx, list, mem); err != nil {
+	listed := list.run
+	if listed == nil || list.Next != nil || listed.BySeq || len(listed.q.env.Others) > 0 {
+		return nil, ErrNotLive
+	}
+	l := &LiveOrders{mem: mem, watcher: w, groups: orderGroups{mem: mem, byID: map[orderKey]*orderGroup{}},
+		stored: storedIDs{mem: mem.Step()}, base: liveBase{mem: mem.Step()}}
+	snapshots := l.addStreams(listed)
+	defer closeAll(slices.Concat(snapshots...))
+	h := &liveHistory{l: l, stored: snapshots}
+	defer h.close()
+	if err := l.begin(ctx, h, listed); err != nil {
 		return nil, err
 	}
-	wanted, err := l.survey(ctx)
-	if err != nil {
-		return nil, err
-	}
-	listed := 0
+	wanted, ids := map[orderKey]bool{}, []orderKey(nil)
 	for o := range list.All {
-		wanted[l.keyOfOrder(o)] = true
-		listed++
+		ids = append(ids, l.keyOfOrder(o))
+		wanted[ids[len(ids)-1]] = true
 	}
-	snapshots := []*stream.Snapshot{l.rules.q.v}
-	if l.rules.fills != nil {
-		snapshots = append(snapshots, l.rules.fills.q.v)
-	}
-	if err := l.recall(ctx, snapshots, wanted); err != nil {
+	if _, err := l.recall(ctx, h, wanted); err != nil {
 		return nil, err
 	}
-	if err := l.timeRecalled(ctx, snapshots, true); err != nil {
+	if err := l.replayChanged(nil, nil); err != nil {
 		return nil, err
 	}
-	for _, s := range l.streams {
-		s.first = s.endOfSaved()
-	}
-	for _, g := range l.groups.takeChanged() {
-		for i, s := range l.streams {
-			g.isPinned = g.isPinned || (len(g.records[i]) > 0 && schema.Seq(g.records[i]) < uint64(s.first))
-		}
-		if err := l.replay(g, nil); err != nil {
-			return nil, err
-		}
-		listed -= len(g.open)
-	}
-	if listed != 0 {
+	if w != nil && !l.lists(ids) {
 		return nil, fmt.Errorf("%w: the linked records give other open orders", ErrNotLive)
 	}
-	l.groups.evict()
 	return l, nil
 }
 
-// bind copies the rules of a list, for records that do not exist yet.
-func (l *LiveOrders) bind(ctx context.Context, list *OrderList, mem *Budget) (err error) {
-	listed := list.run
-	if listed == nil || list.Next != nil || listed.IsReports || listed.BySeq || listed.q.several != nil {
-		return ErrNotLive
-	}
-	o := *listed.o
-	if o.Amendments != nil {
-		o.Amendments = &AmendmentOptions{Mode: o.Amendments.Mode}
-	}
-	r := newOrderRun(listed.upToEnd(listed.q).Within(mem), &o)
-	r.opening, r.HasOpening, r.IsOpeningWhole = listed.opening, listed.HasOpening, listed.IsOpeningWhole
-	var fills *Query
+// addStreams takes the streams of a list, and returns their snapshots without substitutes. The caller closes those.
+func (l *LiveOrders) addStreams(listed *orderRun) (snapshots [][]*stream.Snapshot) {
+	queries := []*Query{listed.q}
 	if listed.fills != nil {
-		fills = r.upToEnd(listed.fills.q)
-		if naming, _ := statedNaming(fills, o.FillFields); naming != roles.ByID || fills.several != nil {
-			return ErrNotLive // further fills could prove another naming
-		}
+		queries = append(queries, listed.fills.q)
 	}
-	r.isSearch = true // a search reads all words of an ID, also those that no record has used yet
-	if err := r.openSources(ctx, fills); err != nil {
-		return err
-	}
-	r.isSearch, r.KeepsHistory, l.rules = false, true, r
-	for _, source := range []*orderSource{r.own, r.fills} {
-		if source == nil {
-			break
+	for _, q := range queries {
+		s := &liveSource{all: listed.upToEnd(q).Within(l.mem)}
+		var stored []*stream.Snapshot
+		for _, v := range q.snapshots() {
+			stored = append(stored, streamAPI.Snapshots().Stored(v))
+			s.partitions = append(s.partitions, livePartition{next: v.End()})
 		}
-		s := &liveSource{orderSource: source, next: source.q.v.End()}
-		if s.rebinds, err = r.rebinding(ctx, source); err != nil {
-			return err
-		}
-		if err := errors.Join(s.rows.bind(source.q, source.fields), s.bindClock()); err != nil {
-			return err
-		}
-		l.streams = append(l.streams, s)
+		l.streams, snapshots = append(l.streams, s), append(snapshots, stored)
 	}
-	if err := l.noteDroppedIDs(); err != nil {
-		return err
-	}
-	return l.readClears(ctx)
+	return snapshots
 }
 
-// rebinding returns a filter for the records that change what openSources and findScope have learnt.
-func (r *orderRun) rebinding(ctx context.Context, s *orderSource) (*Filter, error) {
-	var terms []Pred
-	if s == r.own && r.HasKinds {
-		terms = append(terms, oneOf(s.kind.Codes, uint8(shapes.Clear)))
-		if !r.TradesInOrders {
-			terms = append(terms, r.isTradeRecord())
+// begin learns all that concerns the streams as a whole.
+func (l *LiveOrders) begin(ctx context.Context, h *liveHistory, listed *orderRun) error {
+	if err := l.base.take(listed.o.From, h.stored, listed); err != nil {
+		return err
+	}
+	if err := l.bind(ctx, h, listed); err != nil {
+		return err
+	}
+	if err := l.readTimes(ctx, h); err != nil {
+		return err
+	}
+	if err := l.readClears(ctx, h); err != nil {
+		return err
+	}
+	if l.rules.IsReports {
+		if err := l.learnSessions(ctx, h); err != nil {
+			return err
 		}
 	}
-	for _, column := range r.names[orders.OrderIDs].Scope {
-		if s == r.fills && !r.HasDecisions {
-			break
-		}
-		wasEmpty, err := r.isEverEmpty(ctx, column)
-		if err != nil {
-			return nil, err
-		}
-		if !wasEmpty {
-			terms = append(terms, isEmpty(s.members[column]))
-		}
-	}
-	return s.q.filter(Or(terms...))
+	return l.readStoredIDs(ctx, h)
 }
 
-func (l *LiveOrders) readClears(ctx context.Context) error {
-	r := l.rules
-	if !r.HasKinds {
+// lists reports whether the open orders are as many as some IDs, and come in the order of those.
+func (l *LiveOrders) lists(ids []orderKey) bool {
+	type openOrder struct {
+		OrderPlace
+		group *orderGroup
+	}
+	var all []openOrder
+	for g := range l.groups.all {
+		for _, place := range g.open {
+			all = append(all, openOrder{place, g})
+		}
+	}
+	slices.SortFunc(all, func(a, b openOrder) int { return a.Compare(b.OrderPlace) })
+	return slices.EqualFunc(all, ids, func(o openOrder, id orderKey) bool { return l.groups.byID[id] == o.group })
+}
+
+// Advance takes the records that follow those so far, in row form and by stream and partition. w may be nil.
+func (l *LiveOrders) Advance(ctx context.Context, snapshots [][]*stream.Snapshot, records [][][]byte,
+	w FillWatcher) error {
+	h := &liveHistory{l: l, stored: snapshots}
+	defer h.close()
+	taken := l.ends()
+	if err := l.prepareFor(ctx, h, records); err != nil {
+		return err
+	}
+	for source, s := range l.streams {
+		for partition, rows := range records[source] {
+			for row := range slices.Chunk(rows, s.q.s.Width()) {
+				if err := l.take(source, partition, row); err != nil {
+					return err
+				}
+			}
+			s.partitions[partition].next += stream.Seq(len(rows) / s.q.s.Width())
+		}
+	}
+	if err := l.followChangedRules(ctx, h, taken); err != nil {
+		return err
+	}
+	return l.replayChanged(taken, w)
+}
+
+// ends returns the first record of each partition of the orders that the view has not taken.
+func (l *LiveOrders) ends() []stream.Seq {
+	ends := make([]stream.Seq, len(l.streams[ofOrders].partitions))
+	for i, p := range l.streams[ofOrders].partitions {
+		ends[i] = p.next
+	}
+	return ends
+}
+
+// prepareFor recalls the groups that new records need.
+func (l *LiveOrders) prepareFor(ctx context.Context, h *liveHistory, records [][][]byte) error {
+	if l.stored.isOutdated() {
+		if err := l.readStoredIDs(ctx, h); err != nil {
+			return err
+		}
+	}
+	var wanted map[orderKey]bool
+	for source, s := range l.streams {
+		for _, rows := range records[source] {
+			for row := range slices.Chunk(rows, s.q.s.Width()) {
+				if s.rebinds.Match(row) {
+					return fmt.Errorf("%w after record %d", ErrNotLive, schema.Seq(row))
+				}
+				for _, key := range l.keysOf(source, row) {
+					if l.groups.byID[key] != nil || !l.mayBeStored(key) {
+						continue
+					}
+					if wanted == nil {
+						wanted = map[orderKey]bool{}
+					}
+					wanted[key] = true
+				}
+			}
+		}
+	}
+	if wanted == nil {
 		return nil
 	}
-	q := r.upToEnd(r.q).Where(oneOf(r.own.kind.Codes, uint8(shapes.Clear)))
-	return eachRecord(ctx, q, func(record []byte) error {
-		l.clears = append(l.clears, record...)
-		return r.mem.Reserve(int64(len(record)))
-	})
+	isFound, err := l.recall(ctx, h, wanted)
+	if !isFound {
+		l.stored.vainSearches++
+	}
+	return err
 }
 
-// UseDictionaries takes newer dictionaries of the orders and the fills. They must have the same sides, kinds, statuses
-// and times in force.
-func (l *LiveOrders) UseDictionaries(dictionaries ...Dictionary) {
-	for i, s := range l.streams {
-		s.strings = dictionaries[i]
-	}
-	l.dropTable()
-}
-
-// Advance takes the records that follow those so far, in row form, and the snapshots that have them. The first element
-// of each list is that of the orders. If effects is not nil, it gets the effect of each new report. After an error, l
-// is no longer usable.
-func (l *LiveOrders) Advance(ctx context.Context, snapshots []*stream.Snapshot, records [][]byte,
-	effects []ReportEffect) error {
-	var wanted map[orderKey]bool
-	for i, s := range l.streams {
-		for record := range slices.Chunk(records[i], s.q.s.Width()) {
-			if s.rebinds.Match(record) || (i == ofOrders && l.mayBeUnsure(record)) {
-				return fmt.Errorf("%w after record %d", ErrNotLive, schema.Seq(record))
-			}
-			for _, key := range l.keysOf(i, record) {
-				if l.groups.byID[key] != nil || !l.groups.seen.mayHave(key) {
-					continue
-				}
-				if wanted == nil {
-					wanted = map[orderKey]bool{}
-				}
-				wanted[key] = true
-			}
-		}
-	}
-	if err := l.recall(ctx, snapshots, wanted); err != nil {
-		return err
-	}
-	if len(l.groups.changed) > 0 {
-		if err := l.timeRecalled(ctx, snapshots, false); err != nil {
-			return err
-		}
-	}
-	for i, s := range l.streams {
-		for record := range slices.Chunk(records[i], s.q.s.Width()) {
-			keys := l.keysOf(i, record)
-			if err := l.groups.add(i, record, keys); err != nil {
+// take gives a new record to its groups.
+func (l *LiveOrders) take(source, partition int, row []byte) error {
+	record := linkedRecord{turn: l.timeNew(source, partition, row), partition: partition, row: slices.Clone(row)}
+	keys := l.keysOf(source, row)
+	for _, key := range keys {
+		if l.groups.byID[key] == nil {
+			if err := l.stored.add(key.table, []byte(key.id)); err != nil {
 				return err
 			}
-			l.timeNew(i, record, keys)
 		}
 	}
-	for _, g := range l.groups.takeChanged() {
-		if err := l.replay(g, effects); err != nil {
+	if s := l.streams[source]; record.seq() >= s.partitions[partition].bound {
+		s.hasNewAmendment = s.hasNewAmendment || s.amendments.isAmendment(row) || s.amendments.isNamed(row)
+	}
+	if l.rules.IsReports {
+		if err := l.followDays(record); err != nil {
 			return err
 		}
 	}
-	for i, s := range l.streams {
-		s.next += stream.Seq(len(records[i]) / s.q.s.Width())
+	return l.add(source, record, keys)
+}
+
+// add gives a new or recalled record to the groups of its IDs.
+func (l *LiveOrders) add(source int, record linkedRecord, keys []orderKey) error {
+	g, err := l.groups.add(source, record, keys)
+	if err == nil && source == ofOrders {
+		g.mayBeUnsure = g.mayBeUnsure || l.mayBeUnsure(record)
+	}
+	return err
+}
+
+// replayChanged replays the groups that have got records. w, unless it is nil, learns what the records of the orders
+// from some ends on mean.
+func (l *LiveOrders) replayChanged(ends []stream.Seq, w FillWatcher) error {
+	for _, g := range l.groups.takeChanged() {
+		r, isMixed, err := l.applyGroup(g)
+		if err != nil {
+			return err
+		}
+		if w != nil {
+			l.tellEffects(r.table, g, isMixed, ends, w)
+		}
+		if err := l.listGroup(r, g); err != nil {
+			return err
+		}
 	}
 	l.groups.evict()
 	return nil
 }
 
-// replay tells the watcher the open orders of a group, in place of its earlier ones.
-func (l *LiveOrders) replay(g *orderGroup, effects []ReportEffect) error {
-	r := l.emptyRun()
-	isMixed, err := l.applyGroup(r, g)
-	if err != nil {
+// listGroup tells the watcher the open orders of a group, in place of its earlier ones.
+func (l *LiveOrders) listGroup(r *orderRun, g *orderGroup) error {
+	habits := func() (map[int64]orders.BustHabit, error) { return *l.rules.habits, nil }
+	if err := r.table.Settle(false, habits); err != nil {
 		return err
 	}
-	if effects != nil {
-		l.noteEffects(r.table, g, isMixed, effects)
+	if r.IsReports {
+		if !r.table.IsSelfContained() {
+			return fmt.Errorf("%w: IDs are used again", ErrNotLive)
+		}
+		l.days.noteExpiries(r.table)
 	}
-	if err := r.table.Settle(false, nil); err != nil { // only executions need the habits
-		return err
-	}
-	for _, first := range g.open {
-		l.watcher.Withdrawn(first)
-	}
-	g.open = g.open[:0]
+	l.withdraw(g)
 	r.table.Select(true, nil)
 	for first, row := range r.table.AllWithFirsts {
-		g.open = append(g.open, stream.Seq(first.Seq))
-		l.watcher.Opened(stream.Seq(first.Seq), r.describe(&l.order, row))
+		place := g.placeOf(first)
+		g.open = append(g.open, place)
+		if l.watcher != nil {
+			l.watcher.Opened(place, r.describe(&l.order, row))
+		}
+	}
+	if len(g.keys) == 0 && len(g.open) > 0 && l.watcher != nil {
+		return fmt.Errorf("%w: an open order has no ID", ErrNotLive)
 	}
 	l.groups.noteReplayed(g)
 	return nil
+}
+
+func (l *LiveOrders) withdraw(g *orderGroup) {
+	if l.watcher != nil {
+		for _, place := range g.open {
+			l.watcher.Withdrawn(place)
+		}
+	}
+	g.open = g.open[:0]
 }
 
 func (l *LiveOrders) emptyRun() *orderRun {
@@ -307,6 +350,7 @@ func (l *LiveOrders) emptyRun() *orderRun {
 	l.dropTable()
 	r := l.rules.fork()
 	r.table.Edits = new(orders.Edits)
+	r.table.LearnDays = func(int64) error { return nil } // refreshDays has done that
 	if r.needsMarks() {
 		r.table.Mark = r.mark
 	}
@@ -322,79 +366,91 @@ func (l *LiveOrders) dropTable() {
 }
 
 // applyGroup is orderRun.replay for the records of a group. isMixed reports whether they differ in account or symbol.
-func (l *LiveOrders) applyGroup(r *orderRun, g *orderGroup) (isMixed bool, err error) {
+func (l *LiveOrders) applyGroup(g *orderGroup) (r *orderRun, isMixed bool, err error) {
+	l.findUnsure(g)
+	r = l.emptyRun()
 	l.fills = l.fills[:0]
-	if r.fills != nil {
-		s := l.streams[ofFills]
-		for batch := range slices.Chunk(g.records[ofFills], rowsWindow*s.q.s.Width()) {
-			if l.fills, err = r.fills.read(l.fills, s.rows.load(batch)); err != nil {
-				return false, err
-			}
+	for batch := range slices.Chunk(g.records[ofFills], rowsWindow) {
+		if l.fills, err = r.fills.read(l.fills, l.streams[ofFills].load(batch)); err != nil {
+			return nil, false, err
 		}
 	}
-	waiting := l.fills
+	waiting, fillTurns := l.fills, turnFinder(g.records[ofFills])
 	takeFills := func(last int64) (err error) {
-		for ; len(waiting) > 0 && g.turnOf(&waiting[0]) <= last && err == nil; waiting = waiting[1:] {
+		for ; len(waiting) > 0 && fillTurns.of(&waiting[0]) <= last && err == nil; waiting = waiting[1:] {
 			err = r.table.Apply(&waiting[0])
 		}
 		return err
 	}
 	var position *[2]int64
-	s := l.streams[ofOrders]
-	for batch := range slices.Chunk(l.withClears(g.records[ofOrders]), rowsWindow*s.q.s.Width()) {
-		if l.events, err = r.own.read(l.events[:0], s.rows.load(batch)); err != nil {
-			return false, err
+	for batch := range slices.Chunk(l.withClears(g.records[ofOrders]), rowsWindow) {
+		if l.events, err = r.own.read(l.events[:0], l.streams[ofOrders].load(batch)); err != nil {
+			return nil, false, err
 		}
+		turns := turnFinder(batch)
 		for i := range l.events {
 			e := &l.events[i]
 			position = cmp.Or(position, &[2]int64{e.Account, e.Sym})
 			isMixed = isMixed || *position != [2]int64{e.Account, e.Sym}
-			if err := takeFills(g.turnOf(e) - 1); err != nil {
-				return false, err
+			if err := takeFills(turns.of(e) - 1); err != nil {
+				return nil, false, err
 			}
 			if err := r.table.Apply(e); err != nil {
-				return false, err
+				return nil, false, err
 			}
 		}
 	}
 	if err := takeFills(math.MaxInt64); err != nil {
-		return false, err
+		return nil, false, err
 	}
-	return isMixed, r.table.EndFills()
+	return r, isMixed, r.table.EndFills()
+}
+
+// load returns at most rowsWindow records as a scan would. The result is valid until the next call.
+func (s *liveSource) load(records []linkedRecord) *Rows {
+	s.rows.reset()
+	for _, record := range records {
+		s.rows.add(record.row)
+		s.rows.from = append(s.rows.from, uint32(record.partition))
+	}
+	return &s.rows.Rows
 }
 
 // withClears returns a group's records with the later ones that have emptied a book.
-func (l *LiveOrders) withClears(records []byte) []byte {
-	width := l.rules.q.s.Width()
+func (l *LiveOrders) withClears(records []linkedRecord) []linkedRecord {
 	if len(records) == 0 || len(l.clears) == 0 {
 		return records
 	}
-	later, _ := placeOfRecord(l.clears, width, schema.Seq(records))
+	later, _ := slices.BinarySearchFunc(l.clears, records[0], linkedRecord.compare)
 	l.records = append(l.records[:0], records...)
-	for record := range slices.Chunk(l.clears[later:], width) {
+	for _, record := range l.clears[later:] {
 		l.records, _ = insertRecord(l.records, record)
 	}
 	return l.records
 }
 
-// noteEffects sets the effects of a group's new reports. The table must not be settled yet.
-func (l *LiveOrders) noteEffects(t *orders.Table, g *orderGroup, isMixed bool, effects []ReportEffect) {
-	next, width := uint64(l.streams[ofOrders].next), l.rules.q.s.Width()
+// tellEffects tells what the reports of a group from some ends on mean. The table must not be settled yet.
+func (l *LiveOrders) tellEffects(t *orders.Table, g *orderGroup, isMixed bool, ends []stream.Seq, w FillWatcher) {
+	isNew := func(at orders.Place) bool { return at.Seq >= uint64(ends[at.Stream]) }
 	for _, at := range t.Edits.Omitted {
-		if at.Seq >= next {
-			effects[at.Seq-next] = ReportRepeats
+		if isNew(at) {
+			w.Repeated(at.Stream, stream.Seq(at.Seq))
 		}
 	}
-	isNew := func(b orders.Bust) bool { return b.At.Seq >= next }
-	if !slices.ContainsFunc(t.Edits.Busts, isNew) && !t.HasDoubts() {
+	hasNew, hasOvertaken := false, false // a report of another partition may count before those that were booked
+	for _, record := range g.records[ofOrders] {
+		hasOvertaken = hasOvertaken || (hasNew && !isNew(record.place()))
+		hasNew = hasNew || isNew(record.place())
+	}
+	if !hasNew {
 		return
 	}
-	effect := ReportRevises
-	if isMixed {
-		effect = ReportRevisesAny
+	hasBust := slices.ContainsFunc(t.Edits.Busts, func(b orders.Bust) bool { return isNew(b.At) })
+	isRevised := hasBust || hasOvertaken || l.hasUnsure() || l.hasAmendment(g) || t.HasDoubts()
+	if !isRevised && !isMixed {
+		return
 	}
-	first, _ := placeOfRecord(g.records[ofOrders], width, next)
-	for record := range slices.Chunk(g.records[ofOrders][first:], width) {
-		effects[schema.Seq(record)-next] = effect
+	for _, record := range g.records[ofOrders] {
+		w.Linked(record.row, isRevised)
 	}
 }

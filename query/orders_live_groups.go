@@ -1,13 +1,10 @@
 package query
 
 import (
+	"cmp"
 	"fmt"
-	"hash/maphash"
-	"maps"
 	"slices"
-	"sort"
 
-	"example.com/ledger/internal/base/keytable"
 	"example.com/ledger/internal/trading/orders"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -18,49 +15,119 @@ const (
 	closedGroupsKept = 4096
 	// groupBytesMax limits the records of one group, which each of its new records replays.
 	groupBytesMax = 4 << 20
-	// keyBytes is about the memory of an ID, with its share of a group and of the printed rows.
-	keyBytes = 768
+	// keyBytes is about the memory of an ID, with its share of a group and of the rows.
+	keyBytes = 1024
+	// linkedRecordBytes is the memory of a record besides its row.
+	linkedRecordBytes = 48
 )
+
+// An OrderPlace is the first record of an order, which gives the order its place in a list.
+type OrderPlace struct {
+	turn      int64
+	partition int
+	seq       stream.Seq
+}
+
+// Compare orders two places as a list does.
+func (p OrderPlace) Compare(other OrderPlace) int {
+	return cmp.Or(cmp.Compare(p.turn, other.turn), cmp.Compare(p.partition, other.partition), cmp.Compare(p.seq, other.seq))
+}
+
+// A linkedRecord is a record of a group.
+type linkedRecord struct {
+	turn      int64 // see orders_live_times.go
+	partition int
+	row       []byte
+}
+
+func (r linkedRecord) seq() stream.Seq { return stream.Seq(schema.Seq(r.row)) }
+
+func (r linkedRecord) place() orders.Place {
+	return orders.Place{Stream: r.partition, Seq: schema.Seq(r.row)}
+}
+
+func (r linkedRecord) orderPlace() OrderPlace { return OrderPlace{r.turn, r.partition, r.seq()} }
+
+// compare orders the records of one stream as a replay does.
+func (r linkedRecord) compare(other linkedRecord) int {
+	return r.orderPlace().Compare(other.orderPlace())
+}
+
+func bytesOfRecords(records []linkedRecord) int64 {
+	if len(records) == 0 {
+		return 0
+	}
+	return int64(len(records) * (len(records[0].row) + linkedRecordBytes))
+}
+
+// insertRecord keeps records in the order of a replay, and has each once.
+func insertRecord(records []linkedRecord, record linkedRecord) (_ []linkedRecord, isNew bool) {
+	at, isFound := slices.BinarySearchFunc(records, record, linkedRecord.compare)
+	if isFound {
+		return records, false
+	}
+	return slices.Insert(records, at, record), true
+}
 
 // An orderGroup has all records that a chain of equal IDs links. Most groups are one order.
 type orderGroup struct {
 	keys    []orderKey
-	records [2][]byte               // of the orders and the fills, in row form and in their stored order
-	open    []stream.Seq            // the first record of each order that may be open
-	turns   map[orders.Origin]int64 // of the records that wait for a later one: see turnOf
+	records [2][]linkedRecord // of the orders and the fills
+	open    []OrderPlace      // of each order that may be open
 
-	isChanged bool // since the last replay
-	isPinned  bool // it has records that only a checkpoint has
-	queued    int  // its entries in orderGroups.closed
+	isChanged   bool // since the last replay
+	mayBeUnsure bool // see LiveOrders.mayBeUnsure
+	queued      int  // its entries in orderGroups.closed
 }
 
 func (g *orderGroup) bytes() int64 {
-	return int64(len(g.records[ofOrders]) + len(g.records[ofFills]) + len(g.keys)*keyBytes)
+	return bytesOfRecords(g.records[ofOrders]) + bytesOfRecords(g.records[ofFills]) + int64(len(g.keys)*keyBytes)
+}
+
+// placeOf returns the place of the order that begins with a record of the group.
+func (g *orderGroup) placeOf(first orders.Place) OrderPlace {
+	for _, record := range g.records[ofOrders] {
+		if record.place() == first {
+			return record.orderPlace()
+		}
+	}
+	return OrderPlace{partition: first.Stream, seq: stream.Seq(first.Seq)}
 }
 
 // orderGroups has the groups with open orders, and those that have closed last.
 type orderGroups struct {
 	mem     *Budget
 	byID    map[orderKey]*orderGroup
-	seen    idFilter // also has the IDs of the evicted groups
-	widths  [2]int
 	changed []*orderGroup
 	closed  []*orderGroup // oldest first
 }
 
-// add gives a record to the groups of its IDs, unless they have it. A record of the orders joins those groups. A fill
-// does not, because neither of its orders depends on the other.
-func (gs *orderGroups) add(source int, record []byte, keys []orderKey) error {
-	gs.widths[source] = len(record)
-	var g *orderGroup
+// all yields each group that has an ID. The caller may forget it.
+func (gs *orderGroups) all(yield func(*orderGroup) bool) {
+	for key, g := range gs.byID {
+		if key == g.keys[0] && !yield(g) {
+			return
+		}
+	}
+}
+
+// add gives a record to the groups of its IDs, unless they have it. A record of the orders joins those groups, and add
+// returns the result. A fill joins none, because neither of its orders depends on the other.
+func (gs *orderGroups) add(source int, record linkedRecord, keys []orderKey) (g *orderGroup, _ error) {
+	if len(keys) == 0 && source == ofOrders { // an execution of a statement
+		g = new(orderGroup)
+		return g, gs.insert(g, source, record)
+	}
 	for _, key := range keys {
 		other := gs.byID[key]
 		if other == nil {
-			other = &orderGroup{keys: []orderKey{key}}
-			gs.byID[key] = other
-			gs.seen.add(hashOfKey(key.table, []byte(key.id)))
+			other = g
+			if g == nil || source == ofFills {
+				other = new(orderGroup)
+			}
+			other.keys, gs.byID[key] = append(other.keys, key), other
 			if err := gs.mem.Reserve(keyBytes); err != nil {
-				return err
+				return nil, err
 			}
 		}
 		if g == nil || source == ofFills {
@@ -69,22 +136,22 @@ func (gs *orderGroups) add(source int, record []byte, keys []orderKey) error {
 			g = gs.join(g, other)
 		}
 		if err := gs.insert(g, source, record); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return gs.chargeSeen()
+	return g, nil
 }
 
-func (gs *orderGroups) insert(g *orderGroup, source int, record []byte) error {
+func (gs *orderGroups) insert(g *orderGroup, source int, record linkedRecord) error {
 	gs.noteChanged(g)
 	var isNew bool
 	if g.records[source], isNew = insertRecord(g.records[source], record); !isNew {
 		return nil
 	}
-	if len(g.records[source]) > groupBytesMax {
-		return fmt.Errorf("%w: too many records are linked to record %d", ErrNotLive, schema.Seq(record))
+	if len(g.records[source])*len(record.row) > groupBytesMax {
+		return fmt.Errorf("%w: too many records are linked to record %d", ErrNotLive, record.seq())
 	}
-	return gs.mem.Reserve(int64(len(record)))
+	return gs.mem.Reserve(int64(len(record.row) + linkedRecordBytes))
 }
 
 func (gs *orderGroups) noteChanged(g *orderGroup) {
@@ -100,20 +167,15 @@ func (gs *orderGroups) join(g, other *orderGroup) *orderGroup {
 	}
 	before := g.bytes() + other.bytes()
 	for source, records := range other.records {
-		for ; len(records) > 0; records = records[gs.widths[source]:] {
-			g.records[source], _ = insertRecord(g.records[source], records[:gs.widths[source]])
+		for _, record := range records {
+			g.records[source], _ = insertRecord(g.records[source], record)
 		}
 	}
 	for _, key := range other.keys {
 		gs.byID[key] = g
 	}
 	g.keys, g.open = append(g.keys, other.keys...), append(g.open, other.open...)
-	if g.turns == nil {
-		g.turns = other.turns
-	} else {
-		maps.Copy(g.turns, other.turns)
-	}
-	g.isPinned = g.isPinned || other.isPinned
+	g.mayBeUnsure = g.mayBeUnsure || other.mayBeUnsure
 	*other = orderGroup{}
 	gs.mem.Release(before - g.bytes()) // a trade between both groups was in each
 	return g
@@ -128,99 +190,32 @@ func (gs *orderGroups) takeChanged() []*orderGroup {
 
 func (gs *orderGroups) noteReplayed(g *orderGroup) {
 	g.isChanged = false
-	if len(g.open) == 0 && !g.isPinned {
+	switch {
+	case len(g.keys) == 0: // no record can name it
+		gs.forget(g)
+	case len(g.open) == 0:
 		g.queued++
 		gs.closed = append(gs.closed, g)
 	}
 }
 
-// evict forgets the groups that have closed longest ago. A record that names one of their IDs recalls them.
+// evict forgets the groups that have closed longest ago.
 func (gs *orderGroups) evict() {
 	for ; len(gs.closed) > closedGroupsKept; gs.closed = gs.closed[1:] {
 		g := gs.closed[0]
 		gs.closed[0] = nil
 		g.queued--
-		if g.queued > 0 || len(g.open) > 0 || g.isPinned {
-			continue
-		}
-		for _, key := range g.keys {
-			delete(gs.byID, key)
-		}
-		gs.mem.Release(g.bytes())
-		*g = orderGroup{}
-	}
-}
-
-func (gs *orderGroups) chargeSeen() error {
-	bytes := gs.seen.uncharged
-	if bytes == 0 {
-		return nil
-	}
-	gs.seen.uncharged = 0
-	return gs.mem.Reserve(bytes)
-}
-
-// placeOfRecord returns the offset of the first of some records that has a sequence number or a later one.
-func placeOfRecord(records []byte, width int, seq uint64) (offset int, isFound bool) {
-	offset = width * sort.Search(len(records)/width, func(i int) bool { return schema.Seq(records[i*width:]) >= seq })
-	return offset, offset < len(records) && schema.Seq(records[offset:]) == seq
-}
-
-// insertRecord keeps records in their stored order, and has each once.
-func insertRecord(records, record []byte) (_ []byte, isNew bool) {
-	offset, isFound := placeOfRecord(records, len(record), schema.Seq(record))
-	if isFound {
-		return records, false
-	}
-	return slices.Insert(records, offset, record...), true
-}
-
-// An idFilter tells most new IDs from those that it has seen, without a search of the stream. It is a chain of Bloom
-// filters, each four times the size of the one before, that give an ID four bits of one word.
-type idFilter struct {
-	levels    [][]uint64
-	room      int // for further IDs in the last level
-	uncharged int64
-}
-
-const (
-	firstFilterWords = 1 << 12
-	idsPerWord       = 4 // a full level then takes one of 200 new IDs for a seen one
-)
-
-var idSeed = maphash.MakeSeed()
-
-func hashOfKey(table int, id []byte) uint64 {
-	return keytable.Hash(maphash.Bytes(idSeed, id) + uint64(table))
-}
-
-func bitsOfID(hash uint64) uint64 {
-	return 1<<(hash&63) | 1<<(hash>>6&63) | 1<<(hash>>12&63) | 1<<(hash>>18&63)
-}
-
-func wordOfID(level []uint64, hash uint64) *uint64 { return &level[hash>>24&uint64(len(level)-1)] }
-
-func (f *idFilter) mayHave(key orderKey) bool { return f.has(hashOfKey(key.table, []byte(key.id))) }
-
-func (f *idFilter) has(hash uint64) bool {
-	bits := bitsOfID(hash)
-	for _, level := range slices.Backward(f.levels) {
-		if *wordOfID(level, hash)&bits == bits {
-			return true
+		if g.queued == 0 && len(g.open) == 0 {
+			gs.forget(g)
 		}
 	}
-	return false
 }
 
-func (f *idFilter) add(hash uint64) {
-	if f.has(hash) {
-		return
+// forget removes a group. A record that names one of its IDs recalls it.
+func (gs *orderGroups) forget(g *orderGroup) {
+	for _, key := range g.keys {
+		delete(gs.byID, key)
 	}
-	if f.room == 0 {
-		words := firstFilterWords << (2 * len(f.levels))
-		f.levels, f.room = append(f.levels, make([]uint64, words)), words*idsPerWord
-		f.uncharged += int64(words) * wordSize
-	}
-	*wordOfID(f.levels[len(f.levels)-1], hash) |= bitsOfID(hash)
-	f.room--
+	gs.mem.Release(g.bytes())
+	*g = orderGroup{}
 }

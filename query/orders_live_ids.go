@@ -8,8 +8,6 @@ import (
 	"strconv"
 
 	"example.com/ledger/internal/trading/orders"
-	"example.com/ledger/schema"
-	"example.com/ledger/stream"
 )
 
 // This file reads the IDs of records for LiveOrders, and finds the stored records that have some IDs.
@@ -20,9 +18,9 @@ type orderKey struct {
 	id    string
 }
 
-// linksBy reports whether the IDs of a field link records. Only a state is found by its ClOrdID.
+// linksBy reports whether the IDs of a field link records. Only a state or an execution is found by its ClOrdID.
 func (s *liveSource) linksBy(n *nameColumn) bool {
-	return n.words > 0 && (n.table == orders.OrderIDs || s.run.HoldsStates)
+	return n.words > 0 && (n.table == orders.OrderIDs || s.run.keepsStored())
 }
 
 // appendID appends the printed form of an ID.
@@ -38,30 +36,45 @@ func (s *liveSource) appendID(text []byte, n *nameColumn, word func(int) uint64)
 	return strconv.AppendUint(text, word(0), 10)
 }
 
-// eachID visits the IDs in a row, at the places that names give. The order's own field links even if it is empty.
-func (s *liveSource) eachID(names []nameColumn, rows *Rows, i int, visit func(table int, id []byte)) {
-	for k := range names {
-		n := &names[k]
-		isOwnID := k == 0 && s.orderSource == s.run.own
-		if s.linksBy(n) && (isOwnID || n.isSet(rows, i)) {
-			s.text = s.appendID(s.text[:0], n, func(word int) uint64 { return uint64(rows.vals[n.at+word][i]) })
-			visit(n.table, s.text)
-		}
-	}
+// idIn returns the printed form of an ID in a row. The result is valid until the next call.
+func (s *liveSource) idIn(n *nameColumn, rows *Rows, i int) []byte {
+	s.text = s.appendID(s.text[:0], n, func(word int) uint64 { return uint64(rows.vals[n.at+word][i]) })
+	return s.text
+}
+
+// linksEmpty reports whether a field links records even if it is empty, as the order's own does outside of executions.
+func (s *liveSource) linksEmpty(field int) bool {
+	return field == 0 && s.orderSource == s.run.own && !s.run.IsReports
 }
 
 // keysOf returns the IDs of a record of one of the streams. The result is valid until the next call.
-func (l *LiveOrders) keysOf(source int, record []byte) []orderKey {
+func (l *LiveOrders) keysOf(source int, row []byte) []orderKey {
 	s := l.streams[source]
 	l.keys = l.keys[:0]
-	s.eachID(s.names, s.rows.load(record), 0, func(table int, id []byte) {
-		l.keys = append(l.keys, orderKey{table, string(id)})
-	})
+	if s.executions != nil {
+		for _, name := range s.executions.orderNames(row) {
+			key := orderKey{orders.OrderIDs, name.id}
+			if name.ours {
+				key.table = orders.ClientIDs
+			}
+			l.keys = append(l.keys, key)
+		}
+		return l.keys
+	}
+	rows := s.rows.load(row)
+	for field := range s.names {
+		if n := &s.names[field]; s.linksBy(n) && (s.linksEmpty(field) || n.isSet(rows, 0)) {
+			l.keys = append(l.keys, orderKey{n.table, string(s.idIn(n, rows, 0))})
+		}
+	}
 	return l.keys
 }
 
 func (l *LiveOrders) keyOfOrder(o *Order) orderKey {
 	s := l.streams[ofOrders]
+	if s.executions != nil && len(o.IDText) == 0 { // it is pending
+		return orderKey{orders.ClientIDs, string(o.ClientText)}
+	}
 	n, stored := &s.names[0], make([]byte, idSizeMax)
 	if n.Kind.IsID() {
 		_ = n.PutID(stored[:n.Kind.Size()], o.IDText) // the field has had this text; without one, the ID stays empty
@@ -72,69 +85,53 @@ func (l *LiveOrders) keyOfOrder(o *Order) orderKey {
 	return orderKey{orders.OrderIDs, string(id)}
 }
 
-// survey notes every stored ID as seen. It returns those whose groups are worth having from the start: the IDs of the
-// newest records, and of the records that a checkpoint has saved, which no later snapshot has.
-func (l *LiveOrders) survey(ctx context.Context) (map[orderKey]bool, error) {
-	wanted := map[orderKey]bool{}
-	for _, s := range l.streams {
-		saved, names, fields := s.endOfSaved(), slices.Clone(s.names), []string{}
-		for k, n := range s.names { // the scan has only the IDs
-			names[k].at, fields = len(fields), append(fields, s.fields[n.at:][:n.words]...)
-		}
-		err := From(s.q.v).OnMissing(func(*stream.DroppedError) {}).eachRows(ctx, fields, func(rows *Rows) error {
-			for row := range rows.n {
-				isWanted := rows.Seq(row) < saved || rows.Seq(row)+closedGroupsKept >= s.next
-				s.eachID(names, rows, row, func(table int, id []byte) {
-					l.groups.seen.add(hashOfKey(table, id))
-					if isWanted {
-						wanted[orderKey{table, string(id)}] = true
-					}
-				})
-			}
-			return l.groups.chargeSeen()
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return wanted, nil
-}
-
-// recall loads the groups of some IDs from the records that were taken so far.
-func (l *LiveOrders) recall(ctx context.Context, snapshots []*stream.Snapshot, wanted map[orderKey]bool) error {
+// recall loads the groups of some IDs, which must not be in memory, and reports whether any record has one of them.
+func (l *LiveOrders) recall(ctx context.Context, h *liveHistory, wanted map[orderKey]bool) (isFound bool, _ error) {
 	if len(wanted) == 0 {
-		return nil
+		return false, nil
 	}
-	naming := func(source int, keys map[orderKey]bool) *Query {
-		s := l.streams[source]
-		return From(snapshots[source]).Workers(1).Where(And(Ge("seq", s.first), Lt("seq", s.next), s.naming(keys)))
-	}
+	var found [2][]linkedRecord
 	for fresh := maps.Clone(wanted); len(fresh) > 0; {
-		q := naming(ofOrders, fresh)
+		records, err := h.records(ctx, ofOrders, l.streams[ofOrders].naming(fresh))
+		if err != nil {
+			return false, err
+		}
+		sought := fresh
 		fresh = map[orderKey]bool{}
-		err := eachRecord(ctx, q, func(record []byte) error {
-			keys := l.keysOf(ofOrders, record)
+		for _, record := range records {
+			keys := l.keysOf(ofOrders, record.row)
+			if !slices.ContainsFunc(keys, func(key orderKey) bool { return sought[key] }) { // it has a placeholder
+				continue
+			}
+			found[ofOrders] = append(found[ofOrders], record)
 			for _, key := range keys {
 				if !wanted[key] {
 					wanted[key], fresh[key] = true, true
 				}
 			}
-			return l.groups.add(ofOrders, record, keys)
-		})
-		if err != nil {
-			return err
 		}
 	}
-	if len(l.streams) == 1 {
-		return nil
+	if len(l.streams) > 1 {
+		var err error
+		if found[ofFills], err = h.records(ctx, ofFills, l.streams[ofFills].naming(wanted)); err != nil {
+			return false, err
+		}
 	}
-	return eachRecord(ctx, naming(ofFills, wanted), func(record []byte) error {
-		isOther := func(key orderKey) bool { return !wanted[key] } // its group would have only this record
-		return l.groups.add(ofFills, record, slices.DeleteFunc(l.keysOf(ofFills, record), isOther))
-	})
+	isOther := func(key orderKey) bool { return !wanted[key] } // the group of a fill's other order would lack records
+	for source := range l.streams {
+		if err := l.place(ctx, h, source, found[source]); err != nil {
+			return false, err
+		}
+		for _, record := range found[source] {
+			if err := l.add(source, record, slices.DeleteFunc(l.keysOf(source, record.row), isOther)); err != nil {
+				return false, err
+			}
+		}
+	}
+	return len(found[ofOrders])+len(found[ofFills]) > 0, nil
 }
 
-// naming holds for the records in which eachID finds one of some keys.
+// naming holds for the records in which keysOf may find one of some keys.
 func (s *liveSource) naming(keys map[orderKey]bool) Pred {
 	var terms []Pred
 	for k := range s.names {
@@ -159,66 +156,10 @@ func (s *liveSource) naming(keys map[orderKey]bool) Pred {
 		if n.Kind.IsID() {
 			named = In(n.Name, texts...)
 		}
-		if isOwnID := k == 0 && s.orderSource == s.run.own; !isOwnID {
+		if !s.linksEmpty(k) {
 			named = And(named, Not(isEmpty(n.Member)))
 		}
 		terms = append(terms, named)
 	}
 	return Or(terms...)
-}
-
-// eachRecord visits the stored records that q selects, in row form. Each is valid only during its call.
-func eachRecord(ctx context.Context, q *Query, visit func(record []byte) error) error {
-	var record []byte
-	return q.OnMissing(func(*stream.DroppedError) {}).eachRows(ctx, []string{"seq"}, func(rows *Rows) (err error) {
-		for i := 0; i < rows.n && err == nil; i++ {
-			if record, err = rows.Record(record[:0], i); err == nil {
-				binary.LittleEndian.PutUint64(record, uint64(rows.Seq(i))) // a saved record stands at another number
-				err = visit(record)
-			}
-		}
-		return err
-	})
-}
-
-// droppedIDs returns those of the opening, or nil.
-func (l *LiveOrders) droppedIDs() *savedIDs {
-	if from := l.rules.o.From; from != nil {
-		return from.saved.IDs
-	}
-	return nil
-}
-
-func (l *LiveOrders) noteDroppedIDs() error {
-	if ids := l.droppedIDs(); ids != nil {
-		for _, hour := range ids.Hours {
-			for i := range len(hour.Hashes) / wordSize {
-				l.dropped.add(hour.at(i))
-			}
-		}
-	}
-	return l.rules.mem.Reserve(5 * l.dropped.uncharged) // the opening's own hashes stay in memory too
-}
-
-// mayBeUnsure reports whether a new record may belong to an order whose records were dropped. Only findUnsure can
-// decide that.
-func (l *LiveOrders) mayBeUnsure(record []byte) bool {
-	ids := l.droppedIDs()
-	if ids == nil {
-		return false
-	}
-	if schema.Time(record) < ids.Since {
-		return true
-	}
-	if len(ids.Hours) == 0 {
-		return false
-	}
-	s := l.streams[ofOrders]
-	rows, id := s.rows.load(record), &s.names[0]
-	var words [idSizeMax / wordSize]uint64
-	for word := range id.words {
-		words[word] = uint64(rows.vals[id.at+word][0])
-	}
-	hash := hashOfID(words[:id.words])
-	return l.dropped.has(hash) && slices.ContainsFunc(ids.Hours, func(h savedHour) bool { return h.has(hash) })
 }

@@ -190,11 +190,7 @@ func (r *orderRun) sessionRules(ctx context.Context) (string, error) {
 	if len(r.own.amended) == 0 {
 		return string(text), nil
 	}
-	isReplay, err := ParseWhere(r.q.s, fmt.Sprintf("%s & %d != 0", r.q.role("flags").Name, shapes.FlagReplay))
-	if err != nil {
-		return "", err
-	}
-	hasCopies, err := r.hasRecord(ctx, And(oneOf(r.q.codes(roles.Kind), uint8(shapes.Memo)), isReplay))
+	hasCopies, err := r.hasCopiedFills(ctx)
 	if hasCopies {
 		var amendments []recordPlace
 		for net := range maps.Values(r.own.amended) {
@@ -203,6 +199,15 @@ func (r *orderRun) sessionRules(ctx context.Context) (string, error) {
 		text = fmt.Appendln(text, picksOf(len(r.q.snapshots())+len(r.q.env.Others), amendments))
 	}
 	return string(text), err
+}
+
+// hasCopiedFills reports whether some execution repeats a fill of another session.
+func (r *orderRun) hasCopiedFills(ctx context.Context) (bool, error) {
+	isReplay, err := ParseWhere(r.q.s, fmt.Sprintf("%s & %d != 0", r.q.role("flags").Name, shapes.FlagReplay))
+	if err != nil {
+		return false, err
+	}
+	return r.hasRecord(ctx, And(oneOf(r.q.codes(roles.Kind), uint8(shapes.Memo)), isReplay))
 }
 
 // goesBackInTime reports whether a report from some ends on is much older than those before it, as in the log of an

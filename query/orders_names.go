@@ -164,7 +164,7 @@ func (s *orderSource) numberNames(rows *Rows, numbers *[orderNumbers][]int64) er
 	wordsOf := func(column []int64) []uint64 { return (&Rows{vals: [][]int64{column}, n: rows.n}).keyWords(0) }
 	padding := wordsOf(noValues[:])
 	hasValue := func(word []int64) bool { return !slices.Equal(word[:rows.n], noValues[:rows.n]) }
-	var scope [][]uint64
+	scope := make([][]uint64, 0, 8) // with room for the words of most IDs
 	for _, column := range s.run.names[orders.OrderIDs].Scope {
 		if s.run.BySeq && s == s.run.fills {
 			return nil
@@ -178,9 +178,13 @@ func (s *orderSource) numberNames(rows *Rows, numbers *[orderNumbers][]int64) er
 		if n.isEmpty { // nothing to number; this is usual for the previous-ID field (OrigClOrdID)
 			continue
 		}
-		keys, table := slices.Clone(scope), s.run.names[n.table]
+		keys, table := scope, s.run.names[n.table]
 		for word := range n.words {
-			keys = append(keys, s.recoded(rows, n.at+word, table.Field))
+			if n.Kind.IsID() { // it has no codes
+				keys = append(keys, rows.keyWords(n.at+word))
+			} else {
+				keys = append(keys, s.recoded(rows, n.at+word, table.Field))
+			}
 		}
 		keys = append(keys, slices.Repeat([][]uint64{padding}, table.Words-n.words)...)
 		if err := table.Insert(keys, n.ids[:rows.n]); err != nil {

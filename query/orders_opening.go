@@ -207,24 +207,44 @@ func (r *orderRun) resume(ctx context.Context, fills *Query) (err error) {
 // substitute puts the saved records into the snapshots of q. With keepsStored, they only fill the gaps.
 func substitute(q *Query, saved []savedPart, keepsStored bool) (parts []carriedPart, _ error) {
 	for i := range saved {
-		p, v := carriedPart{savedPart: &saved[i], includes: saved[i].included(), seen: math.MaxUint64}, q.snapshots()[i]
-		replaced := p.includes
-		if keepsStored {
-			replaced = goneWithin(v, p.includes)
-		}
-		s := v.Versions().Version(p.Schema).Schema
-		for _, part := range replaced {
-			from, end := stream.Seq(part.From), stream.Seq(part.To)
-			first, _ := slices.BinarySearch(p.Seqs, from)
-			last, _ := slices.BinarySearch(p.Seqs, end)
-			if err := v.Substitute(from, end, s, p.Rows[first*s.Width():last*s.Width()]); err != nil {
-				return nil, fmt.Errorf("%w: %w", ErrIncomplete, err)
-			}
-			p.runs = append(p.runs, carriedRun{from: from, first: end - stream.Seq(last-first), end: end, index: first})
+		p := carry(&saved[i], q.snapshots()[i], keepsStored)
+		if err := p.showIn(q.snapshots()[i]); err != nil {
+			return nil, err
 		}
 		parts = append(parts, p)
 	}
 	return parts, nil
+}
+
+// carry returns where the saved records of a part stand in a snapshot.
+func carry(saved *savedPart, v *stream.Snapshot, keepsStored bool) carriedPart {
+	p := carriedPart{savedPart: saved, includes: saved.included(), seen: math.MaxUint64}
+	replaced := p.includes
+	if keepsStored {
+		replaced = goneWithin(v, p.includes)
+	}
+	for _, part := range replaced {
+		from, end := stream.Seq(part.From), stream.Seq(part.To)
+		first, _ := slices.BinarySearch(p.Seqs, from)
+		last, _ := slices.BinarySearch(p.Seqs, end)
+		p.runs = append(p.runs, carriedRun{from: from, first: end - stream.Seq(last-first), end: end, index: first})
+	}
+	return p
+}
+
+// showIn puts the saved records into a snapshot. p may be nil.
+func (p *carriedPart) showIn(v *stream.Snapshot) error {
+	if p == nil {
+		return nil
+	}
+	s := v.Versions().Version(p.Schema).Schema
+	for _, run := range p.runs {
+		rows := p.Rows[run.index*s.Width():][:int(run.end-run.first)*s.Width()]
+		if err := v.Substitute(run.from, run.end, s, rows); err != nil {
+			return fmt.Errorf("%w: %w", ErrIncomplete, err)
+		}
+	}
+	return nil
 }
 
 // goneWithin returns those of some records that were dropped, lost or compacted.

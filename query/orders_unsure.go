@@ -19,13 +19,17 @@ type unsureSearch struct {
 	hours     []savedHour // those of ids that have dropped records
 }
 
+func (r *orderRun) newUnsureSearch(ids *savedIDs, goneUntil int64) unsureSearch {
+	s := unsureSearch{orderRun: r, ids: ids, goneUntil: goneUntil}
+	s.hours = slices.DeleteFunc(slices.Clone(ids.Hours), func(h savedHour) bool { return h.Hour > r.hourOf(goneUntil) })
+	return s
+}
+
 // findUnsure returns the records after the opening that may belong to an order whose records were dropped. goneUntil
 // is the latest time of those.
 func (r *orderRun) findUnsure(ctx context.Context, ids *savedIDs, goneUntil int64) (map[orders.Place]bool, error) {
 	const placeBytes = 48
-	s := unsureSearch{orderRun: r, ids: ids, goneUntil: goneUntil}
-	s.hours = slices.DeleteFunc(slices.Clone(ids.Hours), func(h savedHour) bool { return h.Hour > r.hourOf(goneUntil) })
-	marks, err := s.marks(ctx)
+	marks, err := r.newUnsureSearch(ids, goneUntil).marks(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +106,7 @@ func (s unsureSearch) linkedToSuspects(ctx context.Context, l links, records pic
 
 // judge appends the marks of some records, among which are all that share an ID with any of them.
 func (s unsureSearch) judge(ctx context.Context, among picks, marks []mark) ([]mark, error) {
-	const hoursPerDay, markBytes = 24, 96
+	const markBytes = 96
 	mem := s.mem.Step()
 	defer mem.Reset()
 	var isSure map[uint64]bool
@@ -114,8 +118,7 @@ func (s unsureSearch) judge(ctx context.Context, among picks, marks []mark) ([]m
 		if err != nil || !isSuspect || isSure[record.hash] {
 			return err
 		}
-		now := s.hourOf(record.ts)
-		if last != nil && record.mayEnter && now/hoursPerDay > last.Hour/hoursPerDay && now > last.Hour+1 {
+		if s.beginsAnother(record, last) {
 			isSure[record.hash] = true
 		} else {
 			marks = append(marks, mark{at: recordAt(record.Place)})
@@ -123,6 +126,13 @@ func (s unsureSearch) judge(ctx context.Context, among picks, marks []mark) ([]m
 		return mem.Reserve(markBytes)
 	})
 	return marks, err
+}
+
+// beginsAnother reports whether a suspect is the first record of a new order. last is the result of lastHourOf.
+func (s unsureSearch) beginsAnother(record *hashedRecord, last *savedHour) bool {
+	const hoursPerDay = 24
+	now := s.hourOf(record.ts)
+	return last != nil && record.mayEnter && now/hoursPerDay > last.Hour/hoursPerDay && now > last.Hour+1
 }
 
 // savedHashes returns those of the orders whose records the opening has.

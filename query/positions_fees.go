@@ -83,6 +83,15 @@ func (b *feeBook) check(r *Rows) error {
 
 // openFees begins with a position that its holding has accepted. Without Fees, its lots have none.
 func (a *accounts) openFees(id uint32, p *Position) error {
+	totals, err := a.feesInUnits(p)
+	if err != nil {
+		return err
+	}
+	return invalidIfTooLarge(a.holdings.OpenFees(id, totals))
+}
+
+// feesInUnits returns the fees of a position in the decimals of the feeBook.
+func (a *accounts) feesInUnits(p *Position) (lots.FeeTotals, error) {
 	b, px, qty := a.fees, a.px, a.qty
 	fits := true
 	units := func(v Value, scale uint8, bits int) exact.Int {
@@ -115,10 +124,10 @@ func (a *accounts) openFees(id uint32, p *Position) error {
 		totals.Lots = append(totals.Lots, opened)
 	}
 	if !fits || rest.Sign() != 0 {
-		return fmt.Errorf("%w: the fees of the opening position of account %d in instrument %d do not fit its lots",
-			ErrInvalid, p.Account, p.Instrument)
+		return totals, fmt.Errorf("%w: the fees of the opening position of account %d in instrument %d do not fit its "+
+			"lots", ErrInvalid, p.Account, p.Instrument)
 	}
-	return invalidIfTooLarge(a.holdings.OpenFees(id, totals))
+	return totals, nil
 }
 
 // complete adds the fees to a position. Its lots are listed again, because those of one price can differ in their fees.

@@ -1,6 +1,9 @@
 package query
 
-import "example.com/ledger/schema"
+import (
+	"example.com/ledger/schema"
+	"slices"
+)
 
 // recordRows turn records in row form into the Rows that a scan of them would yield.
 type recordRows struct{ Rows }
@@ -25,16 +28,24 @@ func (r *recordRows) bind(q *Query, fields []string) error {
 
 // load takes at most rowsWindow records. The result is valid until the next call.
 func (r *recordRows) load(records []byte) *Rows {
-	width := r.s.Width()
-	r.n, r.seqs = len(records)/width, r.seqs[:0]
+	r.reset()
+	for record := range slices.Chunk(records, r.s.Width()) {
+		r.add(record)
+	}
+	return &r.Rows
+}
+
+func (r *recordRows) reset() {
+	r.n, r.seqs, r.from = 0, r.seqs[:0], r.from[:0]
 	for c := range r.vals {
 		r.vals[c] = r.vals[c][:0]
 	}
-	for ; len(records) > 0; records = records[width:] {
-		r.seqs = append(r.seqs, schema.Seq(records))
-		for c, id := range r.ids {
-			r.vals[c] = append(r.vals[c], storedBits(r.s, records[:width], id))
-		}
+}
+
+func (r *recordRows) add(record []byte) {
+	r.n++
+	r.seqs = append(r.seqs, schema.Seq(record))
+	for c, id := range r.ids {
+		r.vals[c] = append(r.vals[c], storedBits(r.s, record, id))
 	}
-	return &r.Rows
 }

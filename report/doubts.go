@@ -59,17 +59,27 @@ func joinDoubts(doubts []doubt) string {
 	return strings.Join(slices.Compact(texts), "; ")
 }
 
-// conclude ends a query that has written all its rows. It is the only place where a doubt becomes a failure.
+// conclude ends a query that has written all its rows.
 func (x *execution) conclude() error {
 	if x.doubts.rows == 0 {
 		return nil
 	}
-	summary := fmt.Sprintf("the result is incomplete in %s: %s", units.Plural(x.doubts.rows, "row"),
-		joinDoubts(x.doubts.reasons))
 	if x.args.flag(partialParam.Name) {
-		return x.w.Event(Event{Note: summary, Kind: NoteIncomplete})
+		return x.w.Event(Event{Note: x.doubts.summary(), Kind: NoteIncomplete})
 	}
-	return undecidedError(summary)
+	return x.doubts.failure()
+}
+
+func (l *doubtLog) summary() string {
+	return fmt.Sprintf("the result is incomplete in %s: %s", units.Plural(l.rows, "row"), joinDoubts(l.reasons))
+}
+
+// failure returns the error of a result with these doubts, or nil if there are none.
+func (l *doubtLog) failure() error {
+	if l.rows == 0 {
+		return nil
+	}
+	return undecidedError(l.summary())
 }
 
 type undecidedError string

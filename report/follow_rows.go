@@ -30,8 +30,8 @@ func checkFollowedRows(a Args) error {
 // identifyingColumns tell the rows of positions and orders apart.
 var identifyingColumns = []string{"order", "client", "account", "sym", "entry_ts", "venue", "session"}
 
-// A rowFollower repeats a query whenever its streams have new records, and writes the rows that differ. So it has no
-// rule of its own, and takes every argument and every stream that the query takes.
+// A rowFollower writes the rows that differ whenever its streams have new records. A live view tells it which rows may.
+// Without a view it repeats the query, so it takes every argument and every stream that the query takes.
 type rowFollower struct {
 	request Request // of each round
 	resume  Args
@@ -43,7 +43,8 @@ type rowFollower struct {
 	opened  map[string]Source
 
 	columns []Column
-	written map[string][][]string // the rows, by their identifying cells
+	written map[rowNames][][]string
+	cursor  changeCursor
 	noted   map[string]bool
 }
 
@@ -54,6 +55,9 @@ func followRows(ctx context.Context, source Source, r Request, w Writer, o Optio
 	delete(f.request.Args, "follow")
 	delete(f.request.Args, printedParam.Name)
 	f.resume[printedParam.Name], f.o.Progress = "0", nil
+	if o.Live == nil {
+		f.o.Live = new(LiveViews)
+	}
 	if o.Open != nil {
 		f.o.Open = func(ctx context.Context, name string) (Source, error) { return f.open(ctx, name, o) }
 	}
@@ -118,23 +122,48 @@ func (f *rowFollower) await(ctx context.Context, ends [][]stream.Seq) error {
 	}, next)
 }
 
-func (f *rowFollower) round(ctx context.Context, isResumed bool) error {
-	f.memory.Reset()
-	result := &chargedTable{memory: f.memory}
+// present returns the rows that may have changed since the last round. The first round has the query's notes too.
+func (f *rowFollower) present(ctx context.Context) (changedRows, error) {
+	if l, ok := f.request.lookup(); ok && l.Account == "" && f.columns != nil {
+		l.Fills = f.opened[f.request.Args["fills"]]
+		if rows, ok := f.o.Live.changes(ctx, f.sources[0], l, f.o, &f.cursor); ok {
+			return rows, nil
+		}
+	}
+	f.cursor = changeCursor{}
+	memory := f.memory.Step()
+	defer memory.Reset()
+	result := &chargedTable{memory: memory}
 	if err := Run(ctx, f.sources[0], f.request, result, f.o); err != nil && !errors.Is(err, ErrUndecided) {
-		return err
+		return changedRows{}, err
 	}
 	if last := result.Columns[len(result.Columns)-1]; last.Name != noteColumn().Name { // any later row may need it
-		result.Columns = append(result.Columns, Column{Name: noteColumn().Name, Kind: TextColumn, Null: true})
+		result.Columns = withNoteColumn(result.Columns)
 		for i, cells := range result.Rows {
 			result.Rows[i] = append(slices.Clip(cells), "")
 		}
+	}
+	return changedRows{Table: result.Table}, nil
+}
+
+func withNoteColumn(columns []Column) []Column {
+	return append(slices.Clip(columns), Column{Name: noteColumn().Name, Kind: TextColumn, Null: true})
+}
+
+func (f *rowFollower) round(ctx context.Context, isResumed bool) error {
+	result, err := f.present(ctx)
+	if err != nil {
+		return err
 	}
 	hasNews, err := f.writeEvents(&result.Table)
 	if err != nil {
 		return err
 	}
-	rows, isFirst := f.changes(&result.Table), f.columns == nil
+	earlier, err := f.replace(result)
+	if err != nil {
+		return err
+	}
+	rows, isFirst := differingRows(result.Columns, earlier, result.Rows), f.columns == nil
 	switch {
 	case isFirst && isResumed: // the reader may have rows that have left the result since
 		rows = slices.Insert(rows, 0, make([]string, len(result.Columns)))
@@ -179,24 +208,55 @@ func (f *rowFollower) writeEvents(t *Table) (hasNews bool, err error) {
 	return hasNews, err
 }
 
-// changes returns the rows that turn the last result into t: first those that have left it, and then the changed ones.
-func (f *rowFollower) changes(t *Table) (rows [][]string) {
-	identity := func(cells []string) []string {
-		kept := make([]string, len(cells))
-		for i, c := range t.Columns {
-			if slices.Contains(identifyingColumns, c.Name) {
-				kept[i] = cells[i]
-			}
+// replace notes that some rows are written, and returns the earlier rows with their names.
+func (f *rowFollower) replace(now changedRows) (earlier [][]string, _ error) {
+	for names := range now.names {
+		earlier = append(earlier, f.written[names]...)
+		delete(f.written, names)
+	}
+	if now.names == nil {
+		earlier = slices.Concat(slices.Collect(maps.Values(f.written))...)
+		f.written = make(map[rowNames][][]string, len(f.written))
+	}
+	cell := func(name string) func([]string) string {
+		at := slices.IndexFunc(now.Columns, func(c Column) bool { return c.Name == name })
+		if at < 0 {
+			return func([]string) string { return "" }
 		}
-		return kept
+		return func(cells []string) string { return cells[at] }
 	}
-	keys, now := make([]string, len(t.Rows)), make(map[string][][]string, len(t.Rows))
-	for i, cells := range t.Rows {
-		keys[i] = strings.Join(identity(cells), "\x00")
-		now[keys[i]] = append(now[keys[i]], cells)
+	account, symbol := cell("account"), cell("sym")
+	for _, cells := range now.Rows {
+		names := rowNames{account(cells), symbol(cells)}
+		f.written[names] = append(f.written[names], cells)
 	}
+	f.memory.Release(bytesOfRows(earlier))
+	return earlier, f.memory.Reserve(bytesOfRows(now.Rows))
+}
+
+// differingRows returns the rows that turn some rows into others: first those that have left, and then the changed ones.
+func differingRows(columns []Column, earlier, present [][]string) (rows [][]string) {
+	identifies := make([]bool, len(columns))
+	for i, c := range columns {
+		identifies[i] = slices.Contains(identifyingColumns, c.Name)
+	}
+	byIdentity := func(rows [][]string) (keys []string, all map[string][][]string) {
+		all, identity := make(map[string][][]string, len(rows)), make([]string, len(columns))
+		for _, cells := range rows {
+			for i := range min(len(columns), len(cells)) {
+				if identifies[i] {
+					identity[i] = cells[i]
+				}
+			}
+			key := strings.Join(identity, "\x00")
+			keys, all[key] = append(keys, key), append(all[key], cells)
+		}
+		return keys, all
+	}
+	_, before := byIdentity(earlier)
+	keys, now := byIdentity(present)
 	var gone []string
-	for key, old := range f.written {
+	for key, old := range before {
 		if len(now[key]) < len(old) {
 			gone = append(gone, key)
 		}
@@ -205,16 +265,28 @@ func (f *rowFollower) changes(t *Table) (rows [][]string) {
 	for _, key := range gone {
 		rows = append(rows, strings.Split(key, "\x00"))
 	}
-	for i, cells := range t.Rows {
-		if !slices.EqualFunc(now[keys[i]], f.written[keys[i]], slices.Equal) {
+	for i, cells := range present {
+		if !slices.EqualFunc(now[keys[i]], before[keys[i]], slices.Equal) {
 			rows = append(rows, cells)
 		}
 	}
-	f.written = now
 	return rows
 }
 
-// A chargedTable is a Table that reserves the memory of its rows, and of those of the round before.
+// The memory of a row that a follower keeps, besides twice its text.
+const followedCellBytes, followedRowBytes = 32, 128
+
+func bytesOfRows(rows [][]string) (bytes int64) {
+	for _, cells := range rows {
+		bytes += followedRowBytes
+		for _, cell := range cells {
+			bytes += int64(followedCellBytes + 2*len(cell))
+		}
+	}
+	return bytes
+}
+
+// A chargedTable is a Table that reserves the memory of its rows.
 type chargedTable struct {
 	Table
 	memory *query.Budget
@@ -222,8 +294,7 @@ type chargedTable struct {
 
 // Write implements Writer.
 func (t *chargedTable) Write(row *Row) error {
-	const cellBytes, rowBytes = 32, 128
-	if err := t.memory.Reserve(2 * int64(2*len(row.Buf)+row.Len()*cellBytes+rowBytes)); err != nil {
+	if err := t.memory.Reserve(int64(2*len(row.Buf) + row.Len()*followedCellBytes + followedRowBytes)); err != nil {
 		return err
 	}
 	return t.Table.Write(row)

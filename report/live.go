@@ -12,9 +12,9 @@ import (
 // viewsMax is the number of live views that a store or a server keeps.
 const viewsMax = 64
 
-// LiveViews answer requests for one account's positions or open orders from memory. A view begins with the result of
-// the ordinary query, and each request first gives it the new records, so appends pay nothing. The zero value is ready,
-// and safe for concurrent use.
+// LiveViews answer requests for the positions or the open orders from memory. A view begins with the result of the
+// ordinary query, and each request first gives it the new records, so appends pay nothing. The zero value is ready, and
+// safe for concurrent use.
 //
 // Plumbing: exported only for Ledger's own backends and servers. Applications use store.Live.
 type LiveViews struct {
@@ -41,7 +41,7 @@ type Lookup struct {
 	// IsOfOrders asks for the query orders with the argument open, and not for positions.
 	IsOfOrders bool
 	// These are the arguments of the same names.
-	Account, Symbol, Method string
+	Account, Symbol, Method, Fees string
 	// Fills is the stream of the argument fills, or nil.
 	Fills Source
 }
@@ -52,29 +52,53 @@ type viewKey struct {
 	width      int // tells most versions of a schema apart, so that their readers do not replace each other's view
 	isOfOrders bool
 	isAverage  bool
+	fees       string
 }
 
 // Answer returns the rows that Run would write, including all records that exist now. The caller must not change them.
-// If ok is false, only Run can answer: a row is in doubt, the query fails, or no view can follow such streams.
-func (vs *LiveViews) Answer(ctx context.Context, source Source, l Lookup, o Options) (_ Table, ok bool) {
+// The error may be ErrUndecided. If ok is false, only Run can answer: the query fails, a doubt concerns other rows too,
+// or no view can follow such streams.
+func (vs *LiveViews) Answer(ctx context.Context, source Source, l Lookup, o Options) (t Table, ok bool, err error) {
+	ok = vs.read(ctx, source, l, o, func(v *liveView) bool {
+		if l.IsOfOrders {
+			list, ok := v.open.answer(l.Account)
+			if ok {
+				t, err = v.open.table(list), failureOfOrders(list)
+			}
+			return ok
+		}
+		list, ok := v.positions.answer(rowNames{l.Account, l.Symbol})
+		if ok {
+			err = failureOfPositions(list)
+			t = v.positions.table(list, err != nil)
+		}
+		return ok
+	})
+	return t, ok, err
+}
+
+// read calls answer with a view whose rows for a lookup include all records that exist now. It reports whether there
+// is such a view, and whether answer has returned true.
+func (vs *LiveViews) read(ctx context.Context, source Source, l Lookup, o Options, answer func(*liveView) bool) bool {
 	r := &liveRead{Lookup: l, sources: []Source{source}, o: o}
 	if l.Fills != nil {
 		r.sources = append(r.sources, l.Fills)
 	}
 	defer r.closeViews()
 	if !r.takeViews(ctx) {
-		return Table{}, false
+		return false
 	}
-	key := viewKey{width: r.snapshots[0].Schema().Width(), isOfOrders: l.IsOfOrders, isAverage: l.Method == "average"}
+	key := viewKey{width: r.views[0].Snapshots[0].Schema().Width(), isOfOrders: l.IsOfOrders,
+		isAverage: l.Method == "average", fees: l.Fees}
 	for i, v := range r.views {
 		key.streams[i] = v.ID
 	}
 	v := vs.view(key, source, o)
 	if v == nil || !v.lock(ctx) {
-		return Table{}, false
+		return false
 	}
 	defer v.unlock()
-	return v.answer(ctx, r)
+	return v.update(ctx, r) && answer(v)
 }
 
 // view returns the view with a key, which may be new. It returns nil if there is no room.
@@ -110,7 +134,7 @@ type upkeptSource interface{ NoteLiveView() }
 func (vs *LiveViews) run(ctx context.Context, source Source, r Request, w Writer,
 	o Options) (isAnswered bool, _ error) {
 	l, ok := r.lookup()
-	if !ok || vs == nil {
+	if !ok || l.Account == "" || vs == nil {
 		return false, nil
 	}
 	if r.Args.has("fills") {
@@ -123,14 +147,17 @@ func (vs *LiveViews) run(ctx context.Context, source Source, r Request, w Writer
 		}
 		l.Fills = fills
 	}
-	t, ok := vs.Answer(ctx, source, l, o)
+	t, ok, undecided := vs.Answer(ctx, source, l, o)
 	if !ok {
 		return false, nil
 	}
 	if err := w.Begin(slices.Clone(t.Columns)); err != nil {
 		return true, err
 	}
-	return true, writeRows(w, t.Rows...)
+	if err := writeRows(w, t.Rows...); err != nil {
+		return true, err
+	}
+	return true, undecided
 }
 
 func writeRows(w Writer, rows ...[]string) error {
@@ -155,15 +182,15 @@ func (d Definition) hasCurrentRows() bool {
 // lookup returns the request as a Lookup without its stream of fills. ok is false if it has any other argument.
 func (r Request) lookup() (l Lookup, ok bool) {
 	l = Lookup{IsOfOrders: r.Name == ordersQuery.Name, Account: r.Args["account"], Symbol: r.Args["symbol"],
-		Method: r.Args["method"]}
+		Method: r.Args["method"], Fees: r.Args["fees"]}
 	for name, value := range r.Args {
 		switch name {
-		case "account", "symbol", "method", "open", "fills", AllowUnknown:
+		case "account", "symbol", "method", "fees", "open", "fills", AllowUnknown:
 		default:
 			if value != "" {
 				return l, false
 			}
 		}
 	}
-	return l, l.Account != "" && l.IsOfOrders == r.Args.flag("open")
+	return l, l.IsOfOrders == r.Args.flag("open")
 }

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -9,53 +8,73 @@ import (
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
-	"example.com/ledger/stream"
 )
 
-// liveOrders are the printed rows of the open orders. They implement query.OrderWatcher.
+// liveOrders are the open orders. They implement query.OrderWatcher.
 type liveOrders struct {
 	query     *orderQuery // that has ended; it prints the rows
 	printer   *printing.Results
 	columns   []Column
+	changes   *changeLog
 	accounts  liveNames
-	byAccount map[string][]liveOrder // each by its first record
-	accountOf map[stream.Seq]string
+	byAccount map[string][]*liveOrder // each by its place
+	byPlace   map[query.OrderPlace]*liveOrder
 }
 
 type liveOrder struct {
-	first       stream.Seq
-	cells       []string
-	isUndecided bool
+	query.Order
+	place query.OrderPlace
+	names rowNames
+
+	// These are nil until a request needs them.
+	cells  []string
+	values *OpenOrder
 }
 
-// orderAccountCell is the place of the column account in orderColumns.
-const orderAccountCell = 2
+// The places of two columns in orderColumns.
+const orderAccountCell, orderSymbolCell = 2, 3
 
 // takeOrders begins the view with the result of the ordinary query.
 func (v *liveView) takeOrders(ctx context.Context, r *liveRead, q *orderQuery, found foundOrders) (err error) {
-	if len(found.doubts.trades)+len(found.doubts.stored)+len(found.doubts.byID) > 0 { // they concern later rows too
+	if r.IsOfOrders && q.hasLastingDoubts(found) {
 		return query.ErrNotLive
 	}
-	snapshots := []*stream.Snapshot{q.view.Snapshots[0]}
+	views := []*View{q.view}
 	if q.fills != nil {
-		snapshots = append(snapshots, q.fills.Snapshots[0])
+		views = append(views, q.fills)
 	}
-	if err := v.catchUp(ctx, r.sources, snapshots); err != nil {
+	if err := v.catchUp(ctx, r, views...); err != nil {
 		return err
 	}
-	var watcher query.OrderWatcher = unwatched{}
+	var watcher query.OrderWatcher
 	if r.IsOfOrders {
 		v.open = &liveOrders{query: q, accounts: newLiveNames(q.execution, q.roles().Field(roles.Account)),
-			byAccount: map[string][]liveOrder{}, accountOf: map[stream.Seq]string{}}
+			changes: &v.changes, byAccount: map[string][]*liveOrder{}, byPlace: map[query.OrderPlace]*liveOrder{}}
 		if err := v.open.useDictionary(v.streams[0].dictionary); err != nil {
 			return err
 		}
 		watcher = v.open
 	}
+	v.hasAdoptedOrders = q.kept.isAdopted
 	if v.orders, err = found.Live(ctx, v.memory, watcher); err != nil {
 		return err
 	}
-	return v.useDictionaries()
+	stored, release := storedViews(views)
+	defer release()
+	return v.useDictionaries(ctx, stored)
+}
+
+// hasLastingDoubts reports whether some doubt may concern later rows too.
+func (q *orderQuery) hasLastingDoubts(found foundOrders) bool {
+	if len(found.doubts.trades)+len(found.doubts.stored)+len(found.doubts.byID) > 0 {
+		return true
+	}
+	d, err := q.ownDictionary()
+	if err != nil {
+		return true
+	}
+	// An entry of an import becomes a doubt with the first record of its symbol and day.
+	return slices.ContainsFunc(q.own.ReadFIXMemory(d).Doubts, concernsOrders)
 }
 
 func (l *liveOrders) useDictionary(d *dictionary.Dictionary) (err error) {
@@ -69,57 +88,79 @@ func (l *liveOrders) useDictionary(d *dictionary.Dictionary) (err error) {
 }
 
 // Opened implements query.OrderWatcher.
-func (l *liveOrders) Opened(first stream.Seq, o *query.Order) {
-	l.query.printOrder(l.printer, o)
-	row := liveOrder{first: first, cells: takeCells(l.printer), isUndecided: o.IsUndecided}
-	account := l.accounts.keyOf(row.cells[orderAccountCell])
+func (l *liveOrders) Opened(place query.OrderPlace, found *query.Order) {
+	o := &liveOrder{Order: *found, place: place}
+	for _, text := range [...]*[]byte{&o.IDText, &o.ClientText, &o.AccountText, &o.SymbolText, &o.SourceText} {
+		*text = slices.Clone(*text)
+	}
+	o.Notes = slices.Clone(o.Notes)
+	o.names = rowNames{l.cell(orderAccountCell, o.AccountText, o.Account), l.cell(orderSymbolCell, o.SymbolText, o.Symbol)}
+	account := l.accounts.keyOf(o.names.account)
 	list := l.byAccount[account]
-	l.byAccount[account], l.accountOf[first] = slices.Insert(list, placeOfOrder(list, first), row), account
+	l.byAccount[account], l.byPlace[place] = slices.Insert(list, placeOfOrder(list, place), o), o
+	l.changes.add(o.names)
+}
+
+// cell returns an ID or a name as it is printed. Of the text and the value, one is empty.
+func (l *liveOrders) cell(column int, text []byte, value query.Value) string {
+	var buffer [64]byte
+	return string(l.printer.AppendValue(append(buffer[:0], text...), column, value))
 }
 
 // Withdrawn implements query.OrderWatcher.
-func (l *liveOrders) Withdrawn(first stream.Seq) {
-	account := l.accountOf[first]
+func (l *liveOrders) Withdrawn(place query.OrderPlace) {
+	names := l.byPlace[place].names
+	account := l.accounts.keyOf(names.account)
 	list := l.byAccount[account]
-	at := placeOfOrder(list, first)
+	at := placeOfOrder(list, place)
 	l.byAccount[account] = slices.Delete(list, at, at+1)
-	delete(l.accountOf, first)
+	delete(l.byPlace, place)
 	if len(list) == 1 {
 		delete(l.byAccount, account)
 	}
+	l.changes.add(names)
 }
 
-func placeOfOrder(list []liveOrder, first stream.Seq) int {
-	at, _ := slices.BinarySearchFunc(list, first, func(o liveOrder, first stream.Seq) int {
-		return cmp.Compare(o.first, first)
+func placeOfOrder(list []*liveOrder, place query.OrderPlace) int {
+	at, _ := slices.BinarySearchFunc(list, place, func(o *liveOrder, place query.OrderPlace) int {
+		return o.place.Compare(place)
 	})
 	return at
 }
 
-func (l *liveOrders) answer(account string) (Table, bool) {
+// answer returns the orders of an account. ok is false if only the query can tell, or knows a remedy for a doubt.
+func (l *liveOrders) answer(account string) (list []*liveOrder, ok bool) {
 	account = l.accounts.cellOf(account)
-	list := l.byAccount[account]
-	if len(list) == 0 && !l.accounts.isAsPrinted(account) {
-		return Table{}, false
+	list = l.byAccount[account]
+	if len(list) == 0 {
+		return nil, l.accounts.isAsPrinted(account)
 	}
+	hasRemedy := func(note string) bool { return note == lacksFills || note == hasUnclearEvent || note == isOverruled }
+	return list, !slices.ContainsFunc(list, func(o *liveOrder) bool {
+		return o.IsUndecided && (len(o.Notes) == 0 || slices.ContainsFunc(o.Notes, hasRemedy))
+	})
+}
+
+// failureOfOrders returns the error with which the query ends after some rows.
+func failureOfOrders(list []*liveOrder) error {
+	var log doubtLog
+	for _, o := range list {
+		log.cell(doubtsAbout(&o.Order)...)
+	}
+	return log.failure()
+}
+
+func (l *liveOrders) table(list []*liveOrder) Table {
 	t := Table{Columns: l.columns, Rows: make([][]string, len(list))}
 	for i, o := range list {
-		if o.isUndecided {
-			return Table{}, false
+		if o.cells == nil {
+			l.query.printOrder(l.printer, &o.Order)
+			o.cells = takeCells(l.printer)
 		}
 		t.Rows[i] = o.cells
 	}
-	return t, true
+	return t
 }
-
-// unwatched is the watcher of a view of positions, which follows the orders only for their repeats and busts.
-type unwatched struct{}
-
-// Opened implements query.OrderWatcher.
-func (unwatched) Opened(stream.Seq, *query.Order) {}
-
-// Withdrawn implements query.OrderWatcher.
-func (unwatched) Withdrawn(stream.Seq) {}
 
 // takeCells ends the row of a printer, and returns its cells.
 func takeCells(p *printing.Results) []string {

@@ -3,58 +3,71 @@ package report
 import (
 	"cmp"
 	"context"
-	"iter"
 	"math"
 	"slices"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/fills"
-	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
-	"example.com/ledger/schema"
-	"example.com/ledger/shapes"
 )
 
-// livePositions continue the positions with plain fills: those that have a side, a price and a quantity, are the latest
-// of their position, and agree with their order. Any other record makes its position stale, and the next request for
-// that position runs the ordinary query.
+// livePositions have all positions of a stream. A plain fill advances its position: see live_fills.go. Any other record
+// makes some positions stale, and the next request for one of those runs the ordinary query for that one alone.
 type livePositions struct {
 	run     *positionsRun // that has ended; it prints the rows
 	fills   *query.LiveFills
 	printer *printing.Results
 	columns []Column
 	memory  *query.Budget
+	changes *changeLog
 
-	isPlain, isIdle   *query.Filter // an idle record is no fill, and casts no doubt
+	plainFills
 	accounts, symbols liveNames
 
-	byAccount   map[string][]*livePosition // each by its instrument
-	wideDoubts  map[positionKey]bool       // of all accounts or all symbols
-	areAllStale bool
-	opened      int64 // the time from which a fill is after the opening
+	byAccount  map[string][]*livePosition // each by its instrument
+	wideDoubts map[positionKey]bool       // of all accounts or all symbols
+	hasDoubts  bool                       // some position may be doubted
+	opened     int64                      // the time from which a fill is after the opening
+
+	stale        map[*livePosition]bool
+	staleSymbols map[string]bool // in which any account may have a stale position, or a new one
+	areAllStale  bool
 }
 
 type livePosition struct {
 	key     positionKey
-	symbol  string // as printed
+	names   rowNames
 	held    *query.LivePosition
-	latest  int64    // no fill of the position is later
 	cells   []string // nil if they are outdated
 	charged int64
 
-	isStale, isDoubted bool
+	// No fill of the position counts after one with this time in this partition.
+	latest    int64
+	partition int
+
+	isDoubted bool
+	judged    *judgedPosition // of a doubted position that is not stale; otherwise nil
 }
 
-// The memory of a position, and of each of its open lots.
-const livePositionBytes, liveLotBytes = 640, 32
+// A judgedPosition is a doubted position as the query has found it.
+type judgedPosition struct {
+	query.Position // with the quantities of its missing fills, and without its lots
+	verdict
+}
 
-// refreshPositions runs the ordinary query for the requested positions, or for all if all are stale.
-func (v *liveView) refreshPositions(ctx context.Context, r *liveRead) error {
-	account, symbol := r.Account, r.Symbol
-	if v.positions == nil || v.positions.areAllStale {
-		account, symbol = "", ""
+// reasons returns the doubts that leave some of the position's cells empty.
+func (p *livePosition) reasons() []doubt {
+	if p.judged == nil {
+		return nil
 	}
+	return p.judged.reasons
+}
+
+// The memory of a position, and of each of its open lots with its fee.
+const livePositionBytes, liveLotBytes, liveFeeBytes = 640, 32, 80
+
+// refreshPositions runs the ordinary query for the positions of an account and a symbol. "" stands for all.
+func (v *liveView) refreshPositions(ctx context.Context, r *liveRead, names rowNames) error {
 	take := func(ctx context.Context, x *execution) error {
 		run, err := findPositions(ctx, x, true)
 		if err == nil {
@@ -66,20 +79,35 @@ func (v *liveView) refreshPositions(ctx context.Context, r *liveRead) error {
 		if run.refusal != nil || v.streams == nil { // an earlier attempt of the query may have dropped the view
 			return cmp.Or(run.refusal, query.ErrNotLive)
 		}
-		err = v.catchUp(ctx, r.sources, run.view.Snapshots)
-		if err == nil && v.positions == nil {
-			v.positions, err = newLivePositions(ctx, run, v.streams[0].dictionary, v.memory)
+		if err := v.catchUp(ctx, r, run.view); err != nil {
+			return err
 		}
-		if err == nil {
-			err = v.positions.replace(account, symbol, run, run.list)
-		}
-		if err != nil {
+		if err := v.takePositions(ctx, names, run); err != nil {
 			v.drop()
 			return query.ErrNotLive
 		}
 		return nil
 	}
-	return r.query(ctx, positionsQuery.with(take), Args{"account": account, "symbol": symbol, "method": r.Method})
+	args := r.decidingArgs()
+	args["account"], args["symbol"] = names.account, names.symbol
+	return r.query(ctx, positionsQuery.with(take), args)
+}
+
+func (v *liveView) takePositions(ctx context.Context, names rowNames, run *positionsRun) (err error) {
+	if len(run.names.added) > 0 {
+		return query.ErrNotLive // an opening has names whose codes the stream will give to other strings
+	}
+	if names == (rowNames{}) {
+		if v.positions != nil {
+			v.positions.memory.Reset()
+		}
+		v.changes.restart()
+		if v.positions, err = newLivePositions(ctx, run, v.streams[0].dictionary, v.memory.Step()); err != nil {
+			return err
+		}
+		v.positions.changes = &v.changes
+	}
+	return v.positions.replace(names, run)
 }
 
 func newLivePositions(ctx context.Context, r *positionsRun, d *dictionary.Dictionary,
@@ -88,16 +116,12 @@ func newLivePositions(ctx context.Context, r *positionsRun, d *dictionary.Dictio
 		return nil, query.ErrNotLive
 	}
 	l := &livePositions{run: r, memory: memory, byAccount: map[string][]*livePosition{},
-		wideDoubts: map[positionKey]bool{}, accounts: newLiveNames(r.execution, r.taker),
-		symbols: newLiveNames(r.execution, r.sym), opened: r.endOfOpening()}
+		wideDoubts: map[positionKey]bool{}, stale: map[*livePosition]bool{}, staleSymbols: map[string]bool{},
+		accounts: newLiveNames(r.execution, r.taker), symbols: newLiveNames(r.execution, r.sym), opened: r.endOfOpening()}
 	if l.fills, err = r.from(r.view).Within(memory).LiveFills(ctx, r.options); err != nil {
 		return nil, err
 	}
-	isPlain, isIdle := r.plainRecords()
-	if l.isPlain, err = r.own.Filter(isPlain); err != nil {
-		return nil, err
-	}
-	if l.isIdle, err = r.own.Filter(isIdle); err != nil {
+	if l.plainFills, err = r.bindPlainFills(); err != nil {
 		return nil, err
 	}
 	return l, l.useDictionary(d)
@@ -118,41 +142,6 @@ func (r *positionsRun) endOfOpening() int64 {
 	return max(end, r.saved.Latest)
 }
 
-// canBeContinued reports whether a plain fill leaves the query's checks of the whole stream as they are.
-func (r *positionsRun) canBeContinued() bool {
-	names, g := r.names.accountNames, r.own.Reading
-	hasTwoParties := r.hasField(names.maker)
-	// After an opening that ends with a trading day, the day of each fill decides whether it counts.
-	endsByDay := r.saved != nil && r.saved.End != nil && r.saved.End.Until == nil
-	switch {
-	case endsByDay, r.chain[0].Day > 0, r.instruments != nil, !r.hasField(r.sym) && len(g.SymbolFields()) > 0:
-		return false
-	case !r.hasBuyerAndSeller() && (!r.hasField(r.side) || g.YieldsToSigns()):
-		return false
-	case hasTwoParties && (names.Has(names.taker) != names.Has(names.maker) || r.hasField(roles.Account)):
-		return false
-	case g.Form == roles.Reports:
-		return r.own.NetsReports() && !hasTwoParties && (r.taker == "" || r.taker == g.Field(roles.Account))
-	}
-	return g.Form == roles.Fills || (g.Form == roles.Events && g.IsDeclared)
-}
-
-// plainRecords returns the conditions for which doubtOddFills finds nothing.
-func (r *positionsRun) plainRecords() (isPlain, isIdle query.Pred) {
-	isPlain = query.And(r.isFill(), r.own.Known(r.qty, query.Gt(r.qty, 0)), r.own.Known(r.px, query.And()))
-	if r.hasField(r.side) {
-		isPlain = query.And(isPlain, r.own.Known(r.side, fills.HasCode(r.roles(), roles.Side, shapes.Buy, shapes.Sell)))
-	}
-	if unpriced, ok := r.own.Unpriced(); ok {
-		isPlain = query.And(isPlain, query.Not(unpriced))
-	}
-	isIdle = r.own.Known(r.qty, query.Eq(r.qty, 0))
-	if r.own.Form == roles.Events { // liveStream has stopped at any kind without a word
-		isIdle = query.Or(isIdle, query.Not(r.isFill()))
-	}
-	return isPlain, isIdle
-}
-
 func (l *livePositions) useDictionary(d *dictionary.Dictionary) error {
 	r := l.run
 	r.loaded, r.execution.names, r.names.Dictionary = d, nil, d
@@ -168,40 +157,30 @@ func (l *livePositions) useDictionary(d *dictionary.Dictionary) error {
 	return l.fills.UseDictionary(d)
 }
 
-// replace takes the result of the ordinary query with some arguments.
-func (l *livePositions) replace(account, symbol string, r *positionsRun, list iter.Seq[query.Position]) error {
-	if len(r.names.added) > 0 {
-		return query.ErrNotLive // an opening has names whose codes the stream will give to other strings
-	}
-	remove := func(p *livePosition) bool {
-		isSelected := symbol == "" || p.symbol == symbol
-		if isSelected {
-			l.memory.Release(p.charged)
-		}
-		return isSelected
-	}
-	if account == "" {
-		for name, positions := range l.byAccount {
-			l.byAccount[name] = slices.DeleteFunc(positions, remove)
-		}
-		l.areAllStale = false
-		clear(l.wideDoubts)
-	} else {
-		l.byAccount[account] = slices.DeleteFunc(l.byAccount[account], remove)
-	}
+// replace takes the result of the ordinary query for some names.
+func (l *livePositions) replace(names rowNames, r *positionsRun) error {
+	l.remove(names)
 	for key := range r.doubted {
-		if key.account == anyCode || key.instrument == anyCode {
+		if isWide := key.account == anyCode || key.instrument == anyCode; isWide && !l.wideDoubts[key] {
 			l.wideDoubts[key] = true
+			l.areAllStale = l.areAllStale || names != rowNames{} // the doubt concerns further positions
 		}
 	}
 	latest := max(r.options.Order.Latest, l.opened)
 	if r.saved != nil { // the query may have taken several runs, each with its own latest fill
 		latest = max(latest, l.fills.Latest())
 	}
-	for found := range list {
+	for found := range r.list {
 		p := l.find(keyOf(found))
-		p.held, p.latest, p.cells, p.isStale = l.fills.Resume(&found), latest, nil, false
-		p.isDoubted = p.isDoubted || r.doubted[p.key] != nil
+		p.held, p.latest, p.partition = l.fills.Resume(&found), latest, len(r.view.Snapshots)-1
+		p.cells, p.isDoubted = nil, p.isDoubted || r.doubted[p.key] != nil
+		delete(l.stale, p)
+		if p.isDoubted {
+			v := r.judge(&found)
+			p.judged, l.hasDoubts = &judgedPosition{v.withMissingFills(found), v}, true
+			p.judged.Lots = nil
+		}
+		l.notePosition(&found)
 		if err := l.charge(p); err != nil {
 			return err
 		}
@@ -209,12 +188,32 @@ func (l *livePositions) replace(account, symbol string, r *positionsRun, list it
 	return nil
 }
 
+// remove removes the positions with some names.
+func (l *livePositions) remove(names rowNames) {
+	isSelected := func(p *livePosition) bool {
+		if names.symbol != "" && p.names.symbol != names.symbol {
+			return false
+		}
+		l.memory.Release(p.charged)
+		l.changes.add(p.names)
+		delete(l.stale, p)
+		return true
+	}
+	if names.account != "" {
+		account := l.accounts.cellOf(names.account)
+		l.byAccount[account] = slices.DeleteFunc(l.byAccount[account], isSelected)
+		return
+	}
+	for account, positions := range l.byAccount {
+		l.byAccount[account] = slices.DeleteFunc(positions, isSelected)
+	}
+	delete(l.staleSymbols, names.symbol)
+}
+
 // find returns a position, which may be new.
 func (l *livePositions) find(key positionKey) *livePosition {
-	account, isMaker := l.run.names.makerOnly(key.account)
-	if !isMaker {
-		account = l.accounts.keyOf(l.cell(0, key.account))
-	}
+	cell := l.accountCell(key.account)
+	account := l.accounts.keyOf(cell)
 	list := l.byAccount[account]
 	at, isKnown := slices.BinarySearchFunc(list, key.instrument, func(p *livePosition, instrument uint64) int {
 		return cmp.Compare(p.key.instrument, instrument)
@@ -223,14 +222,22 @@ func (l *livePositions) find(key positionKey) *livePosition {
 		list[at].key = key // a maker's code changes when its name is first a taker's
 		return list[at]
 	}
-	p := &livePosition{key: key, held: l.fills.Resume(nil), latest: l.opened}
+	p := &livePosition{key: key, names: rowNames{account: cell}, held: l.fills.Resume(nil), latest: math.MinInt64}
 	if l.symbols.hasField {
-		p.symbol = l.cell(1, key.instrument)
+		p.names.symbol = l.cell(1, key.instrument)
 	}
 	p.isDoubted = l.wideDoubts[positionKey{anyCode, key.instrument}] ||
 		l.wideDoubts[positionKey{key.account, anyCode}] || l.wideDoubts[positionKey{anyCode, anyCode}]
 	l.byAccount[account] = slices.Insert(list, at, p)
+	l.changes.add(p.names)
 	return p
+}
+
+func (l *livePositions) accountCell(code uint64) string {
+	if name, isMaker := l.run.names.makerOnly(code); isMaker {
+		return name
+	}
+	return l.cell(0, code)
 }
 
 func (l *livePositions) cell(column int, code uint64) string {
@@ -238,7 +245,11 @@ func (l *livePositions) cell(column int, code uint64) string {
 }
 
 func (l *livePositions) charge(p *livePosition) error {
-	more := livePositionBytes + int64(p.held.Lots())*liveLotBytes - p.charged
+	lotBytes := int64(liveLotBytes)
+	if l.run.options.Fee != "" {
+		lotBytes += liveFeeBytes
+	}
+	more := livePositionBytes + int64(p.held.Lots())*lotBytes - p.charged
 	if more <= 0 {
 		return nil
 	}
@@ -246,93 +257,99 @@ func (l *livePositions) charge(p *livePosition) error {
 	return l.memory.Reserve(more)
 }
 
-// take books some new records, each with its effect.
-func (l *livePositions) take(records []byte, effects []query.ReportEffect, isImported func() bool) error {
-	width := l.run.schema.Width()
-	for i, effect := range effects {
-		record := records[i*width:][:width]
-		keepsOrder := l.fills.Observe(schema.Time(record), isImported)
-		l.areAllStale = l.areAllStale || !keepsOrder || effect == query.ReportRevisesAny
-		isRevised, holdsReports := effect == query.ReportRevises, l.run.own.Form == roles.Reports
-		switch {
-		case l.areAllStale:
-		case !isRevised && (effect == query.ReportRepeats || l.isIdle.Match(record)):
-			l.reviewDoubt(record, holdsReports)
-		case !isRevised && l.isPlain.Match(record):
-			if err := l.book(record); err != nil {
-				return err
-			}
-		case holdsReports:
-			account, instrument := l.fills.Key(record)
-			l.find(positionKey{account, instrument}).isStale = true
-		default:
-			l.areAllStale = true
-		}
-	}
-	return nil
-}
-
-// reviewDoubt lets a report without a new fill end the doubt of its position, as one with a lower total can.
-func (l *livePositions) reviewDoubt(record []byte, holdsReports bool) {
-	if !holdsReports {
-		return
-	}
-	account, instrument := l.fills.Key(record)
-	for _, p := range l.byAccount[l.accounts.keyOf(l.cell(0, account))] {
-		p.isStale = p.isStale || (p.isDoubted && p.key.instrument == instrument)
-	}
-}
-
-func (l *livePositions) book(record []byte) (err error) {
-	ts := schema.Time(record)
-	failure := l.fills.Trades(record, func(account, instrument uint64, px, qty int64) {
-		p := l.find(positionKey{account, instrument})
-		p.isStale = p.isStale || p.isDoubted || ts < p.latest
-		if !p.isStale {
-			p.held.Trade(px, qty)
-			p.latest, p.cells = ts, nil
-		}
-		err = cmp.Or(err, l.charge(p))
-	})
-	return cmp.Or(failure, err)
-}
+func (l *livePositions) outdate(p *livePosition) { l.stale[p] = true }
 
 // selected returns the positions of the arguments account and symbol.
-func (l *livePositions) selected(account, symbol string) []*livePosition {
-	account = l.accounts.cellOf(account)
-	list := l.byAccount[account]
-	if symbol == "" {
+func (l *livePositions) selected(names rowNames) []*livePosition {
+	list := l.byAccount[l.accounts.cellOf(names.account)]
+	if names.symbol == "" {
 		return list
 	}
-	if at := slices.IndexFunc(list, func(p *livePosition) bool { return p.symbol == symbol }); at >= 0 {
+	if at := slices.IndexFunc(list, func(p *livePosition) bool { return p.names.symbol == names.symbol }); at >= 0 {
 		return list[at : at+1]
 	}
 	return nil
 }
 
-func (l *livePositions) isStale(account, symbol string) bool {
-	return l.areAllStale || slices.ContainsFunc(l.selected(account, symbol), func(p *livePosition) bool {
-		return p.isStale
-	})
+// staleAmong returns the names for a query that refreshes some of the positions with the names wanted, where "" stands
+// for all. isStale is false if none needs that.
+func (l *livePositions) staleAmong(wanted rowNames) (names rowNames, isStale bool) {
+	if l.areAllStale || len(l.staleSymbols) > refreshesMax/2 {
+		return rowNames{}, true
+	}
+	for symbol := range l.staleSymbols {
+		if wanted.symbol == "" || wanted.symbol == symbol {
+			return rowNames{symbol: symbol}, true
+		}
+	}
+	if len(l.stale) == 0 {
+		return names, false
+	}
+	if wanted.account != "" {
+		stale := slices.DeleteFunc(slices.Clone(l.selected(wanted)), func(p *livePosition) bool { return !l.stale[p] })
+		if len(stale) == 1 && l.symbols.isAsPrinted(stale[0].names.symbol) {
+			wanted.symbol = stale[0].names.symbol
+		}
+		return wanted, len(stale) > 0
+	}
+	for p := range l.stale {
+		names = p.names
+	}
+	isNamed := l.accounts.isAsPrinted(names.account) && (!l.symbols.hasField || l.symbols.isAsPrinted(names.symbol))
+	if !isNamed || names.account == "" || len(l.stale) > refreshesMax/2 {
+		return rowNames{}, true
+	}
+	return names, true
 }
 
-func (l *livePositions) answer(account, symbol string) (Table, bool) {
-	list := l.selected(account, symbol)
-	isAccountAsPrinted := l.accounts.isAsPrinted(l.accounts.cellOf(account))
-	isSymbolAsPrinted := symbol == "" || (l.symbols.hasField && l.symbols.isAsPrinted(symbol))
-	if l.areAllStale || (len(list) == 0 && (!isAccountAsPrinted || !isSymbolAsPrinted)) {
-		return Table{}, false
+// answer returns the positions with some names, none of which is stale. ok is false if only the query can tell.
+func (l *livePositions) answer(names rowNames) (list []*livePosition, ok bool) {
+	list = l.selected(names)
+	isAccountAsPrinted := l.accounts.isAsPrinted(l.accounts.cellOf(names.account))
+	isSymbolAsPrinted := names.symbol == "" || (l.symbols.hasField && l.symbols.isAsPrinted(names.symbol))
+	if len(list) == 0 {
+		return nil, isAccountAsPrinted && isSymbolAsPrinted
 	}
+	return list, !l.hasFarDoubts() || !slices.ContainsFunc(list, func(p *livePosition) bool { return p.isDoubted })
+}
+
+// hasFarDoubts reports whether a record may change the doubt of a position that the record does not name.
+func (l *livePositions) hasFarDoubts() bool {
+	return len(l.wideDoubts) > 0 || (l.hasDoubts && l.run.fixMemory.HasMarks)
+}
+
+// failureOfPositions returns the error with which the query ends after some rows.
+func failureOfPositions(list []*livePosition) error {
+	var log doubtLog
+	for _, p := range list {
+		log.cell(p.reasons()...)
+	}
+	return log.failure()
+}
+
+// describe returns a position, and the cells that are undecided.
+func (l *livePositions) describe(p *livePosition) (query.Position, cellSet) {
+	if p.judged != nil {
+		return p.judged.Position, p.judged.empty
+	}
+	return l.fills.Describe(p.key.account, p.key.instrument, p.held), 0
+}
+
+func (l *livePositions) table(list []*livePosition, hasNotes bool) Table {
 	t := Table{Columns: l.columns, Rows: make([][]string, len(list))}
+	if hasNotes {
+		t.Columns = withNoteColumn(l.columns)
+	}
 	for i, p := range list {
-		if p.isDoubted || p.isStale {
-			return Table{}, false
-		}
 		if p.cells == nil {
-			l.run.addCells(l.printer, new(l.fills.Describe(p.key.account, p.key.instrument, p.held)), 0)
+			position, empty := l.describe(p)
+			l.run.addCells(l.printer, &position, empty)
 			p.cells = takeCells(l.printer)
 		}
 		t.Rows[i] = p.cells
+		if hasNotes {
+			t.Rows[i] = append(slices.Clip(p.cells), joinDoubts(p.reasons()))
+		}
 	}
-	return t, true
+	return t
 }

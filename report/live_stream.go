@@ -8,6 +8,8 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/fills"
+	"example.com/ledger/internal/format/fixrecord"
+	seqs "example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/query"
@@ -16,23 +18,25 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A liveStream reads the new records of one stream for a view, and notices when the stream is no longer the one that
-// the ordinary query has read.
+// A liveStream reads the new records of one stream or set for a view, and notices when the stream is no longer the one
+// that the ordinary query has read.
 type liveStream struct {
-	schema       *schema.Schema
-	revision     uint64 // of the meanings
-	oldest       stream.Seq
-	gaps         int
-	state        os.FileInfo // of the checkpoints; may be nil
-	holdsReports bool
-	dictionary   *dictionary.Dictionary
-	wordFields   []string      // whose strings are part of the rules
-	isOdd        *query.Filter // holds for an amendment, and for a value that the query may refuse
+	schema     *schema.Schema
+	revision   uint64      // of the meanings
+	state      os.FileInfo // of the checkpoints; may be nil
+	form       roles.Form
+	dictionary *dictionary.Dictionary
+	wordFields []string      // whose strings are part of the rules
+	isOdd      *query.Filter // holds for a value that the query may refuse, or that casts doubt on other rows
 
-	coded []codedField
+	coded      []codedField
+	partitions []livePartition
+	records    [][]byte // the last that were read, by partition
+}
 
-	next    stream.Position
-	records []byte
+type livePartition struct {
+	next stream.Position // zero until a query has read the partition
+	gone seqs.Ranges     // the records that the view knows to be dropped
 }
 
 // A codedField has strings, or may get them, because no new record has had a value in it yet.
@@ -42,62 +46,136 @@ type codedField struct {
 	isUsed  bool   // a new record has had a higher value
 }
 
-func newLiveStream(ctx context.Context, source Source, snap *stream.Snapshot) (*liveStream, error) {
+func newLiveStream(ctx context.Context, source Source, v *View) (*liveStream, error) {
 	d, err := source.Dictionary(ctx)
 	if err != nil {
 		return nil, err
 	}
-	g := fills.Open([]*stream.Snapshot{snap}, roles.Resolve(snap.Versions(), snap.Schema(), d, nil), fills.Request{})
-	keyed, knowsKey := source.(KeyedSource)
-	if g.Form == roles.Executions || (knowsKey && keyed.PartitionKey() != "") { // other records affect each order
-		return nil, query.ErrNotLive
+	if keyed, knowsKey := source.(KeyedSource); knowsKey && !v.Partitioned && keyed.PartitionKey() != "" {
+		return nil, query.ErrNotLive // the other partitions may have its busts
 	}
-	s := &liveStream{schema: snap.Schema(), revision: revisionOf(snap), oldest: snap.Oldest(),
-		gaps: len(snap.Dropped()), state: stateFileOf(source),
-		holdsReports: g.Form == roles.Reports, dictionary: d,
-		wordFields: []string{importing.MemoryField, g.Field(roles.Status)}}
+	first := v.Snapshots[0]
+	g := fills.Open(v.Snapshots, roles.Resolve(first.Versions(), first.Schema(), d, nil), fills.Request{})
+	s := &liveStream{schema: first.Schema(), revision: revisionOf(first), state: stateFileOf(source), form: g.Form,
+		dictionary: d, wordFields: []string{importing.MemoryField},
+		partitions: make([]livePartition, len(v.Snapshots)), records: make([][]byte, len(v.Snapshots))}
 	for _, m := range s.schema.Members() {
 		if !m.Kind.IsID() && m.Scale == 0 {
 			s.coded = append(s.coded, codedField{Member: m})
 		}
 	}
+	s.isOdd, err = g.Filter(s.bindWords(g))
+	return s, err
+}
+
+// bindWords adds the fields whose strings are rules. It returns the condition of isOdd.
+func (s *liveStream) bindWords(g *fills.Stream) query.Pred {
 	var odd []query.Pred
 	for _, role := range []string{roles.Side, roles.Kind, roles.TimeInForce} {
-		if g.Has(role) {
-			s.wordFields, odd = append(s.wordFields, g.Field(role)), append(odd, fills.LacksWord(g.Codes(role)))
+		if !g.Has(role) {
+			continue
+		}
+		s.wordFields = append(s.wordFields, g.Field(role))
+		if codes := g.Codes(role); g.Form != roles.Executions || !codes.IsStandard { // FIX has further sides
+			odd = append(odd, fills.LacksWord(codes))
 		}
 	}
 	if types := g.OrderTypes(); types.Field.Name != "" && g.Form == roles.Requests {
 		s.wordFields, odd = append(s.wordFields, types.Field.Name), append(odd, fills.LacksWord(types))
 	}
-	flagged := fmt.Sprintf("flags & %d != 0", shapes.FlagBust|shapes.FlagCorrect)
-	if isAmendment, err := query.ParseWhere(s.schema, flagged); err == nil { // otherwise there are no such flags
-		odd = append(odd, isAmendment)
+	if g.Form == roles.Executions { // an import stores its doubts as marks, and among the names of the sessions
+		s.wordFields, odd = append(s.wordFields, "session"), append(odd, g.HasMark(fixrecord.Doubted))
 	}
-	s.isOdd, err = g.Filter(query.Or(odd...))
-	return s, err
+	flagged := fmt.Sprintf("flags & %d != 0", shapes.FlagBust|shapes.FlagCorrect)
+	isFlagged, err := query.ParseWhere(s.schema, flagged) // without such flags, it fails
+	if err == nil && !g.Amends(query.AmendmentsBySchema) {
+		odd = append(odd, isFlagged)
+	}
+	return query.Or(odd...)
 }
 
 func revisionOf(snap *stream.Snapshot) uint64 {
 	return roles.Resolver{History: snap.Versions()}.Revision()
 }
 
-// hasSameRules reports whether a snapshot continues the records so far, and gives them the same meaning.
-func (s *liveStream) hasSameRules(snap *stream.Snapshot) bool {
-	isSameSchema := snap.Schema() == s.schema || snap.Schema().Equal(s.schema)
-	if !isSameSchema || revisionOf(snap) != s.revision {
-		return false
-	}
-	return s.next == stream.Position{} || (s.next.Seq <= snap.End() && snap.Check(s.next) == nil)
+// comparesTotals reports whether a fill depends on the other records of its order.
+func (s *liveStream) comparesTotals() bool {
+	return s.form == roles.Reports || s.form == roles.Executions
 }
 
-// fits reports whether the view should continue with a snapshot. After a drop or a change of the checkpoints, the query
-// decides what is known.
-func (s *liveStream) fits(source Source, snap *stream.Snapshot) bool {
-	backlog := snap.End() - min(s.next.Seq, snap.End())
-	isFarBehind := backlog > max(backlogLeast, (snap.End()-snap.Oldest())/backlogShare)
-	if isFarBehind || snap.Oldest() != s.oldest || len(snap.Dropped()) != s.gaps {
+// hasSameRules reports whether a view continues the records so far, and gives them the same meaning.
+func (s *liveStream) hasSameRules(v *View) bool {
+	if len(v.Snapshots) != len(s.partitions) {
 		return false
+	}
+	for i, snap := range v.Snapshots {
+		isSameSchema := snap.Schema() == s.schema || snap.Schema().Equal(s.schema)
+		if !isSameSchema || revisionOf(snap) != s.revision {
+			return false
+		}
+		if next := s.partitions[i].next; next != (stream.Position{}) && (next.Seq > snap.End() || snap.Check(next) != nil) {
+			return false
+		}
+	}
+	return true
+}
+
+// begin notes that a query has read all records of a view.
+func (s *liveStream) begin(v *View) {
+	for i, snap := range v.Snapshots {
+		s.partitions[i] = livePartition{next: snap.Position(snap.End()), gone: goneFrom(snap)}
+	}
+}
+
+// ends returns the first record of each partition that the view has not taken.
+func (s *liveStream) ends() []stream.Seq {
+	ends := make([]stream.Seq, len(s.partitions))
+	for i, p := range s.partitions {
+		ends[i] = p.next.Seq
+	}
+	return ends
+}
+
+// isAhead reports whether the stream has taken records that a view lacks.
+func (s *liveStream) isAhead(v *View) bool {
+	for i, snap := range v.Snapshots[:min(len(v.Snapshots), len(s.partitions))] {
+		if s.partitions[i].next.Seq > snap.End() {
+			return true
+		}
+	}
+	return false
+}
+
+// isFarBehind reports whether the ordinary query would take less time than the new records of a view.
+func (s *liveStream) isFarBehind(v *View) bool {
+	var backlog, stored stream.Seq
+	for i, snap := range v.Snapshots {
+		backlog += snap.End() - s.partitions[i].next.Seq
+	}
+	if backlog <= backlogLeast {
+		return false
+	}
+	for _, snap := range v.Snapshots {
+		stored += snap.End() - snap.Oldest()
+	}
+	return backlog > stored/backlogShare
+}
+
+func goneFrom(snap *stream.Snapshot) (gone seqs.Ranges) {
+	for _, gap := range snap.Dropped() {
+		gone = append(gone, seqs.Range{From: uint64(gap.From), To: uint64(gap.To)})
+	}
+	return seqs.Union(gone)
+}
+
+// hasSameBase reports whether no record was dropped, and no checkpoint has changed.
+func (s *liveStream) hasSameBase(source Source, v *View) bool {
+	for i, snap := range v.Snapshots {
+		for _, gap := range snap.Dropped() {
+			if !s.partitions[i].gone.Covers(uint64(gap.From), uint64(gap.To)) {
+				return false
+			}
+		}
 	}
 	state := stateFileOf(source)
 	if state == nil || s.state == nil {
@@ -142,13 +220,15 @@ func (s *liveStream) hasSameWords(d *dictionary.Dictionary) bool {
 	return !slices.ContainsFunc(s.wordFields, func(field string) bool { return d.Len(field) != old.Len(field) })
 }
 
-// noteCodes reports whether some new records may have a code that the dictionary lacks.
-func (s *liveStream) noteCodes(records []byte) (hasNew bool) {
-	for record := range slices.Chunk(records, s.schema.Width()) {
-		for i := range s.coded {
-			f := &s.coded[i]
-			if uint64(f.Kind.Int(f.Bytes(record))) > f.highest {
-				f.isUsed, hasNew = true, true
+// noteCodes reports whether the records that were read last may have a code that the dictionary lacks.
+func (s *liveStream) noteCodes() (hasNew bool) {
+	for _, records := range s.records {
+		for record := range slices.Chunk(records, s.schema.Width()) {
+			for i := range s.coded {
+				f := &s.coded[i]
+				if uint64(f.Kind.Int(f.Bytes(record))) > f.highest {
+					f.isUsed, hasNew = true, true
+				}
 			}
 		}
 	}
@@ -164,26 +244,29 @@ func (s *liveStream) useDictionary(d *dictionary.Dictionary) {
 	}
 }
 
-// read returns some of the next records, in row form, or none at the end. They are valid until the next call.
-func (s *liveStream) read(snap *stream.Snapshot) ([]byte, error) {
-	end := min(snap.End(), s.next.Seq+recordsAtOnce)
-	if end == s.next.Seq {
-		return nil, nil
-	}
-	s.records = s.records[:0]
-	for batch, err := range snap.Range(s.next.Seq, end) {
-		if err == nil {
-			s.records, err = batch.Rows(s.records)
+// read puts some of the next records of each partition into s.records, in row form. It reports whether there are any.
+func (s *liveStream) read(v *View) (hasRecords bool, _ error) {
+	for i, snap := range v.Snapshots {
+		p := &s.partitions[i]
+		end := min(snap.End(), p.next.Seq+recordsAtOnce)
+		s.records[i] = s.records[i][:0]
+		if end == p.next.Seq {
+			continue
 		}
-		if err != nil {
-			return nil, err
+		for batch, err := range snap.Range(p.next.Seq, end) {
+			if err == nil {
+				s.records[i], err = batch.Rows(s.records[i])
+			}
+			if err != nil {
+				return false, err
+			}
 		}
-	}
-	for record := range slices.Chunk(s.records, s.schema.Width()) {
-		if s.isOdd.Match(record) {
-			return nil, query.ErrNotLive
+		for record := range slices.Chunk(s.records[i], s.schema.Width()) {
+			if s.isOdd.Match(record) {
+				return false, query.ErrNotLive
+			}
 		}
+		p.next, hasRecords = snap.Position(end), true
 	}
-	s.next = snap.Position(end)
-	return s.records, nil
+	return hasRecords, nil
 }

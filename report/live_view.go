@@ -3,8 +3,10 @@ package report
 import (
 	"context"
 	"errors"
+	"os"
 	"time"
 
+	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )
@@ -14,9 +16,12 @@ const (
 	// stream that no view can follow for long costs little more than the query.
 	buildPatience = 8
 	// Looking for a newer dictionary takes as long as all else, so a view does it for a record with a new code. It also
-	// does after this time, because a user may give names to numbers without any record.
+	// does after this time, because a user may give names to numbers without any record. It looks for records that have
+	// expired in a bucket equally often. Until then it has only true knowledge of them, or fails to find them.
 	stringsPatience = time.Second
-	// recordsAtOnce limits the new records of a stream that a view holds in memory.
+	// refreshesMax limits the ordinary queries for the stale positions of one request. The last one is of all.
+	refreshesMax = 8
+	// recordsAtOnce limits the new records of a partition that a view holds in memory.
 	recordsAtOnce = 4096
 	// A view that lacks more than backlogLeast records, and more than the inverse share of all, is built again.
 	backlogLeast, backlogShare = 1 << 16, 8
@@ -31,6 +36,7 @@ type liveView struct {
 
 	isRetired bool
 	nextBuild time.Time // the earliest
+	changes   changeLog
 	liveState
 }
 
@@ -40,36 +46,44 @@ type liveState struct {
 	orders    *query.LiveOrders // nil for the positions of a stream without reports
 	open      *liveOrders       // nil for positions
 	positions *livePositions    // nil for orders
-	effects   []query.ReportEffect
 
-	stringsLoaded time.Time
+	hasAdoptedOrders             bool
+	stringsLoaded, expiryChecked time.Time
+
+	// Scratch space for query.LiveOrders.
+	snapshots [2][]*stream.Snapshot
+	records   [2][][]byte
 }
 
 // A liveRead is one request to a view.
 type liveRead struct {
 	Lookup
-	sources   []Source // the stream, and that of its fills
-	o         Options
-	views     []*View
-	snapshots []*stream.Snapshot
+	sources []Source // the stream, and that of its fills
+	o       Options
+	views   []*View
 }
 
-// takeViews reports false unless each source is one stream with all its acknowledged records.
+// takeViews reports false unless each source has all its acknowledged records, and was not compacted.
 func (r *liveRead) takeViews(ctx context.Context) bool {
 	r.closeViews()
-	r.views, r.snapshots = make([]*View, len(r.sources)), make([]*stream.Snapshot, len(r.sources))
+	r.views = make([]*View, len(r.sources))
 	for i := len(r.sources) - 1; i >= 0; i-- { // the fills first, so that each has its order
 		v, err := r.sources[i].View(ctx)
 		if err != nil {
 			return false
 		}
-		r.views[i], r.snapshots[i] = v, v.Snapshots[0]
-		if v.Partitioned || r.snapshots[i].Unconfirmed() != nil || r.snapshots[i].Horizon() > 0 {
-			return false
+		r.views[i] = v
+		for _, snap := range v.Snapshots {
+			if snap.Unconfirmed() != nil || snap.Horizon() > 0 {
+				return false
+			}
 		}
 	}
 	return true
 }
+
+// decidingArgs returns the arguments that decide the positions of all accounts.
+func (r *liveRead) decidingArgs() Args { return Args{"method": r.Method, "fees": r.Fees} }
 
 func (r *liveRead) closeViews() {
 	for _, v := range r.views {
@@ -134,41 +148,51 @@ func (v *liveView) retire() bool {
 func (v *liveView) drop() {
 	v.liveState = liveState{}
 	v.memory.Reset()
+	v.changes.restart()
 }
 
-func (v *liveView) answer(ctx context.Context, r *liveRead) (Table, bool) {
-	if v.isAhead(r.snapshots) && !r.takeViews(ctx) { // another request has passed this one
-		return Table{}, false
-	}
-	if v.streams != nil && (!v.fits(r) || v.advance(ctx, r.sources, r.snapshots) != nil) {
-		v.drop()
+// update reports whether the view has all records of a request now, and none of the requested positions is stale.
+func (v *liveView) update(ctx context.Context, r *liveRead) bool {
+	if v.streams != nil && !v.continueWith(ctx, r) {
+		return false
 	}
 	if v.streams == nil && !v.build(ctx, r) {
-		return Table{}, false
+		return false
 	}
 	if r.IsOfOrders {
-		return v.open.answer(r.Account)
+		return true
 	}
-	if v.positions.isStale(r.Account, r.Symbol) && v.refreshPositions(ctx, r) != nil {
-		return Table{}, false
-	}
-	return v.positions.answer(r.Account, r.Symbol)
-}
-
-func (v *liveView) isAhead(snapshots []*stream.Snapshot) bool {
-	for i, s := range v.streams {
-		if s.next.Seq > snapshots[i].End() {
-			return true
+	for refreshes := 0; ; refreshes++ {
+		names, isStale := v.positions.staleAmong(rowNames{r.Account, r.Symbol})
+		if !isStale || refreshes == refreshesMax {
+			return !isStale
 		}
-	}
-	return false
-}
-
-func (v *liveView) fits(r *liveRead) bool {
-	for i, s := range v.streams {
-		if !s.fits(r.sources[i], r.snapshots[i]) {
+		if refreshes == refreshesMax-1 { // the stale positions come faster than the queries end
+			names = rowNames{}
+		}
+		if err := v.refreshPositions(ctx, r, names); err != nil && !errors.Is(err, errAhead) {
 			return false
 		}
+	}
+}
+
+// continueWith takes the new records of a request, or drops the view. It reports false if the request has no views.
+func (v *liveView) continueWith(ctx context.Context, r *liveRead) bool {
+	const racesMax = 2
+	for i, s := range v.streams {
+		if s.isAhead(r.views[i]) && !r.takeViews(ctx) { // another request has passed this one
+			return false
+		}
+	}
+	err := v.advance(ctx, r, r.views)
+	for race := 0; race < racesMax && errors.Is(err, errAhead); race++ { // a drop has passed it
+		if !r.takeViews(ctx) {
+			return false
+		}
+		err = v.advance(ctx, r, r.views)
+	}
+	if err != nil {
+		v.drop()
 	}
 	return true
 }
@@ -180,7 +204,7 @@ func (v *liveView) build(ctx context.Context, r *liveRead) bool {
 		return false
 	}
 	err := v.beginStreams(ctx, r)
-	if err == nil && (r.IsOfOrders || v.streams[0].holdsReports) {
+	if err == nil && (r.IsOfOrders || v.streams[0].comparesTotals()) {
 		take := func(ctx context.Context, x *execution) error {
 			q, found, err := findOrders(ctx, x)
 			if err != nil {
@@ -191,7 +215,7 @@ func (v *liveView) build(ctx context.Context, r *liveRead) bool {
 		err = r.query(ctx, ordersQuery.with(take), Args{"open": "true"})
 	}
 	if err == nil && !r.IsOfOrders {
-		err = v.refreshPositions(ctx, r)
+		err = v.refreshPositions(ctx, r, rowNames{})
 	}
 	if ctx.Err() == nil {
 		v.nextBuild = time.Now().Add(buildPatience * time.Since(began))
@@ -204,7 +228,7 @@ func (v *liveView) build(ctx context.Context, r *liveRead) bool {
 
 func (v *liveView) beginStreams(ctx context.Context, r *liveRead) error {
 	for i, source := range r.sources {
-		s, err := newLiveStream(ctx, source, r.snapshots[i])
+		s, err := newLiveStream(ctx, source, r.views[i])
 		if err != nil {
 			return err
 		}
@@ -213,69 +237,147 @@ func (v *liveView) beginStreams(ctx context.Context, r *liveRead) error {
 	return nil
 }
 
-// catchUp brings the view to the snapshots of an ordinary query that has just run.
-func (v *liveView) catchUp(ctx context.Context, sources []Source, snapshots []*stream.Snapshot) error {
-	if v.orders != nil || v.positions != nil {
-		return v.advance(ctx, sources, snapshots)
-	}
-	for i, s := range v.streams { // the query has had all records so far
-		if !s.hasSameRules(snapshots[i]) {
-			return query.ErrNotLive
+// storedViews returns the views of an ordinary query without the saved records that it has put into them.
+func storedViews(views []*View) (stored []*View, release func()) {
+	for _, v := range views {
+		own := &View{ID: v.ID, Partitioned: v.Partitioned}
+		for _, snap := range v.Snapshots {
+			own.Snapshots = append(own.Snapshots, snapshots.Stored(snap))
 		}
-		s.next = snapshots[i].Position(snapshots[i].End())
+		stored = append(stored, own)
 	}
-	return v.loadDictionaries(ctx, sources)
+	return stored, func() {
+		for _, v := range stored {
+			v.Close()
+		}
+	}
 }
 
-// advance takes the new records of some snapshots. After an error the view must be dropped.
-func (v *liveView) advance(ctx context.Context, sources []Source, snapshots []*stream.Snapshot) (err error) {
+// catchUp brings the view to the views of an ordinary query that has just run. Any error but errAhead drops it.
+func (v *liveView) catchUp(ctx context.Context, r *liveRead, views ...*View) (err error) {
+	views, release := storedViews(views)
+	defer release()
+	if v.orders != nil || v.positions != nil {
+		var states []os.FileInfo
+		for _, s := range v.streams {
+			states = append(states, s.state)
+		}
+		err = v.advance(ctx, r, views)
+		for i, s := range v.streams { // the query may have had older checkpoints, so the next request looks again
+			s.state = states[i]
+		}
+	} else {
+		err = v.begin(ctx, r, views)
+	}
+	if err != nil && !errors.Is(err, errAhead) {
+		v.drop()
+		return query.ErrNotLive
+	}
+	return err
+}
+
+// begin notes that the first query has had all records of some views.
+func (v *liveView) begin(ctx context.Context, r *liveRead, views []*View) error {
+	if v.streams == nil { // an earlier attempt of the query has dropped the view
+		return query.ErrNotLive
+	}
 	for i, s := range v.streams {
-		if !s.hasSameRules(snapshots[i]) {
+		if !s.hasSameRules(views[i]) {
 			return query.ErrNotLive
+		}
+		s.begin(views[i])
+	}
+	return v.loadDictionaries(ctx, r.sources, views)
+}
+
+// advance takes the drops and the new records of some views. After any error but errAhead, the view must be dropped.
+func (v *liveView) advance(ctx context.Context, r *liveRead, views []*View) error {
+	now, hasSameBase := time.Now(), true
+	checksExpiry := v.isEager || now.Sub(v.expiryChecked) > stringsPatience
+	for i, s := range v.streams {
+		if !s.hasSameRules(views[i]) || s.isFarBehind(views[i]) {
+			return query.ErrNotLive
+		}
+		if checksExpiry {
+			views[i].showExpiredRanges()
+			v.expiryChecked = now
+		}
+		hasSameBase = hasSameBase && s.hasSameBase(r.sources[i], views[i])
+	}
+	// A FIX import stores some doubts only as strings.
+	needsStrings := now.Sub(v.stringsLoaded) > stringsPatience || v.streams[0].form == roles.Executions
+	if !hasSameBase {
+		if err := v.rebase(ctx, r, views); err != nil {
+			return err
 		}
 	}
 	for {
-		var records [2][]byte
-		needsStrings := time.Since(v.stringsLoaded) > stringsPatience
+		hasRecords := false
 		for i, s := range v.streams {
-			if records[i], err = s.read(snapshots[i]); err != nil {
+			hasOwn, err := s.read(views[i])
+			if err != nil {
 				return err
 			}
-			needsStrings = s.noteCodes(records[i]) || needsStrings
+			hasRecords, needsStrings = hasRecords || hasOwn, s.noteCodes() || needsStrings
 		}
 		if needsStrings {
-			if err := v.loadDictionaries(ctx, sources); err != nil {
+			if err := v.loadDictionaries(ctx, r.sources, views); err != nil {
 				return err
 			}
+			needsStrings = false
 		}
-		if len(records[0])+len(records[1]) == 0 {
+		if !hasRecords {
 			return nil
 		}
-		if err := v.take(ctx, sources[0], snapshots, records[:]); err != nil {
+		if err := v.take(ctx, r.sources[0], views); err != nil {
 			return err
 		}
 	}
 }
 
-func (v *liveView) take(ctx context.Context, source Source, snapshots []*stream.Snapshot, records [][]byte) error {
-	v.effects = append(v.effects[:0], make([]query.ReportEffect, len(records[0])/v.key.width)...)
-	if v.orders != nil {
-		var effects []query.ReportEffect
-		if !v.key.isOfOrders {
-			effects = v.effects
+// showExpiredRanges adds the records that have expired in a bucket to the gaps, without their times.
+func (v *View) showExpiredRanges() {
+	for _, snap := range v.Snapshots {
+		if len(snap.Tiered()) > 0 {
+			snap.ShowExpired(false, func(stream.Seq) int64 { return 0 })
 		}
-		if err := v.orders.Advance(ctx, snapshots, records, effects); err != nil {
+	}
+}
+
+// snapshotsOf returns the snapshots by stream. The result is valid until the next call.
+func (v *liveView) snapshotsOf(views []*View) [][]*stream.Snapshot {
+	for i, view := range views {
+		v.snapshots[i] = view.Snapshots
+	}
+	return v.snapshots[:len(views)]
+}
+
+// fillWatcher returns nil unless the view has positions.
+func (v *liveView) fillWatcher() query.FillWatcher {
+	if v.positions == nil {
+		return nil
+	}
+	return v.positions
+}
+
+// take takes the records that the streams have just read.
+func (v *liveView) take(ctx context.Context, source Source, views []*View) error {
+	if v.orders != nil {
+		for i, s := range v.streams {
+			v.records[i] = s.records
+		}
+		if err := v.orders.Advance(ctx, v.snapshotsOf(views), v.records[:len(views)], v.fillWatcher()); err != nil {
 			return err
 		}
 	}
 	if v.positions == nil {
 		return nil
 	}
-	return v.positions.take(records[0], v.effects, func() bool { return isImported(ctx, source) })
+	return v.positions.take(ctx, source, views[0], v.streams[0].records)
 }
 
-// loadDictionaries must follow the snapshots, so that it has all their strings.
-func (v *liveView) loadDictionaries(ctx context.Context, sources []Source) error {
+// loadDictionaries must follow the views, so that it has all their strings.
+func (v *liveView) loadDictionaries(ctx context.Context, sources []Source, views []*View) error {
 	isNewer := false
 	for i, s := range v.streams {
 		d, err := sources[i].Dictionary(ctx)
@@ -292,20 +394,23 @@ func (v *liveView) loadDictionaries(ctx context.Context, sources []Source) error
 	if !isNewer {
 		return nil
 	}
-	return v.useDictionaries()
+	return v.useDictionaries(ctx, views)
 }
 
-func (v *liveView) useDictionaries() error {
+func (v *liveView) useDictionaries(ctx context.Context, views []*View) error {
 	own := v.streams[0].dictionary
-	if v.orders != nil {
-		v.orders.UseDictionaries(own, v.streams[len(v.streams)-1].dictionary)
-	}
-	var err error
 	if v.open != nil {
-		err = v.open.useDictionary(own)
+		if err := v.open.useDictionary(own); err != nil {
+			return err
+		}
 	}
 	if v.positions != nil {
-		err = errors.Join(err, v.positions.useDictionary(own))
+		if err := v.positions.useDictionary(own); err != nil {
+			return err
+		}
 	}
-	return err
+	if v.orders == nil {
+		return nil
+	}
+	return v.orders.UseDictionaries(ctx, v.snapshotsOf(views), own, v.streams[len(v.streams)-1].dictionary)
 }

@@ -353,9 +353,12 @@ func (q *orderQuery) checkOrderMeanings(ctx context.Context) error {
 	return nil
 }
 
+// The notes of an order for which noteOrderList has a remedy.
+const lacksFills, hasUnclearEvent, isOverruled = "fills missing", "unclear event", "later report overruled"
+
 // noteOrderList tells what would fill the empty cells of a list.
 func (q *orderQuery) noteOrderList(ctx context.Context, list *query.OrderList) {
-	if list.Notes["fills missing"] > 0 {
+	if list.Notes[lacksFills] > 0 {
 		q.note("the stream has no fills; if another stream has them, name that too")
 	}
 	if list.Strays > 0 {
@@ -371,7 +374,7 @@ func (q *orderQuery) noteOrderList(ctx context.Context, list *query.OrderList) {
 			"ledgerctl alter DIR --role order_quantity=FIELD")
 	}
 	statuses := r.Codes(roles.Status)
-	if statuses.Field.Name == "" || list.Notes["unclear event"]+list.Notes["later report overruled"] == 0 {
+	if statuses.Field.Name == "" || list.Notes[hasUnclearEvent]+list.Notes[isOverruled] == 0 {
 		return
 	}
 	if v, _ := q.own.FindUnlisted(ctx, statuses, q.holds); v.IsFound { // the rows have the doubt in any case
@@ -447,18 +450,25 @@ func (q *orderQuery) printOrder(p *printing.Results, o *query.Order) {
 	p.Row.Text(q.noteOf(o))
 }
 
-// noteOf returns an order's cell in the column note. Each note of an undecided order is a doubt of its own, so that the
-// query's error names a cause once, however many orders have it.
+// noteOf returns an order's cell in the column note.
 func (q *orderQuery) noteOf(o *query.Order) string {
+	if !o.IsUndecided {
+		return strings.Join(o.Notes, "; ")
+	}
+	return q.doubts.cell(doubtsAbout(o)...)
+}
+
+// doubtsAbout returns nil unless an order is undecided. Each of its notes is then a doubt of its own, so that the
+// query's error names a cause once, however many orders have it.
+func doubtsAbout(o *query.Order) (doubts []doubt) {
 	switch {
 	case !o.IsUndecided:
-		return strings.Join(o.Notes, "; ")
+		return nil
 	case len(o.Notes) == 0:
-		return q.doubts.cell("no report has the order's quantity or how it ended")
+		return []doubt{"no report has the order's quantity or how it ended"}
 	}
-	doubts := make([]doubt, len(o.Notes))
-	for i, note := range o.Notes {
-		doubts[i] = doubt(note)
+	for _, note := range o.Notes {
+		doubts = append(doubts, doubt(note))
 	}
-	return q.doubts.cell(doubts...)
+	return doubts
 }

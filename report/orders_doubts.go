@@ -26,12 +26,17 @@ func doubtsOfOrders(amendments *fills.Log, stored []fills.Doubt) (orderDoubts, e
 	return orderDoubts{trades: amendments.Take(), stored: stored}, nil
 }
 
-// storedOrderDoubts returns the stored doubts that concern what orders have filled. An order without a sure price has
-// no average in any case, and the order of a spread needs no legs.
+// harmlessToOrders are the causes of the stored doubts that do not concern what orders have filled. An order without a
+// sure price has no average in any case, and the order of a spread needs no legs.
+var harmlessToOrders = []string{fixrecord.CausePrices, fixrecord.CauseInstruments, fixrecord.CauseLegs,
+	fixrecord.CauseUnmapped}
+
+func concernsOrders(d fills.StoredDoubt) bool { return !slices.Contains(harmlessToOrders, d.Cause) }
+
+// storedOrderDoubts returns the stored doubts that concern what orders have filled.
 func storedOrderDoubts(ctx context.Context, s fills.Stream, until *int64) ([]fills.Doubt, error) {
 	s.From = 0
-	return s.StoredDoubts(ctx, Condition{Until: until}.inTimes(query.And()), fixrecord.CausePrices,
-		fixrecord.CauseInstruments, fixrecord.CauseLegs)
+	return s.StoredDoubts(ctx, Condition{Until: until}.inTimes(query.And()), harmlessToOrders...)
 }
 
 // selection returns the result of query.OrderOptions.Doubts. Only the bust of an execution reopens an order, so no

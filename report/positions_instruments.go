@@ -186,9 +186,7 @@ func (r *positionsRun) doubtMixedPrices(ctx context.Context, names accountNames,
 			continue
 		}
 		seen[p.Instrument] = true
-		symbol := names.symbol(p)
-		undivided := names.hasPrices(symbol, percentPrice) || names.hasPrices(symbol, unstatedPrice)
-		if undivided && names.hasPrices(symbol, dividedPrice) {
+		if names.hasMixedPrices(names.symbol(p)) {
 			isQuote, _ := query.ParseWhere(r.schema, r.px+" >= 2") // a price per unit is near 1
 			q := r.countedFills(query.And(query.Eq(r.sym, p.Instrument), isQuote,
 				r.own.Unaccepted(r.fixMemory, fixrecord.CausePrices)))
@@ -197,6 +195,12 @@ func (r *positionsRun) doubtMixedPrices(ctx context.Context, names accountNames,
 					fills.FIXRemedy(fixrecord.CausePrices))})
 		}
 	}
+}
+
+// hasMixedPrices reports whether an import has divided only some prices of a symbol by 100.
+func (n accountNames) hasMixedPrices(symbol string) bool {
+	undivided := n.hasPrices(symbol, percentPrice) || n.hasPrices(symbol, unstatedPrice)
+	return undivided && n.hasPrices(symbol, dividedPrice)
 }
 
 // hasSecondCurrency reports whether any symbol has one. There are usually far fewer symbols than positions.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -17,7 +18,7 @@ import (
 )
 
 // Live answers questions about the present of one account, usually in microseconds. Each answer is that of the query
-// positions or orders, and includes every append that has returned. The first call of a method reads the whole stream.
+// positions or orders, and includes every append that has returned. The first call of a method runs that query.
 //
 // The state is in the program's Store or, for a remote location, in the server. A Live needs no Close, lasts as long as
 // its streams are open, and is safe for concurrent use.
@@ -38,6 +39,7 @@ type LiveOptions struct {
 
 // A Position is a row of the query positions. A value that the records do not decide is null, and Note says why.
 type Position struct {
+	Symbol       string      // "" if the stream has no such field
 	Quantity     query.Value // below 0 if short
 	Cost         query.Value // of the open quantity
 	Realised     query.Value
@@ -84,28 +86,88 @@ func (l *Live) Position(ctx context.Context, account, symbol string) (Position, 
 	if symbol == "" && !l.lacksSymbols {
 		return Position{}, fmt.Errorf("%w: %s has symbols, so a position needs one", stream.ErrOption, l.fills.Name())
 	}
-	lookup := report.Lookup{Account: account, Symbol: symbol, Method: l.method}
-	t, err := l.ask(ctx, l.fills, lookup)
+	zero := query.WholeValue(0)
+	p := Position{Symbol: symbol, Quantity: zero, Cost: zero, Realised: zero, Bought: zero, Sold: zero}
+	err := l.eachPosition(ctx, account, symbol, func(found report.Position) { p = Position(found) })
 	if err != nil && !errors.Is(err, report.ErrUndecided) {
 		return Position{}, err
 	}
-	if len(t.Rows) == 0 {
-		zero := query.WholeValue(0)
-		return Position{Quantity: zero, Cost: zero, Realised: zero, Bought: zero, Sold: zero}, err
+	return p, err
+}
+
+// Positions returns an account's position in each symbol that it has traded, including the flat ones, in the order of
+// the query positions. The account and the errors are as in Position.
+func (l *Live) Positions(ctx context.Context, account string) ([]Position, error) {
+	list := []Position{}
+	err := l.eachPosition(ctx, account, "", func(found report.Position) { list = append(list, Position(found)) })
+	if err != nil && !errors.Is(err, report.ErrUndecided) {
+		return nil, err
 	}
-	var p Position
-	var bad error
-	for i, cell := range t.Rows[0] {
-		bad = cmp.Or(bad, p.set(t.Columns[i].Name, cell))
+	return list, err
+}
+
+func (l *Live) eachPosition(ctx context.Context, account, symbol string, visit func(report.Position)) error {
+	if err := l.fills.usable(ctx); err != nil {
+		return err
 	}
-	return p, cmp.Or(bad, err)
+	lookup := report.Lookup{Account: cmp.Or(account, codetext.None), Symbol: symbol, Method: l.method}
+	if source := l.fills.Source(); isLocal(source) {
+		if ok, err := l.fills.store.live.Positions(ctx, source, lookup, visit); ok {
+			return err
+		}
+	}
+	t := new(report.Table)
+	args := report.Args{"account": lookup.Account, "symbol": symbol, "method": l.method}
+	err := l.fills.QueryWith(ctx, report.Request{Name: "positions", Args: args}, t, QueryOptions{})
+	if err != nil && !errors.Is(err, report.ErrUndecided) {
+		return err
+	}
+	for _, cells := range t.Rows {
+		var p Position
+		for i, cell := range cells {
+			if bad := p.set(t.Columns[i].Name, cell); bad != nil {
+				return bad
+			}
+		}
+		visit(report.Position(p))
+	}
+	return err
+}
+
+// isLocal reports whether a source's view is in this process. Asking it directly spares the checks of a request.
+func isLocal(source report.Source) bool {
+	_, isRemote := source.(executor)
+	return !isRemote
 }
 
 // OpenOrders returns an account's orders that can still trade, or may, oldest first. The account is as in Position.
 //
 // The errors are those of Stream.Query. With report.ErrUndecided, the list is complete, and some values are unknown.
 func (l *Live) OpenOrders(ctx context.Context, account string) ([]OpenOrder, error) {
-	t, err := l.ask(ctx, l.orders, report.Lookup{IsOfOrders: true, Account: account})
+	if err := cmp.Or(l.orders.usable(ctx), l.fills.usable(ctx)); err != nil {
+		return nil, err
+	}
+	source, lookup := l.orders.Source(), report.Lookup{IsOfOrders: true, Account: cmp.Or(account, codetext.None)}
+	if l.orders != l.fills {
+		lookup.Fills = l.fills.Source()
+	}
+	list := []OpenOrder{}
+	add := func(o *report.OpenOrder, count int) { list = append(slices.Grow(list, count-len(list)), OpenOrder(*o)) }
+	if isLocal(source) && isLocal(lookup.Fills) {
+		if ok, err := l.orders.store.live.OpenOrders(ctx, source, lookup, add); ok {
+			return list, err
+		}
+	}
+	return l.queryOrders(ctx, lookup.Account)
+}
+
+func (l *Live) queryOrders(ctx context.Context, account string) ([]OpenOrder, error) {
+	var o QueryOptions
+	if l.orders != l.fills {
+		o.Streams = map[string]*Stream{"fills": l.fills}
+	}
+	t, r := new(report.Table), report.Request{Name: "orders", Args: report.Args{"account": account, "open": "true"}}
+	err := l.orders.QueryWith(ctx, r, t, o)
 	if err != nil && !errors.Is(err, report.ErrUndecided) {
 		return nil, err
 	}
@@ -120,39 +182,10 @@ func (l *Live) OpenOrders(ctx context.Context, account string) ([]OpenOrder, err
 	return list, err
 }
 
-// ask returns the result of a query. In this process it tries the view first, which spares the checks of a request.
-func (l *Live) ask(ctx context.Context, s *Stream, q report.Lookup) (t report.Table, _ error) {
-	if err := cmp.Or(s.usable(ctx), l.fills.usable(ctx)); err != nil {
-		return t, err
-	}
-	q.Account = cmp.Or(q.Account, codetext.None)
-	source := s.Source()
-	_, isRemote := source.(executor)
-	if s != l.fills {
-		q.Fills = l.fills.Source()
-		_, areFillsRemote := q.Fills.(executor)
-		isRemote = isRemote || areFillsRemote
-	}
-	if !isRemote {
-		if t, ok := s.store.live.Answer(ctx, source, q, report.Options{}); ok {
-			return t, nil
-		}
-	}
-	r := report.Request{Name: "positions",
-		Args: report.Args{"account": q.Account, "symbol": q.Symbol, "method": q.Method}}
-	var o QueryOptions
-	if q.IsOfOrders {
-		r = report.Request{Name: "orders", Args: report.Args{"account": q.Account, "open": "true"}}
-	}
-	if s != l.fills {
-		o.Streams = map[string]*Stream{"fills": l.fills}
-	}
-	err := s.QueryWith(ctx, r, &t, o)
-	return t, err
-}
-
 func (p *Position) set(column, cell string) (err error) {
 	switch column {
+	case "sym":
+		p.Symbol = cell
 	case "quantity":
 		p.Quantity, err = query.ParseValue(cell)
 	case "cost":

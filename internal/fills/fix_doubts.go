@@ -72,7 +72,7 @@ func (s *Stream) Unaccepted(m *FIXMemory, cause string) query.Pred {
 
 // MarkedDoubts returns the kinds of marked record that the stream has.
 func (s *Stream) MarkedDoubts(ctx context.Context, m *FIXMemory) (doubts []MarkedDoubt, _ error) {
-	if !m.hasMarks {
+	if !m.HasMarks {
 		return nil, nil
 	}
 	for _, d := range []MarkedDoubt{

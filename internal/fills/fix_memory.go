@@ -10,7 +10,7 @@ import (
 // A FIXMemory is what FIX imports have left for queries among the strings of the field session.
 type FIXMemory struct {
 	names    roles.Dictionary
-	hasMarks bool // records may have fixrecord.Doubted
+	HasMarks bool // records may have fixrecord.Doubted
 	Doubts   []StoredDoubt
 	accepted map[[2]string]bool             // by cause and scope
 	feeDays  map[string][]string            // by symbol: the days whose fees are in doubt
@@ -55,7 +55,7 @@ func (s *Stream) ReadFIXMemory(names roles.Dictionary) *FIXMemory {
 func (m *FIXMemory) add(kind string, parts []string) {
 	switch {
 	case kind == fixrecord.MarksEntry:
-		m.hasMarks = true
+		m.HasMarks = true
 	case kind == fixrecord.DoubtEntry && len(parts) == 4:
 		m.Doubts = append(m.Doubts, StoredDoubt{Cause: parts[0], symbol: parts[1], Day: parts[2], other: parts[3]})
 	case kind == fixrecord.AcceptEntry && len(parts) == 2:

@@ -219,6 +219,16 @@ func (r *Results) Keys(keys []query.Value, ids []string) {
 	}
 }
 
+// Shown returns a number of the row at hand as its column prints it: rounded, and with the decimals of its symbol.
+func (r *Results) Shown(column int, v query.Value) query.Value {
+	if _, isPlain := v.Int64(); isPlain && r.Decimals(column, v.Scale()) >= v.Scale() {
+		return v
+	}
+	var buffer [64]byte
+	shown, _ := query.ParseValue(string(r.appendValue(buffer[:0], column, &v))) // it is a number or empty
+	return shown
+}
+
 // AppendValue appends a value of the row at hand in a column.
 func (r *Results) AppendValue(b []byte, column int, v query.Value) []byte {
 	return r.appendValue(b, column, &v)

@@ -6,6 +6,7 @@ package orders
 func (t *Table) Reset() {
 	t.Clear()
 	t.firsts, t.strays, t.clears, t.fillCounts = t.firsts[:1], t.strays[:0], nil, fillCounts{}
+	t.today, t.hasUsedToday, t.hasReusedOrderID = 0, false, false
 	if t.Edits != nil {
 		t.Edits.Omitted, t.Edits.Busts = t.Edits.Omitted[:0], t.Edits.Busts[:0]
 	}
@@ -25,6 +26,15 @@ func (t *Table) HasDoubts() bool {
 func (t *Table) AllWithFirsts(yield func(Place, *Row) bool) {
 	for s := range t.all {
 		if s.isSelected && !yield(t.firsts[s.number], t.describe(&t.preview.row, s)) {
+			return
+		}
+	}
+}
+
+// ExpireTimes yields the session and the ExpireTime, in Unix seconds, of each order that has one.
+func (t *Table) ExpireTimes(yield func(session, second int64) bool) {
+	for s := range t.all {
+		if s.more != nil && s.more.expiresAt != 0 && !yield(s.source, int64(s.more.expiresAt)) {
 			return
 		}
 	}

@@ -66,6 +66,13 @@ func TestLive(t *testing.T) {
 		want("alice", "60 624.00 1", nil)
 		want(`"bob"`, "10 104.00 1", nil)
 		want("carol", "0 0 0", nil)
+		all := must(live.Positions(f.ctx, "alice"))
+		if len(all) != 1 || all[0] != must(live.Position(f.ctx, "alice", "ACME")) || all[0].Symbol != "ACME" {
+			t.Errorf("the positions of alice are %v", all)
+		}
+		if all := must(live.Positions(f.ctx, "carol")); len(all) > 0 {
+			t.Errorf("the positions of carol are %v", all)
+		}
 		add("A-1", "alice", "PARTIALLY_FILLED", 60, 60)
 		want("alice", "60 624.00 1", nil)
 		open := must(live.OpenOrders(f.ctx, "alice"))
@@ -79,6 +86,9 @@ func TestLive(t *testing.T) {
 		}
 		add("A-1", "alice", "FILLED", 100, 30)
 		want("alice", fmt.Sprint("100 ", query.Value{}, " 0"), report.ErrUndecided)
+		if all, err := live.Positions(f.ctx, "alice"); len(all) != 1 || all[0].Note == "" || err == nil {
+			t.Errorf("with a missing fill, the positions of alice are %v and %v", all, err)
+		}
 		add("A-1", "alice", "PARTIALLY_FILLED", 70, 10)
 		want("alice", "100 1040.00 3", nil)
 		if open := must(live.OpenOrders(f.ctx, "alice")); len(open) > 0 {

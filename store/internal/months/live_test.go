@@ -19,13 +19,13 @@ func (s *site) compareLive(when string, q question, want *report.Table) (answere
 	if q.query == "book" || q.args["where"] != "" || connect.IsRemote(s.dir) {
 		return 0
 	}
-	l := report.Lookup{IsOfOrders: q.query == "orders", Method: q.args["method"]}
+	l := report.Lookup{IsOfOrders: q.query == "orders", Method: q.args["method"], Fees: q.args["fees"]}
 	if q.args["fills"] != "" {
 		l.Fills = s.stream(q.args["fills"]).Source()
 	}
 	column := slices.IndexFunc(want.Columns, func(c report.Column) bool { return c.Name == "account" })
 	for _, l.Account = range accounts {
-		got, ok := s.views.Answer(s.t.Context(), s.stream(q.stream).Source(), l, report.Options{})
+		got, ok, _ := s.views.Answer(s.t.Context(), s.stream(q.stream).Source(), l, report.Options{})
 		if !ok {
 			continue
 		}

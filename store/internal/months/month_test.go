@@ -80,7 +80,7 @@ func runMonths(t *testing.T, seeds, days int, begin func(*month, store.Config) p
 				m.run(days)
 				t.Logf("%d segments dropped; %d of %d cells empty; %d live answers", m.dropped, m.emptied, m.cells,
 					m.answered)
-				lacksViews := c.Partitions == 0 && m.answered == 0 && !connect.IsRemote(m.pruned.dir)
+				lacksViews := m.answered == 0 && !connect.IsRemote(m.pruned.dir)
 				if m.dropped == 0 || m.emptied == m.cells || lacksViews {
 					t.Error("the month has compared nothing after a drop")
 				}

@@ -5,13 +5,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"reflect"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/base/memo"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/report"
+	"example.com/ledger/retention"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"
 	"example.com/ledger/stream"
@@ -30,23 +36,31 @@ type liveCheck struct {
 	db            *store.Store
 	orders, fills *store.Stream // they may be the same
 	views         *report.LiveViews
-	method        string
+	method, fees  string
+	config        store.Config
+	hasOnlyFills  bool
+	isDropping    bool // so a query and a view may meet different checkpoints
+	compared      int
+	clock         *time.Time // of the model
+	segments      atomic.Int64
+	marks         memo.Use // of the views
 
 	asked, answered, queries int // queries counts the ordinary ones that the views have run
 }
 
 func newLiveCheck(t *testing.T) *liveCheck {
-	db := must(local.Open(t.TempDir(), local.Options{}))
+	db := must(local.Open(t.TempDir(), local.Options{Stream: stream.OpenOptions{Logger: slog.New(slog.DiscardHandler)}}))
 	t.Cleanup(func() { _ = db.Close() })
-	return &liveCheck{T: t, db: db, views: &report.LiveViews{IsEager: true}}
+	return &liveCheck{T: t, db: db, views: &report.LiveViews{IsEager: true},
+		config: store.Config{Durability: stream.Os, Capacity: 4096}}
 }
 
 func ensure[T any](c *liveCheck, name string) store.Typed[T] {
-	return must(store.Ensure[T](c.Context(), c.db, name, store.Config{Durability: stream.Os, Capacity: 4096}))
+	return must(store.Ensure[T](c.Context(), c.db, name, c.config))
 }
 
 func appendAll[T any](c *liveCheck, to store.Typed[T], records []T) {
-	for batch := range slices.Chunk(records, 1024) {
+	for batch := range slices.Chunk(records, min(1024, c.config.Capacity)) {
 		must(to.Append(c.Context(), batch))
 	}
 }
@@ -54,7 +68,7 @@ func appendAll[T any](c *liveCheck, to store.Typed[T], records []T) {
 // newDesk returns a function that stores some steps of a desk.
 func (c *liveCheck) newDesk(m market) (func(steps int), store.Typed[deskReport], *desk) {
 	reports, d := ensure[deskReport](c, "reports"), &desk{market: m, orderOf: map[string]*deskReport{}}
-	c.orders, c.fills = reports.Stream(), reports.Stream()
+	c.orders, c.fills, c.clock = reports.Stream(), reports.Stream(), &d.now
 	return func(steps int) {
 		var all []deskReport
 		for range steps {
@@ -67,7 +81,8 @@ func (c *liveCheck) newDesk(m market) (func(steps int), store.Typed[deskReport],
 // newExchange returns a function that stores some steps of an exchange, and calls between after the requests.
 func (c *liveCheck) newExchange(m market, between func()) func(steps int) {
 	requests, outputs, e := ensure[request](c, "requests"), ensure[output](c, "outputs"), &exchange{market: m}
-	c.orders, c.fills = requests.Stream(), outputs.Stream()
+	c.orders, c.fills, c.clock = requests.Stream(), outputs.Stream(), &e.now
+	must(c.orders.LiveWith(c.Context(), store.LiveOptions{Fills: c.fills})) // so that retention keeps their orders
 	return func(steps int) {
 		var asked []request
 		var decided []output
@@ -84,31 +99,54 @@ func (c *liveCheck) newExchange(m market, between func()) func(steps int) {
 }
 
 func (c *liveCheck) answer(l report.Lookup) (report.Table, bool) {
-	source := c.fills.Source()
+	source := c.sourceOf(c.fills)
 	if l.IsOfOrders && c.orders != c.fills {
-		source, l.Fills = c.orders.Source(), source
+		source, l.Fills = c.sourceOf(c.orders), source
 	}
 	count := func(ctx context.Context) (context.Context, int, func(), error) {
 		c.queries++
 		return ctx, 1, func() {}, nil
 	}
-	return c.views.Answer(c.Context(), source, l, report.Options{Admit: count})
+	t, ok, err := c.views.Answer(memo.With(c.Context(), &c.marks), source, l, report.Options{Admit: count})
+	if err != nil { // only the query of the same rows has the same error
+		name, args := "positions", report.Args{"account": l.Account, "symbol": l.Symbol, "method": l.Method, "fees": l.Fees}
+		if l.IsOfOrders {
+			name, args = "orders", report.Args{"account": l.Account, "open": "true"}
+		}
+		if l.Fills != nil {
+			args["fills"] = c.fills.Name()
+		}
+		o, want := report.Options{Open: func(context.Context, string) (report.Source, error) { return l.Fills, nil }},
+			new(report.Table)
+		wantErr := report.Run(c.Context(), source.(countedSource).Source, report.Request{Name: name, Args: args}, want, o)
+		if !c.isDropping && (wantErr != err || !reflect.DeepEqual(t.Rows, want.Rows)) {
+			c.Fatalf("%+v:\nthe view has  %q and %v\nthe query has %q and %v", l, t.Rows, err, want.Rows, wantErr)
+		}
+	}
+	return t, ok
 }
 
 // compare checks every account against the queries of all accounts, so that no view hides behind a narrow query.
 func (c *liveCheck) compare() {
 	c.Helper()
+	if c.isDropping {
+		return
+	}
 	args := report.Args{"open": "true"}
 	if c.orders != c.fills {
 		args["fills"] = c.fills.Name()
 	}
 	open, errOpen := c.orders.Query(c.Context(), "orders", args)
-	positions, errPositions := c.fills.Query(c.Context(), "positions", report.Args{"method": c.method})
+	positions, errPositions := c.fills.Query(c.Context(), "positions", report.Args{"method": c.method, "fees": c.fees})
 	for i, account := range accounts {
-		c.compareRows(report.Lookup{IsOfOrders: true, Account: account}, open, errOpen)
-		symbol := slices.Concat(symbols, []string{""})[(c.asked/8+i)%4]
-		c.compareRows(report.Lookup{Account: account, Symbol: symbol, Method: c.method}, positions, errPositions)
+		if !c.hasOnlyFills {
+			c.compareRows(report.Lookup{IsOfOrders: true, Account: account}, open, errOpen)
+		}
+		symbol := slices.Concat(symbols, []string{""})[(c.compared+i)%4]
+		c.compareRows(report.Lookup{Account: account, Symbol: symbol, Method: c.method, Fees: c.fees}, positions,
+			errPositions)
 	}
+	c.compared++
 }
 
 func (c *liveCheck) compareRows(l report.Lookup, all *report.Table, err error) {
@@ -146,27 +184,109 @@ var liveModels = map[string]func(c *liveCheck, m market) func(steps int){
 		run, _, _ := c.newDesk(m)
 		return run
 	},
-	"requests": func(c *liveCheck, m market) func(int) { return c.newExchange(m, c.compare) },
+	"requests":   func(c *liveCheck, m market) func(int) { return c.newExchange(m, c.compare) },
+	"executions": (*liveCheck).newDropCopy,
+	"fills": func(c *liveCheck, m market) func(int) {
+		c.fees = "fee"
+		return newFills(c, m, func(f feeFill) feeFill { return f })
+	},
+	"signs": func(c *liveCheck, m market) func(int) { return newFills(c, m, withSign) },
 }
 
-// TestLiveEqualsQueries compares after every append, with busts, repeats, late and missing reports and reused IDs.
-func TestLiveEqualsQueries(t *testing.T) {
-	seeds, requests := uint64(6), 2000
-	if testing.Short() {
-		seeds, requests = 2, 600
+// drop seals the streams of the check, and drops their oldest records. It keeps about a number of records of each
+// partition, and returns how many segments it has dropped.
+func (c *liveCheck) drop(kept int) (segments int) {
+	for _, s := range slices.Compact([]*store.Stream{c.orders, c.fills}) {
+		must(s.Seal(c.Context()))
+		v := must(s.Source().View(c.Context()))
+		first := v.Snapshots[0]
+		record, err := first.Get(nil, first.End()-min(first.End(), stream.Seq(kept)))
+		v.Close()
+		if err != nil { // it is dropped already
+			continue
+		}
+		// A drop waits while a query cannot be carried forward, as after a record that the query refuses.
+		dropped, _ := s.Retain(c.Context(), retention.Policy{BeforeTime: new(schema.Time(record))}, false)
+		segments += len(slices.Concat(dropped...))
 	}
+	return segments
+}
+
+// dropOldest drops about the first segment of each partition, and returns how many it has dropped.
+func (c *liveCheck) dropOldest() (segments int) {
+	for _, s := range slices.Compact([]*store.Stream{c.orders, c.fills}) {
+		must(s.Seal(c.Context()))
+		v := must(s.Source().View(c.Context()))
+		first := v.Snapshots[0]
+		record := must(first.Get(nil, min(first.First()+stream.Seq(c.config.Capacity), first.End()-1)))
+		v.Close()
+		dropped := must(s.Retain(c.Context(), retention.Policy{BeforeTime: new(schema.Time(record))}, false))
+		segments += len(slices.Concat(dropped...))
+	}
+	return segments
+}
+
+// TestLiveTakesAppendsDuringADrop lets the view take busts and repeats that the drop's checkpoint has not seen.
+func TestLiveTakesAppendsDuringADrop(t *testing.T) {
 	for name, model := range liveModels {
-		for seed := range seeds {
+		for seed := range uint64(longtest.Pick(1, 4, 40)) {
+			t.Run(fmt.Sprint(name, seed), func(t *testing.T) {
+				c := newLiveCheck(t)
+				c.config.Capacity = 64
+				run := model(c, newMarket(seed, 20))
+				for range 3 {
+					run(60)
+					c.compare()
+					var isDropped atomic.Bool
+					go func() {
+						defer isDropped.Store(true)
+						c.drop(20)
+					}()
+					c.isDropping = true
+					for appends := 0; !isDropped.Load(); appends++ {
+						if appends < 20 {
+							run(1)
+						}
+						c.answer(report.Lookup{Account: "bob", Method: c.method, Fees: c.fees})
+						c.answer(report.Lookup{IsOfOrders: true, Account: "bob"})
+						time.Sleep(2 * time.Millisecond)
+					}
+					c.isDropping = false
+					for range 4 { // which asks for each symbol
+						c.compare()
+					}
+				}
+			})
+		}
+	}
+}
+
+// TestLiveEqualsQueries compares after every append, with busts, repeats, late and missing reports and reused IDs. Half
+// of the histories have drops, and half are in sets.
+func TestLiveEqualsQueries(t *testing.T) {
+	for name, model := range liveModels {
+		for seed := range uint64(longtest.Pick(4, 8, 96)) {
 			t.Run(fmt.Sprint(name, seed), func(t *testing.T) {
 				c := newLiveCheck(t)
 				c.method = []string{"fifo", "fifo", "average"}[seed%3]
-				m := newMarket(seed, []int{8, 30}[seed%2])
-				run := model(c, m)
-				for c.compare(); c.asked < requests; c.compare() {
+				c.config.Capacity, c.marks.IsEager = 64, seed%3 == 1
+				if seed/2%2 == 1 { // with a quantity as the key, an order has records in several partitions
+					c.config.Partitions, c.config.Key = 3, "sym"
+					if seed%8 > 3 {
+						c.config.Key = map[bool]string{false: "qty", true: "cum_qty"}[name == "reports"]
+					}
+				}
+				m := newMarket(seed, []int{30, 8}[(seed+seed/2+seed/4)%2])
+				run, drops := model(c, m), seed%2 == 1
+				for c.compare(); c.compared < longtest.Pick(50, 150, 250); c.compare() {
 					run(1 + m.IntN(2)*m.IntN(4))
+					if drops && c.compared%16 == 15 {
+						c.compare()
+						c.drop(1 + m.IntN(30))
+					}
 				}
 				t.Logf("%d of %d answered, with %d queries", c.answered, c.asked, c.queries)
-				if c.answered < c.asked/4 {
+				if c.answered < c.asked/2 {
 					t.Errorf("the views have answered only %d of %d requests", c.answered, c.asked)
 				}
 			})
@@ -194,7 +314,7 @@ func TestLiveTakesTheShortWay(t *testing.T) {
 			if c.queries > 0 || c.answered < c.asked {
 				t.Errorf("%d queries, and %d answers to %d requests", c.queries, c.answered, c.asked)
 			}
-			if late := c.views.Memory(); late > early+early/8 {
+			if late := c.views.Memory(); late > early+early/8 && !c.hasOnlyFills { // those leave ever more lots
 				t.Errorf("twice the history takes %d bytes in place of %d", late, early)
 			}
 		})
@@ -207,6 +327,7 @@ func TestLiveRecallsClosedOrders(t *testing.T) {
 	run, reports, d := c.newDesk(newMarket(2, 0))
 	for range 2 {
 		run(20_000)
+		c.awaitIndex()
 		c.compare()
 	}
 	c.queries = 0
@@ -250,7 +371,7 @@ func TestLiveServesConcurrentRequests(t *testing.T) {
 		readers.Go(func() {
 			for ctx.Err() == nil {
 				l := report.Lookup{IsOfOrders: i%2 == 0, Account: account}
-				c.views.Answer(ctx, c.orders.Source(), l, report.Options{})
+				_, _, _ = c.views.Answer(ctx, c.orders.Source(), l, report.Options{}) // compare checks the results
 			}
 		})
 	}
