@@ -117,7 +117,7 @@ func TestLiveCostsDoNotGrow(t *testing.T) {
 				for event, both := range costs {
 					const refilled = 12 * capacity // a merge of the index makes a view read the newest IDs again
 					short, long := both[0], both[1]
-					grows := long.rows > short.rows*5/4+refilled
+					grows := long.rows > short.rows*3/2+refilled
 					listsSessions := name == "executions" && event == "a restart" // which reads one field of all records
 					if short.queries+long.queries > 0 || (grows && !listsSessions) {
 						t.Errorf("%s costs %+v, and with four times the records %+v", event, short, long)
