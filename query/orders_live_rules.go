@@ -111,8 +111,10 @@ func (s *liveSource) bind(ctx context.Context, source *orderSource, amendments [
 	for _, m := range amendments {
 		s.amendments.add(m)
 	}
-	if s.rebinds, err = s.run.rebinding(ctx, source); err != nil {
-		return err
+	if s.rebinds == nil { // later rules have the same scope and the same kinds
+		if s.rebinds, err = s.run.rebinding(ctx, source); err != nil {
+			return err
+		}
 	}
 	return errors.Join(s.rows.bind(s.q, s.fields), s.bindEvents())
 }

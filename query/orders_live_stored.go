@@ -244,6 +244,11 @@ func (f *idFilter) add(hash uint64) {
 	if f.room == 0 {
 		f.expect(firstFilterWords*idsPerWord<<(2*len(f.levels)) - 1)
 	}
+	f.put(hash)
+}
+
+// put adds a hash for which the last level has room.
+func (f *idFilter) put(hash uint64) {
 	*wordOfID(f.levels[len(f.levels)-1], hash) |= bitsOfID(hash)
 	f.room--
 }

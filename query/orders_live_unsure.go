@@ -31,7 +31,7 @@ func (u *unsureRecords) take(search unsureSearch) (size int64) {
 	u.hashes.expect(int(size / wordSize))
 	for _, hour := range search.hours {
 		for i := range len(hour.Hashes) / wordSize {
-			u.hashes.add(hour.at(i))
+			u.hashes.put(hour.at(i))
 		}
 	}
 	return size + u.hashes.bytes

@@ -135,12 +135,13 @@ func (ids *savedIDs) unpackHashes(source *io.SectionReader, mem *Budget) error {
 	if err := mem.Reserve(int64(hashes.Rows()) * wordSize); err != nil {
 		return err
 	}
+	all := make([]byte, 0, hashes.Rows()*wordSize)
 	return hashes.Each(func(row []int64) error {
 		if n := len(ids.Hours); n == 0 || ids.Hours[n-1].Hour != row[0] {
-			ids.Hours = append(ids.Hours, savedHour{Hour: row[0]})
+			ids.Hours, all = append(ids.Hours, savedHour{Hour: row[0]}), all[len(all):]
 		}
-		last := &ids.Hours[len(ids.Hours)-1]
-		last.Hashes = binary.LittleEndian.AppendUint64(last.Hashes, uint64(row[1]))
+		all = binary.LittleEndian.AppendUint64(all, uint64(row[1]))
+		ids.Hours[len(ids.Hours)-1].Hashes = slices.Clip(all)
 		return nil
 	})
 }

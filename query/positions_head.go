@@ -32,6 +32,8 @@ type Head struct {
 	Selects func(account, instrument uint64) bool
 	// Since is the time from which the query selects the fills. The opening has the earlier ones.
 	Since int64
+	// RunsForward means that the caller knows that all fills with equal times count as they are stored.
+	RunsForward bool
 	// IsRefused reports whether the caller has met a cause to refuse the result.
 	IsRefused func() bool
 }

@@ -42,6 +42,9 @@ func (h *headRun) findOutdated(ctx context.Context) (outdated map[holdingKey]boo
 
 // checkDirection fails if the newer records show that some fills are stored newest first.
 func (h *headRun) checkDirection(ctx context.Context) error {
+	if h.RunsForward { // which spares a reading of the whole day after a late fill
+		return nil
+	}
 	ends, times := h.old.ends(), noTimes
 	for i, v := range h.q.snapshots() {
 		own := selectedTimes{earliest: math.MaxInt64, latest: h.old.Newest}

@@ -98,7 +98,8 @@ func (p *positionRun) inTimeOrder(ctx context.Context, a *accounts, times select
 		newest: math.MinInt64}
 	r.tolerance = uint64(max(p.o.Tolerance, 0) / (time.Second / time.Duration(p.q.s.Unit().PerSecond())))
 	directionMatters := times.unsorted || times.tied || p.o.Opening != nil
-	if directionMatters && !times.isEmpty() && !p.continuesHead {
+	runsForward := p.continuesHead || (p.q.env.Head != nil && p.q.env.Head.RunsForward)
+	if directionMatters && !times.isEmpty() && !runsForward {
 		if err := r.line.judge(ctx, times.earliest, times.latest, p.q.env.FileEnds); err != nil {
 			return nil, err
 		}

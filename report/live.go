@@ -24,6 +24,7 @@ type LiveViews struct {
 	mu     sync.Mutex
 	views  []*liveView   // the one that was used last comes last
 	memory *query.Budget // of all views together
+	bases  liveBases
 }
 
 // Memory returns the bytes that the views have reserved.
@@ -119,7 +120,8 @@ func (vs *LiveViews) view(key viewKey, source Source, o Options) *liveView {
 	if vs.memory == nil {
 		vs.memory = query.NewBudget(nil, cmp.Or(o.MaxMemory, query.MemoryDefault))
 	}
-	v := &liveView{key: key, turn: make(chan struct{}, 1), memory: vs.memory.Step(), isEager: vs.IsEager}
+	v := &liveView{key: key, turn: make(chan struct{}, 1), memory: vs.memory.Step(), bases: &vs.bases,
+		isEager: vs.IsEager}
 	vs.views = append(vs.views, v)
 	if upkept, ok := source.(upkeptSource); ok {
 		upkept.NoteLiveView()

@@ -1,10 +1,13 @@
 package report
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"os"
+	"sync"
+	"weak"
 
 	"example.com/ledger/internal/format/statefile"
 	"example.com/ledger/query"
@@ -50,7 +53,7 @@ func (v *liveView) rebase(ctx context.Context, r *liveRead, views []*View) error
 		}
 	}
 	if v.orders != nil {
-		if err := v.rebaseOrders(ctx, views, ofOrders, ofPositions); err != nil {
+		if err := v.rebaseOrders(ctx, views, states[0], ofOrders, ofPositions); err != nil {
 			return err
 		}
 	}
@@ -102,19 +105,15 @@ func seenBy(c statefile.Checkpoint, v *View) []stream.Seq {
 	return seen
 }
 
-func (v *liveView) rebaseOrders(ctx context.Context, views []*View, own, ofPositions statefile.Checkpoint) error {
+func (v *liveView) rebaseOrders(ctx context.Context, views []*View, state os.FileInfo,
+	own, ofPositions statefile.Checkpoint) error {
 	if own.IsAdopted || v.hasAdoptedOrders { // nothing tells a drop from another opening
 		return query.ErrNotLive
 	}
 	var from *query.OrderCheckpoint
 	if own.HasOpening() {
-		memory := v.memory.Step()
-		defer memory.Reset()
-		text, err := openingIn(own, memory)
-		if err == nil {
-			from, err = queries.Kept().OpenOrders(text, tablesOf(own), memory)
-		}
-		if err != nil {
+		var err error
+		if from, err = v.bases.open(own, state, v.memory); err != nil {
 			return err
 		}
 	}
@@ -126,6 +125,36 @@ func (v *liveView) rebaseOrders(ctx context.Context, views []*View, own, ofPosit
 		seen[0][i] = min(seen[0][i], end)
 	}
 	return v.orders.Rebase(ctx, v.snapshotsOf(views), from, seen, v.fillWatcher())
+}
+
+// liveBases let the views of one stream share the orders of a checkpoint, which take longer to decode than all else.
+type liveBases struct {
+	mu   sync.Mutex
+	last weak.Pointer[query.OrderCheckpoint]
+	// These identify last.
+	text  []byte
+	stamp uint64
+}
+
+// open returns the orders of a checkpoint, which the caller must not change. state is the file of its first partition.
+func (b *liveBases) open(c statefile.Checkpoint, state os.FileInfo,
+	memory *query.Budget) (*query.OrderCheckpoint, error) {
+	memory = memory.Step() // the view reserves what it keeps
+	defer memory.Reset()
+	text, err := openingIn(c, memory)
+	if err != nil {
+		return nil, err
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if last := b.last.Value(); last != nil && b.stamp == stampOf(state) && bytes.Equal(b.text, text) {
+		return last, nil
+	}
+	saved, err := queries.Kept().OpenOrders(text, tablesOf(c), memory)
+	if err == nil {
+		b.last, b.text, b.stamp = weak.Make(saved), bytes.Clone(text), stampOf(state)
+	}
+	return saved, err
 }
 
 // rebase continues the positions, which have the records before some ends, from a new checkpoint.

@@ -69,6 +69,10 @@ const livePositionBytes, liveLotBytes, liveFeeBytes = 640, 32, 80
 // refreshPositions runs the ordinary query for the positions of an account and a symbol. "" stands for all.
 func (v *liveView) refreshPositions(ctx context.Context, r *liveRead, names rowNames) error {
 	take := func(ctx context.Context, x *execution) error {
+		// The view has watched the times since its query of all positions. If the query has further records that change
+		// their order, catchUp makes all positions stale. The query of a symbol follows a correction, which may give two
+		// fills with one time to one account.
+		x.runsForward = names.account != "" && v.positions != nil && v.positions.run.options.Order.Reversed == 0
 		run, err := findPositions(ctx, x, true)
 		if err == nil {
 			err = run.complete(ctx)
@@ -160,6 +164,7 @@ func (l *livePositions) useDictionary(d *dictionary.Dictionary) error {
 // replace takes the result of the ordinary query for some names.
 func (l *livePositions) replace(names rowNames, r *positionsRun) error {
 	l.remove(names)
+	l.run.options.Order.Reversed = max(l.run.options.Order.Reversed, r.options.Order.Reversed)
 	for key := range r.doubted {
 		if isWide := key.account == anyCode || key.instrument == anyCode; isWide && !l.wideDoubts[key] {
 			l.wideDoubts[key] = true

@@ -32,6 +32,7 @@ type liveView struct {
 	key     viewKey
 	turn    chan struct{} // a lock that a request can stop waiting for
 	memory  *query.Budget
+	bases   *liveBases
 	isEager bool
 
 	isRetired bool

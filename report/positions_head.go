@@ -19,7 +19,7 @@ func (r *positionsRun) head(since int64) *query.Head {
 	if !isPresent || hasOtherUse || r.around[streamOf(r.view)].others != nil || !r.keepsAllGaps() {
 		return nil
 	}
-	h := &query.Head{Since: since, IsRefused: func() bool { return cmp.Or(r.refusal, r.keptFailure) != nil }}
+	h := &query.Head{Since: since, RunsForward: r.runsForward, IsRefused: func() bool { return cmp.Or(r.refusal, r.keptFailure) != nil }}
 	if r.filterText != "" || r.options.Accounts != nil {
 		isSelected, err := r.keptSelection()
 		if err != nil { // the filter selects single fills

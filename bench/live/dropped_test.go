@@ -187,11 +187,6 @@ func (r *droppedRun) measureInProgram() {
 		r.dropSegment()
 		time.Sleep(settling)
 		r.measure("drop", r.next())
-		r.now = r.now.Add(24 * time.Hour)
-		r.measure("day", r.next())
-		for range 100 {
-			r.measure("plain", r.next())
-		}
 		fill := r.nextFill()
 		r.measure("plain", fill)
 		r.measure("bust", r.bust(fill))
@@ -206,6 +201,13 @@ func (r *droppedRun) measureInProgram() {
 		r.append(r.Context(), later)
 		r.check(r.Context(), later)
 		r.measure("late", late)
+	}
+	for range rounds {
+		r.now = r.now.Add(24 * time.Hour)
+		r.measure("day", r.next())
+		for range 100 {
+			r.measure("plain", r.next())
+		}
 	}
 }
 
