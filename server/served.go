@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/host/tiering"
 	"example.com/ledger/internal/remote/protocol"
 	"example.com/ledger/internal/remote/wireconsumer"
 	"example.com/ledger/partition"
@@ -216,6 +218,18 @@ func (s *served) Intern(ctx context.Context, field string, entries []dictionary.
 		return nil, err
 	}
 	return s.intern(ctx, field, entries)
+}
+
+// DeclareSides lets a principal that may append make this one change, under its own name.
+func (s *served) DeclareSides(ctx context.Context, _ *host.Driver) error {
+	if err := s.mayChange(RoleAppend, s.name); err != nil {
+		return err
+	}
+	admin := newPrincipal(s.who.Name(), rule{RoleRead | RoleAdmin, []string{"*"}})
+	defer admin.revoke()
+	trusted := &served{backend: &backend{r: s.r, who: admin}, name: s.name, layout: s.Layout(),
+		members: slices.Clone(s.known())}
+	return host.NewDriver(trusted, tiering.Buckets{}).AlterSides(ctx)
 }
 
 func (s *served) Grow(ctx context.Context, d *host.Driver, partitions int) error {

@@ -114,3 +114,15 @@ func (s *Stream) Verify(ctx context.Context, progress func(done, total int64)) (
 func (s *Stream) Imports(ctx context.Context) ([][]byte, error) {
 	return each(ctx, s, func(l Log) ([]byte, error) { return l.Imports(ctx) })
 }
+
+// DeclareSides declares that 0 means buy and 1 means sell, if the stream has had no record yet, and nothing says what the
+// integers of its side mean. A writer calls it before it stores the first word as such a number. So it needs only the
+// right to append. If it fails, the writer continues, and a query then asks what the numbers mean.
+//
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+func (s *Stream) DeclareSides(ctx context.Context) error {
+	if err := s.usable(ctx); err != nil {
+		return err
+	}
+	return s.driver.DeclareSides(ctx)
+}

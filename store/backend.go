@@ -64,6 +64,8 @@ type Driver interface {
 	// Source returns a reader of all partitions. The result may also implement executor.
 	Source() report.Source
 	Intern(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error)
+	// DeclareSides implements Stream.DeclareSides.
+	DeclareSides(ctx context.Context) error
 	Grow(ctx context.Context, partitions int) error
 	Close() error
 }

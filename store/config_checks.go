@@ -2,9 +2,11 @@ package store
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"example.com/ledger/retention"
@@ -43,7 +45,20 @@ func (s *Stream) checkAppend(rows []byte) error {
 	if s.unsafeAppends != nil {
 		return s.unsafeAppends
 	}
+	if s.declareSides != nil {
+		s.declareSides()
+	}
 	return s.times.check(rows)
+}
+
+// declareSidesFirst makes the handle's first append call DeclareSides.
+func (s *Stream) declareSidesFirst() {
+	const patience = 5 * time.Second // the caller's context is not at hand
+	s.declareSides = sync.OnceFunc(func() {
+		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		defer cancel()
+		_ = s.DeclareSides(ctx) // after a failure, a query asks
+	})
 }
 
 // MaxAge returns the age at which retention drops records, without sending a request. It returns 0 if there is no such

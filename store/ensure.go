@@ -201,6 +201,9 @@ func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool)
 		for _, text := range differences.Unstated {
 			view.refuseAppends(text)
 		}
+		if differences.DeclaresSides {
+			view.declareSidesFirst()
+		}
 		view.fields, view.times = fields, newNumberTimes(version.Unit(), fields.NumberTimes(version, stamped))
 		newCodec := func(s structs.Stream) *structs.Codec { return fields.Codec(version, s, stamped) }
 		typed := Typed[T]{s: view, codec: newCodec(view), direct: new(atomic.Pointer[direct])}

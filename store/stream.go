@@ -41,6 +41,7 @@ type Stream struct {
 	fields *structs.Struct // the struct type given to Ensure, BindByName or BindPartial, or nil
 	times  numberTimes     // checks the unit of the times that the caller's struct holds as numbers
 
+	declareSides  func()                 // precedes each append, unless it is nil: see bindByName
 	unsafeAppends error                  // why appends fail, or nil: see expectCommit and bindByName
 	fence         *atomic.Pointer[fence] // set by Rebuild on a server
 }

@@ -22,6 +22,9 @@ func (s *Stream) CheckStatedSides(ctx context.Context) error {
 	if !s.HasUnstatedSides() {
 		return nil
 	}
+	if hasRecords, err := s.ExistsAnywhere(ctx, query.And()); err != nil || !hasRecords { // a first word may declare them
+		return err
+	}
 	sides, example := s.Codes(roles.Side), "0=buy,1=sell"
 	if held := s.valuesWhere(ctx, sides, hasValue(sides)); len(held) > 0 {
 		example = strings.Join(held, "=WORD,") + "=WORD"

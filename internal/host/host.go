@@ -64,6 +64,7 @@ type Holder interface {
 	Dictionary(ctx context.Context, load Loader) (*dictionary.Dictionary, error)
 	Intern(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error)
 	AlterSchema(ctx context.Context, d *Driver, c stream.Change) (store.Config, error)
+	DeclareSides(ctx context.Context, d *Driver) error
 	Grow(ctx context.Context, d *Driver, partitions int) error
 
 	Close() error

@@ -45,7 +45,7 @@ class ArithmeticTest(ServerTest):
                         self.assertEqual([Decimal(str(value)) for value in got], list(want))
 
     def test_frames_keep_large_values_and_append_again(self) -> None:
-        s = self.create("id:u64 px:i64:8 qty:i64:8 side:u8 kind:u8")
+        s = self.create("id:u64 px:i64:8 qty:i64:8 side:u8 kind:u8", "--values=side:{0=buy,1=sell}")
         s.append([(1, 2**64 - 1, 2**63 - 1, 1, 0, 12), (2, 2**64 - 2, -(2**63), 3, 1, 3)], raw=True)
         want = list(s.read())
         for convert in "to_pandas", "to_polars":

@@ -180,3 +180,14 @@ class MeaningsTest(ServerTest):
         self.assertRaisesRegex(lc.LedgerError, "states of orders", self.client.sql, f"from net_fills.{states.name}")
         self.ctl("alter", self.url(states.name), "--holds=fills")
         self.assertEqual(self.client.sql(f"select sum(qty) from net_fills.{states.name}").rows, [(100,)])
+
+    def test_the_first_word_declares_the_sides(self) -> None:
+        for side, is_declared in ("buy", True), (1, False):
+            name = self.create("sym:u8 side:u8 px:i64 qty:i64").name
+            opened_before = self.client.stream(name)
+            self.connect(token="feed").stream(name).append([(1, 1, side, 10, 70)])
+            if is_declared:
+                self.assertEqual(self.client.sql(f"select quantity from positions.{name}").rows, [(70,)])
+                self.assertEqual(list(opened_before.read().to_pandas()["side"]), ["buy"])
+            else:
+                self.assertRaisesRegex(lc.LedgerError, "mean buy and sell", self.client.sql, f"from positions.{name}")

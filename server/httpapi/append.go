@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"example.com/ledger/internal/remote/retry"
@@ -56,7 +57,7 @@ func (c *call) append() error {
 		return err
 	}
 	o.Versions = c.stream.Versions()
-	o.Note = c.note
+	o.Note, o.HasSideWord = c.note, new(atomic.Bool)
 	rows, err := c.readRows(c.stream.Schema(), o)
 	if err != nil {
 		return err
@@ -66,6 +67,9 @@ func (c *call) append() error {
 	}
 	if err := c.who.check(c.route.role, c.name); err != nil { // the body may have taken minutes to arrive
 		return err
+	}
+	if o.HasSideWord.Load() {
+		_ = c.stream.DeclareSides(c.r.Context()) // after a failure, a query asks
 	}
 	done, err := c.appendRows(rows, o)
 	if errors.Is(err, stream.ErrPoisoned) || errors.Is(err, wire.ErrFateUnknown) || errors.Is(err, store.ErrPartial) {

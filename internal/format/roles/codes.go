@@ -138,7 +138,7 @@ func areStandardSides(stated map[string]string) bool {
 func (c *Codes) listStrings(d Dictionary, stated map[string]string) {
 	field := c.Field.Name
 	_, hasZero := d.Number(field, "0")
-	if areStandardSides(stated) && !hasZero { // assumed for a new stream, before a program gave the field strings
+	if areStandardSides(stated) && !hasZero { // declared for a new stream, before a program gave the field strings
 		stated = nil
 	}
 	_, contradicts := Contradiction(d, field, c.Role)

@@ -84,3 +84,10 @@ func (r Resolver) SideWarning() string {
 	return fmt.Sprintf("the meaning of %s is not stated, so 0 counts as buy and 1 as sell; confirm or correct that: "+
 		"ledgerctl alter DIR --values '%[1]s:{0=buy,1=sell}'", c.Field.Name)
 }
+
+// AwaitsSides reports whether the first word in the side of a new stream is to declare what its integers mean. The side
+// of a plain table may mean anything.
+func (r Resolver) AwaitsSides() bool {
+	side := r.Codes(Side).Field
+	return r.SideWarning() != "" && !side.Kind.IsID() && side.Scale == 0 && !Read(r).IsTable
+}

@@ -68,6 +68,16 @@ func (d Driver) Grow(ctx context.Context, partitions int) error {
 	return err
 }
 
+var opSides = define("sides", OnSets, func(ctx context.Context, s *store.Stream, _ Call) (any, error) {
+	return nil, s.DeclareSides(ctx)
+})
+
+// DeclareSides implements store.Driver.
+func (d Driver) DeclareSides(ctx context.Context) error {
+	_, err := opSides.Send(ctx, d.To, Request{})
+	return err
+}
+
 // Package client has the methods for these operations, because it keeps state for them.
 var (
 	OpOpen     = define("open", Reads|OnSets, open)

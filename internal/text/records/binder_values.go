@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"sync/atomic"
 
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/values"
@@ -24,13 +25,16 @@ type converter struct {
 	side, qty int
 	signed    bool // the sign gives the side if the record has none
 
+	undeclaredSide int          // the field, or -1
+	hasSideWord    *atomic.Bool // see Options
+
 	// Of the current record.
 	sideNamed bool
 	sign      shapes.Side // of the quantity
 }
 
 func newConverter(s *schema.Schema, o Options) (*converter, error) {
-	c := &converter{raw: o.RawValues, side: -1, qty: -1}
+	c := &converter{raw: o.RawValues, side: -1, qty: -1, undeclaredSide: -1, hasSideWord: o.HasSideWord}
 	meanings := roles.Resolve(o.Versions, s, nil, nil)
 	c.codes, c.nulls = statedCodes(meanings), meanings.DeclaredNulls()
 	for i, f := range append([]schema.Field{{Name: "ts"}}, s.Fields()...) {
@@ -55,6 +59,10 @@ func newConverter(s *schema.Schema, o Options) (*converter, error) {
 		c.clocks, c.parsers = append(c.clocks, clock), append(c.parsers, parser)
 	}
 	c.parsers = c.parsers[1:]
+	if side, ok := s.Index(meanings.Field(roles.Side)); ok && o.HasSideWord != nil && meanings.AwaitsSides() &&
+		!c.parsers[side].HasStrings() {
+		c.undeclaredSide = side
+	}
 	sideField, qtyField := values.SignFields(o.Versions, s, o.SignedQty)
 	side, hasSide := o.index(s, sideField)
 	qty, hasQty := o.index(s, qtyField)
@@ -106,6 +114,9 @@ func (c *converter) time(column int, text string) (int64, error) {
 // value converts the value of a field. A quantity loses its sign until applySign.
 func (c *converter) value(column int, f *schema.Field, text string, from values.Origin) (int64, error) {
 	p := c.parsers[column]
+	if column == c.undeclaredSide && text[0] > '9' {
+		c.noteSideWord()
+	}
 	switch {
 	case p == nil:
 		ts, err := c.time(column, text)
@@ -142,6 +153,14 @@ func (c *converter) value(column int, f *schema.Field, text string, from values.
 	return p.Parse(stored, from)
 }
 
+// noteSideWord sets Options.HasSideWord, if the stream awaits its sides.
+func (c *converter) noteSideWord() {
+	if c.undeclaredSide >= 0 {
+		c.hasSideWord.Store(true)
+		c.undeclaredSide = -1
+	}
+}
+
 var standardSides = roles.Codes{Role: roles.Side, IsStandard: true}
 
 // applySign reconciles a record's side with the sign of its quantity. Next to a side that is given as
@@ -150,6 +169,7 @@ func (c *converter) applySign(s *schema.Schema, rec []byte, hasSide bool) error 
 	sides := cmp.Or(c.codes[c.side], &standardSides)
 	switch {
 	case c.signed && !hasSide:
+		c.noteSideWord()
 		side, err := sides.Integer(int64(c.sign))
 		if err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 
 	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/text/textio"
@@ -32,6 +33,9 @@ type Options struct {
 	// Versions, if not nil, is the history that the schema belongs to. Text input may then use former
 	// field names, and omit added or retired fields, which get their defaults.
 	Versions *schema.History
+
+	// HasSideWord, if not nil, becomes true when a word or a sign gives a side, and the stream has declared no sides.
+	HasSideWord *atomic.Bool
 
 	Delimiter string // between the cells of CSV; "" detects it
 	NoEscape  bool   // see textio.CSVOptions

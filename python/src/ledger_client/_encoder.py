@@ -1,5 +1,6 @@
 """Validation of records, and their conversion to stored integers and the bytes of IDs."""
 
+import contextlib
 import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from decimal import Decimal
@@ -7,10 +8,11 @@ from fractions import Fraction
 from functools import partial
 from typing import Any
 
-from . import _dictionary, _usual_values
+from . import _call, _dictionary, _usual_values
 from ._codes import REQUEST_MAX
 from ._connection import Connection
 from ._dictionary import SPELLING, Dictionary, StringCode
+from ._errors import LedgerError
 from ._ids import to_id
 from ._named_codes import NAMED_CODES, parse_code
 from ._outage import LOG
@@ -54,7 +56,7 @@ class Encoder:
             if field.scale or field.is_time or name == "seq":
                 raise ValueError(f"{field} cannot hold strings")
         self._defaults = target.defaults()
-        self._nulls = target.meanings.nulls
+        self._nulls, self._awaits_sides = target.meanings.nulls, target.meanings.lacks_sides()
         self._own = {name: codes for name, codes in target.meanings.codes.items() if codes.are_own}
         self._standard = {name: codes.role for name, codes in target.meanings.codes.items() if not codes.are_own}
         self._with_strings = self.learn | {name for name, codes in self._own.items() if codes.strings}
@@ -259,6 +261,8 @@ class Encoder:
         if name == self._day and not strings and not field.scale:
             value = to_day(value)
         if isinstance(value, str) and not field.scale and not field.is_time:
+            if self._awaits_sides and not strings and self._standard.get(name) == "side":
+                self._declare_sides()
             code = self._known(name).get(value)
             if code is None and not self._learns(name) and not self._is_stated(name, value):
                 return self._named_code(value, field)
@@ -307,6 +311,12 @@ class Encoder:
         if text.removeprefix("-").isdecimal():
             advice = f"convert it to an int, or {advice}"
         raise ValueError(f"{text!r:.80} has no code; {advice}")
+
+    def _declare_sides(self) -> None:
+        """Lets a new stream declare the codes that the words get. After a failure, a query asks what they mean."""
+        self._awaits_sides = False
+        with contextlib.suppress(LedgerError):
+            self._nodes.run(lambda c, deadline: _call.value(c, self._target.call("sides"), deadline))
 
     def check_ticks(self, column: Callable[[int], Sequence[Any]], place: str, first: int = 0) -> None:
         """column returns the stored values at a position of the rows. place is a format for a row and a field."""

@@ -134,6 +134,10 @@ class Meanings:
             metadata["ledger.words"] = json.dumps(standard, separators=(",", ":"))
         return metadata
 
+    def lacks_sides(self) -> bool:
+        """Reports whether the side is an integer whose meaning is not declared."""
+        return any(codes.warning for codes in self.codes.values())
+
     def field_of(self, role: str) -> str:
         return str(self._roles.get(role, {}).get("field", role))
 

@@ -404,6 +404,8 @@ class Stream:
             check_sequence(name, number)
             if number is not None and resume is not None:
                 raise ValueError(f"resume has its own range and cannot be combined with {name}")
+        if self._target.meanings.lacks_sides():  # the first append of a word may have declared them since
+            self._reopen()
         if start is not None or end is not None:
             self._target.require_single("a range of sequence numbers")
         if start is not None and end is not None and start > end:

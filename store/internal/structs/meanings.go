@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
 	"example.com/ledger/internal/format/roles"
@@ -123,6 +124,10 @@ func (s *Struct) meanings(h *schema.History, version *schema.Schema) (tagged, fo
 
 // Differences describe where a stream does not state what a struct means. Each text names its remedy.
 type Differences struct {
+	// DeclaresSides means that the struct names its sides and stores the standard codes, which the stream has yet to
+	// declare.
+	DeclaresSides bool
+
 	Warnings []string
 	Unstated []string // queries would misread the struct's records, so they must not be appended
 }
@@ -165,7 +170,18 @@ func (s *Struct) CheckMeanings(location string, h *schema.History, version *sche
 				"positions may be reversed; if the type is right for all its records, run %s", s.typ, remedy))
 		}
 	}
+	if r := roles.Resolve(h, version, nil, nil); r.AwaitsSides() && d.Unstated == nil {
+		side := r.Field(roles.Side)
+		isNamed := tagged.Clone().Values[side] != nil || found.Clone().Values[side] != nil
+		d.DeclaresSides = isNamed || s.hasWordsIn(side)
+	}
 	return d, errors.Join(errs...)
+}
+
+// hasWordsIn reports whether the struct has a string for an integer field.
+func (s *Struct) hasWordsIn(name string) bool {
+	columns, _ := s.columns() // Check has reported any error
+	return slices.ContainsFunc(columns, func(c column) bool { return c.Name == name && c.typ.Kind() == reflect.String })
 }
 
 // difference returns the wanted entries that the existing meanings (has) lack or contradict, and whether any is

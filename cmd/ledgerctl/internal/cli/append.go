@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -123,7 +124,7 @@ func (a *app) append(ctx context.Context, location string, f *appendFlags) error
 	case f.given && f.batch > s.BatchMax():
 		return usagef("--batch is at most %d for this stream", s.BatchMax())
 	}
-	f.input.Versions = s.Versions()
+	f.input.Versions, f.input.HasSideWord = s.Versions(), new(atomic.Bool)
 	if f.input.Rules, err = f.values.RulesIn(s.Versions(), s.Schema()); err != nil {
 		return &usageError{err}
 	}
@@ -174,7 +175,12 @@ func (a *app) feed(ctx context.Context, s *store.Stream, f *appendFlags, b *reco
 	defer abort()
 	p := newAppender(a, s, f)
 	defer context.AfterFunc(ctx, func() { p.giveUp.Store(time.AfterFunc(appendGrace, abort)) })()
-	b.Append = p.append
+	b.Append = func(ctx context.Context, batch codeguard.Rows, lines []int) error {
+		if p.count == 0 && f.input.HasSideWord.Load() {
+			_ = s.DeclareSides(ctx) // after a failure, a query asks
+		}
+		return p.append(ctx, batch, lines)
+	}
 	err := b.Run(writing, records.Open(reading, src, s.Schema(), f.input, b.Size))
 	bar.end()
 	if b.Encoder != nil && b.Encoder.Composed() {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -166,10 +165,6 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 		Retention: policy, Backlog: backlog, Journals: f.journals, FirstSeq: stream.Seq(f.firstSeq),
 		AppendTime: f.appendTime, Partitions: f.partitions, Key: f.key, Compaction: compaction,
 	}
-	assumed := f.assumesSides(h, meanings)
-	if assumed {
-		meanings.Values[roles.Side] = map[string]string{"0": "buy", "1": "sell"}
-	}
 	if !meanings.IsZero() {
 		c.Meanings = meanings
 	}
@@ -192,7 +187,7 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 			c = d.Config // as the location applied it
 		}
 	}
-	a.noteCreated(dir, s, c, assumed)
+	a.noteCreated(dir, s, c)
 	return nil
 }
 
@@ -217,32 +212,15 @@ func (f *createFlags) refuseStringsIn(tombstone string) error {
 	return nil
 }
 
-func (a *app) noteCreated(dir string, s *schema.Schema, c store.Config, assumesSides bool) {
+func (a *app) noteCreated(dir string, s *schema.Schema, c store.Config) {
 	each := ""
 	if c.Partitions > 0 {
 		each = fmt.Sprintf("%d partitions by %s, each ", c.Partitions, c.Key)
 	}
 	a.note("created %s: %s%s; %s", dir, each, s, settings(c))
-	if assumesSides {
-		a.note("in side, 0 is taken for buy and 1 for sell; for other codes, run: "+
-			"ledgerctl alter %s --values 'side:{1=buy,2=sell}'", dir)
-	} else if stated := roles.Spell(versionsOf(c)); stated != "" {
+	if stated := roles.Spell(versionsOf(c)); stated != "" {
 		a.note("meanings: %s", stated)
 	}
-}
-
-// assumesSides reports whether the flags define an integer field side without saying what its values mean. The side of
-// a plain table may mean anything.
-func (f *createFlags) assumesSides(h *schema.History, m *schema.Meanings) bool {
-	s := h.Newest().Schema
-	stated, err := roles.State(h, m)
-	if err != nil || roles.Read(roles.Resolve(h.WithMeanings(stated), s, nil, nil)).IsTable { // creating reports err
-		return false
-	}
-	side, exists := s.Member(roles.Side)
-	_, hasOtherSide := m.Roles[roles.Side]
-	isNumber := exists && !side.Kind.IsID() && side.Scale == 0 && !slices.Contains(f.strings, side.Name)
-	return f.fields != nil && isNumber && !hasOtherSide && m.Values[side.Name] == nil
 }
 
 // withdraw removes a new stream whose string fields could not be declared, unless somebody has appended to it.

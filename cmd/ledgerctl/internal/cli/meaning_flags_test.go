@@ -110,7 +110,7 @@ func TestInvalidMeaningsChangeNothing(t *testing.T) {
 			t.Errorf("%s: exit code %d, %s; want %q", flags, code, errs, want)
 		}
 	}
-	wantMeanings(t, "s", "--values 'side:{0=buy,1=sell}'") // which create has assumed
+	wantMeanings(t, "s", "")
 	if out := succeed(t, "stat s --format json"); !strings.Contains(strings.ReplaceAll(out, " ", ""), `"capacity":16`) {
 		t.Errorf("a refused change has altered the stream: %s", out)
 	}

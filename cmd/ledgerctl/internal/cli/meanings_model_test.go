@@ -50,7 +50,8 @@ type ownEncoding struct {
 
 func standardEncoding() ownEncoding {
 	return ownEncoding{values: map[string][]string{"buy": {"0"}, "sell": {"1"}, "limit": {"1"}, "cancel": {"3"},
-		"execute": {"12"}}, flags: "--field side:u8 --field kind:u8 --role kind=kind --null px=0,fee=0"}
+		"execute": {"12"}},
+		flags: "--field side:u8 --values side:{0=buy,1=sell} --field kind:u8 --role kind=kind --null px=0,fee=0"}
 }
 
 func randomEncoding(random *rand.Rand, form int) ownEncoding {

@@ -51,7 +51,8 @@ func TestAFilterOfOrdersMeansTheRow(t *testing.T) {
 	})
 }
 
-const stateFields = "create s --capacity 64 --durability os --field order_id:u64 --field side:u8 --field price:i64 "
+const stateFields = "create s --capacity 64 --durability os --field order_id:u64 --field side:u8 --field price:i64 " +
+	"--values side:{0=buy,1=sell} "
 
 // appendInTurn is appendText for rows without a time. Each is later than the one before.
 func appendInTurn(t *testing.T, streamAndFlags, text string) {
@@ -156,6 +157,7 @@ func TestStatesWithOnlyTheRest(t *testing.T) {
 func TestStatesWithTheirFillsAnswerBothQueries(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds(t, "create s --capacity 64 --durability os --field order:u64 --field sym:u8 --field side:u8 "+
+		"--values side:{0=buy,1=sell} "+
 		"--field status:u8 --field order_qty:i64 --field cum_qty:i64 --field last_px:i64 --field last_qty:i64 "+
 		"--values side:{0=buy,1=sell}")
 	const header = "order,sym,side,status,order_qty,cum_qty,last_px,last_qty "

@@ -10,6 +10,7 @@ import (
 
 const (
 	createReports = "create s --capacity 1024 --durability os --field order_id:char8 --field side:u8 --field status:u8 " +
+		"--values side:{0=buy,1=sell} " +
 		"--field order_px:i64 --field order_qty:i64 --field cum_qty:i64 --values side:{0=buy,1=sell} --holds orders"
 	withLastFills = " --field last_px:i64 --field last_qty:i64"
 )
@@ -117,6 +118,7 @@ func TestPositionsNameTheOrdersThatDisagree(t *testing.T) {
 func TestEqualFillsOfTwoSymbolsAreNoRepeat(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds(t, "create s --capacity 1024 --durability os --field order_id:char8 --field sym:u32 --field side:u8 "+
+		"--values side:{0=buy,1=sell} "+
 		"--field order_qty:i64 --field cum_qty:i64 --holds orders"+withLastFills)
 	const header = "order_id,sym,side,order_qty,cum_qty,last_px,last_qty "
 	appendInTurn(t, "s", header+"A,1,0,9,5,10,5 A,2,0,9,5,10,5 B,0,0,7,0,0,0")

@@ -84,7 +84,7 @@ func TestRenamedFieldsGiveEqualResults(t *testing.T) {
 
 func TestRolesAreAskedFor(t *testing.T) {
 	w := newWorkspace(t)
-	w.load("s", "price:i64 fill_price:i64 size:i64 ticker:u16 product:u16 side:u8", "",
+	w.load("s", "price:i64 fill_price:i64 size:i64 ticker:u16 product:u16 side:u8", "--values side:{0=buy,1=sell}",
 		"1s,1,10,5,1,1,0", "2s,1,12,2,1,2,1")
 	for _, line := range []string{"positions s", "candles s --every 1d", "bars s --ticks 1", "levels s", "book s",
 		"lifecycle s 1"} {
@@ -121,7 +121,8 @@ func TestUnlikeThingsAreNotMixed(t *testing.T) {
 		"1s,10,5,A,a,1", "2s,99,1,B,b,1", "3s,98,-1,B,b,2")
 	w.load("nameless", "px:i64 qty:i64 name:u16 side:u8", "--strings name --values side:{0=buy,1=sell}",
 		"1s,10,5,a,0", "2s,99,5,b,1")
-	w.load("ids", "px:i64 qty:i64 symbol:char8 side:u8", "", "1s,10,5,a,0", "2s,99,5,b,1")
+	w.load("ids", "px:i64 qty:i64 symbol:char8 side:u8", "--values side:{0=buy,1=sell}",
+		"1s,10,5,a,0", "2s,99,5,b,1")
 	for _, line := range []string{"candles s --every 1d", "bars s --ticks 2", "levels s --by desk",
 		"query s -s max(price)-min(price)"} {
 		w.exits(0, "ticker,", line)
