@@ -33,26 +33,26 @@ func (l *idLog) addOrderID(key, id uint64, n Number) {
 	l.add(loggedID{key: key, unscoped: uint32(id>>32^id) | 1, order: n})
 }
 
-// A filter is a Bloom filter of hashes, with all bits of a hash in one word.
-type filter []uint64
+// A bloom is a Bloom filter of hashes, with all bits of a hash in one word.
+type bloom []uint64
 
-func newFilter(mem *budget.Budget, words int) (filter, error) {
+func newBloom(mem *budget.Budget, words int) (bloom, error) {
 	return budget.MakeDense[uint64](mem, 1<<bits.Len(uint(words)))
 }
 
-func (f filter) bitsOf(hash uint64) (word *uint64, mask uint64) {
+func (f bloom) bitsOf(hash uint64) (word *uint64, mask uint64) {
 	return &f[hash>>32&uint64(len(f)-1)], 1<<(hash>>26%64) | 1<<(hash>>20%64) | 1<<(hash>>14%64)
 }
 
 // add reports whether the filter may have had the hash already.
-func (f filter) add(hash uint64) (mayHaveHad bool) {
+func (f bloom) add(hash uint64) (mayHaveHad bool) {
 	word, mask := f.bitsOf(hash)
 	before := *word
 	*word = before | mask
 	return before&mask == mask
 }
 
-func (f filter) mayHave(hash uint64) bool {
+func (f bloom) mayHave(hash uint64) bool {
 	word, mask := f.bitsOf(hash)
 	return *word&mask == mask
 }
@@ -60,11 +60,11 @@ func (f filter) mayHave(hash uint64) bool {
 // keepSharers keeps the orders that share an ID. Two filters leave only about one ID in a hundred to be sorted.
 func (p *Pass) keepSharers() error {
 	const idsPerWord, idsPerRepeatedWord = 8, 64
-	seen, err := newFilter(p.mem, int(p.ids.count)/idsPerWord)
+	seen, err := newBloom(p.mem, int(p.ids.count)/idsPerWord)
 	if err != nil {
 		return err
 	}
-	repeated, err := newFilter(p.mem, int(p.ids.count)/idsPerRepeatedWord)
+	repeated, err := newBloom(p.mem, int(p.ids.count)/idsPerRepeatedWord)
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func (p *Pass) keepSharers() error {
 func (p *Pass) keepNamesakes() error {
 	const nameBytes = 16
 	count := p.countKept()
-	sieve, err := newFilter(p.mem, count)
+	sieve, err := newBloom(p.mem, count)
 	if err != nil {
 		return err
 	}
