@@ -26,6 +26,7 @@ type accounts struct {
 	makerCodes translation // to accounts; nil unless makers are strings
 	makers     []int64     // of the current run
 	signed     []int64     // likewise: see takePlain
+	legs       *partyLegs  // likewise: see addBothParties
 	fees       *feeBook    // may be nil
 
 	isTakerBuyer bool // and the maker is the seller, so each trade has both, even if an account is 0
@@ -43,7 +44,12 @@ func (a *accounts) add(r *Rows) error {
 	}
 	r.zeroNulls(0)
 	if a.takePlain(px, qty, side) {
-		return a.addPlain(r)
+		if makers == nil {
+			return a.addPlain(r)
+		}
+		if a.isTakerBuyer || (a.takerMask != 0 && !slices.Contains(r.Bits(3), 0) && !slices.Contains(makers, 0)) {
+			return a.addBothParties(r, makers)
+		}
 	}
 	a.fees.zeroNulls(r)
 	if err := a.fees.check(r); err != nil {
@@ -78,10 +84,10 @@ func (a *accounts) add(r *Rows) error {
 	return nil
 }
 
-// takePlain reports whether each fill of a run is one account's purchase or sale without a fee. If so, it has put their
+// takePlain reports whether each fill of a run is a purchase or a sale without a fee. If so, it has put the taker's
 // quantities into a.signed.
 func (a *accounts) takePlain(px, qty, side []int64) bool {
-	if a.maker >= 0 || a.fees != nil || a.bySign || a.isFeed || len(px) > len(noValues) {
+	if a.fees != nil || a.bySign || (a.isFeed && a.maker < 0) || len(px) > len(noValues) {
 		return false
 	}
 	a.signed = slices.Grow(a.signed[:0], len(px))[:len(px)]
@@ -94,16 +100,51 @@ func (a *accounts) takePlain(px, qty, side []int64) bool {
 	return odd >= 0
 }
 
-// addPlain is add after takePlain.
-func (a *accounts) addPlain(r *Rows) error {
-	takers, instruments := noValues[:], noValues[:]
+// keysOf returns the taker and the instrument of each fill.
+func (a *accounts) keysOf(r *Rows) (takers, instruments []int64) {
+	takers, instruments = noValues[:], noValues[:]
 	if a.takerMask != 0 {
 		takers = r.Bits(3)
 	}
 	if a.instrument >= 0 {
 		instruments = r.Bits(a.instrument)
 	}
+	return takers, instruments
+}
+
+// addPlain is add after takePlain, for fills without a maker.
+func (a *accounts) addPlain(r *Rows) error {
+	takers, instruments := a.keysOf(r)
 	return a.holdings.AddEach(asWords(takers), asWords(instruments), r.Bits(0), a.signed)
+}
+
+// partyLegs has the two sides of some trades, the taker's first. It is small, so that it stays in the processor's cache.
+type partyLegs struct{ accounts, instruments, px, qty [2 * partyTradesMax]int64 }
+
+const partyTradesMax = 256
+
+// addBothParties is add after takePlain, for trades that all have two parties.
+func (a *accounts) addBothParties(r *Rows, makers []int64) error {
+	if a.legs == nil {
+		a.legs = new(partyLegs)
+	}
+	takers, instruments := a.keysOf(r)
+	px, legs := r.Bits(0), a.legs
+	for from := 0; from < len(px); from += partyTradesMax {
+		n := min(len(px)-from, partyTradesMax)
+		for k := range n {
+			i := from + k
+			legs.accounts[2*k], legs.accounts[2*k+1] = takers[i], makers[i]
+			legs.instruments[2*k], legs.instruments[2*k+1] = instruments[i], instruments[i]
+			legs.px[2*k], legs.px[2*k+1] = px[i], px[i]
+			legs.qty[2*k], legs.qty[2*k+1] = a.signed[i], -a.signed[i]
+		}
+		err := a.holdings.AddEach(asWords(legs.accounts[:]), asWords(legs.instruments[:]), legs.px[:2*n], legs.qty[:])
+		if err != nil {
+			return invalidIfTooLarge(err)
+		}
+	}
+	return nil
 }
 
 // partiesOf reports which parties of a run's fill get a position. Account 0 stands for none.

@@ -136,11 +136,17 @@ func (s *sums) add(ids []uint32, px, qty []int64) error {
 }
 
 // cover adds the cost of the parts of the trades that are still open. Which those are is unpredictable, so cover does
-// not branch on it.
+// not branch on it. It overwrites ids.
 func (s *sums) cover(ids []uint32, px, qty []int64) {
-	touch(s.open, ids)
+	var places [legsMax]uint16 // of the trades whose holdings lack a cost; most have theirs from the newest trades
+	n := 0
 	for i, id := range ids {
-		part := &s.open[id]
+		ids[n], places[n] = id, uint16(i)
+		n += int(s.lacksCost[id])
+	}
+	touch(s.open, ids[:n])
+	for k, id := range ids[:n] {
+		part, i := &s.open[id], places[k]
 		ifShort := part.lacking & (part.lacking >> 63)
 		open := greater(ifShort, -greater(ifShort-part.lacking, -qty[i]))
 		part.lacking -= open
