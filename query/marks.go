@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"example.com/ledger/internal/base/memo"
 	"example.com/ledger/stream"
@@ -64,6 +65,8 @@ type markSearch struct {
 	changed func(old *savedMarks) ([]recordPlace, error)
 	// mayBegin means that the query would search all records anyway.
 	mayBegin bool
+	// isFiltered means that the query would search the whole history of some accounts or symbols: see markWish.
+	isFiltered bool
 	// isRecent means that find concerns only the records since the last drop, and follows the links by itself.
 	isRecent bool
 }
@@ -90,7 +93,9 @@ func (q *Query) marks(ctx context.Context, s markSearch) (_ []mark, ok bool) {
 	use, found := memo.From(ctx), markFinder{markSearch: s}
 	use.Find(name, found.accept)
 	old := found.old
-	if found.isCrowded || (old == nil && !s.mayBegin) {
+	wish := wishFor(use, name)
+	mayBegin := sync.OnceValue(func() bool { return s.mayBegin || (s.isFiltered && wish.isDue(ctx, s)) })
+	if found.isCrowded || (old == nil && !mayBegin()) {
 		return nil, false
 	}
 	now, err := found.describe()
@@ -106,12 +111,15 @@ func (q *Query) marks(ctx context.Context, s markSearch) (_ []mark, ok bool) {
 	default:
 		err = errUnmarked
 	}
-	if err != nil && s.mayBegin && ctx.Err() == nil {
+	if err != nil && ctx.Err() == nil && mayBegin() {
 		if !s.isRecent {
 			use.Searches.Add(1)
 		}
 		now.marks, err = s.find(nil, nil)
 		now.isCrowded, isCurrent = errors.Is(err, errTooManyLinked), false
+		if err == nil && !s.mayBegin {
+			wish.save(0)
+		}
 	}
 	if err != nil && !now.isCrowded {
 		return nil, false

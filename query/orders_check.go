@@ -132,6 +132,7 @@ func (r *orderRun) markedSuspects(ctx context.Context, where *tree) picks {
 	}
 	since, _ := where.times()
 	s.mayBegin = r.concerns == always && since == math.MinInt64
+	s.isFiltered = r.q.selectsOwners(r.concerns) && since == math.MinInt64
 	s.find = func(among picks, kept []mark) ([]mark, error) {
 		narrow, c := *r, orders.NewCandidates()
 		narrow.among = among

@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"math"
 	"slices"
 
 	"example.com/ledger/internal/format/roles"
@@ -43,6 +44,7 @@ func (r *orderRun) markEdits(ctx context.Context, where *tree) ([]mark, error) {
 	tail := l.tailOf(ctx, where)
 	if s, ok := r.markSearch("edits"); ok && !tail.isSmall {
 		s.mayBegin = ofOrders == always && !tail.isFew()
+		s.isFiltered = r.q.selectsOwners(ofOrders) && tail.records == math.MaxInt
 		s.find = func(among picks, kept []mark) ([]mark, error) { return r.findEdits(ctx, among, Pred{}, kept) }
 		if marks, ok := r.q.marks(ctx, s); ok {
 			return marks, nil

@@ -96,6 +96,7 @@ func (r *orderRun) openSearch(ctx context.Context, whole *orderRun) (s markSearc
 		}
 	}
 	s.mayBegin = whole != nil
+	s.isFiltered = r.matches == nil && (len(r.leads) > 0 || r.isPrefiltered)
 	s.changed = func(old *savedMarks) ([]recordPlace, error) {
 		if r.IsReports && len(placesOf(old.marks, markUnordered)) == 0 && r.goesBackInTime(ctx, old.ends()) {
 			return nil, errUnmarked
@@ -106,7 +107,7 @@ func (r *orderRun) openSearch(ctx context.Context, whole *orderRun) (s markSearc
 		return append(changed, slices.DeleteFunc(r.opening.unsurePlaces(), found.has)...), nil
 	}
 	s.find = func(among picks, kept []mark) ([]mark, error) {
-		if among == nil {
+		if among == nil && whole != nil {
 			return r.markOpen(ctx, s.links, whole, whole.among, nil)
 		}
 		all := *r
@@ -114,7 +115,13 @@ func (r *orderRun) openSearch(ctx context.Context, whole *orderRun) (s markSearc
 		all.own = r.own.fork(&all)
 		all.own.q = r.upToEnd(r.q)
 		all.isUnordered = len(placesOf(kept, markUnordered)) > 0
-		f, err := all.replayPicked(ctx, among)
+		var f *orderRun
+		var err error
+		if among != nil {
+			f, err = all.replayPicked(ctx, among)
+		} else if f, err = all.replayKeptOrAll(ctx); err == nil {
+			among = f.among
+		}
 		if err != nil {
 			return nil, err
 		}
