@@ -272,7 +272,6 @@ type orderRun struct {
 	concerns  *tree                 // holds for some record of each such order
 	concerned map[orders.Place]bool // those records, among the records of the pass
 
-	periods  int64 // the number of time ranges scanned at once, which share the memory budget; 0 means 1
 	prepared *orderRun
 	habits   *map[int64]orders.BustHabit // by session; the parts of a list learn them once
 	waiting  []orders.Event              // fills that have been read but not yet applied

@@ -78,11 +78,6 @@ func (r *eventReader) addField(q *Query, m schema.Member) (at int) {
 	return at
 }
 
-// detachScratch ends the sharing of scratch space with the reader that r is a copy of.
-func (r *eventReader) detachScratch() {
-	r.side.scratch, r.kind.scratch, r.tif.scratch, r.orderType.scratch, r.kinds = nil, nil, nil, nil, nil
-}
-
 // readColumns returns the columns of a batch. A null becomes 0, except in the places that are kept. The side is as
 // roles.Codes knows it, and the kind is a standard one.
 func (r *eventReader) readColumns(rows *Rows, kept ...int) (v eventColumns, err error) {

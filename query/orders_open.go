@@ -3,13 +3,12 @@ package query
 import (
 	"context"
 	"errors"
-	"math"
 
 	"example.com/ledger/internal/base/budget"
 	"example.com/ledger/internal/trading/orders"
 )
 
-// This file runs the two passes that list the open orders: see package orders.
+// This file runs the two passes that list the open orders if an orderPass has given up: see package orders.
 
 const (
 	// generationMost caps orderRun.generation, the minimum number of new orders between two evictions.
@@ -23,100 +22,66 @@ const (
 	soughtBytes = 256 // the bytes budgeted for each ID in a scan predicate
 )
 
-// findOpen replays the records, and returns a run that holds every order that may be open, and perhaps closed ones.
+// findOpen replays the records, and returns a run that holds every order that may be open, and perhaps closed ones. It
+// evicts no order while many are open, unless those do not fit in memory.
 func (r *orderRun) findOpen(ctx context.Context) (*orderRun, error) {
-	starts, err := r.divideTime(ctx)
-	if err != nil {
-		return nil, err
-	}
-	found, err := r.findOpenPatiently(ctx, len(starts) > 1)
-	if !errors.Is(err, errFewOpen) && !errors.Is(err, budget.ErrExceeded) {
-		return found, err
-	}
-	found, isComplete, err := r.findOpenIn(ctx, starts, nil)
-	switch {
-	case len(starts) == 1:
-		return found, err
-	case errors.Is(err, budget.ErrExceeded): // the parallel passes needed too much memory at once; retry with one pass
-	case err == nil && !isComplete: // an order changed its ID more than searchesMax times; retry with one pass
-		found.mem.Reset()
-	default:
-		return found, err
-	}
-	found, _, err = r.findOpenIn(ctx, starts[:1], nil)
-	return found, err
-}
-
-var errFewOpen = errors.New("query: few orders are open")
-
-// findOpenPatiently is findOpen in one time range, without evictions while many orders are open. If time can be
-// divided, and few orders are open near the start, the error is errFewOpen. After an error, the memory is free again.
-func (r *orderRun) findOpenPatiently(ctx context.Context, mayDivide bool) (*orderRun, error) {
-	const recordsPerEarlyOrder = 32 // an order has a few records, so about a tenth of them has been read
 	patient, q := *r, *r.q
 	q.budget = r.q.budget.Step()
 	patient.q, patient.prepared = &q, &patient
-	found, _, err := patient.findOpenIn(ctx, []int64{math.MinInt64}, func(orders uint32) error {
-		if mayDivide && int64(orders) < q.storedRecords()/recordsPerEarlyOrder {
-			return errFewOpen
-		}
-		return nil
-	})
+	found, err := patient.findOpenEvicting(ctx, true)
 	r.isUnordered = patient.isUnordered
 	if err != nil {
 		q.budget.Reset()
 	}
+	if errors.Is(err, budget.ErrExceeded) {
+		return r.findOpenEvicting(ctx, false)
+	}
 	return found, err
 }
 
-// findOpenIn implements findOpen, scanning in parallel the time ranges with the given start times. The bool is false if
-// some order had too many earlier IDs to follow them all (see searchesMax). onEviction may be nil: see
-// Table.DelayEvictions.
-func (r *orderRun) findOpenIn(ctx context.Context, starts []int64,
-	onEviction func(orders uint32) error) (*orderRun, bool, error) {
-	firsts, err := r.firstPasses(ctx, starts, onEviction)
-	if err != nil {
-		for _, f := range firsts {
-			if f != nil {
-				f.mem.Reset()
-			}
+// findOpenEvicting is one attempt of findOpen. For isPatient, see Table.DelayEvictions.
+func (r *orderRun) findOpenEvicting(ctx context.Context, isPatient bool) (*orderRun, error) {
+	first, err := r.pass(ctx, func(f *orderRun) error {
+		checkAt := min(f.mem.Limit()/candidateBytes, candidatesMost)
+		f.table.EvictClosed(f.generation(), uint32(checkAt), nil, func(c *orders.Candidates) (*orders.Table, error) {
+			second, err := f.prepared.replayCandidates(ctx, c)
+			return second.table, err
+		})
+		if isPatient {
+			f.table.DelayEvictions()
 		}
-		return nil, false, err
-	}
-	if len(firsts) == 1 && firsts[0].table.IsExact() {
-		return firsts[0], true, nil
-	}
-	var tables []*orders.Table
-	for _, f := range firsts {
-		tables = append(tables, f.table)
-	}
-	c, err := orders.CandidatesOf(tables)
+		return nil
+	})
 	if err != nil {
-		return nil, false, err
+		first.mem.Reset()
+		return nil, err
+	}
+	if first.table.IsExact() {
+		return first, nil
+	}
+	c, err := first.table.Candidates()
+	if err != nil {
+		return nil, err
 	}
 	if c == nil {
-		all, err := r.pass(ctx, (*orderRun).silenceGaps)
-		return all, true, err
+		return r.pass(ctx, (*orderRun).silenceGaps)
 	}
 	for search := 1; ; search++ {
 		second, err := r.replayCandidates(ctx, c)
 		if err != nil {
 			second.mem.Reset()
-			return nil, false, err
+			return nil, err
 		}
-		if isComplete := !second.table.AddOpenNames(c); isComplete || search == searchesMax {
+		if !second.table.AddOpenNames(c) || search == searchesMax {
 			second.table.SelectCandidates(c)
-			return second, isComplete, nil
+			return second, nil
 		}
 		second.mem.Reset()
 	}
 }
 
-// softLimit returns this pass's share of the memory budget, in bytes.
-func (r *orderRun) softLimit() int64 { return r.mem.Limit() / max(1, r.periods) }
-
 func (r *orderRun) generation() uint32 {
-	return uint32(min(max(r.softLimit()/(2*candidateBytes), 1), generationMost))
+	return uint32(min(max(r.mem.Limit()/(2*candidateBytes), 1), generationMost))
 }
 
 // replayCandidates runs the second pass for open orders: it replays only the records with the candidates' IDs.

@@ -179,9 +179,7 @@ func TestOpenOrdersAreThoseOfTheWholeList(t *testing.T) {
 		}
 		all := orPanic(Orders(t.Context(), From(v), ofFills, o))
 		o.Open = true
-		q := From(v).MaxMemory(memory).Workers(1 + seed/3%3)
-		q.share = 1024
-		open, err := Orders(t.Context(), q, ofFills, o)
+		open, err := Orders(t.Context(), From(v).MaxMemory(memory), ofFills, o)
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}

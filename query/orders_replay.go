@@ -122,7 +122,7 @@ func (r *orderRun) takeAll(ctx context.Context, source *orderSource, takeFills f
 // replaySorted is like replay, for records that are not stored in timestamp order. It sorts one time range at a time.
 func (r *orderRun) replaySorted(ctx context.Context) error {
 	const mostEvents = 1 << 18
-	size := int(min(max(r.softLimit()/16/budget.Footprint[orders.Event](), 1), mostEvents))
+	size := int(min(max(r.mem.Limit()/16/budget.Footprint[orders.Event](), 1), mostEvents))
 	starts, afterGaps, err := r.own.periods(ctx, size)
 	if err != nil {
 		return err
@@ -142,6 +142,13 @@ func (r *orderRun) replaySorted(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+func endOfPeriod(starts []int64, i int) int64 {
+	if i+1 == len(starts) {
+		return math.MaxInt64
+	}
+	return starts[i+1] - 1
 }
 
 // periods splits the stream into time ranges of about the given number of records each, and returns their start times.

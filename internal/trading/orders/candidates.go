@@ -45,27 +45,20 @@ func (c *Candidates) addNames(t *Table, isWanted func(*orderState) bool) bool {
 	return len(c.Names[0])+len(c.Names[1]) > before
 }
 
-// CandidatesOf returns the orders that may be open after the first passes, and frees those passes. It returns nil if
-// most orders may be open, because scanning for their IDs would cost more than keeping all orders in memory.
-func CandidatesOf(firsts []*Table) (c *Candidates, _ error) {
-	counts, excess := firsts[0].fillCounts, 0
-	counts.strays += firsts[0].strayFills()
-	for _, f := range firsts {
-		if err := f.forget(func(s *orderState) bool { return !f.isClosed(s) }); err != nil {
-			return nil, err
-		}
-		excess += int(f.count) - f.forgetting.forgotten
+// Candidates returns the orders that may be open after a first pass, and frees that pass. It returns nil if most orders
+// may be open, because scanning for their IDs would cost more than keeping all orders in memory.
+func (t *Table) Candidates() (c *Candidates, _ error) {
+	counts := t.fillCounts
+	counts.strays += t.strayFills()
+	if err := t.forget(func(s *orderState) bool { return !t.isClosed(s) }); err != nil {
+		return nil, err
 	}
-	if excess <= 0 {
+	if int(t.count) <= t.forgetting.forgotten {
 		c = NewCandidates()
 		c.counts = counts
+		c.add(t, func(*orderState) bool { return true })
 	}
-	for _, f := range firsts {
-		if c != nil {
-			c.add(f, func(*orderState) bool { return true })
-		}
-		f.mem.Reset()
-	}
+	t.mem.Reset()
 	return c, nil
 }
 

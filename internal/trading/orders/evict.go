@@ -19,9 +19,9 @@ type forgetting struct {
 	generation uint32  // the least number of new orders between two evictions
 	waiting    []Event // during an eviction
 	replay     func(*Candidates) (*Table, error)
-	onFirst    func(orders uint32) error // see DelayEvictions; nil once evictions have begun
-	kept       map[string]bool           // the OrderIDs of the orders that stay although they are closed
-	candidates *Candidates               // the orders that the second pass replays; nil in the first pass
+	isDelayed  bool            // see DelayEvictions; false once evictions have begun
+	kept       map[string]bool // the OrderIDs of the orders that stay although they are closed
+	candidates *Candidates     // the orders that the second pass replays; nil in the first pass
 }
 
 // EvictClosed makes t a first pass, in which at least generation new orders lie between two evictions. Once checkAt
@@ -33,9 +33,8 @@ func (t *Table) EvictClosed(generation, checkAt uint32, kept map[string]bool,
 		replay: replay}
 }
 
-// DelayEvictions makes a first pass keep all orders for as long as many are open. onFirst then gets the number of
-// orders, before the first eviction. Its error ends the pass.
-func (t *Table) DelayEvictions(onFirst func(orders uint32) error) { t.forgetting.onFirst = onFirst }
+// DelayEvictions makes a first pass keep all orders for as long as many are open.
+func (t *Table) DelayEvictions() { t.forgetting.isDelayed = true }
 
 // EvictOthers makes t the second pass for some candidates.
 func (t *Table) EvictOthers(generation uint32, c *Candidates) {
@@ -67,16 +66,11 @@ func (t *Table) MakeRoom(waiting []Event) error {
 		t.MarkIdle()
 		return nil
 	}
-	if f.onFirst != nil {
-		if t.hasManyOpen() {
-			f.roomUntil, f.isMarked = 2*t.count, false
-			return nil
-		}
-		if err := f.onFirst(t.count); err != nil {
-			return err
-		}
-		f.onFirst = nil
+	if f.isDelayed && t.hasManyOpen() {
+		f.roomUntil, f.isMarked = 2*t.count, false
+		return nil
 	}
+	f.isDelayed = false
 	if err := t.retryStrays(); err != nil {
 		return err
 	}
