@@ -109,6 +109,7 @@ type Registry struct {
 	families  sync.Map // a *family per stream or set
 	scans     *jobs
 	lookups   *jobs // see lookups.go
+	late      lateQuery
 	traffic   traffic
 	memory    *query.Budget
 	requests  *budget.Shares // see request_memory.go
@@ -358,6 +359,7 @@ func (r *Registry) Close() error {
 	if r.upkeep != nil {
 		r.upkeep.stop()
 	}
+	r.late.end()
 	r.closing.Wait() // nothing is opened or closed any more
 
 	r.mu.Lock()

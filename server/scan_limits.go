@@ -27,7 +27,8 @@ const (
 // Errors of scans and queries that exceed a server's limits.
 var (
 	// ErrScanTime means that a query, or one page of a scan, took too long.
-	ErrScanTime = fmt.Errorf("the scan took more than %v: ask for a shorter range", scanTimeout)
+	ErrScanTime = fmt.Errorf("the scan took more than %v: ask for a shorter range, or try again in a few minutes",
+		scanTimeout)
 	// ErrScanQueue means that too many scans are waiting. It wraps wire.ErrOverloaded.
 	ErrScanQueue = fmt.Errorf("%w: too many scans are waiting already", wire.ErrOverloaded)
 	// ErrExpression means that an argument is too long or too deeply nested.
@@ -43,7 +44,7 @@ func (j *jobs) admission(who string, running bool) report.Admit {
 		if running = true; err != nil {
 			return nil, 0, nil, cmp.Or(context.Cause(ctx), err)
 		}
-		ctx, cancel := context.WithTimeoutCause(ctx, scanTimeout, ErrScanTime)
+		ctx, cancel := context.WithTimeoutCause(ctx, cmp.Or(j.timeLimit, scanTimeout), ErrScanTime)
 		ctx, refuse := context.WithCancelCause(ctx)
 		ctx = wait.OnStall(ctx, asideTime, func() func() {
 			if j.stepAside(w) > jobsAside && !follows {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/base/parallel"
@@ -24,6 +25,8 @@ type jobs struct {
 	workers  int // of all scans
 	queueMax int // new requests of a principal that wait
 	idle     *lender
+
+	timeLimit time.Duration // replaces scanTimeout in tests
 
 	mu      sync.Mutex
 	busy    int            // scans

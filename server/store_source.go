@@ -123,6 +123,9 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 	err = s.d.r.mode.whileFresh(ctx, s.bound(r.Follows()), func(ctx context.Context) error {
 		return report.Run(ctx, s, r, others, o)
 	})
+	if errors.Is(err, ErrScanTime) {
+		s.queryLate(r)
+	}
 	return s.d.r.memoryFailure(r.Args, err)
 }
 
