@@ -8,13 +8,17 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"example.com/ledger/importer"
 	"example.com/ledger/internal/base/access"
+	"example.com/ledger/internal/base/memo"
+	"example.com/ledger/internal/host/tiering"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/listing"
 	"example.com/ledger/internal/text/status"
 	"example.com/ledger/schema"
+	"example.com/ledger/store/connect"
 )
 
 // presetOriginal is the preset that package importer doesn't know: its files
@@ -83,6 +87,7 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (e
 			err = cmp.Or(err, file.Close())
 		}
 	}()
+	began := time.Now()
 	r, err := a.importAsking(ctx, db, name, f)
 	if err != nil {
 		return a.importFailed(err, r)
@@ -112,7 +117,17 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (e
 	if r.Rejected > 0 && r.Records+r.There+r.Duplicates == 0 {
 		return errors.New("all rows were rejected: check --preset")
 	}
+	if r.Appended >= memo.RecordsLeast && !connect.IsRemote(args[0]) {
+		leaveMarks(ctx, args[0], time.Since(began))
+	}
 	return nil
+}
+
+// leaveMarks spares the first query after an import its search, as far as a fifth of the import's time allows.
+func leaveMarks(ctx context.Context, dir string, imported time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, imported/5)
+	defer cancel()
+	_ = tiering.Carrier().MarkExecutions(ctx, dir) // a failure only costs time
 }
 
 // openRejects prepares the file of --rejects, unless there is none or it is prepared.
