@@ -93,8 +93,7 @@ func (q *Query) marks(ctx context.Context, s markSearch) (_ []mark, ok bool) {
 	use, found := memo.From(ctx), markFinder{markSearch: s}
 	use.Find(name, found.accept)
 	old := found.old
-	wish := wishFor(use, name)
-	mayBegin := sync.OnceValue(func() bool { return s.mayBegin || (s.isFiltered && wish.isDue(ctx, s)) })
+	mayBegin := sync.OnceValue(func() bool { return s.mayBegin || (s.isFiltered && wishFor(ctx, name).isDue(ctx, s)) })
 	if found.isCrowded || (old == nil && !mayBegin()) {
 		return nil, false
 	}
@@ -118,7 +117,7 @@ func (q *Query) marks(ctx context.Context, s markSearch) (_ []mark, ok bool) {
 		now.marks, err = s.find(nil, nil)
 		now.isCrowded, isCurrent = errors.Is(err, errTooManyLinked), false
 		if err == nil && !s.mayBegin {
-			wish.save(0)
+			wishFor(ctx, name).save(0)
 		}
 	}
 	if err != nil && !now.isCrowded {

@@ -25,9 +25,10 @@ type markWish struct {
 	name memo.Name
 }
 
-func wishFor(use *memo.Use, marks memo.Name) markWish {
+// wishFor returns the wish for some marks. It has a Use of its own, so no writer stores it in the stream's folder.
+func wishFor(ctx context.Context, marks memo.Name) markWish {
 	marks.Key = sha256.Sum256(append(marks.Key[:], "wish"...))
-	return markWish{use, marks}
+	return markWish{memo.From(memo.With(ctx, &memo.Use{Memo: memo.From(ctx).Memo})), marks}
 }
 
 // isDue counts a query, and reports whether that query should begin the marks. A query with a time limit, as on a
