@@ -60,3 +60,20 @@ func (q *Query) WatchAmendments(from []stream.Seq) *Query {
 	q.watched = from
 	return q
 }
+
+// A Head declares that a query asks for the present positions of the whole history, by time. The caller has an opening
+// that stands for all gaps.
+//
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
+type Head struct {
+	// Rules has all that decides the positions, besides the records, the meanings and the PositionOptions.
+	Rules string
+	// Selects holds for the positions that the query's condition selects. It is nil if those are all.
+	Selects func(account, instrument uint64) bool
+	// Since is the time from which the query selects the fills. The opening has the earlier ones.
+	Since int64
+	// RunsForward means that the caller knows that all fills with equal times count as they are stored.
+	RunsForward bool
+	// IsRefused reports whether the caller has met a cause to refuse the result.
+	IsRefused func() bool
+}

@@ -33,7 +33,9 @@ type linkField struct {
 	space      int  // equal values of the fields of one space are one ID
 	linksEmpty bool // 0 is an ID like any other
 
-	base *carriedPart // for seq: other streams name a saved record by the number that it had; may be nil
+	// These are nil, except for seq beside saved records. Other streams name such a record by the number that it had.
+	original func(present uint64) uint64
+	present  func(original uint64) (_ uint64, ok bool)
 }
 
 var seqMember = schema.Member{Name: "seq", Kind: schema.U64}
@@ -212,7 +214,10 @@ func (w *linkWalk) addIDs(f linkField, rows *Rows, at int) error {
 			if word < f.words {
 				value = rows.vals[at+word][i]
 			}
-			keys[word] = append(keys[word], f.base.original(uint64(value)))
+			if f.original != nil {
+				value = int64(f.original(uint64(value)))
+			}
+			keys[word] = append(keys[word], uint64(value))
 		}
 	}
 	if len(keys[0]) == 0 {
@@ -256,7 +261,11 @@ func (f linkField) hasOneOf(ids [][]uint64) Pred {
 	if !f.Kind.IsID() {
 		var values []uint64
 		for _, id := range ids {
-			if value, ok := f.base.present(id[0]); ok {
+			value, ok := id[0], true
+			if f.present != nil {
+				value, ok = f.present(value)
+			}
+			if ok {
 				values = append(values, value)
 			}
 		}

@@ -54,8 +54,8 @@ type markSearch struct {
 	// words are the checksums of further rules, of which there may be more later. A new word, such as a new status,
 	// changes the meaning of no earlier record.
 	words []uint32
-	// bases has what stands for the dropped records of each snapshot. It may be shorter, and have nil.
-	bases []*carriedPart
+	// bases has what stands for the dropped records of each snapshot. It may be shorter.
+	bases []markedBase
 	// survivesDrops means that the marks of the remaining records stay right after a drop.
 	survivesDrops bool
 	// find searches some records, among which are all that are linked to any of them. It returns their marks together
@@ -184,9 +184,9 @@ func (s markSearch) describeSealed() (*savedMarks, error) {
 	return now, err
 }
 
-func (s markSearch) baseOf(snapshot int) *carriedPart {
+func (s markSearch) baseOf(snapshot int) markedBase {
 	if snapshot >= len(s.bases) {
-		return nil
+		return markedBase{}
 	}
 	return s.bases[snapshot]
 }
@@ -253,7 +253,10 @@ func (s markSearch) continueFrom(ctx context.Context, old, now *savedMarks) ([]m
 		if len(placesOf(old.marks, markUnordered)) > 0 { // the cause may have been dropped
 			return nil, errUnmarked
 		}
-		seeds[i] = seeds[i].or(s.baseOf(i).concerned()).or(old.forgetDropped(i, has))
+		seeds[i] = seeds[i].or(old.forgetDropped(i, has))
+		if concerned := s.baseOf(i).concerned; concerned != nil {
+			seeds[i] = seeds[i].or(concerned())
+		}
 	}
 	if s.changed != nil {
 		changed, err := s.changed(old)

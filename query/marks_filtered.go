@@ -53,9 +53,3 @@ func (w markWish) isDue(ctx context.Context, s markSearch) bool {
 }
 
 func (w markWish) save(count uint64) { w.use.Save(w.name, 0, binary.AppendUvarint(nil, count)) }
-
-// selectsOwners reports whether a condition tests the account, the symbol or the side, and nothing else.
-func (q *Query) selectsOwners(where *tree) bool {
-	ofOrder, others := q.cutOrderTerms(where)
-	return ofOrder != nil && q.selectsAllBy(others)
-}

@@ -33,10 +33,19 @@ type markedSegment struct {
 	Tag, CRC   uint32
 }
 
+// A markedBase describes what stands for the dropped records of a snapshot. The zero value is for nothing.
+type markedBase struct {
+	cut      stream.Seq // its end
+	facts    string     // tell it from other bases, together with its substitutes
+	replaced set        // the records that its substitutes hide
+	// concerned returns the records whose meaning may depend on the base, besides those that are linked to them.
+	concerned func() set
+}
+
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// sealedPrefix describes a snapshot up to its first record in memory. base may be nil.
-func sealedPrefix(v *stream.Snapshot, base *carriedPart) (markedPrefix, error) {
+// sealedPrefix describes a snapshot up to its first record in memory.
+func sealedPrefix(v *stream.Snapshot, base markedBase) (markedPrefix, error) {
 	stored := streamAPI.Snapshots().Stored(v)
 	defer stored.Close()
 	p := markedPrefix{markedEnds: markedEnds{Sealed: stored.Oldest()}}
@@ -59,7 +68,7 @@ func sealedPrefix(v *stream.Snapshot, base *carriedPart) (markedPrefix, error) {
 }
 
 // describeBase sets all that concerns the gaps and the substitutes of a snapshot.
-func (p *markedPrefix) describeBase(v *stream.Snapshot, base *carriedPart) error {
+func (p *markedPrefix) describeBase(v *stream.Snapshot, base markedBase) error {
 	next := stream.Seq(0)
 	for _, s := range slices.Concat(p.segments, []markedSegment{{First: p.Sealed}}) {
 		if s.First > next {
@@ -67,14 +76,8 @@ func (p *markedPrefix) describeBase(v *stream.Snapshot, base *carriedPart) error
 		}
 		next = s.End
 	}
-	var text []byte
-	if base != nil {
-		p.Cut, text = base.End, fmt.Appendln(nil, base.includes, base.Uses)
-		for _, run := range base.runs {
-			p.hidden = p.hidden.or(set{{uint64(run.from), uint64(run.end) - 1}})
-		}
-	}
-	p.Rest = crc32.Checksum(fmt.Appendln(text, p.hidden), castagnoli)
+	p.Cut, p.hidden = base.cut, p.hidden.or(base.replaced)
+	p.Rest = crc32.Checksum(fmt.Appendln(nil, base.facts, p.hidden), castagnoli)
 	for _, s := range p.hidden {
 		for part, err := range v.Outline(stream.Seq(s.lo), stream.Seq(s.hi+1)) {
 			if err != nil { // a gap

@@ -320,7 +320,7 @@ func TestMarksAreBoundToEachRecord(t *testing.T) {
 		g.offline(func() {}) // Close waits for the seals
 		v := g.snapshots()[0]
 		defer v.Close()
-		now := orPanic(sealedPrefix(v, nil))
+		now := orPanic(sealedPrefix(v, markedBase{}))
 		isOldValid := old.beginsIn(v, now)
 		if err := now.complete(v, markedPrefix{}); err != nil || now.Sealed != sealed {
 			t.Fatalf("the prefix is %+v, want %d sealed records: %v", now, sealed, err)

@@ -116,3 +116,9 @@ func (r *orderRun) readBustedFills(ctx context.Context, busts []reportedBust) er
 	}
 	return nil
 }
+
+// selectsOwners reports whether a condition tests the account, the symbol or the side, and nothing else.
+func (q *Query) selectsOwners(where *tree) bool {
+	ofOrder, others := q.cutOrderTerms(where)
+	return ofOrder != nil && q.selectsAllBy(others)
+}

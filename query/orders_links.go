@@ -43,7 +43,11 @@ func (r *orderRun) links() (_ links, ok bool) {
 		fills.fields = append(fills.fields, field)
 	}
 	if r.BySeq {
-		own.fields = append(own.fields, linkField{seqMember, 1, seqSpace, true, r.opening.part(orders.Origin{})})
+		seq := linkField{Member: seqMember, words: 1, space: seqSpace, linksEmpty: true}
+		if saved := r.opening.part(orders.Origin{}); saved != nil {
+			seq.original, seq.present = saved.original, saved.present
+		}
+		own.fields = append(own.fields, seq)
 	}
 	l := links{[]linkedStream{own, fills}, r.q.budget}
 	// Unless both streams are sorted, the place of a fill among the requests depends on all records before it.

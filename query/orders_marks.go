@@ -39,12 +39,12 @@ func (r *orderRun) markSearch(name string) (s markSearch, ok bool) {
 }
 
 // bases returns what stands for the dropped records of each snapshot, in the order of the run's links.
-func (r *orderRun) bases() (all []*carriedPart) {
+func (r *orderRun) bases() (all []markedBase) {
 	for i, v := range r.q.snapshots() {
-		all = append(all, cmp.Or(r.opening.part(orders.Origin{Stream: i}), r.q.env.History.part(v)))
+		all = append(all, cmp.Or(r.opening.part(orders.Origin{Stream: i}), r.q.env.History.part(v)).marked())
 	}
 	for i := 0; r.fills != nil && i < len(r.fills.q.snapshots()); i++ {
-		all = append(all, r.opening.part(orders.Origin{Stream: i, IsFill: true}))
+		all = append(all, r.opening.part(orders.Origin{Stream: i, IsFill: true}).marked())
 	}
 	return all
 }

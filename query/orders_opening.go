@@ -43,11 +43,8 @@ func (p *carriedPart) original(seq uint64) uint64 {
 	return seq
 }
 
-// present returns the number that a record has in the snapshot. ok is false if the record is hidden. p may be nil.
+// present returns the number that a record has in the snapshot. ok is false if the record is hidden.
 func (p *carriedPart) present(original uint64) (_ uint64, ok bool) {
-	if p == nil {
-		return original, true
-	}
 	for _, run := range p.runs {
 		if run.from <= stream.Seq(original) && stream.Seq(original) < run.end {
 			i, isSaved := slices.BinarySearch(p.Seqs, stream.Seq(original))
@@ -57,18 +54,24 @@ func (p *carriedPart) present(original uint64) (_ uint64, ok bool) {
 	return original, true
 }
 
-// concerned returns the records whose meaning may depend on the checkpoint, besides those that are linked to them. p
-// may be nil.
-func (p *carriedPart) concerned() set {
+// marked describes the checkpoint for marks. p may be nil.
+func (p *carriedPart) marked() (base markedBase) {
 	if p == nil {
-		return nil
+		return base
 	}
-	saved := make([]recordPlace, len(p.Seqs))
-	for i, original := range p.Seqs {
-		seq, _ := p.present(uint64(original))
-		saved[i].seq = stream.Seq(seq)
+	base.cut, base.facts = p.End, fmt.Sprint(p.includes, p.Uses)
+	for _, run := range p.runs {
+		base.replaced = base.replaced.or(set{{uint64(run.from), uint64(run.end) - 1}})
 	}
-	return picksOf(1, saved)[0].or(set{{uint64(p.seen), math.MaxUint64}})
+	base.concerned = func() set {
+		saved := make([]recordPlace, len(p.Seqs))
+		for i, original := range p.Seqs {
+			seq, _ := p.present(uint64(original))
+			saved[i].seq = stream.Seq(seq)
+		}
+		return picksOf(1, saved)[0].or(set{{uint64(p.seen), math.MaxUint64}})
+	}
+	return base
 }
 
 // runOf returns the run of a record that is a substitute. p may be nil.

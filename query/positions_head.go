@@ -21,23 +21,6 @@ import (
 // A drop changes no position, so it leaves the head valid. positions_head_outdated.go finds the last two cases, and
 // positions_head_saved.go has the encoding.
 
-// A Head declares that a query asks for the present positions of the whole history, by time. The caller has an opening
-// that stands for all gaps.
-//
-// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
-type Head struct {
-	// Rules has all that decides the positions, besides the records, the meanings and the PositionOptions.
-	Rules string
-	// Selects holds for the positions that the query's condition selects. It is nil if those are all.
-	Selects func(account, instrument uint64) bool
-	// Since is the time from which the query selects the fills. The opening has the earlier ones.
-	Since int64
-	// RunsForward means that the caller knows that all fills with equal times count as they are stored.
-	RunsForward bool
-	// IsRefused reports whether the caller has met a cause to refuse the result.
-	IsRefused func() bool
-}
-
 // A headRun is a positionRun that may continue a head, or leave one.
 type headRun struct {
 	*positionRun

@@ -50,7 +50,7 @@ func (h *headRun) describe() (err error) {
 	a := &h.empty
 	h.now.Rules = sha256.Sum256(fmt.Appendln(nil, h.Rules, a.side.Values, a.bySign, a.isFeed, a.takerMask))
 	for _, v := range h.q.snapshots() {
-		p, err := sealedPrefix(v, nil)
+		p, err := sealedPrefix(v, markedBase{})
 		if err != nil {
 			return err
 		}

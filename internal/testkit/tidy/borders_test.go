@@ -17,6 +17,7 @@ import (
 // contextValues lists the packages that may put a value in a context. A path that makes a new context loses the value
 // silently, so whatever decides a result is an argument instead.
 var contextValues = map[string]string{
+	"internal/base/memo":     "the upkeep and verify choose the cache of all queries that a drop or a kept query runs",
 	"internal/base/parallel": "the limit on workers",
 	"internal/base/wait":     "whom to tell of a wait, and whether a stalled node fails the request",
 	"internal/engine/follow": "patience while a cluster has no leader",
