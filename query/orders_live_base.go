@@ -247,7 +247,7 @@ func (l *LiveOrders) checkBase(ctx context.Context, snapshots [][]*stream.Snapsh
 }
 
 // forgetIncluded forgets the groups of which the base has only some records, or knows less. It returns the IDs of
-// those with open orders. w is told of those with a record that the base has not seen.
+// those that may have open orders. w is told of those with a record that the base has not seen.
 func (l *LiveOrders) forgetIncluded(seen []stream.Seq, w FillWatcher) (wanted map[orderKey]bool) {
 	wanted = map[orderKey]bool{}
 	for g := range l.groups.all {
@@ -260,7 +260,7 @@ func (l *LiveOrders) forgetIncluded(seen []stream.Seq, w FillWatcher) (wanted ma
 				w.Linked(record.row, true)
 			}
 		}
-		if len(g.open) > 0 || l.base.holdsOpen(g) {
+		if len(g.open) > 0 || !l.base.omits(g) {
 			for _, key := range g.keys {
 				wanted[key] = true
 			}
@@ -292,18 +292,18 @@ func (b *liveBase) keepsWhole(g *orderGroup) bool {
 	return true
 }
 
-// holdsOpen reports whether the base has all records of the orders of a group, and has saved one as open. The view then
-// shows what the base says.
-func (b *liveBase) holdsOpen(g *orderGroup) (isOpen bool) {
+// omits reports whether the base includes all records of the orders of a group, and has saved none.
+func (b *liveBase) omits(g *orderGroup) bool {
 	for _, record := range g.records[ofOrders] {
 		p := b.part(ofOrders, record.partition)
 		if p == nil || !p.includes.Has(uint64(record.seq())) {
 			return false
 		}
-		index, isSaved := slices.BinarySearch(p.Seqs, record.seq())
-		isOpen = isOpen || (isSaved && p.Uses[index] >= ofOpen)
+		if _, isSaved := slices.BinarySearch(p.Seqs, record.seq()); isSaved {
+			return false
+		}
 	}
-	return isOpen
+	return true
 }
 
 // touchUnseen is touch for the records that the view has taken, and that the base has not seen.
