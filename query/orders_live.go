@@ -307,6 +307,9 @@ func (l *LiveOrders) listGroup(r *orderRun, g *orderGroup) error {
 	if err := r.table.Settle(false, habits); err != nil {
 		return err
 	}
+	if l.watcher != nil && l.dependsOnOthers(g) {
+		return fmt.Errorf("%w: an order has late records in several partitions", ErrNotLive)
+	}
 	if r.IsReports {
 		if !r.table.IsSelfContained() {
 			return fmt.Errorf("%w: IDs are used again", ErrNotLive)
@@ -446,7 +449,7 @@ func (l *LiveOrders) tellEffects(t *orders.Table, g *orderGroup, isMixed bool, e
 		return
 	}
 	hasBust := slices.ContainsFunc(t.Edits.Busts, func(b orders.Bust) bool { return isNew(b.At) })
-	isRevised := hasBust || hasOvertaken || l.hasUnsure() || l.hasAmendment(g) || t.HasDoubts()
+	isRevised := hasBust || hasOvertaken || l.dependsOnOthers(g) || l.hasUnsure() || l.hasAmendment(g) || t.HasDoubts()
 	if !isRevised && !isMixed {
 		return
 	}

@@ -48,6 +48,27 @@ func (s *liveSource) bindEvents() (err error) {
 	return err
 }
 
+// dependsOnOthers reports whether records of other orders decide the order of a group's records in several partitions.
+// Orders then has no single answer, because a replay of only some records merges them in another way.
+func (l *LiveOrders) dependsOnOthers(g *orderGroup) bool {
+	for source, s := range l.streams {
+		records := g.records[source]
+		hasWaited := func(r linkedRecord) bool { return r.turn > schema.Time(r.row) }
+		if len(s.partitions) == 1 || !slices.ContainsFunc(records, hasWaited) {
+			continue
+		}
+		alone, latest := slices.Clone(records), slices.Repeat([]int64{noTurn}, len(s.partitions))
+		for i, record := range alone {
+			latest[record.partition] = max(latest[record.partition], schema.Time(record.row))
+			alone[i].turn = latest[record.partition]
+		}
+		if !slices.IsSortedFunc(alone, linkedRecord.compare) {
+			return true
+		}
+	}
+	return false
+}
+
 // A turnFinder has the records of some events, which may be fewer or more, in the same order.
 type turnFinder []linkedRecord
 

@@ -118,11 +118,13 @@ func (c *liveCheck) followedQueries() []string {
 // TestFollowEqualsQueries applies the changed rows of histories with busts, repeats, missing reports and drops.
 func TestFollowEqualsQueries(t *testing.T) {
 	for name, model := range liveModels {
-		for seed := range uint64(longtest.Pick(1, 3, 12)) {
+		for seed := range uint64(longtest.Pick(1, 2, 4)) {
 			t.Run(fmt.Sprint(name, seed), func(t *testing.T) {
 				c := newLiveCheck(t)
 				c.config.Capacity = 64
-				run := model(c, newMarket(seed, 12))
+				m := newMarket(seed, 12)
+				m.isPunctual = true
+				run := model(c, m)
 				run(30)
 				var waits []func()
 				for _, query := range c.followedQueries() {

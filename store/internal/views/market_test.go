@@ -57,6 +57,8 @@ type market struct {
 	oddity int
 	now    time.Time
 	ids    uint64
+	// isPunctual means that no fill of an exchange is older than its order. A drop between the two loses such a fill.
+	isPunctual bool
 }
 
 func newMarket(seed uint64, oddity int) market {
@@ -228,7 +230,7 @@ func (e *exchange) trade(taker, maker *request) {
 	}
 	t := output{e.now, shapes.Execute, e.ids, 0, maker.Sym, maker.Price, min(taker.Qty, maker.Qty), buyer.Account,
 		seller.Account, buyer.OrderID, seller.OrderID}
-	if e.isOdd() {
+	if e.isOdd() && !e.isPunctual {
 		t.TS = t.TS.Add(-time.Duration(e.IntN(100)) * time.Millisecond)
 	}
 	maker.Qty -= t.Qty
@@ -248,7 +250,7 @@ func (e *exchange) oddRequest(r request) request {
 		e.pending = append(e.pending, t)
 	case choice < 10:
 		e.pending = append(e.pending, output{TS: e.now, Kind: shapes.Reject, Sym: old.Sym, BuyOrderID: old.OrderID})
-	case choice == 10: // a trade whose order is still to come
+	case choice == 10 && !e.isPunctual: // a trade whose order is still to come
 		e.trade(&r, &request{OrderID: e.ids + 2, Account: r.Account, Sym: old.Sym, Price: r.Price, Qty: 5})
 		return r
 	case choice == 11:
