@@ -42,13 +42,14 @@ levels and quotes are the sum of those books, and --where venue==N selects one
 venue. If the records of one order have different venues, pass --ignore-venue.
 
 If a venue's events refer to orders from before the stream began, the book is
-incomplete, and ends with an empty row whose note says so.
+incomplete, and ends with an empty row whose note says so. --quotes does not
+report that those orders are missing.
 
 --opening continues from a file that book --save or orders --save has written,
 even if the older records have been dropped. After book --save, both runs need
 the same streams, --where, --records and --ignore-venue.
 
-docs/reference/trading.md has the exact rules, and docs/reference/state.md
+docs/reference/books.md has the exact rules, and docs/reference/state.md
 explains --keep.`,
 	Example: `  ledgerctl book data/aapl --levels 5
   ledgerctl book data/aapl --until 2012-06-21T14:00:00Z
@@ -59,7 +60,7 @@ explains --keep.`,
 	Params: slices.Concat([]Param{
 		fillsParam, fillFieldParam,
 		{Name: "levels", Type: Integer, Default: "10", check: between(0, math.MaxInt32),
-			Help: "print `n` levels of each side (0: all)"},
+			Help: "print `n` levels of each side, or all levels with 0"},
 		{Name: "quotes", Type: Bool, Help: "print the best bid and offer at each change"},
 		choice("records",
 			"requests or events: `what` the stream holds (detected from its fields)", "requests", "events"),

@@ -39,7 +39,7 @@ of the order, and the command follows the order through its replacements.
 correct. An order whose only records are busted fills is always listed that way.
 
 If several venues use the same ID, select one with --where 'venue == 2'.
-docs/reference/trading.md has the exact rules.`,
+docs/reference/orders.md has the exact rules.`,
 	Example: `  ledgerctl lifecycle data/orders data/fills 4711
   ledgerctl lifecycle data/aapl 16113575
   ledgerctl lifecycle data/orders data/fills DESK-1 \

@@ -38,7 +38,7 @@ order's records.
 continues from that file, even if the older records have been dropped. The list
 then lacks the orders that were closed before the file was saved.
 
-docs/reference/trading.md has the exact rules. docs/reference/state.md explains
+docs/reference/orders.md has the exact rules. docs/reference/state.md explains
 --keep, and docs/live.md explains --follow.`,
 	Example: `  ledgerctl orders data/executions --open
   ledgerctl orders data/executions --open --follow

@@ -42,8 +42,8 @@ root such as MES stands for all its contracts, and * for all other symbols.
 --fees adds the columns fees, open_fees and net_realised. A fee stays with the
 lot that its fill opens, and reduces the profit when that lot is closed.
 
-docs/reference/trading.md has the exact rules. docs/reference/state.md explains
---keep, and docs/live.md explains --follow.`,
+docs/reference/positions.md has the exact rules. docs/reference/state.md
+explains --keep, and docs/live.md explains --follow.`,
 	Example: `  ledgerctl positions data/trades
   ledgerctl positions data/trades --method average --symbol ACME
   ledgerctl positions data/trades --account alice --follow

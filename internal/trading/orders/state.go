@@ -11,7 +11,7 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// This file applies an event to its order. docs/reference/trading.md explains the statuses and the notes.
+// This file applies an event to its order. docs/reference/orders.md explains the statuses and the notes.
 
 type orderNotes uint32
 
