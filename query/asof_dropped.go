@@ -28,7 +28,8 @@ func (d *droppedMatches) has(gap stream.DroppedError) bool {
 	return d != nil && slices.ContainsFunc(d.gaps, func(known stream.DroppedError) bool { return covers(known, gap) })
 }
 
-// noteDropped sets j.dropped, and leaves out the right records that a dropped one may have replaced.
+// noteDropped collects the ranges that retention has dropped from the right stream, in j.dropped. It also leaves out
+// the right records that are older than a dropped record, because the dropped record may have been the later match.
 func (j *joinPlan) noteDropped() {
 	d := &droppedMatches{latest: math.MinInt64}
 	for i, v := range j.right.snapshots() {

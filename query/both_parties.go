@@ -53,7 +53,7 @@ func (q *Query) OncePerTrade(ctx context.Context) (once *Query, pairs int, err e
 	return q.withoutSecondReports(ctx, q.by, mode)
 }
 
-// mayHavePairs is false if the stream's fields, or the marks of its executions, show that each trade has one record.
+// mayHavePairs is false if the stream's fields, or the flags of its executions, show that each trade has one record.
 func (q *Query) mayHavePairs(ctx context.Context) (bool, error) {
 	if q.holdsExecutions() {
 		return q.hasSecondParties(ctx)
@@ -242,7 +242,7 @@ func (q *Query) isTraded() Pred {
 	return And(Not(isEmpty(trade)), Not(q.isPlaceholder(trade)), Ne(q.field(roles.Quantity), 0))
 }
 
-// isPlaceholder holds if a field has a value such as -1 in place of a trade's ID.
+// isPlaceholder returns a condition for the records that have a value such as -1 in place of a trade's ID.
 func (q *Query) isPlaceholder(trade schema.Member) Pred {
 	var values []Pred
 	for _, text := range fixrecord.Placeholders {

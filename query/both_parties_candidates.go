@@ -145,7 +145,7 @@ func (s *pairSearch) findCollisions(ctx context.Context) (found []recordPlace, _
 		for _, place := range s.key {
 			mixColumn(hashes, rows.vals[place])
 		}
-		sideMarks(seen).add(hashes, s.sidesOf(rows), func(i int) {
+		sideTable(seen).add(hashes, s.sidesOf(rows), func(i int) {
 			found = append(found, recordPlace{rows.Stream(i), rows.Seq(i)})
 		})
 		return nil
@@ -153,12 +153,12 @@ func (s *pairSearch) findCollisions(ctx context.Context) (found []recordPlace, _
 	return found, err
 }
 
-// sideMarks is a hash table that never grows, and so needs only four bytes for a trade: 30 bits of its hash that do not
+// sideTable is a hash table that never grows, and so needs only four bytes for a trade: 30 bits of its hash that do not
 // choose the slot, and below them a bit for each side. An empty slot is 0.
-type sideMarks []uint32
+type sideTable []uint32
 
 // add adds some records, and calls meets for each that may have met its other side. The table must not become full.
-func (m sideMarks) add(hashes []uint64, sides []int64, meets func(i int)) {
+func (m sideTable) add(hashes []uint64, sides []int64, meets func(i int)) {
 	const bothSides, ahead = 1<<shapes.Buy | 1<<shapes.Sell, 16
 	home := func(hash uint64) int { return int(hash >> 32 * uint64(len(m)) >> 32) }
 	for i, hash := range hashes {
@@ -168,14 +168,14 @@ func (m sideMarks) add(hashes []uint64, sides []int64, meets func(i int)) {
 		if uint64(sides[i]) > uint64(shapes.Sell) {
 			continue
 		}
-		at, mark := home(hash), uint32(hash)&^bothSides
-		for m[at] != 0 && m[at]&^bothSides != mark {
+		at, tag := home(hash), uint32(hash)&^bothSides
+		for m[at] != 0 && m[at]&^bothSides != tag {
 			at++
 			if at == len(m) {
 				at = 0
 			}
 		}
-		m[at] |= mark | 1<<uint64(sides[i])
+		m[at] |= tag | 1<<uint64(sides[i])
 		if m[at]&bothSides == bothSides {
 			meets(i)
 		}

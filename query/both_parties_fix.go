@@ -88,8 +88,8 @@ func (q *Query) unsharedFields(keys []string) ([]string, error) {
 	return slices.DeleteFunc(named, func(field string) bool { return slices.Contains(shared, field) }), nil
 }
 
-// A markedFill waits for the first report of its trade.
-type markedFill struct {
+// A waitingFill waits for the first report of its trade.
+type waitingFill struct {
 	recordPlace
 	ts int64
 }
@@ -99,9 +99,9 @@ type markedFill struct {
 func (q *Query) pairedSecondParties(ctx context.Context, mem *Budget, keys []string, mode AmendmentMode,
 	seconds int64) (paired []recordPlace, _ error) {
 	const markedBytes = 128
-	waiting := map[uint64][]markedFill{}
+	waiting := map[uint64][]waitingFill{}
 	marked := *q
-	err := marked.Where(q.isSecondParty()).eachLot(ctx, keys, false, func(lot uint64, f markedFill) error {
+	err := marked.Where(q.isSecondParty()).eachLot(ctx, keys, false, func(lot uint64, f waitingFill) error {
 		waiting[lot] = append(waiting[lot], f)
 		return mem.Reserve(markedBytes)
 	})
@@ -117,9 +117,9 @@ func (q *Query) pairedSecondParties(ctx context.Context, mem *Budget, keys []str
 	}
 	reach, firsts := seconds*q.s.Unit().PerSecond(), *q
 	firsts.Where(And(oneOf(q.codes(roles.Kind), uint8(shapes.Execute)), Not(q.isSecondParty())))
-	err = firsts.eachLot(ctx, keys, true, func(lot uint64, first markedFill) error {
+	err = firsts.eachLot(ctx, keys, true, func(lot uint64, first waitingFill) error {
 		list := waiting[lot]
-		at := slices.IndexFunc(list, func(f markedFill) bool { return max(f.ts-first.ts, first.ts-f.ts) <= reach })
+		at := slices.IndexFunc(list, func(f waitingFill) bool { return max(f.ts-first.ts, first.ts-f.ts) <= reach })
 		if at >= 0 {
 			paired = append(paired, list[at].recordPlace)
 			list[at] = list[0]
@@ -132,7 +132,7 @@ func (q *Query) pairedSecondParties(ctx context.Context, mem *Budget, keys []str
 
 // eachLot calls visit with each record, and a hash of its symbol, price, quantity, keys and side, or the opposite side.
 func (q *Query) eachLot(ctx context.Context, keys []string, isOpposite bool,
-	visit func(uint64, markedFill) error) error {
+	visit func(uint64, waitingFill) error) error {
 	fields := []string{"ts", q.field(roles.Side)}
 	var places []int
 	for _, name := range append([]string{q.field(roles.Symbol), q.field(roles.Price), q.field(roles.Quantity)}, keys...) {
@@ -154,7 +154,7 @@ func (q *Query) eachLot(ctx context.Context, keys []string, isOpposite bool,
 			for _, place := range places {
 				lot = fold(lot, uint64(rows.vals[place][i]))
 			}
-			if err := visit(lot, markedFill{recordPlace{rows.Stream(i), rows.Seq(i)}, rows.vals[0][i]}); err != nil {
+			if err := visit(lot, waitingFill{recordPlace{rows.Stream(i), rows.Seq(i)}, rows.vals[0][i]}); err != nil {
 				return err
 			}
 		}

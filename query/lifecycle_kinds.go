@@ -9,7 +9,8 @@ import (
 
 // This file sets Event.Kind, by the rules of eventReader.
 
-// nameTimesInForce names the limit orders that have another kind by their type or their time in force.
+// nameTimesInForce changes the kind of an event from "limit" to a word such as "ioc", if the order's type or time in
+// force says so.
 func nameTimesInForce(orders *Query, events []Event) {
 	tif, kinds := orders.codes(roles.TimeInForce), orders.codes(roles.Kind)
 	types := roles.Read(orders.resolver()).OrderTypes()

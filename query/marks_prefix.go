@@ -67,7 +67,8 @@ func sealedPrefix(v *stream.Snapshot, base markedBase) (markedPrefix, error) {
 	return p, p.describeBase(v, base)
 }
 
-// describeBase sets all that concerns the gaps and the substitutes of a snapshot.
+// describeBase sets the ranges that a snapshot lacks or that its base replaces, and a checksum of the base and its
+// saved records.
 func (p *markedPrefix) describeBase(v *stream.Snapshot, base markedBase) error {
 	next := stream.Seq(0)
 	for _, s := range slices.Concat(p.segments, []markedSegment{{First: p.Sealed}}) {

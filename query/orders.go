@@ -278,13 +278,13 @@ type orderRun struct {
 	row      testedOrder                 // scratch space for orderRun.selects, reused for each order
 }
 
-// needsMarks reports whether mark says more than that each order is selected.
-func (r *orderRun) needsMarks() bool {
+// needsAnnotations reports whether annotate says more than that each order is selected.
+func (r *orderRun) needsAnnotations() bool {
 	return r.matches != nil || r.concerned != nil || r.alternatives != nil || r.o.Events != nil || r.opening != nil
 }
 
-// mark returns what the filter, the lifecycle and the opening say about an event.
-func (r *orderRun) mark(e *orders.Event) (m orders.Marks) {
+// annotate returns what the filter, the lifecycle and the opening say about an event.
+func (r *orderRun) annotate(e *orders.Event) (m orders.Annotations) {
 	isMatch := r.matches == nil || r.isAmong(r.matches, e)
 	if r.concerned != nil {
 		isMatch = r.concerned[e.Place]

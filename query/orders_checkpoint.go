@@ -139,8 +139,8 @@ func (r *orderRun) describeEnds(fills *Query) savedOrders {
 	return s
 }
 
-// describeRules names all that decides which orders are open. It leaves out the fields that the records of a checkpoint
-// have not had, and are empty in those records.
+// describeRules returns a text with the options and the roles that decide which orders are open. The text leaves out
+// the fields that were added after the records of a checkpoint, and are empty in those records.
 func (r *orderRun) describeRules(fills *Query, of savedOrders) string {
 	mode := cmp.Or(r.o.Amendments, new(AmendmentOptions)).Mode
 	rules := fmt.Sprintf("states=%t amendments=%t; %s", r.HoldsStates, mode != IgnoreAmendments,

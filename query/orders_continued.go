@@ -135,7 +135,7 @@ func (c *continuation) isSaved(places []orders.Origin) bool {
 	return slices.ContainsFunc(c.sides, divides) || slices.ContainsFunc(places, isDoubted)
 }
 
-// add is an examiner.
+// add notes the records to save for each order of a replay that the checkpoint must continue. It is an examiner.
 func (c *continuation) add(f *orderRun, _ map[string]bool) error {
 	for order := range f.table.AllRecords {
 		hasStrayID := false

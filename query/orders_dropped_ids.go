@@ -141,7 +141,8 @@ func (r *orderRun) hourOf(ts int64) int64 { return ts / r.PerSecond / secondsInH
 
 func hasWholeOrder(use recordUse) bool { return use > asContext && use != ofUnsure }
 
-// saveIDs returns the IDs of a checkpoint. later is the result of addContinued, or nil if that was not called.
+// saveIDs returns the hashed OrderIDs that a new checkpoint remembers, by the hour of their records. later is the
+// result of addContinued, or nil if that was not called.
 func (r *orderRun) saveIDs(ctx context.Context, parts []savedPart, uses map[orders.Origin]recordUse,
 	later laterIDs) (*savedIDs, error) {
 	mem := r.q.budget.Step()
@@ -220,8 +221,8 @@ func (ids *savedIDs) forgetOldest(hour int64) {
 	}
 }
 
-// passSeen moves ids.Seen from the checkpoint to the end. It keeps the unsure ones of the records that the checkpoint
-// does not include.
+// passSeen notes that all stored records have been compared with the hashes. It lists the records outside the
+// checkpoint that may belong to a dropped order in ids.Unsure.
 func (r *orderRun) passSeen(ids *savedIDs, others partRanges) {
 	for i, v := range r.q.snapshots() {
 		ids.Seen[i] = r.endOf(v)

@@ -58,7 +58,7 @@ func (r *orderRun) describe(o *Order, row *orders.Row) *Order {
 	field(&o.Account, ofAccount, row.Account, true)
 	field(&o.Symbol, ofSymbol, row.Symbol, true)
 	field(&o.Side, ofSide, int64(row.Side), true)
-	o.Side.set = r.own.members[ofSide].Name != "" // mark Side as present even if the stream stores it as text
+	o.Side.set = r.own.members[ofSide].Name != "" // Side is present even if the stream stores it as text
 	o.AccountText = r.own.texts[ofAccount].appendText(o.AccountText[:0], row.Account)
 	o.SymbolText = r.own.texts[ofSymbol].appendText(o.SymbolText[:0], row.Symbol)
 	o.SourceText = r.own.texts[ofSource].appendText(o.SourceText[:0], row.Source)

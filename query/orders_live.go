@@ -125,7 +125,8 @@ func (list *OrderList) Live(ctx context.Context, mem *Budget, w OrderWatcher) (*
 	return l, nil
 }
 
-// addStreams takes the streams of a list, and returns their snapshots without substitutes. The caller closes those.
+// addStreams adds the streams that a list of orders has read to the view. It returns their snapshots without the saved
+// records of the base. The caller closes those snapshots.
 func (l *LiveOrders) addStreams(listed *orderRun) (snapshots [][]*stream.Snapshot) {
 	queries := []*Query{listed.q}
 	if listed.fills != nil {
@@ -143,7 +144,8 @@ func (l *LiveOrders) addStreams(listed *orderRun) (snapshots [][]*stream.Snapsho
 	return snapshots
 }
 
-// begin learns all that concerns the streams as a whole.
+// begin reads what the view must know about the whole streams: the base, the rules, the latest times, the clears, the
+// days of the sessions and the stored IDs.
 func (l *LiveOrders) begin(ctx context.Context, h *liveHistory, listed *orderRun) error {
 	if err := l.base.take(listed.o.From, h.stored, listed); err != nil {
 		return err
@@ -165,7 +167,7 @@ func (l *LiveOrders) begin(ctx context.Context, h *liveHistory, listed *orderRun
 	return l.readStoredIDs(ctx, h)
 }
 
-// lists reports whether the open orders are as many as some IDs, and come in the order of those.
+// lists reports whether the view's open orders are exactly those with the given IDs, in the same order.
 func (l *LiveOrders) lists(ids []orderKey) bool {
 	type openOrder struct {
 		OrderPlace
@@ -251,7 +253,7 @@ func (l *LiveOrders) prepareFor(ctx context.Context, h *liveHistory, records [][
 	return err
 }
 
-// take gives a new record to its groups.
+// take adds a new record to the groups of its IDs, and updates the view's times, IDs and days with the record.
 func (l *LiveOrders) take(source, partition int, row []byte) error {
 	record := linkedRecord{turn: l.timeNew(source, partition, row), partition: partition, row: slices.Clone(row)}
 	keys := l.keysOf(source, row)
@@ -354,8 +356,8 @@ func (l *LiveOrders) emptyRun() *orderRun {
 	r := l.rules.fork()
 	r.table.Edits = new(orders.Edits)
 	r.table.LearnDays = func(int64) error { return nil } // refreshDays has done that
-	if r.needsMarks() {
-		r.table.Mark = r.mark
+	if r.needsAnnotations() {
+		r.table.Annotate = r.annotate
 	}
 	l.run = r
 	return r
@@ -432,7 +434,8 @@ func (l *LiveOrders) withClears(records []linkedRecord) []linkedRecord {
 	return l.records
 }
 
-// tellEffects tells what the reports of a group from some ends on mean. The table must not be settled yet.
+// tellEffects tells w which new reports of a group are repeats, and whether they revise earlier fills. A report is new
+// from ends on. The table must not be settled yet.
 func (l *LiveOrders) tellEffects(t *orders.Table, g *orderGroup, isMixed bool, ends []stream.Seq, w FillWatcher) {
 	isNew := func(at orders.Place) bool { return at.Seq >= uint64(ends[at.Stream]) }
 	for _, at := range t.Edits.Omitted {

@@ -29,7 +29,7 @@ type liveBase struct {
 	unsure    unsureRecords
 }
 
-// take replaces the checkpoint, which may be nil. r has the rules.
+// take replaces the base with the checkpoint from, which may be nil. r has the rules.
 func (b *liveBase) take(from *OrderCheckpoint, snapshots [][]*stream.Snapshot, r *orderRun) error {
 	b.mem.Reset()
 	*b = liveBase{mem: b.mem, goneUntil: math.MinInt64}
@@ -55,7 +55,8 @@ func (b *liveBase) take(from *OrderCheckpoint, snapshots [][]*stream.Snapshot, r
 	return b.mem.Reserve(size)
 }
 
-// open lets a run continue from the base. Its opening has no runs, because the records have their own numbers.
+// open makes the base the opening of a run. That opening renumbers no record, because the view's records keep their own
+// sequence numbers.
 func (b *liveBase) open(r *orderRun) {
 	if b.saved == nil {
 		return
@@ -70,7 +71,7 @@ func (b *liveBase) open(r *orderRun) {
 	}
 }
 
-// part returns nil for a partition that the base lacks.
+// part returns what the base has saved of one partition, or nil if the base lacks that partition.
 func (b *liveBase) part(source, partition int) *carriedPart {
 	if partition >= len(b.parts[source]) {
 		return nil
@@ -91,7 +92,8 @@ func (b *liveBase) hides(source int, at orders.Place) bool {
 	return b.hidden(source, at.Stream).Has(at.Seq)
 }
 
-// renumbered gives the amended fills that a search of a liveHistory has found their own numbers.
+// renumbered returns amended fills under their original sequence numbers, in place of those that they have in a
+// liveHistory.
 func (b *liveBase) renumbered(source int, amended map[orders.Place]*orders.NetFill) map[orders.Place]*orders.NetFill {
 	own := make(map[orders.Place]*orders.NetFill, len(amended))
 	for at, last := range amended {
@@ -306,7 +308,8 @@ func (b *liveBase) omits(g *orderGroup) bool {
 	return true
 }
 
-// touchUnseen is touch for the records that the view has taken, and that the base has not seen.
+// touchUnseen has the groups replayed that have a record which the view has taken, but which the base has not seen. It
+// adds the IDs of the groups that are not in memory to wanted.
 func (l *LiveOrders) touchUnseen(ctx context.Context, h *liveHistory, seen [][]stream.Seq,
 	wanted map[orderKey]bool) error {
 	for source, s := range l.streams {

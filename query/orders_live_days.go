@@ -57,7 +57,7 @@ func (l *LiveOrders) readSettledTimes(ctx context.Context, q *Query) error {
 	return nil
 }
 
-// followDays takes a new execution report.
+// followDays updates the trading days of a session with a new execution report, or notes that they must be read again.
 func (l *LiveOrders) followDays(record linkedRecord) error {
 	s, ts := l.streams[ofOrders], schema.Time(record.row)
 	settled := &l.days.settled[record.partition]
@@ -103,7 +103,7 @@ func (l *LiveOrders) learnSessions(ctx context.Context, h *liveHistory) error {
 	return l.refreshDays(ctx, h)
 }
 
-// refreshDays learns the outdated days again, and marks the open orders as changed if those matter to them.
+// refreshDays reads the outdated days of sessions again. If a change can affect the open orders, those are replayed.
 func (l *LiveOrders) refreshDays(ctx context.Context, h *liveHistory) error {
 	if len(l.days.outdated) == 0 {
 		return nil
@@ -147,7 +147,7 @@ func (l *LiveOrders) refreshDays(ctx context.Context, h *liveHistory) error {
 	return nil
 }
 
-// noteExpiries takes the times at which the orders of a replay expire.
+// noteExpiries updates each session's next and last ExpireTime from the orders of a replay.
 func (d *liveDays) noteExpiries(t *orders.Table) {
 	for id, second := range t.ExpireTimes {
 		if session := d.sessions[id]; second < t.Days[id].LastSecond {

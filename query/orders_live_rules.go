@@ -17,7 +17,8 @@ import (
 // This file binds the rules of LiveOrders, which Orders learns from the streams as a whole. A new status, an amendment
 // and a drop bind them again. The groups stay if the new rules give all other records the meaning that they had.
 
-// bind sets the rules for the present snapshots, and for records that do not exist yet. earlier has the rules so far.
+// bind prepares the rules by which the view reads the present snapshots, and the records that do not exist yet. earlier
+// has the rules so far.
 func (l *LiveOrders) bind(ctx context.Context, h *liveHistory, earlier *orderRun) error {
 	queries, err := h.queries()
 	if err != nil {
@@ -119,7 +120,8 @@ func (s *liveSource) bind(ctx context.Context, source *orderSource, amendments [
 	return errors.Join(s.rows.bind(s.q, s.fields), s.bindEvents())
 }
 
-// rebinding returns a filter for the records that change what openSources and findScope have learnt.
+// rebinding returns a filter for the records that can change how all orders are read, such as the first trade, a clear,
+// or the first ID without a scope. After such a record, the rules must be prepared again.
 func (r *orderRun) rebinding(ctx context.Context, s *orderSource) (*Filter, error) {
 	if r.IsReports { // the scope is always the session
 		return s.q.filter(Or())
@@ -213,7 +215,7 @@ func (l *LiveOrders) hasAmendment(g *orderGroup) bool {
 	return l.rules.IsReports && slices.ContainsFunc(g.records[ofOrders], isAmendment)
 }
 
-// rebind binds the rules again, and marks the groups whose fills are amended in another way now.
+// rebind prepares the rules again, and has the groups replayed whose fills are amended in another way now.
 func (l *LiveOrders) rebind(ctx context.Context, h *liveHistory) error {
 	source := len(l.streams) - 1 // that has the trades
 	s := l.streams[source]
@@ -252,7 +254,7 @@ func (l *LiveOrders) rebind(ctx context.Context, h *liveHistory) error {
 	return err
 }
 
-// touch marks the groups of a stored record as changed. It adds the IDs of those that are not in memory to wanted.
+// touch has the groups of a stored record replayed. It adds the IDs of the groups that are not in memory to wanted.
 func (l *LiveOrders) touch(source int, row []byte, wanted map[orderKey]bool) {
 	for _, key := range l.keysOf(source, row) {
 		if g := l.groups.byID[key]; g != nil {

@@ -67,7 +67,7 @@ func (s *storedIDs) isOutdated() bool {
 	return slices.ContainsFunc(s.older, func(o olderIDs) bool { return o.probe != nil && o.probe.IsOutdated() })
 }
 
-// readStoredIDs prepares the tests for all records that the view has taken.
+// readStoredIDs collects what mayBeStored needs to know about the IDs in all records that the view has taken.
 func (l *LiveOrders) readStoredIDs(ctx context.Context, h *liveHistory) error {
 	queries, err := h.queries()
 	if err != nil {
@@ -86,7 +86,7 @@ func (l *LiveOrders) readStoredIDs(ctx context.Context, h *liveHistory) error {
 	return nil
 }
 
-// readIDsOf chooses the test for each field of one partition.
+// readIDsOf chooses, for each field of IDs in one partition, how mayBeStored finds out whether an ID is stored.
 func (l *LiveOrders) readIDsOf(ctx context.Context, v *stream.Snapshot, source, partition int) error {
 	s, indexView := l.streams[source], streamAPI.Index(v)
 	matcher := indexMatcher{s: v.Schema(), history: v.Versions(), fields: indexView.Fields()}

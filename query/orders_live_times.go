@@ -21,7 +21,7 @@ import (
 
 const noTurn = math.MinInt64
 
-// merges reports whether a record may wait for another.
+// merges reports whether a replay merges several partitions or streams by time, so that a record may wait for another.
 func (l *LiveOrders) merges() bool {
 	isOneLog := len(l.streams) == 1 && len(l.streams[ofOrders].partitions) == 1
 	return !isOneLog && !l.rules.isUnordered
@@ -148,7 +148,8 @@ func (s *liveSource) latestBefore(ctx context.Context, v *stream.Snapshot, end s
 	return latest, nil
 }
 
-// place gives the result of liveHistory.records its turns, and its own numbers. It sorts the records.
+// place sorts the result of liveHistory.records, and gives each record its turn in a replay and its original sequence
+// number.
 func (l *LiveOrders) place(ctx context.Context, h *liveHistory, source int, records []linkedRecord) error {
 	// stretchMax is about the number of records whose times take as long to read as a search by time takes.
 	const stretchMax = 1 << 16

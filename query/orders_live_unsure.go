@@ -22,7 +22,8 @@ type unsureRecords struct {
 	placeholders map[uint64]bool
 }
 
-// take returns the bytes of the hashes and their filter.
+// take puts the hashed IDs of the dropped orders into a filter, and returns the bytes that the hashes and the filter
+// need.
 func (u *unsureRecords) take(search unsureSearch) (size int64) {
 	u.search = search
 	for _, hour := range search.ids.Hours {
@@ -46,7 +47,7 @@ func (u *unsureRecords) judged(record linkedRecord) (isSeen, isUnsure bool) {
 	return true, record.partition < len(ids.Unsure) && slices.Contains(ids.Unsure[record.partition], record.seq())
 }
 
-// hashOfOrder returns hashOfID for the OrderID of a record.
+// hashOfOrder returns the hash of a record's OrderID, as a checkpoint saves it.
 func (l *LiveOrders) hashOfOrder(row []byte) uint64 {
 	s := l.streams[ofOrders]
 	id := &s.names[0]
@@ -56,7 +57,7 @@ func (l *LiveOrders) hashOfOrder(row []byte) uint64 {
 	return hashOfStored(id.Member, row)
 }
 
-// hashOfStored returns hashOfID for a text or a UUID in a record.
+// hashOfStored returns the hash of a text ID or a UUID in a record, as a checkpoint saves it.
 func hashOfStored(m schema.Member, row []byte) uint64 {
 	var words [idSizeMax / wordSize]uint64
 	for word := range m.Words {
@@ -65,7 +66,8 @@ func hashOfStored(m schema.Member, row []byte) uint64 {
 	return hashOfID(words[:m.Words])
 }
 
-// mayBeUnsure is false for most records that orderRun.findUnsure would not return.
+// mayBeUnsure reports whether a record may belong to an order whose records were dropped. It is a quick test, which is
+// true for some other records too.
 func (l *LiveOrders) mayBeUnsure(record linkedRecord) bool {
 	u := &l.base.unsure
 	if u.search.ids == nil {
@@ -77,7 +79,8 @@ func (l *LiveOrders) mayBeUnsure(record linkedRecord) bool {
 	return schema.Time(record.row) < u.search.ids.Since || u.hashes.has(l.hashOfOrder(record.row))
 }
 
-// findUnsure is orderRun.findUnsure for the next replay, which is that of a group.
+// findUnsure finds the records of a group that may belong to an order whose records were dropped, for the group's next
+// replay.
 func (l *LiveOrders) findUnsure(g *orderGroup) {
 	opening, u := l.rules.opening, &l.base.unsure
 	if opening == nil {
@@ -109,7 +112,7 @@ func (l *LiveOrders) findUnsure(g *orderGroup) {
 	}
 }
 
-// savedPlaceholders returns unsureRecords.placeholders.
+// savedPlaceholders returns the hashes of the placeholders, such as NONE, that saved orders have as their OrderID.
 func (l *LiveOrders) savedPlaceholders() map[uint64]bool {
 	b, executions := &l.base, l.streams[ofOrders].executions
 	if b.unsure.placeholders != nil {
@@ -129,12 +132,13 @@ func (l *LiveOrders) savedPlaceholders() map[uint64]bool {
 	return b.unsure.placeholders
 }
 
-// hasUnsure reports whether the last replay has had an unsure record.
+// hasUnsure reports whether a record of the last replay may belong to an order whose records were dropped.
 func (l *LiveOrders) hasUnsure() bool {
 	return l.rules.opening != nil && len(l.rules.opening.unsure) > 0
 }
 
-// mayEnter returns hashedRecord.mayEnter for a record.
+// mayEnter reports whether a record can be the first of an order, because its kind says so or because nothing is
+// filled.
 func (l *LiveOrders) mayEnter(row []byte) bool {
 	q := l.rules.q
 	if kind := q.role(roles.Kind); l.rules.IsReports && kind.Name != "" && !kind.Kind.IsID() {

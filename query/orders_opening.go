@@ -74,7 +74,8 @@ func (p *carriedPart) marked() (base markedBase) {
 	return base
 }
 
-// runOf returns the run of a record that is a substitute. p may be nil.
+// runOf returns the run of saved records that contains a sequence number. isSubstitute is false if there is none. p may
+// be nil.
 func (p *carriedPart) runOf(seq stream.Seq) (_ carriedRun, isSubstitute bool) {
 	if p == nil {
 		return carriedRun{}, false

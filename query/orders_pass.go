@@ -99,7 +99,7 @@ func (r *orderRun) findKept(ctx context.Context, lingering int) (_ picks, isUnor
 	if err != nil {
 		return nil, false, err
 	}
-	p.keepMarked()
+	p.keepNamed()
 	count, err := p.Settle()
 	if err != nil {
 		return nil, false, err
@@ -112,7 +112,7 @@ func (r *orderRun) findKept(ctx context.Context, lingering int) (_ picks, isUnor
 	return kept, isUnordered, err
 }
 
-// takeAll passes over the stream of orders.
+// takeAll gives each record of the stream of orders to the pass.
 func (p *orderPass) takeAll(ctx context.Context) error {
 	take := p.takeRequests
 	switch {
@@ -148,8 +148,8 @@ func (p *orderPass) takeAll(ctx context.Context) error {
 	return nil
 }
 
-// keepMarked keeps the orders about which an amendment or the opening says more than their records do.
-func (p *orderPass) keepMarked() {
+// keepNamed keeps the orders about which an amendment or the opening says more than their records do.
+func (p *orderPass) keepNamed() {
 	for _, at := range slices.Concat(p.run.amendedPlaces(), p.named) {
 		p.keepRecord(at.stream, at.seq)
 	}
@@ -233,7 +233,7 @@ type clockedBatch struct {
 	orders int
 }
 
-// observe takes the times of a batch, and the number of orders after it.
+// observe measures how many orders the times of a batch lag behind. orders is the number of orders after the batch.
 func (c *passClock) observe(times []int64, orders int) {
 	if len(times) == 0 {
 		return
@@ -248,7 +248,8 @@ func (c *passClock) observe(times []int64, orders int) {
 	c.batches = append(c.batches, clockedBatch{latest, orders})
 }
 
-// isUnordered fails if only the replay can tell.
+// isUnordered reports whether the records are so far out of time order that a replay would sort them. It returns
+// errNotPlain if only a replay can tell.
 func (c *passClock) isUnordered(all, kept int) (bool, error) {
 	switch {
 	case c.behind < generationMost/8:

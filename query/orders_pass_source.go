@@ -82,7 +82,7 @@ type scaler struct{ factor, most int64 }
 
 func scalerOf(factor int64) scaler { return scaler{factor, math.MaxInt64 / max(1, factor)} }
 
-// scale returns -1 for a quantity that a replay refuses.
+// scale converts a quantity to the decimals of the replay. It returns -1 for a quantity that a replay refuses.
 func (s scaler) scale(quantity int64) int64 {
 	if uint64(quantity) > uint64(s.most) {
 		return -1

@@ -36,8 +36,8 @@ func (r *orderRun) pass(ctx context.Context, prepare func(*orderRun) error) (*or
 // applyAll gives the events of both streams to the table.
 func (r *orderRun) applyAll(ctx context.Context) error {
 	r.table.LearnDays = func(session int64) error { return r.learnDays(ctx, session) }
-	if r.needsMarks() {
-		r.table.Mark = r.mark
+	if r.needsAnnotations() {
+		r.table.Annotate = r.annotate
 	}
 	replay := r.replay
 	if r.isUnordered {
@@ -221,7 +221,7 @@ func (x *eventSorter) takeAll(ctx context.Context, r *orderRun, period *orderSou
 	})
 	for i, next := range x.times {
 		if i == len(x.times)*7/8 {
-			r.table.MarkIdle()
+			r.table.FlagIdle()
 		}
 		if err := r.table.Apply(x.events.At(next.index)); err != nil {
 			return err

@@ -67,7 +67,8 @@ func (r *orderRun) beginCheckpoints(ctx context.Context, fills *Query) (ends sav
 	return ends, r.resume(ctx, fills)
 }
 
-// describeCut is describeEnds for a checkpoint that ends at a cut, and follows another.
+// describeCut returns a checkpoint without records that ends at a cut, and includes all that an earlier checkpoint
+// does.
 func (r *orderRun) describeCut(fills *Query, cut *OrderCut, earlier savedOrders) savedOrders {
 	ends, hasRanges := cut.Orders, cut.included != nil && r.keepsStored() && fills == nil
 	if hasRanges {

@@ -215,7 +215,8 @@ func (x *totalsScreen) followPlain(k int, rows *Rows, v *[orderNumbers][]int64) 
 	return k
 }
 
-// followPlainReports is followPlain for execution reports. It takes those whose CumQty is the sum of their fills.
+// followPlainReports adds up the execution reports from position k on, as long as each CumQty is the sum of its order's
+// fills. It returns the position of the first other report.
 func (x *totalsScreen) followPlainReports(k int, rows *Rows, v *[orderNumbers][]int64) int {
 	s := x.source
 	ref, quantities := s.usualRefs(rows), scalerOf(s.qtyFactor)

@@ -81,7 +81,8 @@ func (p *savedPart) packRecords() []byte {
 	return records.Finish()
 }
 
-// OpenOrders is ParseOrderCheckpoint for a text that may be from PackOrders. open returns a table by its name.
+// OpenOrders decodes a checkpoint of orders, with the tables that PackOrders may have written for it. open returns a
+// table by its name.
 func (keptAPI) OpenOrders(text []byte, open func(name string) *io.SectionReader,
 	mem *Budget) (*OrderCheckpoint, error) {
 	c, err := parseOrderCheckpoint(text)

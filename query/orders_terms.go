@@ -10,7 +10,7 @@ import (
 // The terms of a request are its order's type and its time in force. If they are in fields of their own, they overrule
 // the kind limit.
 
-// bindTerms adds those fields to the scan.
+// bindTerms adds the fields of an order's type and time in force to the scan, and refuses values without a meaning.
 func (r *eventReader) bindTerms(q *Query) error {
 	if types := roles.Read(q.resolver()).OrderTypes(); types.Field.Name != "" {
 		r.fields = append(r.fields, types.Field.Name)
@@ -104,7 +104,8 @@ func kindOfType(types *roles.Codes, key int64, null *int64) shapes.Kind {
 	return 0
 }
 
-// kindInForce is kindOfType for a time in force.
+// kindInForce returns the kind of an order with a stored time in force, or 0 if that value has no word. An order that
+// states none is a limit order. null may be nil.
 func kindInForce(tif *roles.Codes, key int64, null *int64) shapes.Kind {
 	kind := roles.KindInForce(tif.Of(key))
 	if kind == 0 && isUnstated(tif, key, null) {

@@ -52,7 +52,7 @@ func (r *orderRun) unseen(ids *savedIDs) picks {
 	return picksFrom(firsts)
 }
 
-// marks returns one for each unsure record that the checkpoint has not seen.
+// marks returns a mark for each record that the checkpoint has not seen, and that may belong to a dropped order.
 func (s unsureSearch) marks(ctx context.Context) ([]mark, error) {
 	search := markSearch{links: links{[]linkedStream{newLinkedStream(s.q, s.orderIDField())}, s.q.budget},
 		rules: fmt.Sprint("unsure", s.areGapsEarlier), bases: s.bases(), mayBegin: true, isRecent: true}
@@ -135,7 +135,7 @@ func (s unsureSearch) beginsAnother(record *hashedRecord, last *savedHour) bool 
 	return last != nil && record.mayEnter && now/hoursPerDay > last.Hour/hoursPerDay && now > last.Hour+1
 }
 
-// savedHashes returns those of the orders whose records the opening has.
+// savedHashes returns the hashed OrderIDs of the orders whose records the opening has.
 func (r *orderRun) savedHashes(ctx context.Context) (map[uint64]bool, error) {
 	hashes := map[uint64]bool{}
 	var included partRanges
@@ -150,10 +150,10 @@ func (r *orderRun) savedHashes(ctx context.Context) (map[uint64]bool, error) {
 	})
 }
 
-// isUnsure reports whether findUnsure has returned a record. o may be nil.
+// isUnsure reports whether a record may belong to an order whose records were dropped. o may be nil.
 func (o *orderOpening) isUnsure(at orders.Place) bool { return o != nil && o.unsure[at] }
 
-// unsurePlaces lists the result of findUnsure. o may be nil.
+// unsurePlaces lists the records that may belong to an order whose records were dropped. o may be nil.
 func (o *orderOpening) unsurePlaces() (places []recordPlace) {
 	if o != nil {
 		for at := range o.unsure {

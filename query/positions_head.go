@@ -39,7 +39,8 @@ func (p *Position) key() holdingKey { return holdingKey{p.Account, p.Instrument}
 
 var errNoHead = errors.New("query: the head does not apply")
 
-// openHead returns nil unless the run can continue a head, or is to begin one.
+// openHead looks for a head, which is the saved positions of an earlier query. It returns nil unless the run can
+// continue a head, or is to save one.
 func (p *positionRun) openHead(ctx context.Context) *headRun {
 	if p.q.env.Head == nil || !p.q.mayHaveMarks(ctx) || memo.From(ctx).SkipsPrivate {
 		return nil
@@ -58,7 +59,8 @@ func (p *positionRun) openHead(ctx context.Context) *headRun {
 
 func (h *headRun) selects(key holdingKey) bool { return h.Selects == nil || h.Selects(key[0], key[1]) }
 
-// positions is positionRun.book. Each attempt that fails gives its memory back, and leaves its error to the next.
+// positions computes the positions. It tries to continue the head, then to save a new head, and at last books all fills
+// without one. Each attempt that fails gives its memory back, and leaves its error to the next.
 func (h *headRun) positions(ctx context.Context) (iter.Seq[Position], error) {
 	attempt := func(run func(context.Context, *positionRun) (iter.Seq[Position], error)) iter.Seq[Position] {
 		p := h.within(h.q.budget.Step())
@@ -94,7 +96,7 @@ func (p *positionRun) within(mem *Budget) *positionRun {
 	return &own
 }
 
-// begin books all fills, and leaves a head.
+// begin books all fills, and saves the positions as a new head.
 func (h *headRun) begin(ctx context.Context, p *positionRun) (iter.Seq[Position], error) {
 	p.o.Lots = p.o.Method == FIFO
 	list, err := p.book(ctx)
@@ -147,7 +149,7 @@ func (h *headRun) continueOld(ctx context.Context, p *positionRun) (iter.Seq[Pos
 	return h.leave(ctx, p, list, edits)
 }
 
-// isDue reports whether a new head saves enough time.
+// isDue reports whether a new head would save later queries enough time to be worth writing.
 func (h *headRun) isDue(outdated map[holdingKey]bool) bool {
 	newer := h.q.progress() - h.old.progress()
 	isThorough := h.use.IsUpkeep || h.use.IsEager

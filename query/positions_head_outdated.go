@@ -109,7 +109,8 @@ type editedRecord struct {
 	sum uint32
 }
 
-// editedRecords returns those of the run.
+// editedRecords returns the records that the run amends or omits, or whose fee another record gives, each with a
+// checksum of that change.
 func (h *headRun) editedRecords() map[recordPlace]editedRecord {
 	all := map[recordPlace]editedRecord{}
 	for i, v := range h.q.snapshots() {

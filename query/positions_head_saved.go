@@ -40,7 +40,7 @@ func (s *savedHead) progress() (records uint64) {
 	return records
 }
 
-// describe sets h.name and h.now.
+// describe sets the name under which the head is saved, and describes the present rules and segments in h.now.
 func (h *headRun) describe() (err error) {
 	options := fmt.Sprintln("head", h.fields, h.o.Fee, h.o.Method, h.o.Unpriced, h.amendmentMode(), h.q.nulls)
 	if h.name, err = (markSearch{streams: []linkedStream{{q: h.q}}, rules: options}).name(); err != nil {
@@ -59,7 +59,7 @@ func (h *headRun) describe() (err error) {
 	return nil
 }
 
-// accept takes a saved head if it can be continued.
+// accept decodes a saved head into h.old. It reports false if the head has other rules or other records.
 func (h *headRun) accept(saved []byte) bool {
 	old := decodeHead(saved, len(h.q.snapshots()))
 	if old == nil || old.Rules != h.now.Rules {

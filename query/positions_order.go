@@ -255,7 +255,7 @@ func (h *holdingTimes) advance(l timedLeg, tolerance uint64) int64 {
 	return h.last
 }
 
-// check marks the holding of a leg that is out of order.
+// check flags the holding of a leg that is out of order.
 func (r *reordering) check(seq stream.Seq, l timedLeg) error {
 	h, own, err := r.holding(l)
 	if err != nil {

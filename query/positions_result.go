@@ -39,7 +39,7 @@ func (a *accounts) keepSecondCurrencies() {
 	})
 }
 
-// withSecondCurrencies sets Position.SecondCurrency in a list that does not come from accounts.
+// withSecondCurrencies sets Position.SecondCurrency in a list of positions that this run has not booked itself.
 func (p *positionRun) withSecondCurrencies(list iter.Seq[Position]) iter.Seq[Position] {
 	a := p.empty
 	if a.names == nil {

@@ -134,7 +134,8 @@ func (keptAPI) OpenPositions(o *Opening, totals, lots *io.SectionReader, mem *Bu
 	return all.readLots(t.lots, mem)
 }
 
-// choose reads the totals of some positions: see OpenPositions.
+// choose reads the totals of the positions for which the function choose holds. That function may change a position's
+// key.
 func (t *positionTables) choose(mem *Budget, choose func(account, instrument *uint64) bool) (*packedPositions, error) {
 	all := &packedPositions{totals: map[int]table.Block{}}
 	var keys [][]int64

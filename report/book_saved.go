@@ -44,7 +44,7 @@ func (b *bookRun) bookAtCut(ctx context.Context) (final *query.BookCheckpoint, _
 	return final, err
 }
 
-// saveAtCut only saves the book of bookAtCut.
+// saveAtCut computes the book at the cut, and saves it without printing it.
 func (b *bookRun) saveAtCut(ctx context.Context) error {
 	final, err := b.bookAtCut(ctx)
 	if err != nil {

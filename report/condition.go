@@ -164,7 +164,7 @@ func (t joinedTexts) Composed(text string) string { return t.codes.Composed(text
 // CodesOf is as for the stream's own strings.
 func (t joinedTexts) CodesOf(field string) (roles.Codes, bool) { return t.codes.CodesOf(field) }
 
-// HidesCodes is as for the stream's own strings.
+// HidesCodes reports whether an unquoted number must not select the code of a string in a field of the joined stream.
 func (t joinedTexts) HidesCodes(field string) bool {
 	return !t.codes.showsCodes && t.Dictionary != nil && hasNumerals(t.Dictionary, field)
 }

@@ -63,7 +63,8 @@ func (x *execution) ask(ctx context.Context, needed ...string) error {
 	return nil
 }
 
-// checkSums asks of aggregates what takeTrades asks of candles. Call it after selection.
+// checkSums refuses aggregates that may mix sides, symbols, or fills with other records, as the query candles does.
+// Call it after selection.
 func (x *execution) checkSums(ctx context.Context, sum *fills.Summing) error {
 	if err := sum.CheckOneSide(ctx, slices.Concat(x.by, sum.Outline.Fields, x.args.fieldNames("on"))); err != nil {
 		return err

@@ -19,9 +19,12 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A checkpoint is an opening that the stream keeps by itself: see package statefile. A query without the argument
-// opening that needs dropped records takes the newest checkpoint that fits. Unlike a user's opening, a checkpoint
-// changes no column and no cell. kept_carry.go advances checkpoints, and kept_keep.go adds them.
+// A checkpoint is the saved result of a query at some point, from which a later query can continue. That point is the
+// checkpoint's cut. A stream keeps the checkpoints that stand for its dropped records: see package statefile.
+//
+// A query without the argument opening that needs dropped records continues the newest checkpoint that fits, which is
+// called the query's base. Unlike a user's opening, a base changes no column and no cell. kept_carry.go advances
+// checkpoints, and kept_keep.go adds them.
 
 // A stateSource is a Source with checkpoints.
 type stateSource interface {
@@ -248,10 +251,10 @@ type keptUse struct {
 	saving *keptSaving // nil unless the query's result is a checkpoint
 }
 
-// hasOpening reports whether the query begins with the user's opening or with a checkpoint.
+// hasOpening reports whether the query begins with the user's opening or with a base.
 func (x *execution) hasOpening() bool { return x.args.has("opening") || x.kept.isInUse }
 
-// opening returns the JSON of that opening.
+// opening returns the JSON of the base if the query has one, and otherwise that of the user's opening.
 func (x *execution) opening() ([]byte, error) {
 	if x.kept.isInUse {
 		return openingIn(x.kept.base, x.memory)
@@ -275,8 +278,8 @@ func tablesOf(c statefile.Checkpoint) func(name string) *io.SectionReader {
 	return func(name string) *io.SectionReader { return c.Sections[name].Reader() }
 }
 
-// useKept makes the checkpoint of a query its opening, if it is needed. obstacle, unless it is "", says why this
-// request cannot continue one. fills may be nil.
+// useKept makes the newest checkpoint of a query its base, if the query needs dropped records. obstacle, unless it is
+// "", says why this request cannot continue a checkpoint. fills may be nil.
 func (x *execution) useKept(ctx context.Context, fills *View, obstacle, name string) error {
 	if err := x.findKept(ctx, fills, obstacle, name); err != nil || x.kept.saving == nil {
 		return err

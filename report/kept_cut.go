@@ -199,7 +199,7 @@ func (v *View) cutAt(ctx context.Context, until int64) ([]stream.Seq, error) {
 	return v.cutWithin(ctx, until, math.MaxInt64)
 }
 
-// cutWithin is cutAt, and passes the records with stray times.
+// cutWithin returns each partition's first record with a time from until up to strayFrom, or the partition's end.
 func (v *View) cutWithin(ctx context.Context, until, strayFrom int64) ([]stream.Seq, error) {
 	cuts := v.ends()
 	for i, snap := range v.Snapshots {

@@ -81,7 +81,8 @@ func basisIn(c statefile.Checkpoint, memory *query.Budget) (positionsBasis, erro
 	return saved.Basis, err
 }
 
-// continueFills is ContinueFills for the view of a query that adds up trades.
+// continueFills lets a query that adds up trades see the dropped records that the kept state has, so that it recognizes
+// their repeats and amendments.
 func (x *execution) continueFills(ctx context.Context) error {
 	if !x.addsUpTrades {
 		return nil

@@ -14,7 +14,8 @@ import (
 // pairParam makes a query of orders only name its two streams in their kept state. It reads no record, and has no rows.
 var pairParam = Param{Name: "pair", Type: Bool}
 
-// PairRequest returns that query. Its stream of fills is the argument fills.
+// PairRequest returns the query that makes two streams keep their open orders together. Its stream of fills is the
+// argument fills.
 func (keptAPI) PairRequest() Request {
 	return Request{Name: ordersQuery.Name, Args: Args{pairParam.Name: "true"}}
 }

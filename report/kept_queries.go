@@ -20,8 +20,8 @@ type KeptQuery struct {
 	sources []Source
 }
 
-// Queries returns those that a source keeps or would keep by default, except for those that read it only for its fills.
-// open is as for Carry.
+// Queries returns the queries that a source keeps or would keep by default, except for those that read the source only
+// for its fills. open is as for Carry.
 func (keptAPI) Queries(ctx context.Context, own Source,
 	open func(context.Context, string) (Source, error)) (all []KeptQuery, _ error) {
 	k, err := openKept(ctx, own)
@@ -77,20 +77,20 @@ func keptQuery(name string, deciding Args, sources ...Source) KeptQuery {
 	return KeptQuery{Request{name, args}, sources}
 }
 
-// confirmFees keeps a query from asking what negative fees mean.
+// confirmFees adds a plus sign to the argument fees, which keeps a query from asking what negative fees mean.
 func confirmFees(args Args) {
 	if fees := args["fees"]; fees != "" && !strings.HasPrefix(fees, "-") {
 		args["fees"] = "+" + fees
 	}
 }
 
-// Compute runs the query without printing, so it only leaves marks.
+// Compute runs the query without printing, so that it only saves its marks for later queries.
 func (q KeptQuery) Compute(ctx context.Context, o Options) error {
 	_, err := runKept(ctx, q.sources, q.Request, o, keptUse{})
 	return err
 }
 
-// Write runs the query.
+// Write runs the query, and writes its rows to w.
 func (q KeptQuery) Write(ctx context.Context, w Writer) error {
 	r, o := Request{q.Name, maps.Clone(q.Args)}, Options{}
 	if len(q.sources) > 1 {

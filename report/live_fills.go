@@ -85,7 +85,8 @@ func (r *positionsRun) bindPlainFills() (p plainFills, err error) {
 	return p, err
 }
 
-// plainRecords returns the conditions for which doubtOddFills finds nothing.
+// plainRecords returns conditions for the records that raise no doubt: the fills that have all their values, and the
+// records that change no position.
 func (r *positionsRun) plainRecords() (isPlain, isIdle query.Pred) {
 	hasQuantity := query.Gt(r.qty, 0)
 	if r.hasSigns() {
@@ -114,7 +115,8 @@ func (r *positionsRun) plainRecords() (isPlain, isIdle query.Pred) {
 	return isPlain, query.And(isEmpty, lacksFee)
 }
 
-// notePosition learns from a position of the query.
+// notePosition notes whether a position proves that the stream has sales and positive fees, and that its instrument has
+// traded.
 func (l *livePositions) notePosition(p *query.Position) {
 	if l.mayLackSales && p.Sold.Rat().Sign() > 0 {
 		l.mayLackSales = false

@@ -66,7 +66,8 @@ func (v *liveView) rebase(ctx context.Context, r *liveRead, views []*View) error
 	return nil
 }
 
-// onlyLoses reports whether a view lacks all records that were gone, and whether it has the new ones.
+// onlyLoses reports whether a view differs from the records so far only by drops of records that the stream has already
+// taken.
 func (s *liveStream) onlyLoses(v *View) bool {
 	for i, snap := range v.Snapshots {
 		gone := goneFrom(snap)

@@ -68,7 +68,8 @@ func newLiveStream(ctx context.Context, source Source, v *View) (*liveStream, er
 	return s, err
 }
 
-// bindWords adds the fields whose strings are rules. It returns the condition of isOdd.
+// bindWords lists the fields whose strings have a meaning for the query, such as the side. It returns a condition for
+// the records that the view cannot follow, such as those with an unknown side.
 func (s *liveStream) bindWords(g *fills.Stream) query.Pred {
 	var odd []query.Pred
 	for _, role := range []string{roles.Side, roles.Kind, roles.TimeInForce} {
@@ -83,7 +84,7 @@ func (s *liveStream) bindWords(g *fills.Stream) query.Pred {
 	if types := g.OrderTypes(); types.Field.Name != "" && g.Form == roles.Requests {
 		s.wordFields, odd = append(s.wordFields, types.Field.Name), append(odd, fills.LacksWord(types))
 	}
-	if g.Form == roles.Executions { // an import stores its doubts as marks, and among the names of the sessions
+	if g.Form == roles.Executions { // an import stores its doubts as flags, and among the names of the sessions
 		s.wordFields, odd = append(s.wordFields, "session"), append(odd, g.HasMark(fixrecord.Doubted))
 	}
 	flagged := fmt.Sprintf("flags & %d != 0", shapes.FlagBust|shapes.FlagCorrect)
@@ -120,7 +121,7 @@ func (s *liveStream) hasSameRules(v *View) bool {
 	return true
 }
 
-// begin notes that a query has read all records of a view.
+// begin sets the position of each partition to the end of a view, whose records a query has read.
 func (s *liveStream) begin(v *View) {
 	for i, snap := range v.Snapshots {
 		s.partitions[i] = livePartition{next: snap.Position(snap.End()), gone: goneFrom(snap)}

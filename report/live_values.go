@@ -34,7 +34,8 @@ type OpenOrder struct {
 	Note                          string
 }
 
-// Positions is Answer for a lookup of positions. It calls visit with each.
+// Positions answers a lookup of positions from a live view, and calls visit with each position. ok and err are as for
+// Answer.
 func (vs *LiveViews) Positions(ctx context.Context, source Source, l Lookup, visit func(Position)) (ok bool, err error) {
 	ok = vs.read(ctx, source, l, Options{}, func(v *liveView) bool {
 		list, ok := v.positions.answer(rowNames{l.Account, l.Symbol})
@@ -50,7 +51,8 @@ func (vs *LiveViews) Positions(ctx context.Context, source Source, l Lookup, vis
 	return ok, err
 }
 
-// OpenOrders is Answer for a lookup of orders. It calls visit with each, and with their number.
+// OpenOrders answers a lookup of orders from a live view, and calls visit with each order and with the number of all
+// orders. ok and err are as for Answer.
 func (vs *LiveViews) OpenOrders(ctx context.Context, source Source, l Lookup,
 	visit func(o *OpenOrder, count int)) (ok bool, err error) {
 	ok = vs.read(ctx, source, l, Options{}, func(v *liveView) bool {

@@ -64,7 +64,8 @@ type liveRead struct {
 	views   []*View
 }
 
-// takeViews reports false unless each source has all its acknowledged records, and was not compacted.
+// takeViews takes a new view of each source. It reports false unless each source has all its acknowledged records, and
+// was not compacted.
 func (r *liveRead) takeViews(ctx context.Context) bool {
 	r.closeViews()
 	r.views = make([]*View, len(r.sources))
@@ -277,7 +278,7 @@ func (v *liveView) catchUp(ctx context.Context, r *liveRead, views ...*View) (er
 	return err
 }
 
-// begin notes that the first query has had all records of some views.
+// begin starts the live view at the ends of some views, whose records the first query has read.
 func (v *liveView) begin(ctx context.Context, r *liveRead, views []*View) error {
 	if v.streams == nil { // an earlier attempt of the query has dropped the view
 		return query.ErrNotLive
@@ -361,7 +362,7 @@ func (v *liveView) fillWatcher() query.FillWatcher {
 	return v.positions
 }
 
-// take takes the records that the streams have just read.
+// take gives the records that the streams have just read to the open orders and to the positions.
 func (v *liveView) take(ctx context.Context, source Source, views []*View) error {
 	if v.orders != nil {
 		for i, s := range v.streams {
@@ -377,7 +378,8 @@ func (v *liveView) take(ctx context.Context, source Source, views []*View) error
 	return v.positions.take(ctx, source, views[0], v.streams[0].records)
 }
 
-// loadDictionaries must follow the views, so that it has all their strings.
+// loadDictionaries loads the newest dictionary of each stream. Call it after taking the views, so that the dictionaries
+// have all their strings.
 func (v *liveView) loadDictionaries(ctx context.Context, sources []Source, views []*View) error {
 	isNewer := false
 	for i, s := range v.streams {

@@ -247,7 +247,7 @@ func (q *orderQuery) list(ctx context.Context, onlyOpen bool, events []query.Eve
 	return found, saved.write(q.execution)
 }
 
-// print prints the orders of a lifecycle, which has some events.
+// print prints the orders that the events of a lifecycle belong to.
 func (q *orderQuery) print(ctx context.Context, events []query.Event) error {
 	found, err := q.list(ctx, false, events)
 	if err != nil {

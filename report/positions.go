@@ -45,7 +45,7 @@ type positionsRun struct {
 	start, end cut          // of the period
 	chain      []opening    // the first statement, and then any printed lots that the positions go back to
 	feeScale   uint8        // of the fields of the argument fees
-	markCells  [2]string    // the columns day and end
+	endCells   [2]string    // the columns day and end
 	lostFees   []stream.Seq // the memos whose fee counts for no fill
 
 	calendar         calendar
@@ -319,7 +319,8 @@ func (r *positionsRun) computeEither(ctx context.Context,
 	return whole, r.ofRolledPeriod(s.start, whole), err
 }
 
-// ofRolledPeriod returns the positions at the end of a roll with the totals of its period, and limits r.holds to that.
+// ofRolledPeriod returns the positions at the end of the period, without the totals from before its start. It also
+// limits r.holds to the period.
 func (r *positionsRun) ofRolledPeriod(start []query.Position, end iter.Seq[query.Position]) iter.Seq[query.Position] {
 	r.holds = query.And(r.holds, r.before(r.end))
 	if r.start == (cut{}) {
@@ -329,7 +330,7 @@ func (r *positionsRun) ofRolledPeriod(start []query.Position, end iter.Seq[query
 	return withoutEarlier(end, start)
 }
 
-// compute sets r.whole and r.list, and finds the doubts that the records raise.
+// compute books the fills into the positions r.whole and r.list, and finds the doubts that the records raise.
 func (r *positionsRun) compute(ctx context.Context) error {
 	r.options.Dictionary = r.names.accountNames
 	if cut := r.keptCut(); cut != nil {
@@ -351,7 +352,7 @@ func (r *positionsRun) compute(ctx context.Context) error {
 	if r.whole, r.list, err = r.computeEither(ctx, q); err != nil {
 		return err
 	}
-	if err := r.markEnd(ctx); err != nil {
+	if err := r.prepareBoundary(ctx); err != nil {
 		return err
 	}
 	r.noteCutDay(ctx, r.start.Until)

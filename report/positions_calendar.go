@@ -48,11 +48,11 @@ func (r *positionsRun) dayAt(ts int64) cut {
 
 // openingCalendars returns all that the opening has, beginning with that of its end.
 func (r *positionsRun) openingCalendars() []calendar {
-	if r.statement != nil && r.statement.mark != nil {
-		return []calendar{r.statement.mark.calendar, r.statement.mark.first.calendar}
+	if r.statement != nil && r.statement.boundary != nil {
+		return []calendar{r.statement.boundary.calendar, r.statement.boundary.first.calendar}
 	}
 	s := cmp.Or(r.saved, new(savedPositions))
-	all := []calendar{*cmp.Or(s.Calendar, new(calendar)), cmp.Or(s.End, new(mark)).calendar}
+	all := []calendar{*cmp.Or(s.Calendar, new(calendar)), cmp.Or(s.End, new(boundary)).calendar}
 	for _, o := range cmp.Or(s.Basis, new(positionsBasis)).Chain {
 		all = append(all, o.calendar)
 	}
@@ -142,7 +142,7 @@ func (r *positionsRun) isLastClose(ctx context.Context, date, weekday cut) bool 
 // dateStatement finds the day with which a custodian's statement ends, and refuses to guess it where that matters.
 func (r *positionsRun) dateStatement(ctx context.Context) error {
 	s, previous := r.statement, r.start
-	if s.mark != nil || r.start == (cut{}) || r.since != nil {
+	if s.boundary != nil || r.start == (cut{}) || r.since != nil {
 		return nil
 	}
 	if r.start.Until != nil {

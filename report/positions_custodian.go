@@ -32,8 +32,8 @@ type statement struct {
 	lots        []statementLot
 	listed      []positionKey // of each row, also of one without a quantity
 	doubts      []positionDoubt
-	mark        *printedMark // nil unless the argument lots has printed it
-	day         int64        // with which it ends; 0 if it holds at the start of the period
+	boundary    *printedBoundary // nil unless the argument lots has printed it
+	day         int64            // with which it ends; 0 if it holds at the start of the period
 }
 
 // A statementLot is a row of a statement.
@@ -88,7 +88,7 @@ func (x *execution) readStatement(names *draftNames, all instruments) (*statemen
 	if err := s.checkColumns(); err != nil {
 		return nil, err
 	}
-	if err := s.readMark(); err != nil {
+	if err := s.readBoundary(); err != nil {
 		return nil, err
 	}
 	s.checkDirections()

@@ -10,8 +10,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-// head returns nil unless the query asks for the present positions of whole accounts and symbols, and the stream or its
-// kept state has all their fills. since is the end of that state, or math.MinInt64.
+// head returns what lets package query continue the positions of an earlier query. It returns nil unless the query asks
+// for the present positions of whole accounts and symbols, and the stream or its base has all their fills. since is the
+// time of the base's cut, or math.MinInt64.
 func (r *positionsRun) head(since int64) *query.Head {
 	isPresent := r.start == (cut{}) && r.end == (cut{}) && r.day == "" && r.carried == nil && r.options.ByTime
 	hasOtherUse := slices.ContainsFunc([]string{"from", "to", "opening", "role", "holds"}, r.args.has) ||
@@ -40,7 +41,7 @@ func (r *positionsRun) keepsAllGaps() bool {
 	return true
 }
 
-// headOfAllRecords is head for a query without an opening.
+// headOfAllRecords returns the result of head if the query has no opening, and nil otherwise.
 func (r *positionsRun) headOfAllRecords() *query.Head {
 	if r.hasOpening() {
 		return nil

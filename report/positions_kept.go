@@ -55,8 +55,8 @@ func (r *positionsRun) keptSelection() (func(positionKey) bool, error) {
 	}, nil
 }
 
-// selectKept gives the opening those positions of the checkpoint that the filter selects. They are read when they are
-// first needed, because a head usually stands for them.
+// selectKept gives the opening those positions of the base that the filter selects. They are read when they are first
+// needed, because a head usually stands for them.
 func (r *positionsRun) selectKept() (err error) {
 	if r.isSelected, err = r.keptSelection(); err != nil {
 		return err
@@ -95,7 +95,7 @@ func (r *positionsRun) selectKept() (err error) {
 	return nil
 }
 
-// isKept reports whether the checkpoint that the query continues stands for the records of a gap.
+// isKept reports whether the base stands for the records of a gap.
 func (r *positionsRun) isKept(partition int, gap stream.DroppedError) bool {
 	included := partOf(r.kept.base, r.view.Snapshots[partition]).Included()
 	return r.kept.isInUse && included.Covers(uint64(gap.From), uint64(gap.To))
@@ -120,7 +120,7 @@ func (r *positionsRun) daysOfKept() keptDays {
 	return keptDays{Last: dayOf(dateOf(r.dayAt(r.saved.Latest).Day).AddDate(0, 0, 1)), Undated: r.saved.Latest}
 }
 
-// checkKeptDay refuses a trading day that has begun within a checkpoint.
+// checkKeptDay refuses a trading day that has begun before the cut of the base.
 func (r *positionsRun) checkKeptDay() error {
 	if r.start.Day <= 0 || !r.view.hasGaps() {
 		return nil
@@ -152,23 +152,24 @@ func (r *positionsRun) daysToSave(ctx context.Context) (*keptDays, error) {
 	return &days, raise(&days.Undated, "ts", query.Not(r.hasDay()))
 }
 
-// rollsFromBase reports whether the query continues a checkpoint that ends at a time, and whose records are gone. No
-// position can then be computed again, so most of a roll would be in vain.
+// rollsFromBase reports whether the query continues a base that ends at a time, and whose records are gone. No position
+// can then be computed again, so most of a roll would be in vain.
 func (r *positionsRun) rollsFromBase() bool {
 	return r.kept.isInUse && r.view.hasGaps() && r.options.ByTime && r.saved.End != nil && r.saved.End.Until != nil
 }
 
-// rollBase is roll for such a checkpoint. The positions at the start of the period have no lots.
+// rollBase advances the positions of the base to the start and to the end of the period. The positions at the start
+// have no lots.
 func (r *positionsRun) rollBase(ctx context.Context) (start []query.Position, end iter.Seq[query.Position], _ error) {
 	const positionBytes = 512
-	o := opening{mark: *r.saved.End}
+	o := opening{boundary: *r.saved.End}
 	if err := r.checkPrecedes(ctx, o); err != nil {
 		return nil, nil, err
 	}
 	r.onOutdated = r.doubtOutdated()
 	if r.start != (cut{}) {
 		step := r.memory.Step()
-		list, err := r.advanceAll(ctx, o.mark, r.saved.All, r.earlier(), pass{isLazy: true, memory: step})
+		list, err := r.advanceAll(ctx, o.boundary, r.saved.All, r.earlier(), pass{isLazy: true, memory: step})
 		if err == nil {
 			start = slices.Collect(list)
 		}
@@ -178,7 +179,7 @@ func (r *positionsRun) rollBase(ctx context.Context) (start []query.Position, en
 		}
 	}
 	how := pass{notes: true, isLazy: true, needsLots: r.options.Lots, head: r.head(*o.Until)}
-	end, err := r.advanceAll(ctx, o.mark, r.saved.All, r.before(r.end), how)
+	end, err := r.advanceAll(ctx, o.boundary, r.saved.All, r.before(r.end), how)
 	if err != nil {
 		return nil, nil, err
 	}

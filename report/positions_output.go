@@ -159,8 +159,8 @@ func (r *positionsRun) writeEach(p *printing.Results, positions []query.Position
 			}
 			if withLots {
 				p.Row.Int(int64(i + 1))
-				p.Row.Text(r.markCells[0])
-				p.Row.Text(r.markCells[1])
+				p.Row.Text(r.endCells[0])
+				p.Row.Text(r.endCells[1])
 			}
 			if r.prices != nil && r.prices.showsTimes {
 				r.addPriceTime(p, rows[i])

@@ -112,7 +112,7 @@ func (r *positionsRun) replay(ctx context.Context, base, o opening, held []query
 func (r *positionsRun) replayChain(ctx context.Context, o opening, s *stages) (all []replay, _ error) {
 	held := s.opened
 	for _, base := range slices.Backward(r.chain) {
-		if reflect.DeepEqual(base.mark, o.mark) {
+		if reflect.DeepEqual(base.boundary, o.boundary) {
 			continue
 		}
 		p, err := r.replay(ctx, base, o, held)

@@ -61,30 +61,30 @@ func (r *positionsRun) rolls() bool {
 		return true
 	case r.saved != nil:
 		return r.saved.End != nil || r.chain[0].Day > 0 || r.end.Until != nil
-	case r.statement == nil || r.statement.mark == nil:
+	case r.statement == nil || r.statement.boundary == nil:
 		return false
 	}
-	return r.statement.mark.stream == r.state.Stream && !r.args.has("from") && !r.selectsOtherPeriod()
+	return r.statement.boundary.stream == r.state.Stream && !r.args.has("from") && !r.selectsOtherPeriod()
 }
 
 // rollOpening returns the opening of a roll, and completes the chain.
 func (r *positionsRun) rollOpening(ctx context.Context) (opening, error) {
 	if s := r.saved; s != nil {
-		m := *cmp.Or(s.End, &mark{Ends: s.allEnds(), Next: ends(&s.Opening), Latest: s.Latest})
+		m := *cmp.Or(s.End, &boundary{Ends: s.allEnds(), Next: ends(&s.Opening), Latest: s.Latest})
 		err := r.findLastDay(ctx, &m)
 		return opening{m, slices.Collect(s.All)}, err
 	}
-	if r.statement == nil || r.statement.mark == nil {
+	if r.statement == nil || r.statement.boundary == nil {
 		return r.chain[0], nil
 	}
-	m := r.statement.mark
+	m := r.statement.boundary
 	if m.stream != r.state.Stream {
 		if m.cut != beforeAll {
 			r.chain[0].cut = m.cut
 		}
 		return r.chain[0], nil
 	}
-	r.chain = []opening{{mark: m.first}, {m.mark, r.chain[0].Positions}}
+	r.chain = []opening{{boundary: m.first}, {m.boundary, r.chain[0].Positions}}
 	return r.chain[1], r.checkEnds(m.Ends, m.last, ends(&r.state.Opening))
 }
 
@@ -141,15 +141,16 @@ func (r *positionsRun) book(ctx context.Context, q *query.Query, from *query.Ope
 
 // advance returns the positions of an opening with the further fills for which p holds. p holds for all that it has.
 func (r *positionsRun) advance(ctx context.Context, o opening, p query.Pred, how pass) ([]query.Position, error) {
-	list, err := r.advanceAll(ctx, o.mark, slices.Values(o.Positions), p, how)
+	list, err := r.advanceAll(ctx, o.boundary, slices.Values(o.Positions), p, how)
 	if err != nil {
 		return nil, err
 	}
 	return slices.Collect(list), nil
 }
 
-// advanceAll is advance for the positions at a mark.
-func (r *positionsRun) advanceAll(ctx context.Context, m mark, list iter.Seq[query.Position], p query.Pred,
+// advanceAll books the fills after a boundary for which p holds, and the late fills before it, into the positions at
+// that boundary.
+func (r *positionsRun) advanceAll(ctx context.Context, m boundary, list iter.Seq[query.Position], p query.Pred,
 	how pass) (_ iter.Seq[query.Position], err error) {
 	if m.Ends != nil {
 		if list, err = r.addLateFills(ctx, m, list, p, how); err != nil {
@@ -175,9 +176,9 @@ func (r *positionsRun) advanceAll(ctx context.Context, m mark, list iter.Seq[que
 	return list, failure()
 }
 
-// addLateFills adds the fills that are before a mark's cut, and were stored after its ends. It also finds the new
+// addLateFills adds the fills that are before a boundary's cut, and were stored after its ends. It also finds the new
 // amendments of the fills that the positions have.
-func (r *positionsRun) addLateFills(ctx context.Context, m mark, list iter.Seq[query.Position], p query.Pred,
+func (r *positionsRun) addLateFills(ctx context.Context, m boundary, list iter.Seq[query.Position], p query.Pred,
 	how pass) (iter.Seq[query.Position], error) {
 	q, own := r.fills(query.And(p, r.before(m.cut)), how.pins), min(len(r.view.Snapshots), len(m.Ends))
 	if others := r.around[streamOf(r.view)].others; others != nil {
@@ -201,7 +202,7 @@ func (r *positionsRun) addLateFills(ctx context.Context, m mark, list iter.Seq[q
 	return r.book(ctx, q, queries.Kept().OpeningOf(from, list), how)
 }
 
-func (r *positionsRun) hasLateRecords(ctx context.Context, m mark) (bool, error) {
+func (r *positionsRun) hasLateRecords(ctx context.Context, m boundary) (bool, error) {
 	for i, snap := range r.view.Snapshots {
 		late, err := fills.First(ctx, *query.From(snap).Seqs(seqAt(m.Ends, i), snap.End()), r.before(m.cut), "ts")
 		if late.IsFound || err != nil {

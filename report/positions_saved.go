@@ -47,7 +47,7 @@ type savedPositions struct {
 	// Names has the accounts and symbols that the stream had no code for. Version 1 has none.
 	Names []draftName `json:"names,omitempty"`
 	// End is set if the positions end with a trading day, and so may lack some stored fills. Version 3 adds it.
-	End *mark `json:"end,omitempty"`
+	End *boundary `json:"end,omitempty"`
 	// Calendar is the default of the next query. It is set if any day in the file is not one of UTC. Version 4 adds it.
 	Calendar *calendar `json:"calendar,omitempty"`
 	query.Opening

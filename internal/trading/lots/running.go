@@ -49,7 +49,8 @@ func (r *Running) Trade(px, qty, fee int64) error {
 	return r.fees.book(0, px, qty, fee)
 }
 
-// Fees returns those of a holding after OpenFees.
+// Fees returns the fees that the holding has paid, and their shares in its closed and its open lots. It must follow
+// OpenFees.
 func (r *Running) Fees() (paid, realised, open exact.Int) {
 	h := &r.fees.holdings[0]
 	open = r.feesApart

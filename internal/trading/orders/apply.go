@@ -7,8 +7,9 @@ import (
 	"example.com/ledger/internal/base/budget"
 )
 
-// Marks are what a caller says about an order through one of its events. The order collects those of all its events.
-type Marks struct {
+// Annotations are what a caller says about an order through one of its events. The order collects those of all its
+// events.
+type Annotations struct {
 	IsExcluded bool   // this event does not select its order; another may
 	Matched    uint64 // see Row.Matched
 	Tags       []int  // see Row.Tags
@@ -44,9 +45,9 @@ func (t *Table) Apply(e *Event) error {
 	if s == nil {
 		return err
 	}
-	if t.Mark == nil {
+	if t.Annotate == nil {
 		s.isSelected = true
-	} else if !t.takeMarks(s, e, t.Mark(e)) {
+	} else if !t.takeAnnotations(s, e, t.Annotate(e)) {
 		return nil
 	}
 	if t.KeepsRecords {
@@ -59,9 +60,9 @@ func (t *Table) Apply(e *Event) error {
 		s.hasEarlyFill = s.hasEarlyFill || e.TS < s.entry
 		t.compareFill(s, e)
 	} else if f := t.forgetting; f != nil && f.candidates != nil {
-		t.markCandidate(s, e, f.candidates)
+		t.noteCandidate(s, e, f.candidates)
 	}
-	if t.IsReports && s.notes&markBegun == 0 {
+	if t.IsReports && s.notes&flagBegun == 0 {
 		if err := t.LearnDays(e.Source); err != nil {
 			return err
 		}
@@ -69,9 +70,9 @@ func (t *Table) Apply(e *Event) error {
 	return t.apply(s, e)
 }
 
-// takeMarks returns false for a fill from before the opening that has found a later order with its ID. An opening has
-// each fill for only one of its two orders.
-func (t *Table) takeMarks(s *orderState, e *Event, m Marks) (belongs bool) {
+// takeAnnotations returns false for a fill from before the opening that has found a later order with its ID. An opening
+// has each fill for only one of its two orders.
+func (t *Table) takeAnnotations(s *orderState, e *Event, m Annotations) (belongs bool) {
 	if m.Opening != 0 {
 		more := t.rare(s)
 		if e.isDecision() && m.Opening == BeforeOpening {
@@ -137,7 +138,7 @@ func (t *Table) Settle(endsInGap bool, habits func() (map[int64]BustHabit, error
 		return nil
 	}
 	if !isOneDay {
-		if err := t.markNamesakes(); err != nil {
+		if err := t.noteNamesakes(); err != nil {
 			return err
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // netFilled returns the order's filled quantity after any busts and corrections. If the order has a bust or correction,
 // netFilled sums the fills instead of trusting the reported CumQty, which could predate that change.
 func (s *orderState) netFilled() int64 {
-	if s.notes&markAmended != 0 {
+	if s.notes&flagAmended != 0 {
 		return s.filled
 	}
 	return s.knownFilled()
@@ -198,7 +198,7 @@ func (s *orderState) settleAmendment() {
 	if last == nil {
 		return
 	}
-	hasLaterRest := s.notes&markLeaves != 0 && last.precedes(s.more.leavesAt)
+	hasLaterRest := s.notes&flagLeaves != 0 && last.precedes(s.more.leavesAt)
 	switch {
 	case hasLaterRest:
 		s.notes &^= noteReopened

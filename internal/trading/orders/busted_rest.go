@@ -52,7 +52,7 @@ func (s *orderState) bustedSince(report Moment) (busted int64) {
 func (t *Table) AddBustHabits(habits map[int64]BustHabit, ids map[string]bool) {
 	isSought := t.ordersWith(ids)
 	for s := range t.all {
-		if s.more == nil || s.notes&markLeaves == 0 || !s.hasStart || !isSought(s) {
+		if s.more == nil || s.notes&flagLeaves == 0 || !s.hasStart || !isSought(s) {
 			continue
 		}
 		busted := int64(0)

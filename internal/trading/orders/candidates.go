@@ -76,7 +76,7 @@ func (t *Table) AddMentioned(c *Candidates, table int) {
 // Len returns the number of the candidates' IDs.
 func (c *Candidates) Len() int { return len(c.Names[OrderIDs]) + len(c.Names[ClientIDs]) }
 
-func (t *Table) markCandidate(s *orderState, e *Event, among *Candidates) {
+func (t *Table) noteCandidate(s *orderState, e *Event, among *Candidates) {
 	if c, isFirst := among.firsts[e.Place]; isFirst {
 		t.rare(s).events = append(t.rare(s).events, c.number)
 		s.notes |= c.notes

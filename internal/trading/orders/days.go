@@ -28,7 +28,7 @@ func (t *Table) settleDay(s *orderState, now uint32) {
 		return
 	}
 	lastDay := s.day
-	if s.notes&markLasting != 0 {
+	if s.notes&flagLasting != 0 {
 		if s.more == nil || s.more.expiry == 0 { // good till cancelled, with no expiry date
 			return
 		}
@@ -37,7 +37,7 @@ func (t *Table) settleDay(s *orderState, now uint32) {
 	if now <= lastDay {
 		return
 	}
-	days, isStated := t.Days[s.source], s.notes&(markDayOnly|markLasting) != 0
+	days, isStated := t.Days[s.source], s.notes&(flagDayOnly|flagLasting) != 0
 	switch {
 	case s.more != nil && s.more.isExpiryUnsure: // a later report may have extended the expiry date
 		if days.Last > s.more.expiry {

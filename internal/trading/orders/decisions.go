@@ -66,7 +66,7 @@ func (t *Table) refusesReplacement(s *orderState, e *Event) bool {
 
 // takeRequest prepares an order for the rejection of e. It reports whether e can still change the order.
 func (t *Table) takeRequest(s *orderState, e *Event) (applies bool) {
-	isTied := s.notes&markBegun != 0 && s.last == e.TS
+	isTied := s.notes&flagBegun != 0 && s.last == e.TS
 	var next request
 	switch {
 	case e.Enters() && !s.isAccepted:

@@ -10,6 +10,6 @@
 //   - Events come in the order in which they happened. If execution reports do not, Apply returns ErrUnordered.
 //   - An order's row depends only on its own events, its book's Clear events and its session's days. So a table that is
 //     given the events of some Candidates comes to the same rows for those.
-//   - What the events do not decide is marked in the row, and never guessed: see rules.go.
+//   - What the events do not decide is noted in the row, and never guessed: see rules.go.
 //   - All memory is charged to the table's budget.
 package orders

@@ -13,7 +13,7 @@ const ManyOpenShare = 16
 // A forgetting is the state of a pass that evicts orders from memory.
 type forgetting struct {
 	roomUntil  uint32 // the number of orders in the table that triggers the next eviction
-	isMarked   bool   // MarkIdle has already run in preparation for the next eviction
+	isFlagged  bool   // FlagIdle has already run in preparation for the next eviction
 	checkAt    uint32 // once this many orders are idle but look open, check whether they are really open
 	forgotten  int
 	generation uint32  // the least number of new orders between two evictions
@@ -45,29 +45,30 @@ func (t *Table) EvictOthers(generation uint32, c *Candidates) {
 // IsExact reports whether a first pass has evicted nothing, and so needs no second.
 func (t *Table) IsExact() bool { return t.forgetting.forgotten == 0 && t.fillCounts.strays == 0 }
 
-// MarkIdle marks all orders as idle shortly before an eviction is due. An event clears its order's mark, and
-// forgetClosed evicts only marked orders. Recently active orders thus stay in memory, where late reports can find them.
-func (t *Table) MarkIdle() {
+// FlagIdle flags all orders as idle shortly before an eviction is due. An event clears its order's flag, and
+// forgetClosed evicts only flagged orders. Recently active orders thus stay in memory, where late reports can find
+// them.
+func (t *Table) FlagIdle() {
 	f := t.forgetting
-	if f == nil || f.isMarked || t.count+f.generation/8 < f.roomUntil {
+	if f == nil || f.isFlagged || t.count+f.generation/8 < f.roomUntil {
 		return
 	}
 	for s := range t.all {
-		s.notes |= markIdle
+		s.notes |= flagIdle
 	}
-	f.isMarked = true
+	f.isFlagged = true
 }
 
 // MakeRoom evicts orders if an eviction is due. Eviction renumbers IDs, so events that the caller holds
 // become invalid, except the fills in waiting.
 func (t *Table) MakeRoom(waiting []Event) error {
 	f := t.forgetting
-	if f == nil || !f.isMarked || t.count < f.roomUntil {
-		t.MarkIdle()
+	if f == nil || !f.isFlagged || t.count < f.roomUntil {
+		t.FlagIdle()
 		return nil
 	}
 	if f.isDelayed && t.hasManyOpen() {
-		f.roomUntil, f.isMarked = 2*t.count, false
+		f.roomUntil, f.isFlagged = 2*t.count, false
 		return nil
 	}
 	f.isDelayed = false
@@ -81,15 +82,15 @@ func (t *Table) MakeRoom(waiting []Event) error {
 	} else {
 		err = t.forgetClosed()
 	}
-	f.roomUntil, f.isMarked = t.count+max(f.generation, t.count/4), false
+	f.roomUntil, f.isFlagged = t.count+max(f.generation, t.count/4), false
 	return err
 }
 
-// hasManyOpen counts only the open orders that have had no event since MarkIdle ran.
+// hasManyOpen counts only the open orders that have had no event since FlagIdle ran.
 func (t *Table) hasManyOpen() bool {
 	open := uint32(0)
 	for s := range t.all {
-		if s.notes&markIdle != 0 && !t.isClosed(s) {
+		if s.notes&flagIdle != 0 && !t.isClosed(s) {
 			open++
 		}
 		if open > t.count/ManyOpenShare {
@@ -99,7 +100,7 @@ func (t *Table) hasManyOpen() bool {
 	return false
 }
 
-// forgetClosed evicts the closed orders that have had no event since MarkIdle ran.
+// forgetClosed evicts the closed orders that have had no event since FlagIdle ran.
 func (t *Table) forgetClosed() error {
 	f, idle := t.forgetting, uint32(0)
 	t.contradictNamesakes()
@@ -110,7 +111,7 @@ func (t *Table) forgetClosed() error {
 		isKept = t.ordersWith(f.kept)
 	}
 	err := t.forget(func(s *orderState) bool {
-		if s.notes&markIdle == 0 || isKept(s) {
+		if s.notes&flagIdle == 0 || isKept(s) {
 			return true
 		}
 		if t.isClosed(s) {
@@ -131,7 +132,7 @@ func (t *Table) forgetClosed() error {
 // forgetLateReports evicts the entries that look like open orders but are only late reports of closed orders.
 func (t *Table) forgetLateReports() error {
 	c := NewCandidates()
-	c.add(t, func(s *orderState) bool { return s.notes&markIdle != 0 })
+	c.add(t, func(s *orderState) bool { return s.notes&flagIdle != 0 })
 	check, err := t.forgetting.replay(c)
 	defer check.mem.Reset()
 	if err != nil {
@@ -187,7 +188,7 @@ func (t *Table) isClosed(s *orderState) bool {
 	if t.IsOpeningWhole && t.isHidden(s) {
 		return true
 	}
-	if s.notes&markUnsureID != 0 && t.forgetting.candidates == nil { // the records may mix two orders, one still open
+	if s.notes&flagUnsureID != 0 && t.forgetting.candidates == nil { // the records may mix two orders, one still open
 		return false
 	}
 	if t.IsDoubted != nil && t.isDoubted(t.settled(s)) {

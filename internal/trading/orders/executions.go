@@ -36,7 +36,7 @@ func (t *Table) applyReport(s *orderState, e *Event) {
 		t.rare(s).base = s.netFilled()
 		// With a new OrderID on a later day, e may instead belong to another order that reuses the ClOrdID.
 		if e.Day > s.day && differ(e.Order, s.order) {
-			s.notes |= noteNamesake | markUnsureID
+			s.notes |= noteNamesake | flagUnsureID
 		}
 	}
 	if s.more != nil && s.more.base > 0 {
@@ -60,7 +60,7 @@ func (t *Table) applyReport(s *orderState, e *Event) {
 	rank.place(s, e, known)
 	t.applyKind(s, e, rank)
 	if e.Flags&shapes.FlagImplied != 0 {
-		s.notes |= markMultileg
+		s.notes |= flagMultileg
 	}
 	if rank.isBehind {
 		t.applyLateTotals(s, e, known)
@@ -86,16 +86,16 @@ func (s *orderState) applyStatus(e *Event, before shapes.Kind) {
 	}
 	s.applyEnding(e.Flags)
 	if e.Flags&fixrecord.Filled != 0 && e.Kind != shapes.Execute && e.CumQty == 0 {
-		s.notes |= markUncounted
+		s.notes |= flagUncounted
 	}
 	isPaused := e.Flags&fixrecord.DoneForDay != 0 || (e.Kind == shapes.Expire && e.Flags&fixrecord.Working != 0)
 	if !isPaused {
 		return
 	}
 	switch {
-	case s.notes&markDayOnly != 0:
+	case s.notes&flagDayOnly != 0:
 		s.ending = cmp.Or(s.ending, shapes.Expire)
-	case s.notes&markLasting != 0:
+	case s.notes&flagLasting != 0:
 		s.ending = before
 	case s.hasStart: // no report has had a TimeInForce, which in FIX means a day order
 		s.isPresumedOver = s.ending == 0
@@ -110,9 +110,9 @@ func (t *Table) takeDuration(s *orderState, e *Event) {
 	case e.Prior != 0 && e.Kind != shapes.Replace: // a cancel or replace request does not set the order's duration
 		return
 	case e.Flags&shapes.FlagDay != 0, e.Duration == fixrecord.ForTheDay:
-		s.notes = s.notes&^markLasting | markDayOnly
+		s.notes = s.notes&^flagLasting | flagDayOnly
 	case e.Flags&shapes.FlagLasting != 0, e.Duration == fixrecord.Lasting:
-		s.notes = s.notes&^markDayOnly | markLasting
+		s.notes = s.notes&^flagDayOnly | flagLasting
 	default:
 		if e.Kind == shapes.Replace && s.more != nil && s.more.expiry != 0 {
 			s.more.isExpiryUnsure = true
@@ -128,7 +128,7 @@ func (t *Table) takeDuration(s *orderState, e *Event) {
 		}
 		s.more.expiry, s.more.isExpiryUnsure = e.Expiry, false
 	case s.more == nil:
-	case e.Kind == shapes.Replace, s.notes&markDayOnly != 0, isRestated && e.Duration == fixrecord.Lasting:
+	case e.Kind == shapes.Replace, s.notes&flagDayOnly != 0, isRestated && e.Duration == fixrecord.Lasting:
 		s.more.expiry, s.more.expiresAt, s.more.isExpiryUnsure = 0, 0, false
 	case isRestated: // a restatement with no stored expiry date (not sent, or no room): the old date may be stale
 		s.more.isExpiryUnsure = true
@@ -137,7 +137,7 @@ func (t *Table) takeDuration(s *orderState, e *Event) {
 
 // beginDay prepares an order for its first report of a later day.
 func (s *orderState) beginDay(e *Event) {
-	wasDoneForDay := s.ending == shapes.Expire && s.notes&markDayOnly == 0
+	wasDoneForDay := s.ending == shapes.Expire && s.notes&flagDayOnly == 0
 	if wasDoneForDay && e.Kind != shapes.Reject {
 		s.ending = 0
 		s.notes |= noteRenewed
@@ -145,14 +145,14 @@ func (s *orderState) beginDay(e *Event) {
 	s.notes &^= noteDoneForDay
 	s.isPresumedOver = false
 	if e.deniesFillsOf(s) { // e reports CumQty 0 for an order with fills, so e may belong to another order
-		s.notes |= markUnsureID
+		s.notes |= flagUnsureID
 		// Some venues always send CumQty 0, so add the note only if there is further evidence of a second order.
-		if e.terms().differFrom(s.terms()) || e.isOppositeTo(s) || s.isOver() || s.notes&markDayOnly != 0 {
+		if e.terms().differFrom(s.terms()) || e.isOppositeTo(s) || s.isOver() || s.notes&flagDayOnly != 0 {
 			s.notes |= noteNamesake
 		}
 	}
 	if e.hasLessThan(s) { // CumQty has fallen: either e belongs to another order, or the sender restarts it daily
-		s.notes |= markUnsureID
+		s.notes |= flagUnsureID
 	}
 }
 
@@ -178,7 +178,7 @@ func (t *Table) applyKind(s *orderState, e *Event, rank *reportRank) {
 		s.applyAnswer(e)
 		s.px, s.qty = cmp.Or(s.px, e.Px), cmp.Or(s.qty, e.Qty)
 	}
-	if !rank.isBehind || s.notes&(markDayOnly|markLasting) == 0 {
+	if !rank.isBehind || s.notes&(flagDayOnly|flagLasting) == 0 {
 		t.takeDuration(s, e)
 	}
 }
@@ -206,7 +206,7 @@ func (s *orderState) applyEntry(e *Event) {
 	if ending != shapes.Reject { // an ended order stays ended, except that after a rejection e is a successful retry
 		s.ending = ending
 	}
-	if s.notes&markLeaves == 0 { // take e's quantity only if no report had LeavesQty: such a report is newer than e
+	if s.notes&flagLeaves == 0 { // take e's quantity only if no report had LeavesQty: such a report is newer than e
 		s.restate(e.Qty)
 	}
 }
@@ -240,7 +240,7 @@ func (t *Table) applyReplacement(s *orderState, e *Event, rank *reportRank) {
 		s.restate(e.Qty)
 	}
 	if !rank.isBehind {
-		s.notes &^= markDayOnly
+		s.notes &^= flagDayOnly
 	}
 	t.takeDuration(s, e)
 }
@@ -281,7 +281,7 @@ func (t *Table) applyTotals(s *orderState, e *Event, rank *reportRank) {
 		s.qty = cmp.Or(e.Quantity, traded+e.Leaves)
 	}
 	more.beyond, more.sizedAfter = traded+e.Leaves-s.qty, rank.cumQty
-	s.notes = s.notes&^noteOnlyFills | markLeaves
+	s.notes = s.notes&^noteOnlyFills | flagLeaves
 	if e.Leaves == 0 {
 		return
 	}
@@ -312,13 +312,13 @@ func (s *orderState) hasRareTotals() bool {
 		return false
 	}
 	hasOtherFills := len(more.amended) > 0 || more.captured.filled > 0 || more.copied.filled > 0
-	return hasOtherFills || s.notes&markLeaves != 0 || more.statedTotals != statedTotals{}
+	return hasOtherFills || s.notes&flagLeaves != 0 || more.statedTotals != statedTotals{}
 }
 
 // applyLateTotals handles a late fill e whose quantity an earlier report's CumQty has already counted. The parameter
 // "known" is the order's filled quantity before e arrived.
 func (t *Table) applyLateTotals(s *orderState, e *Event, known int64) {
-	if e.Kind != shapes.Execute || s.notes&markAmended != 0 {
+	if e.Kind != shapes.Execute || s.notes&flagAmended != 0 {
 		return
 	}
 	more := t.rare(s)
@@ -345,7 +345,7 @@ func (s *orderState) cumQtyOf(e *Event) int64 {
 		implied += s.more.beyond
 	}
 	repeatsFill := e.Kind == shapes.Execute && e.CumQty == e.Qty && e.Quantity != 0 && implied%e.Qty == 0
-	mayLackBusted := s.notes&markAmended != 0 // at some venues a busted quantity is neither filled nor left
+	mayLackBusted := s.notes&flagAmended != 0 // at some venues a busted quantity is neither filled nor left
 	if implied > e.CumQty && (implied == s.filled || (repeatsFill && !mayLackBusted)) {
 		return implied
 	}
@@ -402,7 +402,7 @@ func (t *Table) applyReportedFill(s *orderState, e *Event) {
 		s.notes |= noteReopened
 	}
 	if e.Net != nil {
-		s.notes |= markAmended
+		s.notes |= flagAmended
 		more := t.rare(s)
 		if !e.IsCopy() || !more.hasOwnAmended { // a repeat of the order's own fill must not count that fill again
 			more.amended = append(more.amended, amendedFill{e.Qty, e.Net})
@@ -435,11 +435,11 @@ func (s *orderState) settleReports() {
 		s.settleAmendment()
 	}
 	s.left = max(0, total-traded)
-	if s.ending == shapes.Execute && s.left > 0 && s.notes&(markUncounted|markAmended|noteLegs) == markUncounted {
+	if s.ending == shapes.Execute && s.left > 0 && s.notes&(flagUncounted|flagAmended|noteLegs) == flagUncounted {
 		s.filled, s.left = s.filled+s.left, 0
 		s.notes |= noteUnstored
 	}
-	hasDeclinedRest := s.left == 0 && s.notes&markLeaves != 0 && s.notes&noteLegs == 0
+	hasDeclinedRest := s.left == 0 && s.notes&flagLeaves != 0 && s.notes&noteLegs == 0
 	if hasDeclinedRest {
 		s.ending = cmp.Or(s.ending, shapes.Execute)
 	}
@@ -466,7 +466,7 @@ func (s *orderState) settleFilled() int64 {
 	case stated <= s.filled:
 	case more.cumQty == unamended: // the sender did not subtract the busted fills from its CumQty
 		s.notes |= noteUnamended
-		if s.notes&markLeaves != 0 {
+		if s.notes&flagLeaves != 0 {
 			return stated
 		}
 	default:

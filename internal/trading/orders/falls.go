@@ -131,7 +131,7 @@ func (s *orderState) adoptFall() bool {
 	return true
 }
 
-// doubtFall marks the cells in which the order would differ if a drop in its filled total, which nothing has proven or
+// doubtFall flags the cells in which the order would differ if a drop in its filled total, which nothing has proven or
 // refuted, were real. It must run before the base is added to the order's report.
 func (s *orderState) doubtFall() {
 	more, f := s.more, s.more.fall

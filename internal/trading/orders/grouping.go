@@ -33,7 +33,7 @@ func (t *Table) orderOfReport(e *Event) (*orderState, error) {
 		s = byID.order
 		// The ClOrdID changed overnight. Either a replacement report is missing, or a new order reuses the OrderID.
 		if !byID.isToday && e.hasOtherClient(s) {
-			s.notes |= noteNamesake | markUnsureID
+			s.notes |= noteNamesake | flagUnsureID
 		}
 	}
 	if s == nil && len(t.shared) > 0 && !e.Opens() { // if several open orders share the ClOrdID, choose among them
@@ -59,7 +59,7 @@ func (t *Table) orderOfReport(e *Event) (*orderState, error) {
 	if s == nil {
 		s = t.add(e)
 		if !t.knowsRivals {
-			e.markRivals(byID, byPrior, byClient)
+			e.noteRivals(byID, byPrior, byClient)
 		}
 	}
 	// Warn if another open order has this OrderID: that order may have ended unreported, or be the same order as s.
@@ -121,10 +121,10 @@ func (e *Event) unlessOutlived(c, byID orderClaim) orderClaim {
 		return c
 	}
 	hasExpired := s.ending == shapes.Expire && s.notes&noteDoneForDay == 0
-	if hasExpired || s.notes&markDayOnly != 0 {
+	if hasExpired || s.notes&flagDayOnly != 0 {
 		return orderClaim{}
 	}
-	s.notes |= markUnsureID // the match is uncertain: e may belong to a later order that was evicted from memory
+	s.notes |= flagUnsureID // the match is uncertain: e may belong to a later order that was evicted from memory
 	return c
 }
 
@@ -160,7 +160,7 @@ func (e *Event) claimByBothIDs(byID, byPrior, byClient orderClaim) orderClaim {
 		case e.Client == s.client, e.Prior == s.client: // both IDs match; the symbol may just be spelled differently
 			differsInBoth := differ(e.Account, s.account) && differ(e.Sym, s.sym)
 			if differsInBoth || e.deniesFillsOf(s) {
-				s.notes |= noteNamesake | markUnsureID
+				s.notes |= noteNamesake | flagUnsureID
 				if e.Kind == shapes.Cancel || e.Kind == shapes.Expire { // the end may be that of the other order
 					s.unsure |= unsureStatus
 				}
@@ -191,8 +191,8 @@ func (t *Table) choose(last orderClaim, id ID, e *Event) orderClaim {
 	case fits(other) && !fits(last.order): // CumQty matches only the earlier order
 		return orderClaim{other, day == e.Day, true}
 	case fits(other) || !fits(last.order): // CumQty matches both orders or neither
-		other.notes |= noteNamesake | markUnsureID
-		last.order.notes |= noteNamesake | markUnsureID
+		other.notes |= noteNamesake | flagUnsureID
+		last.order.notes |= noteNamesake | flagUnsureID
 	}
 	return last
 }
@@ -232,12 +232,12 @@ func (e *Event) hasOrderIDOf(byID, byPrior, byClient orderClaim) bool {
 	switch {
 	case replacesOther && (s.client != e.Prior || s.isOver()): // e replaces a different order
 		return false
-	case replacesOther && byPrior.isToday && s.notes&markDayOnly != 0:
+	case replacesOther && byPrior.isToday && s.notes&flagDayOnly != 0:
 		// s was a day order of an earlier day, and e replaces an order from today.
 		return false
 	case isOtherClient && s.isOver(): // s has ended, and a new order reuses its OrderID
 		return false
-	case isOtherClient && s.notes&markDayOnly != 0: // s was a day order, and a new order reuses its OrderID
+	case isOtherClient && s.notes&flagDayOnly != 0: // s was a day order, and a new order reuses its OrderID
 		return false
 	case isOtherClient && isOfPending: // the ClOrdID belongs to an order that is pending today
 		return false
@@ -265,7 +265,7 @@ func (e *Event) restates(byClient orderClaim) bool {
 	if e.Kind != shapes.Memo || e.IsCopy() || e.Order == 0 || !byClient.agrees {
 		return false
 	}
-	hasLapsed := !byClient.isToday && s.notes&markDayOnly != 0
+	hasLapsed := !byClient.isToday && s.notes&flagDayOnly != 0
 	hasSameTerms := e.Client == s.client && e.Side == s.side && e.Qty != 0 && !e.terms().differFrom(s.terms())
 	return hasSameTerms && !s.isOver() && !hasLapsed
 }
@@ -277,7 +277,7 @@ func (e *Event) takesUp(byClient orderClaim) bool {
 	if !byClient.agrees || e.Order == 0 || e.Opens() || e.IsCopy() || e.Kind == shapes.Replace {
 		return false
 	}
-	isWorking := (byClient.isToday || s.notes&markLasting != 0) && !s.isOver()
+	isWorking := (byClient.isToday || s.notes&flagLasting != 0) && !s.isOver()
 	isSameOrder := e.Client == s.client && e.Side == s.side && e.Flags&shapes.FlagImplied == 0
 	statesQuantity := e.Kind != shapes.Execute || e.HasLeaves
 	hasOtherQuantity := statesQuantity && differ(s.orderedIn(e), s.qty)
@@ -365,9 +365,9 @@ func (e *Event) continues(s *orderState) bool {
 	if e.Order != s.order || e.Sym != s.sym || e.Qty != s.qty || !mayResume {
 		return false
 	}
-	hasSameTotal := e.CumQty == s.knownFilled() || s.notes&markAmended != 0
+	hasSameTotal := e.CumQty == s.knownFilled() || s.notes&flagAmended != 0
 	isUnchanged := e.Side == s.side && e.Px == s.px && hasSameTotal
-	isLasting := s.notes&markLasting != 0 && !s.isOver() && isUnchanged
+	isLasting := s.notes&flagLasting != 0 && !s.isOver() && isUnchanged
 	if e.Kind == shapes.Pending && isLasting {
 		return true
 	}
@@ -377,7 +377,7 @@ func (e *Event) continues(s *orderState) bool {
 // endsOtherThan reports whether e ends an order with other terms than s, which had ended for good on an earlier day.
 // Such a report has overtaken the acknowledgement of its own order.
 func (e *Event) endsOtherThan(s *orderState) bool {
-	mayResume := s.ending == shapes.Expire && s.notes&markDayOnly == 0
+	mayResume := s.ending == shapes.Expire && s.notes&flagDayOnly == 0
 	isEnding := e.Kind == shapes.Cancel || e.Kind == shapes.Expire
 	if !isEnding || !s.isOver() || mayResume {
 		return false
@@ -397,7 +397,7 @@ func (e *Event) skipsClientOf(s *orderState) bool {
 // hasLessThan reports whether e shows a lower filled total than s already has, not counting e's own fill. It is always
 // false if s has a bust or correction, which could explain the drop, or if e does not show a working order.
 func (e *Event) hasLessThan(s *orderState) bool {
-	return e.isWorking() && s.notes&markAmended == 0 && e.tradedBefore() < s.knownFilled()
+	return e.isWorking() && s.notes&flagAmended == 0 && e.tradedBefore() < s.knownFilled()
 }
 
 // hasRestOf reports whether e's LeavesQty is consistent with the fills of s. If so, e may belong to s even though its
@@ -437,13 +437,13 @@ func (e *Event) contradicts(s *orderState) bool {
 	case 0: // s has no final status, but may be completely filled
 		return s.isOver() && e.tradedBefore() < s.filled
 	case shapes.Expire: // an expired order can resume, unless it is a day order
-		return s.notes&markDayOnly != 0
+		return s.notes&flagDayOnly != 0
 	}
 	return true // s was cancelled, rejected or reported as filled
 }
 
-// markRivals runs after e has started a new order. It adds a warning note to existing orders that e may belong to.
-func (e *Event) markRivals(byID, byPrior, byClient orderClaim) {
+// noteRivals runs after e has started a new order. It adds a warning note to existing orders that e may belong to.
+func (e *Event) noteRivals(byID, byPrior, byClient orderClaim) {
 	if e.Opens() {
 		return
 	}
@@ -463,7 +463,7 @@ func (e *Event) markRivals(byID, byPrior, byClient orderClaim) {
 func (t *Table) orderOfAmendment(e *Event) *orderState {
 	s := cmp.Or(t.claim(t.ids, e.Order, e).order, t.claim(t.clients, e.Client, e).order)
 	if s != nil {
-		s.notes |= markAmended
+		s.notes |= flagAmended
 	}
 	return s
 }

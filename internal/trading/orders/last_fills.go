@@ -225,7 +225,7 @@ func (t *Table) takeLastFill(s *orderState, e *Event) fillMeaning {
 		more.fills.isSigned = more.fills.isSigned || (fill.Qty < 0 && more.captured.filled == 0)
 		s.fill(&more.captured, &Event{TS: e.TS, Px: fill.Px, Qty: held.left})
 		if fill.Px == 0 {
-			s.notes |= markAmended // here the mark means that a fill has no price: see hasAllLastFills
+			s.notes |= flagAmended // here the flag means that a fill has no price: see hasAllLastFills
 		}
 	}
 	t.hold(s, held)
@@ -359,7 +359,7 @@ func (s *orderState) compareLastFills() {
 
 // hasAllLastFills reports whether the stored fills add up to the order's final filled quantity, and all have prices.
 func (s *orderState) hasAllLastFills() bool {
-	return s.filled > 0 && s.filled == s.more.captured.filled && s.notes&markAmended == 0
+	return s.filled > 0 && s.filled == s.more.captured.filled && s.notes&flagAmended == 0
 }
 
 // Edits are the records of a stream of states that do not count as fills as they are stored.

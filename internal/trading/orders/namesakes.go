@@ -2,9 +2,9 @@ package orders
 
 import "example.com/ledger/internal/base/keytable"
 
-// markNamesakes adds a note to an open order and to any other order with the same OrderID, account, symbol and side.
+// noteNamesakes adds a note to an open order and to any other order with the same OrderID, account, symbol and side.
 // The two may really be one order that continued in another session or on another day.
-func (t *Table) markNamesakes() error {
+func (t *Table) noteNamesakes() error {
 	isSecondPass := t.forgetting != nil && t.forgetting.candidates != nil
 	isOpen := func(s *orderState) bool {
 		_, open := s.status()

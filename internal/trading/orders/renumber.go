@@ -84,7 +84,7 @@ func (t *Table) keepOnly(keep func(*orderState) bool, fills ...[]Event) error {
 		}
 		return owner>>32<<32 | uint64(number)
 	}
-	t.entries = slices.DeleteFunc(t.entries, func(m orderMark) bool { return numbers[m.order] == 0 })
+	t.entries = slices.DeleteFunc(t.entries, func(m orderPoint) bool { return numbers[m.order] == 0 })
 	for i := range t.entries {
 		t.entries[i].order = numbers[t.entries[i].order]
 	}
@@ -151,8 +151,8 @@ func (t *Table) moveOrders(keep func(*orderState) bool) []uint32 {
 		*t.states.At(kept), t.firsts[kept] = *s, t.firsts[n]
 	}
 	t.count, t.beforeGap, t.firsts = kept, beforeGap, t.firsts[:kept+1]
-	for _, marks := range t.clears {
-		t.mem.Release(int64(len(marks)) * clearBytes)
+	for _, points := range t.clears {
+		t.mem.Release(int64(len(points)) * clearBytes)
 	}
 	t.clears = nil
 	return numbers
@@ -166,7 +166,7 @@ type nameMover struct {
 	owners []uint64
 }
 
-// begin starts the rebuild after an eviction: it links each ID to its order's new number, and marks the IDs to keep.
+// begin starts the rebuild after an eviction: it links each ID to its order's new number, and flags the IDs to keep.
 func (m *nameMover) begin(names *Names, renumber func(owner uint64) uint64) {
 	zeroed(&m.ids, names.Len()+1)
 	for id := range uint32(names.Len()) {

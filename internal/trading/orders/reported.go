@@ -84,7 +84,7 @@ func (r *Report) BesideKind(e *Event, isExecution bool) {
 // takeReport merges the state fields of an order book event, such as its filled quantity, into the event's order.
 func (t *Table) takeReport(s *orderState, e *Event) {
 	if e.Net != nil {
-		s.notes |= markAmended
+		s.notes |= flagAmended
 	}
 	if e.IsFill && s.more != nil && e.TS > s.more.report.TS && !t.TradesInOrders {
 		s.more.sinceReport += e.Qty
@@ -95,19 +95,19 @@ func (t *Table) takeReport(s *orderState, e *Event) {
 	more := t.rare(s)
 	// joinReport would treat a lower filled total as stale. Unless e is older, bypass it after a bust or correction,
 	// for a replacement, and for a total of 0 in any event but the order's entry, because that 0 is an unset field.
-	startsAgain := s.notes&markAmended != 0 || e.Kind == shapes.Replace || (e.Report.Filled == 0 && !e.Enters())
+	startsAgain := s.notes&flagAmended != 0 || e.Kind == shapes.Replace || (e.Report.Filled == 0 && !e.Enters())
 	switch {
-	case s.notes&markReported == 0, startsAgain && e.TS >= more.report.TS:
+	case s.notes&flagReported == 0, startsAgain && e.TS >= more.report.TS:
 		more.report, more.sinceReport = *e.Report, 0
 	case s.joinReport(*e.Report):
 		more.sinceReport = 0
 	}
-	s.notes |= markReported
+	s.notes |= flagReported
 }
 
 // settleReport overrides the quantities summed from the order's events with the reported state, if there is one.
 func (t *Table) settleReport(s *orderState) {
-	if s.notes&markReported == 0 {
+	if s.notes&flagReported == 0 {
 		return
 	}
 	r, later := s.more.report, s.more.sinceReport
@@ -115,7 +115,7 @@ func (t *Table) settleReport(s *orderState) {
 		s.notes &^= noteNoFills
 	}
 	switch {
-	case r.Filled <= 0, s.notes&markAmended != 0:
+	case r.Filled <= 0, s.notes&flagAmended != 0:
 	case r.Filled > s.filled:
 		s.left, s.filled = max(0, s.left-(r.Filled-s.filled)), r.Filled
 		s.notes |= noteUnstored
@@ -127,7 +127,7 @@ func (t *Table) settleReport(s *orderState) {
 	}
 	if r.Leaves != Unreported && !r.hasEnded() {
 		s.left, s.ending = max(0, r.Leaves-later), 0
-		s.notes |= markLeaves
+		s.notes |= flagLeaves
 		if s.left == 0 {
 			s.ending = shapes.Execute
 		} else if s.notes&noteNoFills == 0 {

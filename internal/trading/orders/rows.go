@@ -36,7 +36,7 @@ type Row struct {
 	IsUndecided   bool // the status is unknown, or a value is missing for a reason that Notes gives
 	Notes         []string
 
-	Matched uint64 // the union of the Marks.Matched of the order's events
+	Matched uint64 // the union of the Annotations.Matched of the order's events
 	Tags    []int  // likewise, in no particular order
 }
 

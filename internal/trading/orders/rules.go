@@ -175,17 +175,17 @@ func (r *reportRank) place(s *orderState, e *Event, known int64) {
 		r.isBehind = known > 0 || isUnanswered || wasReplaced
 	case e.Kind == shapes.Pending, e.Kind == shapes.Reject: // stale only if CumQty is lower
 		r.isBehind = hasLess
-	case s.notes&markAmended != 0:
+	case s.notes&flagAmended != 0:
 		// After a bust or correction a lower CumQty may be genuine. Call it stale only if e's time is unreliable.
 		hasFalseTime := e.Flags&(fixrecord.Late|fixrecord.Rebuilt) != 0 || e.TS == s.last || !isStoredLater
 		lacksFills := s.more == nil || r.cumQty < s.filledAt(e.moment()) // no bust or correction explains the CumQty
-		isOvertaken := e.Kind == shapes.Execute && r.cumQty == known && !isStoredLater && s.notes&markLeaves != 0 &&
+		isOvertaken := e.Kind == shapes.Execute && r.cumQty == known && !isStoredLater && s.notes&flagLeaves != 0 &&
 			s.more.surplus == 0
 		r.isBehind = (hasLess && hasFalseTime && lacksFills) || isOvertaken
 	case e.Kind == shapes.Replace && r.cumQty == 0 && r.isLater && (e.Prior == s.client || differ(e.Order, s.order)):
 		// The replacement restarts CumQty at 0, so it is not stale.
 	case e.Kind == shapes.Execute && r.cumQty == known && known > 0: // an earlier CumQty may already include this fill
-		r.isBehind = s.notes&markLeaves != 0
+		r.isBehind = s.notes&flagLeaves != 0
 	default:
 		r.isBehind = hasLess
 	}

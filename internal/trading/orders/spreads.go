@@ -15,7 +15,7 @@ type spreadProgress struct {
 	lacksSummary bool  // a leg has traded since
 }
 
-// followSpread takes the progress of a spread from one of its reports.
+// followSpread updates the filled quantity of a spread from one of its reports, and notes a leg that no summary covers.
 func (t *Table) followSpread(s *orderState, e *Event) {
 	p := &t.rare(s).spread
 	filled := e.SpreadQty
@@ -38,11 +38,11 @@ func (s *orderState) settleSpread() bool {
 	if s.more != nil {
 		p, hasRestarted = s.more.spread, s.more.base > 0
 	}
-	if s.ending == shapes.Execute && s.notes&markUncounted != 0 && p.filled == 0 { // a summary has only said "filled"
+	if s.ending == shapes.Execute && s.notes&flagUncounted != 0 && p.filled == 0 { // a summary has only said "filled"
 		p.filled = s.qty
 	}
 	mayLackTrades := p.lacksSummary && p.filled < s.qty
-	if p.filled == 0 || s.qty == 0 || mayLackTrades || hasRestarted || s.notes&markAmended != 0 {
+	if p.filled == 0 || s.qty == 0 || mayLackTrades || hasRestarted || s.notes&flagAmended != 0 {
 		return false
 	}
 	s.filled, s.left, s.isSpread = p.filled, max(0, s.qty-p.filled), true

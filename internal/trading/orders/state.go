@@ -39,19 +39,19 @@ const (
 	noteLapsed
 	noteOnlyFills
 
-	// The marks below are internal flags. Unlike the notes above, they are not shown to users.
-	markBegun     // an event has been applied
-	markLeaves    // a report has stated the remaining quantity
-	markDayOnly   // the order is good only for its day
-	markLasting   // the order is good beyond its day
-	markUncounted // a report other than a fill says that the order is filled, but has no CumQty
-	markMultileg  // the order's records have several symbols
-	markReported  // rareOrderState.report holds a reported state, which overrides the summed events
-	markUnsureID  // the records may belong to two orders
-	markAmended   // the order has a bust or correction; in a stream of order states, a fill has no price
-	markIdle      // the order has had no event since MarkIdle ran, so it may be evicted
+	// The flags below are internal. Unlike the notes above, they are not shown to users.
+	flagBegun     // an event has been applied
+	flagLeaves    // a report has stated the remaining quantity
+	flagDayOnly   // the order is good only for its day
+	flagLasting   // the order is good beyond its day
+	flagUncounted // a report other than a fill says that the order is filled, but has no CumQty
+	flagMultileg  // the order's records have several symbols
+	flagReported  // rareOrderState.report holds a reported state, which overrides the summed events
+	flagUnsureID  // the records may belong to two orders
+	flagAmended   // the order has a bust or correction; in a stream of order states, a fill has no price
+	flagIdle      // the order has had no event since FlagIdle ran, so it may be evicted
 
-	notesPrinted = markBegun - 1
+	notesPrinted = flagBegun - 1
 	// With any of these notes, the open quantity of an order that has not ended is unknown.
 	notesUnknown = noteNoStart | noteNoFills | noteGap | noteLegs | noteUnclear | noteOnlyFills
 )
@@ -139,7 +139,7 @@ type rareOrderState struct {
 	// captured sums the fills in trade captures or state records; copied sums replayed fills. The two may overlap.
 	captured, copied fillTotal
 	unreduced        int64 // quantity that has traded, but that the feed has not yet removed from the book
-	events           []int // Marks.Tags, or the order's numbers among the Candidates
+	events           []int // Annotations.Tags, or the order's numbers among the Candidates
 	amended          []amendedFill
 	queue            *amendmentQueue // nil while amended is short
 	former           []tableName     // the IDs that the order has given up in a replacement, or lost to other orders
@@ -175,7 +175,7 @@ func (s *orderState) isOver() bool {
 	if s.more != nil {
 		total, traded = total+s.more.beyond, max(traded, s.more.cumQty)
 	}
-	return s.qty > 0 && traded >= total && s.notes&(markAmended|noteLegs) == 0
+	return s.qty > 0 && traded >= total && s.notes&(flagAmended|noteLegs) == 0
 }
 
 func (t *Table) apply(s *orderState, e *Event) error {
@@ -194,7 +194,7 @@ func (t *Table) apply(s *orderState, e *Event) error {
 		t.applyRequest(s, e)
 		t.takeReport(s, e)
 	}
-	s.notes = s.notes&^markIdle | markBegun
+	s.notes = s.notes&^flagIdle | flagBegun
 	if !e.IsFill {
 		s.order, s.client = cmp.Or(s.order, e.Order), cmp.Or(s.client, e.Client)
 		s.account, s.sym = cmp.Or(s.account, e.Account), cmp.Or(s.sym, e.Sym)
@@ -286,7 +286,7 @@ func (t *Table) applyTrade(s *orderState, e *Event) {
 	s.trigger()
 }
 
-// trigger makes a stop order an ordinary one.
+// trigger turns a stop order into an ordinary order.
 func (s *orderState) trigger() {
 	if s.stop == lapsesOnceTriggered {
 		s.ending = cmp.Or(s.ending, shapes.Cancel)
@@ -309,7 +309,8 @@ func (s *orderState) reduce(qty int64) {
 	}
 }
 
-// accept marks s as accepted and open. It copies e's IDs, account, price and (the first time) side, but not quantity.
+// accept notes that s is accepted and open. It copies e's IDs, account, price and (the first time) side, but not
+// quantity.
 func (s *orderState) accept(e *Event) {
 	if !s.isAccepted {
 		s.side, s.sidePlace = e.Side, e.SidePlace
@@ -360,7 +361,7 @@ func (t *Table) merge(s, other *orderState) *orderState {
 	if other.number < s.number {
 		s, other = other, s
 	}
-	isFurther := s.notes&markLeaves != 0 && s.knownFilled() > other.knownFilled() // s has progressed further than other
+	isFurther := s.notes&flagLeaves != 0 && s.knownFilled() > other.knownFilled() // s has progressed further than other
 	wasReplaced := s.isAccepted && !s.hasStart && other.hasStart                  // s began by replacing other
 	s.add(other.fillTotal)
 	if more := other.more; more != nil {
@@ -381,7 +382,7 @@ func (t *Table) merge(s, other *orderState) *orderState {
 	}
 	if isFurther || wasReplaced {
 		s.px = cmp.Or(s.px, other.px)
-	} else if other.isAccepted || s.qty == 0 || other.notes&markLeaves != 0 {
+	} else if other.isAccepted || s.qty == 0 || other.notes&flagLeaves != 0 {
 		s.px, s.qty = cmp.Or(other.px, s.px), other.qty
 	}
 	if other.decided.Seq > s.decided.Seq {
@@ -429,7 +430,7 @@ func (t *Table) settle(s *orderState, now uint32) {
 	}
 	if s.left == 0 || s.ending != 0 { // these notes matter only while the order is open
 		s.notes &^= noteReopened | noteRenewed | notePostOnly | noteDoneForDay | noteOnlyFills
-		if s.notes&markUnsureID == 0 {
+		if s.notes&flagUnsureID == 0 {
 			s.notes &^= noteNamesake
 		}
 	}
@@ -447,7 +448,7 @@ const (
 func (s *orderState) status() (status string, open int64) {
 	isUsedUp := s.qty > 0 && s.left == 0 && s.notes&(noteLegs|noteUnclear) == 0
 	doubts := s.notes & notesUnknown
-	if s.notes&markLeaves != 0 {
+	if s.notes&flagLeaves != 0 {
 		doubts &^= noteNoStart | noteNoFills
 	}
 	switch {
@@ -465,11 +466,11 @@ func (s *orderState) status() (status string, open int64) {
 		return "unknown", 0 // fills may be missing, so the order may have been filled before it ended
 	case s.ending != 0, isUsedUp: // nothing is left to trade, even if a fill was later busted
 		return "cancelled", 0
-	case doubts != 0, s.qty == 0 && s.filled > 0 && s.notes&markLeaves == 0:
+	case doubts != 0, s.qty == 0 && s.filled > 0 && s.notes&flagLeaves == 0:
 		return "unknown", openUnknown
 	case s.filled > 0:
 		return "partial", s.left
-	case s.isAccepted, s.notes&markLeaves != 0:
+	case s.isAccepted, s.notes&flagLeaves != 0:
 		return "open", cmp.Or(s.left, openUnstated)
 	}
 	return "pending", cmp.Or(s.left, openUnstated)

@@ -47,7 +47,7 @@ func (t *Table) orderOfState(e *Event) *orderState {
 		t.inheritFills(s, earlier)
 		if !t.isOnLaterDay(earlier, e) {
 			s.more.earlier = earlier.more.stateHistory
-			earlier.notes |= markUnsureID
+			earlier.notes |= flagUnsureID
 		}
 	}
 	t.give(t.ids, e.Order, s, e)

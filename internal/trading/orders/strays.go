@@ -55,7 +55,8 @@ func (t *Table) contradictNamesakes() {
 	byFirstWord := map[uint64][]*Event{}
 	for i := range t.strays {
 		e := &t.strays[i]
-		isSaved := t.HasOpening && t.Mark(e).Opening != AfterOpening // an opening lacks the closed orders of its fills
+		// An opening lacks the closed orders of its fills.
+		isSaved := t.HasOpening && t.Annotate(e).Opening != AfterOpening
 		if !isSaved && e.Flags&shapes.FlagHidden == 0 {
 			first := t.ids.WordsOf(e.Order)[0]
 			byFirstWord[first] = append(byFirstWord[first], e)

@@ -91,7 +91,7 @@ type Rules struct {
 
 	Days      map[int64]SessionDays     // by session, for execution reports
 	LearnDays func(session int64) error // ensures that days has a session
-	Mark      func(*Event) Marks        // nil selects all orders
+	Annotate  func(*Event) Annotations  // nil selects all orders
 	// IsDoubted, if not nil, reports the orders that may be open for a reason that their events do not show.
 	IsDoubted func(*Row) bool
 	// AreApart, if not nil, reports whether an event is of another order than the one with a tag.
@@ -106,11 +106,11 @@ type Table struct {
 	shared       map[sharedName]uint64        // earlier orders whose ID was reused, as day<<32 | order number, or 0
 	states       budget.PagedList[orderState] // indexed from 1
 	count        uint32
-	today        uint32                   // the trading day of the last event, as YYYYMMDD
-	beforeGap    uint32                   // orders numbered up to this value may have lost records to retention
-	entries      []orderMark              // maps a record's sequence number to its order; used only with BySeq
-	clears       map[[2]int64][]orderMark // the Clear records of each book, which is a symbol and a venue
-	strays       []Event                  // fills that have matched no order yet; see EndFills
+	today        uint32                    // the trading day of the last event, as YYYYMMDD
+	beforeGap    uint32                    // orders numbered up to this value may have lost records to retention
+	entries      []orderPoint              // maps a record's sequence number to its order; used only with BySeq
+	clears       map[[2]int64][]orderPoint // the Clear records of each book, which is a symbol and a venue
+	strays       []Event                   // fills that have matched no order yet; see EndFills
 	fillCounts   fillCounts
 	preview      struct {
 		state orderState
@@ -163,7 +163,7 @@ func (n sharedName) behind() sharedName {
 // The memory of an entry in Table.shared and in Table.clears.
 const sharedNameBytes, clearBytes = 64, 256
 
-type orderMark struct {
+type orderPoint struct {
 	at    int64
 	order uint32
 }
@@ -247,7 +247,7 @@ func (s *orderState) agreesWith(e *Event) bool {
 	if differ(e.Account, s.account) {
 		return false
 	}
-	return !differ(e.Sym, s.sym) || e.Flags&shapes.FlagImplied != 0 || s.notes&markMultileg != 0
+	return !differ(e.Sym, s.sym) || e.Flags&shapes.FlagImplied != 0 || s.notes&flagMultileg != 0
 }
 
 // give assigns an ID of the event e to the order s, so that later lookups of the ID find s.
@@ -300,7 +300,7 @@ func (t *Table) displace(name tableName, value uint64, s *orderState, e *Event) 
 		return
 	}
 	t.hasReusedOrderID = t.hasReusedOrderID || name.table == OrderIDs
-	mayBeOpen := !old.isOver() || old.notes&markUnsureID != 0
+	mayBeOpen := !old.isOver() || old.notes&flagUnsureID != 0
 	if t.KeepsHistory && mayBeOpen && name.id != old.order && name.id != old.client {
 		if more := t.rare(old); !slices.Contains(more.former, name) {
 			more.former = append(more.former, name)
@@ -345,7 +345,7 @@ func (t *Table) share(key sharedName, value uint64) {
 // mayWorkOn reports whether an order may be working on a day. Unless the order is known to be good beyond its day, it
 // counts as ended on later days, because many venues do not report the end of a day order.
 func (s *orderState) mayWorkOn(day uint32) bool {
-	isCurrent := s.day == day || s.notes&markLasting != 0
+	isCurrent := s.day == day || s.notes&flagLasting != 0
 	return isCurrent && !s.isOver()
 }
 
@@ -364,20 +364,20 @@ func (t *Table) orderOf(e *Event) (*orderState, error) {
 	case e.Kind == shapes.Clear:
 		book := [2]int64{e.Sym, e.Source}
 		if t.clears == nil {
-			t.clears = map[[2]int64][]orderMark{}
+			t.clears = map[[2]int64][]orderPoint{}
 		}
-		t.clears[book] = append(t.clears[book], orderMark{e.TS, t.count})
+		t.clears[book] = append(t.clears[book], orderPoint{e.TS, t.count})
 		return nil, t.mem.Reserve(clearBytes)
 	case t.IsFeed && e.Order != 0 && isTopOfBook(t.ids.WordsOf(e.Order)[0]):
 		return nil, RecordError(fmt.Sprintf("record %d is of a top-of-book feed, which has no orders", e.Seq))
 	}
 	s := t.orderOfRequest(e)
 	if t.BySeq && e.Kind != shapes.Cancel {
-		mark := orderMark{at: int64(e.EntrySeq)} // a fill can also refer to a trade that has no order
+		point := orderPoint{at: int64(e.EntrySeq)} // a fill can also refer to a trade that has no order
 		if s != nil {
-			mark.order = s.number
+			point.order = s.number
 		}
-		if err := budget.Append(t.mem, &t.entries, mark); err != nil {
+		if err := budget.Append(t.mem, &t.entries, point); err != nil {
 			return nil, err
 		}
 	}
@@ -457,7 +457,7 @@ func (t *Table) free(id ID, s *orderState) {
 // fill to t.strays and returns nil.
 func (t *Table) orderOfFill(e *Event) (*orderState, error) {
 	if t.BySeq {
-		compare := func(m orderMark, seq uint64) int { return cmp.Compare(uint64(m.at), seq) }
+		compare := func(m orderPoint, seq uint64) int { return cmp.Compare(uint64(m.at), seq) }
 		i, found := slices.BinarySearchFunc(t.entries, e.EntrySeq, compare)
 		if found && t.entries[i].order == 0 { // the fill refers to a trade (a Print) that has no order
 			return nil, nil
@@ -477,7 +477,7 @@ func (t *Table) applyClears(s *orderState) {
 		return
 	}
 	clears := t.clears[[2]int64{s.sym, s.source}]
-	compare := func(m orderMark, n uint32) int { return cmp.Compare(m.order, n) }
+	compare := func(m orderPoint, n uint32) int { return cmp.Compare(m.order, n) }
 	i, _ := slices.BinarySearchFunc(clears, s.number, compare)
 	mayRest := s.ending == 0 && (s.left > 0 || !s.hasStart)
 	if i < len(clears) && mayRest {

@@ -18,7 +18,7 @@ const (
 
 // followTie must precede the other changes that e makes to its order.
 func (s *orderState) followTie(e *Event) {
-	isTied := s.notes&markBegun != 0 && e.TS == s.last
+	isTied := s.notes&flagBegun != 0 && e.TS == s.last
 	switch {
 	case e.Kind == shapes.Replace && !e.IsFill && !s.hasEnded():
 		if s.replacement == fillIsUnplaced {

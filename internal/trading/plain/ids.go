@@ -44,7 +44,7 @@ func (f bloom) bitsOf(hash uint64) (word *uint64, mask uint64) {
 	return &f[hash>>32&uint64(len(f)-1)], 1<<(hash>>26%64) | 1<<(hash>>20%64) | 1<<(hash>>14%64)
 }
 
-// add reports whether the filter may have had the hash already.
+// add adds a hash to the filter, and reports whether the filter may have had that hash already.
 func (f bloom) add(hash uint64) (mayHaveHad bool) {
 	word, mask := f.bitsOf(hash)
 	before := *word
@@ -57,7 +57,7 @@ func (f bloom) mayHave(hash uint64) bool {
 	return *word&mask == mask
 }
 
-// keepSharers keeps the orders that share an ID. Two filters leave only about one ID in a hundred to be sorted.
+// keepSharers keeps the orders that share an ID. Two Bloom filters leave only about one ID in a hundred to be sorted.
 func (p *Pass) keepSharers() error {
 	const idsPerWord, idsPerRepeatedWord = 8, 64
 	seen, err := newBloom(p.mem, int(p.ids.count)/idsPerWord)
@@ -91,8 +91,8 @@ func (p *Pass) keepSharers() error {
 	return nil
 }
 
-// keepNamesakes implements Options.KeepsNamesakes. An order may have had several OrderIDs, so it repeats its search
-// until that adds no order.
+// keepNamesakes keeps each order that has the OrderID of a kept order in another scope. An order may have had several
+// OrderIDs, so the search is repeated until it adds no order.
 func (p *Pass) keepNamesakes() error {
 	const nameBytes = 16
 	count := p.countKept()

@@ -82,7 +82,7 @@ type order struct {
 // New returns a Pass that charges its memory to mem.
 func New(o Options, mem *budget.Budget) *Pass { return &Pass{Options: o, mem: mem, next: firstNumber} }
 
-// Reserve makes room for n further calls that take a record. It must precede those.
+// Reserve allocates the memory for n further records. Call it before giving those records to the Pass.
 func (p *Pass) Reserve(n int) error {
 	if err := p.table.reserve(p.mem, n); err != nil {
 		return err
@@ -141,7 +141,7 @@ func (p *Pass) logClient(o *order, scope, id uint64) {
 	}
 }
 
-// doubt makes an order odd. It then stays in the table.
+// doubt notes that an order is not plain. The order then stays in the table, and is kept.
 func (p *Pass) doubt(o *order) {
 	if !o.isOdd {
 		o.isOdd = true
@@ -149,7 +149,8 @@ func (p *Pass) doubt(o *order) {
 	}
 }
 
-// close lets an order linger, and forgets the one that has lingered longest.
+// close notes that an order has ended. The last closed orders stay in the table for late records, so close removes the
+// order that has been closed longest, unless that order is not plain.
 func (p *Pass) close(o *order) {
 	if o.isClosed {
 		return
@@ -191,7 +192,7 @@ func (p *Pass) Keep(n Number) {
 	}
 }
 
-// Settle follows the last record. It returns the number of the kept orders.
+// Settle decides which orders are kept, and returns their number. Call it after the last record.
 func (p *Pass) Settle() (count int, _ error) {
 	if err := p.Reserve(0); err != nil {
 		return 0, err

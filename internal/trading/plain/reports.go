@@ -34,7 +34,7 @@ type Report struct {
 	Kind                        shapes.Kind
 }
 
-// TakeReport returns the order of an execution report.
+// TakeReport adds an execution report to its order, and returns the order's number.
 func (p *Pass) TakeReport(r *Report) Number {
 	o, isNew := p.orderWith(r.Scope, r.Order)
 	if r.Prior == r.Client {

@@ -26,7 +26,7 @@ type Fill struct {
 	Side         shapes.Side // that the order should have
 }
 
-// TakeRequest returns the order of a request.
+// TakeRequest adds a request to its order, and returns the order's number.
 func (p *Pass) TakeRequest(r *Request) Number {
 	id := r.Order
 	if r.Kind == shapes.Replace && r.Prior != 0 {
@@ -56,7 +56,7 @@ func (o *order) count(quantity int64) bool {
 	return quantity >= 0 && o.total >= 0
 }
 
-// enter reports whether an order begins with its entry.
+// enter begins an order with its first request, and reports whether that request is the entry of an order.
 func (p *Pass) enter(o *order, r *Request) bool {
 	o.size, o.side = r.Quantity, int64(r.Side)
 	o.awaitsAnswer, o.awaitsNew = true, r.Kind != shapes.New
@@ -108,7 +108,8 @@ func (p *Pass) reduce(o *order, quantity int64) {
 	}
 }
 
-// TakeFill returns the order that a fill names by an OrderID. isPlain means that the fill has surely found it.
+// TakeFill adds a fill to the order that the fill names by an OrderID, and returns the order's number. isPlain means
+// that the fill has surely found its order.
 func (p *Pass) TakeFill(f *Fill, scope, id uint64) (_ Number, isPlain bool) {
 	o, isNew := p.orderWith(scope, id)
 	if isNew || !p.followsFill(o, f) {
@@ -117,7 +118,7 @@ func (p *Pass) TakeFill(f *Fill, scope, id uint64) (_ Number, isPlain bool) {
 	return o.number, !o.isOdd
 }
 
-// TakeFillOf is TakeFill for a fill that names a record of an order.
+// TakeFillOf adds a fill to the order with the number n. It keeps that order if the fill was not expected.
 func (p *Pass) TakeFillOf(f *Fill, n Number) {
 	if o := p.remembered(n); o == nil || !p.followsFill(o, f) {
 		p.Keep(n)

@@ -24,7 +24,7 @@ type State struct {
 	Account, Symbol, Side int64
 }
 
-// TakeState returns the order of a state.
+// TakeState adds a state to its order, and returns the order's number.
 func (p *Pass) TakeState(r *State) Number {
 	o, isNew := p.orderWith(r.Scope, r.Order)
 	if isNew {

@@ -19,9 +19,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A mark says where an opening ends: it has the fills that are both before its cut and stored before its ends. A
+// A boundary says where an opening ends: it has the fills that are both before its cut and stored before its ends. A
 // custodian's statement has no ends, and stands for all fills before its cut.
-type mark struct {
+type boundary struct {
 	cut
 	// Ends has the next record of each partition. For a query of one partition, those of the others follow.
 	Ends []stream.Seq `json:"ends,omitempty"`
@@ -31,15 +31,15 @@ type mark struct {
 	Latest int64 `json:"latest,omitempty"`
 }
 
-// An opening has the positions at a mark.
+// An opening has the positions at a boundary.
 type opening struct {
-	mark
+	boundary
 	Positions []query.Position `json:"positions,omitempty"`
 }
 
 func (s *savedPositions) allEnds() []stream.Seq { return slices.Concat(ends(&s.Opening), s.Others) }
 
-// firstFills returns mark.Next.
+// firstFills returns boundary.Next.
 func (r *positionsRun) firstFills(ctx context.Context, c cut) ([]stream.Seq, error) {
 	next := slices.Clone(ends(&r.state.Opening))
 	for i, snap := range r.view.Snapshots {
@@ -54,8 +54,8 @@ func (r *positionsRun) firstFills(ctx context.Context, c cut) ([]stream.Seq, err
 	return next, nil
 }
 
-// findLastDay gives a mark without a day that of its last fill. It then still stands for the same fills.
-func (r *positionsRun) findLastDay(ctx context.Context, m *mark) error {
+// findLastDay gives a boundary without a day that of its last fill. It then still stands for the same fills.
+func (r *positionsRun) findLastDay(ctx context.Context, m *boundary) error {
 	if m.Day != 0 {
 		return nil
 	}
@@ -86,19 +86,19 @@ func (r *positionsRun) findLastDay(ctx context.Context, m *mark) error {
 	return nil
 }
 
-// markEnd prepares the mark of the result, for the arguments save and lots.
-func (r *positionsRun) markEnd(ctx context.Context) (err error) {
+// prepareBoundary prepares the boundary of the result, for the arguments save and lots.
+func (r *positionsRun) prepareBoundary(ctx context.Context) (err error) {
 	if !r.args.flag("save") && !r.args.flag("lots") {
 		return nil
 	}
-	m := mark{cut: r.end, Ends: r.state.allEnds(), Latest: r.options.Order.Latest}
+	m := boundary{cut: r.end, Ends: r.state.allEnds(), Latest: r.options.Order.Latest}
 	if m.Next, err = r.firstFills(ctx, r.end); err != nil {
 		return err
 	}
 	if r.end != (cut{}) {
 		r.state.End = &m
 	}
-	first := &r.chain[0].mark
+	first := &r.chain[0].boundary
 	if first.Next == nil && first.cut != beforeAll {
 		if first.Next, err = r.firstFills(ctx, first.cut); err != nil {
 			return err
@@ -110,7 +110,7 @@ func (r *positionsRun) markEnd(ctx context.Context) (err error) {
 	if err := r.findLastDay(ctx, &m); err != nil {
 		return err
 	}
-	r.markCells = [2]string{dayText(m.Day), r.markText(m, *first)}
+	r.endCells = [2]string{dayText(m.Day), r.boundaryText(m, *first)}
 	return nil
 }
 
@@ -120,8 +120,8 @@ func (r *positionsRun) selectsOtherPeriod() bool {
 	return r.day == "" && (err != nil || !parts.allFills)
 }
 
-// markText returns the cell end of printed lots. first is the mark of the chain's first statement.
-func (r *positionsRun) markText(m, first mark) string {
+// boundaryText returns the cell end of printed lots. first is the boundary of the chain's first statement.
+func (r *positionsRun) boundaryText(m, first boundary) string {
 	text := "stream=" + r.state.Stream
 	add := func(key string, value any) {
 		text += "&" + key + "=" + strings.ReplaceAll(strings.Trim(fmt.Sprint(value), "[]"), " ", "/")
@@ -156,15 +156,15 @@ func (x *execution) lastChecksums(ends []stream.Seq) (sums []uint32) {
 	return sums
 }
 
-// A printedMark is what the columns day and end of a statement say.
-type printedMark struct {
-	mark
-	first  mark
+// A printedBoundary is what the columns day and end of a statement say.
+type printedBoundary struct {
+	boundary
+	first  boundary
 	stream string
 	last   []uint32
 }
 
-func parseMark(day, text string) (*printedMark, error) {
+func parseBoundary(day, text string) (*printedBoundary, error) {
 	values, failure := url.ParseQuery(text)
 	number := func(key string) *int64 {
 		if !values.Has(key) {
@@ -186,13 +186,13 @@ func parseMark(day, text string) (*printedMark, error) {
 		offset := time.Duration(*cmp.Or(number(prefix+"offset"), new(int64)))
 		return cut{day, number(prefix + "until"), calendar{values.Get(prefix + "tz"), offset}}
 	}
-	m := &printedMark{stream: values.Get("stream"), first: mark{cut: beforeAll}}
-	m.mark = mark{cutOf(beforeAll.Day, ""), list("ends"), list("next"), *cmp.Or(number("latest"), new(int64))}
+	m := &printedBoundary{stream: values.Get("stream"), first: boundary{cut: beforeAll}}
+	m.boundary = boundary{cutOf(beforeAll.Day, ""), list("ends"), list("next"), *cmp.Or(number("latest"), new(int64))}
 	for _, sum := range list("last") {
 		m.last = append(m.last, uint32(sum))
 	}
 	if first := number("first_day"); first != nil {
-		m.first = mark{cut: cutOf(*first, "first_"), Next: list("first_next")}
+		m.first = boundary{cut: cutOf(*first, "first_"), Next: list("first_next")}
 	}
 	if day != "" && failure == nil {
 		m.Day, failure = parseDay(day)
@@ -203,8 +203,8 @@ func parseMark(day, text string) (*printedMark, error) {
 	return m, nil
 }
 
-// readMark sets s.mark, if all rows that have a mark agree in it. A row that was added by hand has none.
-func (s *statement) readMark() (err error) {
+// readBoundary sets s.boundary, if all rows that have a boundary agree in it. A row that was added by hand has none.
+func (s *statement) readBoundary() (err error) {
 	var day, text string
 	for _, row := range s.rows {
 		place, ok := s.places["end"]
@@ -213,7 +213,7 @@ func (s *statement) readMark() (err error) {
 		}
 		if text == "" {
 			day, text = row.text("day"), row.text("end")
-			if s.mark, err = parseMark(day, text); err != nil {
+			if s.boundary, err = parseBoundary(day, text); err != nil {
 				return s.errorAt(row.line, err)
 			}
 		}
@@ -225,9 +225,9 @@ func (s *statement) readMark() (err error) {
 	return nil
 }
 
-// checkPlaceOfLots refuses printed lots that would be booked on top of their own fills. Their mark places them only in
-// the stream that has printed them, and not in the result of a migration. They have none if all positions are flat, or
-// if a condition has selected their period.
+// checkPlaceOfLots refuses printed lots that would be booked on top of their own fills. Their boundary places them only
+// in the stream that has printed them, and not in the result of a migration. They have none if all positions are flat,
+// or if a condition has selected their period.
 func (r *positionsRun) checkPlaceOfLots(ctx context.Context) error {
 	const asStatement = "remove its columns day and end if it has none of this stream's fills"
 	s := r.statement
@@ -235,7 +235,7 @@ func (r *positionsRun) checkPlaceOfLots(ctx context.Context) error {
 	if !s.printed || !s.has("end") || isPlaced {
 		return nil
 	}
-	if s.mark == nil {
+	if s.boundary == nil {
 		if r.start != (cut{}) {
 			return nil
 		}
@@ -244,7 +244,7 @@ func (r *positionsRun) checkPlaceOfLots(ctx context.Context) error {
 		}
 		return invalid("--opening does not say where its lots end; give that time as --since, or %s", asStatement)
 	}
-	end := r.endOfLots(s.mark.mark)
+	end := r.endOfLots(s.boundary.boundary)
 	_, hasOwnFills := r.findFill(ctx, query.And(r.holds, query.Lt("ts", end)), nil)
 	lacksStart := r.start == (cut{}) && r.view.hasGaps()
 	if !hasOwnFills && !lacksStart {
@@ -259,9 +259,9 @@ func (r *positionsRun) checkPlaceOfLots(ctx context.Context) error {
 		"that time, as after a migration, give --since %s; %s", units.AppendTime(nil, end, r.schema.Unit()), asStatement)
 }
 
-// endOfLots returns a time that follows all fills of lots from another stream. A mark does not name its unit, which a
-// migration may have changed, so its day decides that.
-func (r *positionsRun) endOfLots(m mark) int64 {
+// endOfLots returns a time that follows all fills of lots from another stream. A boundary does not name its unit, which
+// a migration may have changed, so its day decides that.
+func (r *positionsRun) endOfLots(m boundary) int64 {
 	const week = 7 * 24 * time.Hour
 	if m.Day <= 0 { // they have no fill
 		return math.MinInt64
