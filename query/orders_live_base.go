@@ -172,7 +172,7 @@ func (h *liveHistory) get(source int, at orders.Place) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	seq, _ := h.l.base.part(source, at.Stream).present(at.Seq) // a search of the history has found it
+	seq, _ := h.l.base.part(source, at.Stream).present(at.Seq) // the caller knows that it is not hidden
 	return queries[source].snapshots()[at.Stream].Get(nil, stream.Seq(seq))
 }
 
@@ -204,6 +204,9 @@ func (l *LiveOrders) Rebase(ctx context.Context, snapshots [][]*stream.Snapshot,
 		return err
 	}
 	if err := l.readClears(ctx, h); err != nil {
+		return err
+	}
+	if err := l.touchDoubted(h, wanted); err != nil {
 		return err
 	}
 	if err := l.touchUnseen(ctx, h, seen, wanted); err != nil {
@@ -306,6 +309,24 @@ func (b *liveBase) omits(g *orderGroup) bool {
 		}
 	}
 	return true
+}
+
+// touchDoubted has the groups replayed that the base has saved with a doubt, because their orders may be listed again.
+// It adds the IDs of the groups that are not in memory to wanted.
+func (l *LiveOrders) touchDoubted(h *liveHistory, wanted map[orderKey]bool) error {
+	for partition, p := range l.base.parts[ofOrders] {
+		for i, use := range []recordUse(p.Uses) {
+			if use < ofUnsure {
+				continue
+			}
+			row, err := h.get(ofOrders, orders.Place{Stream: partition, Seq: uint64(p.Seqs[i])})
+			if err != nil {
+				return err
+			}
+			l.touch(ofOrders, row, wanted)
+		}
+	}
+	return nil
 }
 
 // touchUnseen has the groups replayed that have a record which the view has taken, but which the base has not seen. It
