@@ -172,7 +172,10 @@ func (h *liveHistory) get(source int, at orders.Place) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	seq, _ := h.l.base.part(source, at.Stream).present(at.Seq) // the caller knows that it is not hidden
+	seq := at.Seq
+	if p := h.l.base.part(source, at.Stream); p != nil {
+		seq, _ = p.present(seq) // the caller knows that it is not hidden
+	}
 	return queries[source].snapshots()[at.Stream].Get(nil, stream.Seq(seq))
 }
 
