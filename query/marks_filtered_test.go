@@ -32,7 +32,7 @@ func TestSecondFilteredQueryBeginsMarks(t *testing.T) {
 
 func TestFilteredQueriesBeginMarksEverMoreSeldom(t *testing.T) {
 	v := regularReports(t, 1000)
-	s := markSearch{links: links{streams: []linkedStream{{q: From(v)}}}}
+	s := markSearch{streams: []linkedStream{{q: From(v)}}}
 	wish := wishFor(memo.With(t.Context(), &memo.Use{Memo: new(memo.Memo)}), memo.Name{Home: t.TempDir()})
 	hurried, cancel := context.WithTimeout(t.Context(), time.Nanosecond)
 	defer cancel()

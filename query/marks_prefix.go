@@ -48,7 +48,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 func sealedPrefix(v *stream.Snapshot, base markedBase) (markedPrefix, error) {
 	stored := streamAPI.Snapshots().Stored(v)
 	defer stored.Close()
-	p := markedPrefix{markedEnds: markedEnds{Sealed: stored.Oldest()}}
+	p := markedPrefix{Sealed: stored.Oldest()}
 	for part, err := range stored.Outline(stored.Oldest(), stored.End()) {
 		if gap, isGap := errors.AsType[*stream.DroppedError](err); isGap {
 			p.Sealed = min(gap.To, stored.End())

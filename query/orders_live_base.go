@@ -49,7 +49,7 @@ func (b *liveBase) take(from *OrderCheckpoint, snapshots [][]*stream.Snapshot, r
 		b.goneUntil = max(b.goneUntil, v.GoneUntil(0))
 	}
 	if b.saved.IDs != nil && b.goneUntil > math.MinInt64 {
-		rules := &orderRun{Rules: orders.Rules{PerSecond: r.PerSecond}} // r itself may be large
+		rules := &orderRun{PerSecond: r.PerSecond} // r itself may be large
 		size += b.unsure.take(rules.newUnsureSearch(b.saved.IDs, b.goneUntil))
 	}
 	return b.mem.Reserve(size)

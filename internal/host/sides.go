@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -48,4 +49,10 @@ func (d *Driver) AlterSides(ctx context.Context) error {
 	change.Schema = new(schema.Change)
 	_, err = d.AlterSchema(ctx, change)
 	return err
+}
+
+// IsImported reports whether an import has written to a stream at any location, and so has converted its sides.
+func IsImported(ctx context.Context, s *store.Stream) bool {
+	files, _ := s.Imports(ctx) // a failure leaves the sides unstated
+	return slices.ContainsFunc(files, func(content []byte) bool { return len(content) > 0 })
 }

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"example.com/ledger/internal/remote/retry"
@@ -57,7 +56,7 @@ func (c *call) append() error {
 		return err
 	}
 	o.Versions = c.stream.Versions()
-	o.Note, o.HasSideWord = c.note, new(atomic.Bool)
+	o.Note, o.Sides = c.note, new(records.SideForms)
 	rows, err := c.readRows(c.stream.Schema(), o)
 	if err != nil {
 		return err
@@ -68,7 +67,7 @@ func (c *call) append() error {
 	if err := c.who.check(c.route.role, c.name); err != nil { // the body may have taken minutes to arrive
 		return err
 	}
-	if o.HasSideWord.Load() {
+	if o.Sides.AreWords() {
 		_ = c.stream.DeclareSides(c.r.Context()) // after a failure, a query asks
 	}
 	done, err := c.appendRows(rows, o)

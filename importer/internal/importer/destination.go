@@ -44,6 +44,8 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	if err := im.checkSchema(); err != nil {
 		return err
 	}
+	im.asksSides = roles.Resolve(im.dest.Versions(), im.schema, nil, nil).AwaitsSides() &&
+		!host.IsImported(ctx, im.dest)
 	if err := im.o.overrides.Check(im.schema); err != nil {
 		return err
 	}

@@ -94,6 +94,7 @@ type importer struct {
 	versions source.Versions
 	meanings *schema.Meanings // of a stream that is made
 	// hasStringsAsSide says that this stream is a plain table, whose field side has words such as debit.
+	asksSides        bool // see source.Config
 	hasStringsAsSide bool
 
 	width  int

@@ -47,22 +47,23 @@ type convert func(text, other string) (int64, error)
 
 // An env is what conversions know besides their cells: one for each input.
 type env struct {
-	numbers  Numbers
-	doubt    bool // see values.Rules.DoubtPoint
-	round    bool
-	origin   values.Origin  // of the column that is being bound
-	unquoted bool           // the current cell is an unquoted JSON number
-	tally    *atomic.Uint64 // of rounded values, until the last row
-	times    walltime.Options
-	dict     *dictionary.Dictionary
-	history  *schema.History
-	symbol   string         // of the input, "" if none
-	rounded  uint64         // values that were rounded
-	composed bool           // a text was in decomposed Unicode
-	joined   string         // see textPart
-	ends     []func() error // called after the last row
-	clocks   []*walltime.Reader
-	notes    []string // for the user, after the last row
+	numbers   Numbers
+	doubt     bool // see values.Rules.DoubtPoint
+	round     bool
+	origin    values.Origin  // of the column that is being bound
+	unquoted  bool           // the current cell is an unquoted JSON number
+	tally     *atomic.Uint64 // of rounded values, until the last row
+	times     walltime.Options
+	dict      *dictionary.Dictionary
+	history   *schema.History
+	asksSides bool           // see Config.AsksSides
+	symbol    string         // of the input, "" if none
+	rounded   uint64         // values that were rounded
+	composed  bool           // a text was in decomposed Unicode
+	joined    string         // see textPart
+	ends      []func() error // called after the last row
+	clocks    []*walltime.Reader
+	notes     []string // for the user, after the last row
 }
 
 // Numbers describe how a file writes numbers.
@@ -91,7 +92,12 @@ func Decimal() Conv {
 		}
 		return func(text, seq string) (int64, error) {
 			v, err := parse(text, seq)
-			if err == nil && uint64(v) > uint64(shapes.Sell) && seq == "" && text[0] <= '9' {
+			isBareNumber := err == nil && seq == "" && text[0] <= '9'
+			if isBareNumber && e.asksSides {
+				return 0, fmt.Errorf("the stream does not state what side %d means: %s, "+
+					"or state that first: ledgerctl alter DIR --values 'side:{0=buy,1=sell}'", v, sideTableHint)
+			}
+			if isBareNumber && uint64(v) > uint64(shapes.Sell) {
 				return 0, fmt.Errorf("side %d is neither 0 (buy) nor 1 (sell): %s, "+
 					"or keep the numbers with side=COLUMN:int", v, sideTableHint)
 			}

@@ -29,6 +29,9 @@ func Parse(list string) (Stated, error) {
 		}
 		stated[role] = field
 	}
+	if field := stated[Price]; field != "" && field == stated[Quantity] {
+		return nil, fmt.Errorf("%.40q cannot be both the price and the quantity", field)
+	}
 	return stated, nil
 }
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"sync/atomic"
 
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/internal/text/values"
@@ -25,8 +24,8 @@ type converter struct {
 	side, qty int
 	signed    bool // the sign gives the side if the record has none
 
-	undeclaredSide int          // the field, or -1
-	hasSideWord    *atomic.Bool // see Options
+	undeclaredSide int // the field, or -1
+	sides          *SideForms
 
 	// Of the current record.
 	sideNamed bool
@@ -34,7 +33,7 @@ type converter struct {
 }
 
 func newConverter(s *schema.Schema, o Options) (*converter, error) {
-	c := &converter{raw: o.RawValues, side: -1, qty: -1, undeclaredSide: -1, hasSideWord: o.HasSideWord}
+	c := &converter{raw: o.RawValues, side: -1, qty: -1, undeclaredSide: -1, sides: o.Sides}
 	meanings := roles.Resolve(o.Versions, s, nil, nil)
 	c.codes, c.nulls = statedCodes(meanings), meanings.DeclaredNulls()
 	for i, f := range append([]schema.Field{{Name: "ts"}}, s.Fields()...) {
@@ -59,7 +58,7 @@ func newConverter(s *schema.Schema, o Options) (*converter, error) {
 		c.clocks, c.parsers = append(c.clocks, clock), append(c.parsers, parser)
 	}
 	c.parsers = c.parsers[1:]
-	if side, ok := s.Index(meanings.Field(roles.Side)); ok && o.HasSideWord != nil && meanings.AwaitsSides() &&
+	if side, ok := s.Index(meanings.Field(roles.Side)); ok && o.Sides != nil && meanings.AwaitsSides() &&
 		!c.parsers[side].HasStrings() {
 		c.undeclaredSide = side
 	}
@@ -114,8 +113,8 @@ func (c *converter) time(column int, text string) (int64, error) {
 // value converts the value of a field. A quantity loses its sign until applySign.
 func (c *converter) value(column int, f *schema.Field, text string, from values.Origin) (int64, error) {
 	p := c.parsers[column]
-	if column == c.undeclaredSide && text[0] > '9' {
-		c.noteSideWord()
+	if column == c.undeclaredSide {
+		c.noteSide(text[0] > '9')
 	}
 	switch {
 	case p == nil:
@@ -153,11 +152,17 @@ func (c *converter) value(column int, f *schema.Field, text string, from values.
 	return p.Parse(stored, from)
 }
 
-// noteSideWord sets Options.HasSideWord, if the stream awaits its sides.
-func (c *converter) noteSideWord() {
-	if c.undeclaredSide >= 0 {
-		c.hasSideWord.Store(true)
-		c.undeclaredSide = -1
+// noteSide adds to Options.Sides, if the stream awaits its sides.
+func (c *converter) noteSide(isWord bool) {
+	if c.undeclaredSide < 0 {
+		return
+	}
+	seen := &c.sides.hasNumber
+	if isWord {
+		seen = &c.sides.hasWord
+	}
+	if !seen.Load() { // several converters share it
+		seen.Store(true)
 	}
 }
 
@@ -169,7 +174,7 @@ func (c *converter) applySign(s *schema.Schema, rec []byte, hasSide bool) error 
 	sides := cmp.Or(c.codes[c.side], &standardSides)
 	switch {
 	case c.signed && !hasSide:
-		c.noteSideWord()
+		c.noteSide(true)
 		side, err := sides.Integer(int64(c.sign))
 		if err != nil {
 			return err

@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sync/atomic"
 
 	"example.com/ledger/internal/base/wording"
 	"example.com/ledger/internal/text/textio"
@@ -34,8 +33,8 @@ type Options struct {
 	// field names, and omit added or retired fields, which get their defaults.
 	Versions *schema.History
 
-	// HasSideWord, if not nil, becomes true when a word or a sign gives a side, and the stream has declared no sides.
-	HasSideWord *atomic.Bool
+	// Sides, if not nil, learns how the input gives the sides of a stream that has declared none.
+	Sides *SideForms
 
 	Delimiter string // between the cells of CSV; "" detects it
 	NoEscape  bool   // see textio.CSVOptions

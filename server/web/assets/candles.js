@@ -260,9 +260,9 @@ function inWords(r) {
 
 const cutNote = (since) => `The chart begins at ${chartTime(since / 1000)}. Longer candles reach further back.`;
 
-// vwapOf writes the day's average so far, with the decimals of a candle's prices.
+// vwapOf writes the day's average so far, with the decimals of a candle's prices. Whole prices leave it up to two.
 function vwapOf({ open, high, low, close, running_vwap: vwap }) {
-  const decimals = decimalsOf([open, high, low, close]);
+  const decimals = Math.max(decimalsOf([open, high, low, close]), Math.min(2, decimalsOf([vwap?.replace(/0+$/, '')])));
   return vwap ? written(rounded(amount(vwap), decimals), decimals) : '–';
 }
 

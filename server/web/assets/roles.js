@@ -21,7 +21,7 @@ export function codesOf(facts, field) {
 export function wordFor(facts, field, value) {
   const codes = codesOf(facts, field);
   if (Object.hasOwn(codes?.words ?? {}, value)) return codes.words[value];
-  return codes?.standard ? named(codes.role, value) : String(value ?? '');
+  return codes?.standard && !codes.warning ? named(codes.role, value) : String(value ?? '');
 }
 
 // shownFor is wordFor for a table, where strings that nothing states stay as they are.

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"sync"
 	"syscall"
 	"time"
 
@@ -29,6 +30,8 @@ type app struct {
 
 	inTerminal, outTerminal, errTerminal bool
 	width                                int // of the terminal that shows standard output; 0: any
+
+	imported sync.Map // by *store.Stream: a function that tells whether an import has written to it
 
 	outFile bool // out is a file that the user named
 	quiet   bool

@@ -5,7 +5,6 @@ import (
 	"context"
 	"io"
 	"os"
-	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -124,7 +123,7 @@ func (a *app) append(ctx context.Context, location string, f *appendFlags) error
 	case f.given && f.batch > s.BatchMax():
 		return usagef("--batch is at most %d for this stream", s.BatchMax())
 	}
-	f.input.Versions, f.input.HasSideWord = s.Versions(), new(atomic.Bool)
+	f.input.Versions, f.input.Sides = s.Versions(), new(records.SideForms)
 	if f.input.Rules, err = f.values.RulesIn(s.Versions(), s.Schema()); err != nil {
 		return &usageError{err}
 	}
@@ -176,7 +175,7 @@ func (a *app) feed(ctx context.Context, s *store.Stream, f *appendFlags, b *reco
 	p := newAppender(a, s, f)
 	defer context.AfterFunc(ctx, func() { p.giveUp.Store(time.AfterFunc(appendGrace, abort)) })()
 	b.Append = func(ctx context.Context, batch codeguard.Rows, lines []int) error {
-		if p.count == 0 && f.input.HasSideWord.Load() {
+		if p.count == 0 && f.input.Sides.AreWords() {
 			_ = s.DeclareSides(ctx) // after a failure, a query asks
 		}
 		return p.append(ctx, batch, lines)

@@ -5,18 +5,28 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"example.com/ledger/internal/base/lazyregexp"
 	"example.com/ledger/internal/format/roles"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
+	"example.com/ledger/store"
 )
 
 // Tables show sides, kinds and statuses by name. The columns are recognized here by their headings,
 // so a server of any release can send the same rows to people and to programs.
 
-// codeNamesIn returns a function that gives the text for some cells of a field of s, or nil.
-func codeNamesIn(h *schema.History, s *schema.Schema) func(field string) map[string]string {
+// codeNamesOf is codeNamesIn for an open stream.
+func (a *app) codeNamesOf(s *store.Stream) func(field string) map[string]string {
+	isImported, _ := a.imported.LoadOrStore(s, sync.OnceValue(func() bool { return host.IsImported(a.ctx, s) }))
+	return codeNamesIn(s.Versions(), s.Schema(), isImported.(func() bool))
+}
+
+// codeNamesIn returns a function that gives the text for some cells of a field of s, or nil. Sides that nothing has
+// stated stay numbers, unless an import has converted them.
+func codeNamesIn(h *schema.History, s *schema.Schema, isImported func() bool) func(field string) map[string]string {
 	r := roles.Read(roles.Resolve(h, s, nil, nil))
 	return func(field string) map[string]string {
 		m, _ := s.Member(field)
@@ -28,6 +38,8 @@ func codeNamesIn(h *schema.History, s *schema.Schema) func(field string) map[str
 			return nil
 		}
 		switch {
+		case codes.Role == roles.Side && r.SideWarning() != "" && !isImported():
+			return nil
 		case codes.IsStandard && (field == codes.Role || r.IsStated(codes.Role)):
 			return standardNames(codes.Role)
 		case codes.IsStated && !codes.AreStrings:
@@ -52,7 +64,7 @@ var oneValueOf = lazyregexp.New(`^(?:first|last|earliest|latest|min|max)\((\w+\.
 
 // codeNames returns the names of the codes in a column of the result, or nil.
 func (q *queryCommand) codeNames(column string) map[string]string {
-	own := codeNamesIn(q.queried.Versions(), q.queried.Schema())
+	own := q.codeNamesOf(q.queried)
 	if q.Name == "orders" || q.Name == "lifecycle" { // they print the standard code for any side
 		if column == roles.Side {
 			return standardNames(roles.Side)
@@ -62,7 +74,7 @@ func (q *queryCommand) codeNames(column string) map[string]string {
 	if match := oneValueOf.FindStringSubmatch(column); match != nil {
 		prefix, field := match[1], match[2]
 		if prefix != "" && q.joined != nil {
-			return codeNamesIn(q.joined.Versions(), q.joined.Schema())(field)
+			return q.codeNamesOf(q.joined)(field)
 		}
 		return own(field)
 	}

@@ -255,7 +255,7 @@ func (a *app) printProven(r *evidence.Record, l *listFlags) error {
 		}
 		p.SetDictionary(d)
 	}
-	l.names = codeNamesIn(nil, r.Schema)
+	l.names = codeNamesIn(nil, r.Schema, func() bool { return false }) // a proof does not tell
 	w, record := a.listing(l, p.Head()), store.FromRows(r.Schema, r.Row, nil)
 	return cmp.Or(p.Print(record.Segment, record.At, nil, w), w.Close())
 }

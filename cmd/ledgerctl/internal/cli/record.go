@@ -41,6 +41,7 @@ type recordPrinter struct {
 	listing.Writer
 	printer *printing.Records
 	stream  *store.Stream
+	namesOf func(*store.Stream) func(field string) map[string]string
 	words   map[string]map[string]string // by column: see codeNamesIn
 
 	asksServer bool // for the meanings, which the steps of a remote scan lack
@@ -59,6 +60,7 @@ func (a *app) newPrinter(f *recordFlags, s *store.Stream) (*recordPrinter, error
 	}
 	printer := &recordPrinter{printer: p, stream: s, words: map[string]map[string]string{}}
 	printer.asksServer = connect.IsRemote(a.stream) && !f.rawValues
+	printer.namesOf = a.codeNamesOf
 	printer.setWords()
 	f.names = func(column string) map[string]string { return printer.words[column] }
 	printer.Writer = a.listing(&f.listFlags, p.Head())
@@ -67,7 +69,7 @@ func (a *app) newPrinter(f *recordFlags, s *store.Stream) (*recordPrinter, error
 
 // setWords fills the maps that the listing has got.
 func (p *recordPrinter) setWords() {
-	names := codeNamesIn(p.stream.Versions(), p.stream.Schema())
+	names := p.namesOf(p.stream)
 	for _, column := range p.printer.Head() {
 		words := names(column.Name)
 		if p.words[column.Name] == nil {
