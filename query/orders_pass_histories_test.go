@@ -62,6 +62,11 @@ type spoiler struct {
 
 func (s spoiler) strikes() bool { return s.oneIn > 0 && s.IntN(s.oneIn) == 0 }
 
+func (s spoiler) strikesSeldom() bool {
+	first := s.strikes()
+	return first && s.strikes()
+}
+
 // spoil loses, repeats and swaps rows, and gives one column of some rows a nearby value or that of a nearby row.
 func (s spoiler) spoil(x *tableOf) {
 	var rows [][]int64
@@ -142,7 +147,7 @@ func livelyExecutions(s spoiler, orders int) (own, fills history) {
 			leaves = 0
 		}
 		flags := 0
-		if s.strikes() && s.strikes() {
+		if s.strikesSeldom() {
 			flags = 1 << s.IntN(31) &^ amendmentBits
 		}
 		x.add(e.ts, e.order, e.client, e.prior, 1+e.order%3, e.order%2, 1+e.order%2, 20261001, flags, int(e.kind), qty,
@@ -205,7 +210,7 @@ func livelyRequests(s spoiler, orders int) (own, fills history) {
 		case e.kind == shapes.Execute:
 			outputs.add(ts, 0, names[e.order], sym, int(shapes.Execute), 10, e.fill)
 		}
-		if s.strikes() && s.strikes() {
+		if s.strikesSeldom() {
 			outputs.add(ts, 0, names[e.order], sym, int(shapes.Reject), 0, 0)
 		}
 	})

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash"
 	"path"
+	"slices"
 
 	"example.com/ledger/internal/base/access"
 	"example.com/ledger/internal/base/memo"
@@ -32,7 +33,7 @@ func (carrier Carrier) verifyCache(ctx context.Context, dir string, r *verify.Re
 		r.Notes = append(r.Notes, verify.Note{File: metafile.Cache,
 			Detail: fmt.Sprintf("was not compared with the records: %v", err)})
 	}
-	for _, name := range wrong {
+	for _, name := range slices.Compact(wrong) { // a query may be kept with several methods
 		r.OK = false
 		r.Problems = append(r.Problems, verify.Problem{File: metafile.Cache, Kind: verify.KindMetadata, Offset: -1,
 			Detail: "gives other " + name + " than the records do; delete this folder, which only saves time"})

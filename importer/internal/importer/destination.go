@@ -44,8 +44,7 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	if err := im.checkSchema(); err != nil {
 		return err
 	}
-	im.asksSides = roles.Resolve(im.dest.Versions(), im.schema, nil, nil).AwaitsSides() &&
-		!host.IsImported(ctx, im.dest)
+	im.asksSides = im.awaitsSides(ctx)
 	if err := im.o.overrides.Check(im.schema); err != nil {
 		return err
 	}
@@ -70,14 +69,24 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 			return fmt.Errorf("%s reads the stream: %w", im.o.comparer(), err)
 		}
 	}
-	if !im.direct {
-		if all, err := im.dest.Describe(ctx); err == nil { // the append role does not show settings
-			im.appendTime = all[0].Config.AppendTime
-		}
-		im.guard = codeguard.New(codeguard.SourceOf(im.dest.Source()), im.schema)
-		im.dict, err = im.dest.DictionaryOnDemand(ctx)
-		return err
+	if im.direct {
+		return im.inspectDirectory(k)
 	}
+	if all, err := im.dest.Describe(ctx); err == nil { // the append role does not show settings
+		im.appendTime = all[0].Config.AppendTime
+	}
+	im.guard = codeguard.New(codeguard.SourceOf(im.dest.Source()), im.schema)
+	im.dict, err = im.dest.DictionaryOnDemand(ctx)
+	return err
+}
+
+// awaitsSides reports whether nothing has said yet what the numbers of the destination's side mean.
+func (im *importer) awaitsSides(ctx context.Context) bool {
+	return roles.Resolve(im.dest.Versions(), im.schema, nil, nil).AwaitsSides() && !host.IsImported(ctx, im.dest)
+}
+
+// inspectDirectory completes inspect for a destination that the import writes itself. k may be nil.
+func (im *importer) inspectDirectory(k *keys) error {
 	r, err := stream.OpenReaderWith(im.o.Dir, stream.ReadOptions{Schema: im.schema})
 	if err != nil {
 		return err

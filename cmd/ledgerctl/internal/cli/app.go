@@ -31,7 +31,7 @@ type app struct {
 	inTerminal, outTerminal, errTerminal bool
 	width                                int // of the terminal that shows standard output; 0: any
 
-	imported sync.Map // by *store.Stream: a function that tells whether an import has written to it
+	imported sync.Map // by *store.Stream: a function that reports whether an import has written to it
 
 	outFile bool // out is a file that the user named
 	quiet   bool

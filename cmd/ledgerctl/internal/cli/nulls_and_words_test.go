@@ -191,7 +191,7 @@ func TestFilterOnAStoredSideKeepsItsRow(t *testing.T) {
 func TestValueThatTheStatementLacks(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds(t, "create s"+tradeFields+"--field side:u8")
-	if notes := fillStream(t, "s", "px,qty,side", "1,1,1", "1,1,buy"); notes != "" {
+	if notes := fillStream(t, "s", "px,qty,side", "1,1,sell", "1,1,buy"); notes != "" {
 		t.Errorf("stated values get the note %s", notes)
 	}
 	notes := fillStream(t, "s", "px,qty,side", "1,1,2", "1,1,2")
