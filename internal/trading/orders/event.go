@@ -65,9 +65,11 @@ func (e *Event) Enters() bool {
 	return e.Kind == shapes.New || e.Kind == shapes.Limit || e.Kind == shapes.PostOnly || e.isImmediate()
 }
 
-// Opens reports whether the event can be the first execution report of an order.
+// Opens reports whether the event can be the first execution report of an order. A pending request that states a total
+// is about an order that has traded.
 func (e *Event) Opens() bool {
-	return e.Prior == 0 && (e.Kind == shapes.New || e.Kind == shapes.Pending || e.Kind == shapes.Reject)
+	isPendingNew := e.Kind == shapes.Pending && e.CumQty == 0
+	return e.Prior == 0 && (e.Kind == shapes.New || isPendingNew || e.Kind == shapes.Reject)
 }
 
 // A RecordError says why a record cannot be part of a list of orders.
