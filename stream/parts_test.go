@@ -20,6 +20,7 @@ func TestPartsAt(t *testing.T) {
 	all := 0
 	for range 2000 {
 		snap, end := &Snapshot{v: &version{}}, uint64(0)
+		snap.counted = &snap.stats
 		for range 1 + r.IntN(8) {
 			first := end
 			if r.IntN(4) == 0 {
