@@ -41,6 +41,12 @@ func (b *bench) createFills() {
 		}
 		b.append("fills", uint64(batch+1), rows)
 	}
+	for _, dir := range b.dirs { // only sealed records are ever due
+		b.await("the segments are sealed", func() bool {
+			segments, _ := filepath.Glob(filepath.Join(dir, "fills", "*.seg")) // the pattern is valid
+			return len(segments) == 2
+		})
+	}
 }
 
 // quantityIn returns the one position that a directory shows.

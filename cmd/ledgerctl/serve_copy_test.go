@@ -26,10 +26,12 @@ import (
 func makeMarket(t *testing.T, root string) (orders, fills string) {
 	t.Helper()
 	orders, fills = filepath.Join(root, "orders"), filepath.Join(root, "fills")
+	const sides = "--values=side:{0=buy,1=sell}"
 	run(t, "create", orders, "--field", "order:u64", "--field", "kind:u8", "--field", "side:u8",
-		"--field", "px:i64:2", "--field", "qty:i32", "--field", "sym:u32", "-q")
+		"--field", "px:i64:2", "--field", "qty:i32", "--field", "sym:u32", sides, "-q")
 	run(t, "create", fills, "--field", "sym:u32", "--field", "px:i64:2", "--field", "qty:i32", "--field", "side:u8",
-		"--field", "taker_acct:u32", "--field", "taker_order:u64", "--field", "maker_order:u64", "--capacity", "4", "-q")
+		"--field", "taker_acct:u32", "--field", "taker_order:u64", "--field", "maker_order:u64", "--capacity", "4",
+		sides, "-q")
 	for _, s := range []struct{ dir, head, row string }{
 		{orders, "ts,order,kind,side,px,qty,sym\n", "N,N,0,S,1M.50,3,1\n"},
 		{fills, "ts,sym,px,qty,side,taker_acct,taker_order,maker_order\n", "N,btc,1M.25,2,S,M,N,M\n"},

@@ -36,7 +36,7 @@ func (w workspace) wantPiped(text, line, want string) {
 
 const (
 	fillFields = " --durability os --capacity 64 --field taker_acct:u32" +
-		" --field side:u8 --field qty:i64 --field px:i64:2"
+		" --field side:u8 --field qty:i64 --field px:i64:2 --values side:{0=buy,1=sell}"
 	fillHeader = "ts,taker_acct,side,qty,px\n"
 	importSame = " in.csv --preset csv --time-column ts "
 )
