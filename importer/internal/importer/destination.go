@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/importer/internal/source"
@@ -44,7 +45,9 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	if err := im.checkSchema(); err != nil {
 		return err
 	}
-	im.asksSides = im.awaitsSides(ctx)
+	if im.awaitsSides(ctx) {
+		im.sideWord = new(atomic.Bool)
+	}
 	if err := im.o.overrides.Check(im.schema); err != nil {
 		return err
 	}

@@ -19,6 +19,7 @@ import (
 	"math"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"example.com/ledger/dictionary"
@@ -94,7 +95,7 @@ type importer struct {
 	versions source.Versions
 	meanings *schema.Meanings // of a stream that is made
 	// hasStringsAsSide says that this stream is a plain table, whose field side has words such as debit.
-	asksSides        bool // see source.Config
+	sideWord         *atomic.Bool // see source.Config
 	hasStringsAsSide bool
 
 	width  int

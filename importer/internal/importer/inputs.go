@@ -82,7 +82,7 @@ func (im *importer) open(in *input) (*inputReader, error) {
 func (im *importer) reading() source.Config {
 	c := source.Config{Preset: im.o.Preset, Schema: im.schema, Versions: im.versions, Dictionary: im.dict,
 		Symbol: im.o.Symbol, Date: im.o.Date, Zone: im.o.Zone, Fold: im.o.Fold,
-		AsksSides: im.asksSides, Rejects: im.o.Rejects, Expect: im.stats.keys.expecting}
+		SideWord: im.sideWord, Rejects: im.o.Rejects, Expect: im.stats.keys.expecting}
 	if im.closings != nil {
 		c.Close = im.closings.setSide
 	}

@@ -17,6 +17,9 @@ var errSpool = errors.New("the checked records cannot be kept in a temporary fil
 
 // sendStaged appends the checked inputs from the spool to a set or a server.
 func (im *importer) sendStaged(ctx context.Context, inputs []input) error {
+	if im.sideWord != nil && (im.sideWord.Load() || im.o.Preset.ConvertsSides()) {
+		_ = im.dest.DeclareSides(ctx) // after a failure, a query asks
+	}
 	parts, err := im.dest.Parts(ctx)
 	if err != nil {
 		return err

@@ -47,23 +47,23 @@ type convert func(text, other string) (int64, error)
 
 // An env is what conversions know besides their cells: one for each input.
 type env struct {
-	numbers   Numbers
-	doubt     bool // see values.Rules.DoubtPoint
-	round     bool
-	origin    values.Origin  // of the column that is being bound
-	unquoted  bool           // the current cell is an unquoted JSON number
-	tally     *atomic.Uint64 // of rounded values, until the last row
-	times     walltime.Options
-	dict      *dictionary.Dictionary
-	history   *schema.History
-	asksSides bool           // see Config.AsksSides
-	symbol    string         // of the input, "" if none
-	rounded   uint64         // values that were rounded
-	composed  bool           // a text was in decomposed Unicode
-	joined    string         // see textPart
-	ends      []func() error // called after the last row
-	clocks    []*walltime.Reader
-	notes     []string // for the user, after the last row
+	numbers  Numbers
+	doubt    bool // see values.Rules.DoubtPoint
+	round    bool
+	origin   values.Origin  // of the column that is being bound
+	unquoted bool           // the current cell is an unquoted JSON number
+	tally    *atomic.Uint64 // of rounded values, until the last row
+	times    walltime.Options
+	dict     *dictionary.Dictionary
+	history  *schema.History
+	sideWord *atomic.Bool   // see Config.SideWord
+	symbol   string         // of the input, "" if none
+	rounded  uint64         // values that were rounded
+	composed bool           // a text was in decomposed Unicode
+	joined   string         // see textPart
+	ends     []func() error // called after the last row
+	clocks   []*walltime.Reader
+	notes    []string // for the user, after the last row
 }
 
 // Numbers describe how a file writes numbers.
@@ -93,9 +93,12 @@ func Decimal() Conv {
 		return func(text, seq string) (int64, error) {
 			v, err := parse(text, seq)
 			isBareNumber := err == nil && seq == "" && text[0] <= '9'
-			if isBareNumber && e.asksSides {
+			if isBareNumber && e.sideWord != nil {
 				return 0, fmt.Errorf("the stream does not state what side %d means: %s, "+
 					"or state that first: ledgerctl alter DIR --values 'side:{0=buy,1=sell}'", v, sideTableHint)
+			}
+			if e.sideWord != nil && err == nil && text[0] > '9' && !e.sideWord.Load() {
+				e.sideWord.Store(true)
 			}
 			if isBareNumber && uint64(v) > uint64(shapes.Sell) {
 				return 0, fmt.Errorf("side %d is neither 0 (buy) nor 1 (sell): %s, "+

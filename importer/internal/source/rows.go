@@ -75,8 +75,9 @@ type Config struct {
 	Versions Versions
 	// Dictionary gives texts their codes.
 	Dictionary *dictionary.Dictionary
-	// AsksSides refuses a side that is a bare number, because nothing has said what the stream's numbers mean.
-	AsksSides bool
+	// SideWord is set if nothing has said what the numbers of the stream's side mean. Then a bare number is refused as a
+	// side, and the first word makes SideWord true.
+	SideWord *atomic.Bool
 
 	Symbol string         // of all rows, where the file doesn't name one in each
 	Date   string         // the day of times of day, as in 2012-06-21
@@ -127,9 +128,9 @@ func (r *Reader) begin(o Config) (err error) {
 		}
 	}
 	r.env = env{numbers: p.Numbers, dict: d, symbol: symbol, round: p.Round, tally: new(atomic.Uint64),
-		asksSides: o.AsksSides,
-		history:   cmp.Or(r.versions.History, schema.NewHistory(r.schema)),
-		times:     walltime.Options{Unit: r.schema.Unit(), Zone: zone, Date: date, Fold: o.Fold}}
+		sideWord: o.SideWord,
+		history:  cmp.Or(r.versions.History, schema.NewHistory(r.schema)),
+		times:    walltime.Options{Unit: r.schema.Unit(), Zone: zone, Date: date, Fold: o.Fold}}
 	r.env.ends = append(r.env.ends, func() error {
 		r.env.rounded = r.env.tally.Load()
 		return nil

@@ -34,7 +34,7 @@ func (p Preset) MeaningsFor(files []*File, s *schema.Schema) (*schema.Meanings, 
 	holder, isStated := stated.Roles[roles.Side]
 	isOpen := stated.Values[roles.Side] == nil && (!isStated || holder == roles.Side)
 	isInteger := hasSide && !side.Kind.IsID() && side.Scale == 0
-	if isOpen && isInteger && (hasWords || p.convertsSides()) {
+	if isOpen && isInteger && (hasWords || p.ConvertsSides()) {
 		stated.Values[roles.Side] = map[string]string{"0": "buy", "1": "sell"}
 	}
 	px, hasPrice := s.Member(roles.Price)
@@ -54,7 +54,7 @@ func (p Preset) TakesText(field string) bool {
 	return slices.ContainsFunc(p.Rules, func(r Rule) bool { return r.To == field && r.As.about == Text().about })
 }
 
-func (p Preset) convertsSides() bool {
+func (p Preset) ConvertsSides() bool {
 	return p.SignedQty || slices.ContainsFunc(p.Rules, func(r Rule) bool { return r.To == roles.Side && r.As.sides })
 }
 
