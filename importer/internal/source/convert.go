@@ -90,22 +90,7 @@ func Decimal() Conv {
 		if f.Name != values.SideField || p.HasStrings() || e.origin&values.Listing != 0 {
 			return parse, nil
 		}
-		return func(text, seq string) (int64, error) {
-			v, err := parse(text, seq)
-			isBareNumber := err == nil && seq == "" && text[0] <= '9'
-			if isBareNumber && e.sideWord != nil {
-				return 0, fmt.Errorf("the stream does not state what side %d means: %s, "+
-					"or state that first: ledgerctl alter DIR --values 'side:{0=buy,1=sell}'", v, sideTableHint)
-			}
-			if e.sideWord != nil && err == nil && text[0] > '9' && !e.sideWord.Load() {
-				e.sideWord.Store(true)
-			}
-			if isBareNumber && uint64(v) > uint64(shapes.Sell) {
-				return 0, fmt.Errorf("side %d is neither 0 (buy) nor 1 (sell): %s, "+
-					"or keep the numbers with side=COLUMN:int", v, sideTableHint)
-			}
-			return v, err
-		}, nil
+		return e.checkingSides(parse), nil
 	}}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"example.com/ledger/internal/format/roles"
 	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
 )
 
 // Conversions yield the codes of package shapes. A stream that states other integers gets its own in their place.
@@ -61,4 +62,27 @@ func (e *env) checkStandardCodes() error {
 		}
 	}
 	return nil
+}
+
+// checkingSides makes the conversion of a side refuse a number whose meaning is unknown. A listing has a seq, and the
+// numbers of its stream.
+func (e *env) checkingSides(parse convert) convert {
+	return func(text, seq string) (int64, error) {
+		v, err := parse(text, seq)
+		switch {
+		case err != nil:
+		case text[0] > '9':
+			if e.sideWord != nil && !e.sideWord.Load() {
+				e.sideWord.Store(true)
+			}
+		case seq != "":
+		case e.sideWord != nil:
+			return 0, fmt.Errorf("the stream does not state what side %d means: %s, "+
+				"or state that first: ledgerctl alter DIR --values 'side:{0=buy,1=sell}'", v, sideTableHint)
+		case uint64(v) > uint64(shapes.Sell):
+			return 0, fmt.Errorf("side %d is neither 0 (buy) nor 1 (sell): %s, "+
+				"or keep the numbers with side=COLUMN:int", v, sideTableHint)
+		}
+		return v, err
+	}
 }

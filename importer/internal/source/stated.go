@@ -54,6 +54,7 @@ func (p Preset) TakesText(field string) bool {
 	return slices.ContainsFunc(p.Rules, func(r Rule) bool { return r.To == field && r.As.about == Text().about })
 }
 
+// ConvertsSides reports whether a rule or a sign gives the sides, which then have the standard codes.
 func (p Preset) ConvertsSides() bool {
 	return p.SignedQty || slices.ContainsFunc(p.Rules, func(r Rule) bool { return r.To == roles.Side && r.As.sides })
 }

@@ -183,7 +183,7 @@ func checkCreate(c *cell, r result) {
 	c.ok(r.err)
 	want := newTable("partition records capacity schema")
 	for p := range c.model.next {
-		want.add(p, 0, capacity, strings.NewReplacer("--unit ", "", "--field ", "").Replace(c.fields()))
+		want.add(p, 0, capacity, strings.NewReplacer("--unit ", "", "--field ", "", sides, "").Replace(c.fields()))
 	}
 	c.equal(c.command("stat $ROOT/new $FRESH"), want.partitioned(c.set))
 }

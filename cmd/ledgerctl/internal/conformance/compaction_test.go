@@ -57,7 +57,7 @@ func update(i int) (order, qty int) {
 
 func (c *cell) createOpen(name, lifetime string) result {
 	line := "create $ROOT/" + name + " --field order:u32 --field qty:i64 --field px:i64 --field sym:u16 " +
-		"--field side:u8 --capacity 8 --compact-by order --tombstone qty==0 --tombstone-lifetime " + lifetime
+		"--field side:u8" + sides + " --capacity 8 --compact-by order --tombstone qty==0 --tombstone-lifetime " + lifetime
 	if c.set {
 		c.refused(c.command(line+" --partitions 2 --key sym"), "")
 		line += " --partitions 2 --key order"

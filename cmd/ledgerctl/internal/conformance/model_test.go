@@ -16,7 +16,8 @@ const (
 	capacity = 32
 	symbols  = 8
 	fields   = "--unit ms --field order:u32 --field px:i64:2 --field qty:i64 --field fee:i64:2 " +
-		"--field sym:u16 --field account:u32 --field side:u8 --field kind:u8 --values side:{0=buy,1=sell}"
+		"--field sym:u16 --field account:u32 --field side:u8 --field kind:u8" + sides
+	sides = " --values side:{0=buy,1=sell}"
 )
 
 // A record is a limit order that can also be read as a fill. Symbol Sn has dictionary code n.
