@@ -39,6 +39,7 @@ var (
 		metafile.Quarantine:    "it holds what is already corrupt",
 		metafile.Catalogue:     "it needs hundreds of segments; readers check it, and do without it",
 		metafile.Tier:          "it is one directory's claim on a bucket, which package tier tests",
+		metafile.Cache:         "it needs a kept state and many records; package months damages it, and compares the results",
 	}
 	kindsWithoutData = map[string]string{
 		metafile.Reserve:      "it is only disk space",
