@@ -97,10 +97,24 @@ func (h *headRun) addOpeningChanges(ctx context.Context, outdated map[holdingKey
 		}
 	}
 	mode := AmendmentOptions{Mode: h.amendmentMode()}
-	if _, err := earlier.withHistory().amended(ctx, &mode, h.wholeFields(), ends); err != nil || !isUnknown {
+	net, err := earlier.withHistory().amended(ctx, &mode, h.wholeFields(), ends)
+	if err != nil {
 		return err
 	}
-	return errNoHead
+	if isUnknown {
+		return errNoHead
+	}
+	for i, v := range h.q.snapshots() { // a correction may give a newer late fill to another position
+		for _, edit := range net.edits[v] {
+			if edit.seq < ends[i] {
+				continue
+			}
+			for _, key := range h.keysOf(edit.rec) {
+				outdated[key] = true
+			}
+		}
+	}
+	return nil
 }
 
 // An editedRecord has what the run books in place of a stored record.

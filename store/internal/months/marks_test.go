@@ -63,7 +63,12 @@ func (s *site) answer(ctx context.Context, q question) string {
 	if table == nil {
 		return err.Error()
 	}
-	return fmt.Sprintln(strings.Join(rowsOf(table), "\n"), errors.Is(err, report.ErrUndecided))
+	rows := rowsOf(table)
+	// The orders of a set are listed as its partitions are merged. With late records, that depends on which are read.
+	if q.query == "orders" && s.stream(q.stream).Partitions() > 0 {
+		slices.Sort(rows)
+	}
+	return fmt.Sprintln(strings.Join(rows, "\n"), errors.Is(err, report.ErrUndecided))
 }
 
 // cacheFiles returns those of all streams.
