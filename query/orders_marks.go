@@ -34,6 +34,11 @@ func (r *orderRun) markSearch(name string) (s markSearch, ok bool) {
 	// Other openings may leave a record of a dropped order behind, which then looks like an order of its own.
 	hasWholeOrders := r.IsOpeningWhole || (r.fills == nil && r.keepsStored())
 	s.survivesDrops = hasWholeOrders && r.hasAllRecords()
+	if history := r.q.env.History; history != nil { // a drop may take further records of an order that has lost some
+		if unsure := history.run.opening.unsurePlaces(); len(unsure) > 0 {
+			s.changed = func(*savedMarks) ([]recordPlace, error) { return unsure, nil }
+		}
+	}
 	endsEarly := r.o.Until != nil || r.q.env.pins != nil || (r.o.To != nil && *r.o.To < r.q.v.End())
 	return s, ok && !endsEarly
 }
