@@ -26,7 +26,7 @@ func TestFlagsAndCancels(t *testing.T) {
 	b.shows("[data-label=Flags]", "|auction, bit 31||maker done, odd lot")
 	b.shows("[data-label=Price]", "0|99||100")
 	b.shows(".tape .down", "99")
-	b.wait(`document.querySelector('.legend').textContent.endsWith('VWAP 99')`)
+	b.wait(`document.querySelector('.legend').textContent.endsWith('VWAP 99.33')`)
 	for name, want := range map[string][]string{
 		"flags": {"0", "2147483656", "0", "32772"}, "Price": {"0", "99", "0", "100"},
 	} {

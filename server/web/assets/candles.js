@@ -260,10 +260,13 @@ function inWords(r) {
 
 const cutNote = (since) => `The chart begins at ${chartTime(since / 1000)}. Longer candles reach further back.`;
 
-// vwapOf writes the day's average so far, with the decimals of a candle's prices. Whole prices leave it up to two.
+// vwapOf writes the day's average so far, with the decimals of a candle's prices. Beside whole prices it has two,
+// unless it is whole too.
 function vwapOf({ open, high, low, close, running_vwap: vwap }) {
-  const decimals = Math.max(decimalsOf([open, high, low, close]), Math.min(2, decimalsOf([vwap?.replace(/0+$/, '')])));
-  return vwap ? written(rounded(amount(vwap), decimals), decimals) : '–';
+  if (!vwap) return '–';
+  const decimals = decimalsOf([open, high, low, close]);
+  const withDecimals = (count) => written(rounded(amount(vwap), count), count);
+  return decimals > 0 ? withDecimals(decimals) : withDecimals(2).replace(/\.00$/, '');
 }
 
 // faint is a colour, rgb(…), that shows what is under it.
