@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"example.com/ledger/cluster/internal/state"
-	"example.com/ledger/internal/format/metafile"
 	"example.com/ledger/internal/base/memo"
+	"example.com/ledger/internal/format/metafile"
 )
 
 // WriteKept makes a stream's kept.json the one that the log has.
